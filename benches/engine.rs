@@ -1,4 +1,4 @@
-//! Throughput of an M/M/1 queue built on the pending-event set alone, in jobs per second.
+//! Benchmarks the event queue in isolation by simulating an M/M/1 queue. Reports jobs per second.
 
 use std::collections::VecDeque;
 
@@ -16,7 +16,7 @@ fn main() {
 
 /// Jobs per sample.
 const JOBS: u64 = 200_000;
-/// Arrivals and services per second; the utilization is 80%.
+/// Jobs per second. Together with `SERVICE_RATE`, this gives 80% utilization.
 const ARRIVAL_RATE: f64 = 800.0;
 const SERVICE_RATE: f64 = 1_000.0;
 
@@ -26,15 +26,14 @@ enum Event {
     Departure,
 }
 
-/// M/M/1: Poisson arrivals, exponential services, one server, first come first served.
+/// An M/M/1 queue: Poisson arrivals, exponential service times, and a single FIFO server.
 struct Queue {
     pending: EventQueue<Event>,
     rng: Rng,
-    /// Arrival times of the jobs in the system, the earliest first.
+    /// Arrival times of all unfinished jobs, oldest first. The front job is in service.
     arrival_times: VecDeque<Time>,
-    /// Number of remaining arrivals.
     remaining_arrivals: u64,
-    /// Total time in the system of all completed jobs.
+    /// Waiting time plus service time, summed over completed jobs.
     seconds_in_system: f64,
 }
 
@@ -51,7 +50,7 @@ impl Queue {
         queue
     }
 
-    /// Schedules an event after an exponential time with this rate per second.
+    /// Schedules `event` after an exponential delay with a mean of `1 / rate` seconds.
     fn schedule(&mut self, rate: f64, event: Event) {
         let delay = Duration::from_secs_f64(standard_exponential(&mut self.rng) / rate);
         self.pending.schedule_after(delay, Priority(0), event);
@@ -89,8 +88,8 @@ impl Queue {
     }
 }
 
-/// The mean time in the system is 1 / (mu - lambda) = 5 ms; over two million jobs it was within
-/// 1%.
+/// Checks the mean sojourn time against the theoretical 1 / (μ − λ) = 5 ms. The observed error over
+/// two million jobs was under 1%.
 fn check_mean_sojourn_time() {
     let jobs = 2_000_000;
     let mean = Queue::new(0, jobs).run().seconds_in_system / jobs as f64;

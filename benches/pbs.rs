@@ -1,4 +1,4 @@
-//! Throughput of isolated writes: `cargo bench --bench pbs`.
+//! Benchmarks how fast isolated writes are simulated. Run with `cargo bench --bench pbs`.
 
 use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};
@@ -9,14 +9,14 @@ use edgelag_sim::{Execution, run_trial};
 
 const EXPONENTIAL: &str = include_str!("../scenarios/bench/pbs.toml");
 const LNKD_SSD: &str = include_str!("../scenarios/bench/pbs-lnkd-ssd.toml");
-/// Isolated writes in the measured trial.
+/// Isolated writes per trial.
 const WRITES: u32 = 200_000;
 
 fn main() {
     divan::main();
 }
 
-/// Runs one trial of the scenario `text` with this R and W.
+/// Benchmarks one trial of the scenario in `text` with quorum sizes `r` and `w`.
 fn bench_trial(bencher: Bencher, text: &str, [r, w]: [u16; 2]) {
     let settings = [
         format!("namespace.pbs.visibility.isolated_writes={WRITES}"),

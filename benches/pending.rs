@@ -1,6 +1,8 @@
-//! Cost of a pending event in the hold model: remove the earliest event, then insert one after a
-//! random delay. Sizes range from the events of one location to far more than any scenario has. The
-//! cost should grow slowly; benches/README.md lists measurements.
+//! Benchmarks the event queue with the classic hold model: pop the earliest event, then reschedule
+//! it after a random delay.
+//!
+//! Queue sizes range from one location's worth of events to far more than any scenario needs. The
+//! cost per event should grow slowly with size. See `benches/README.md` for results.
 
 use divan::Bencher;
 
@@ -12,14 +14,13 @@ fn main() {
     divan::main();
 }
 
-/// As large as an event of a trial; `sim` asserts that size.
+/// A dummy payload the same size as a real event. `sim` asserts that size.
 type Event = [u64; 3];
 
-/// A power of two, because a division per delay would affect the measurement.
+/// Must be a power of two, so that wrapping the index doesn't add a division to the measurement.
 const DELAY_COUNT: usize = 1 << 16;
 
-/// Delays with a mean of 50 ms, drawn in advance to exclude the random generator from the
-/// measurement.
+/// Exponential delays with a 50 ms mean, precomputed to keep the RNG out of the timed loop.
 struct Delays {
     samples: Vec<Duration>,
     cursor: usize,
@@ -42,8 +43,8 @@ impl Delays {
     }
 }
 
-/// The simulator also inspects the next event before it removes it, because an arrival may come
-/// first.
+/// Pops the earliest event and reschedules it. Peeks first to mimic the simulator, which has to
+/// check for an earlier arrival.
 fn hold(pending: &mut EventQueue<Event>, delays: &mut Delays) -> bool {
     let due = pending.peek();
     let event = pending.pop().expect("as many are put in as taken out");
@@ -58,7 +59,7 @@ fn hold_at(bencher: Bencher, size: usize) {
     for number in 0..size {
         pending.schedule_after(delays.next(), Priority(0), [number as u64; 3]);
     }
-    // After some operations per event, the remaining times reach their steady distribution.
+    // Warm up so that the remaining delays reach their steady-state distribution.
     for _ in 0..2 * size {
         hold(&mut pending, &mut delays);
     }

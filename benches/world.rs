@@ -1,4 +1,5 @@
-//! Simulated operations per second in each execution: `cargo bench --bench world`.
+//! Benchmarks each execution mode in simulated operations per second. Run with
+//! `cargo bench --bench world`.
 
 use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};
@@ -26,7 +27,7 @@ fn load(text: &str, settings: &[&str]) -> Scenario {
     scenario::load("bench", text.as_bytes(), &settings, &no_files).expect("it is checked by tests")
 }
 
-/// Approximate number of started operations.
+/// Estimates how many operations one trial starts.
 fn estimate_operations(case: &Case) -> u64 {
     let rate: f64 = case
         .client_groups
@@ -36,7 +37,7 @@ fn estimate_operations(case: &Case) -> u64 {
     (rate * case.duration.as_nanos() as f64 / 1e9) as u64
 }
 
-/// Runs one trial of a scenario with a single case on one thread.
+/// Benchmarks one single-threaded trial of the scenario's only case.
 fn bench_trial(bencher: Bencher, scenario: &Scenario, execution: Execution) {
     let case = &scenario.cases[0];
     let trial = || run_trial(black_box(case), 0, execution, 1, &|_| true);
@@ -45,19 +46,20 @@ fn bench_trial(bencher: Bencher, scenario: &Scenario, execution: Execution) {
         .bench_local(trial);
 }
 
-/// Reads and writes to three replicas without a cache.
+/// Benchmarks uncached reads and writes against three replicas.
 #[divan::bench(args = EXECUTION_MODES, sample_count = 20, sample_size = 1)]
 fn quorum(bencher: Bencher, execution: Execution) {
     bench_trial(bencher, &load(QUORUM, &[]), execution);
 }
 
-/// Cache hits of one key at one location.
+/// Benchmarks cache hits on a single key at a single location.
 #[divan::bench(args = EXECUTION_MODES, sample_count = 20, sample_size = 1)]
 fn hits(bencher: Bencher, execution: Execution) {
     bench_trial(bencher, &load(HITS, &[]), execution);
 }
 
-/// Thirty locations for ten seconds instead of three hundred for a minute.
+/// Benchmarks the global scenario, scaled down from 300 locations for 60 s to 30 locations for 10
+/// s.
 #[divan::bench(args = EXECUTION_MODES, sample_count = 10, sample_size = 1)]
 fn global_kv(bencher: Bencher, execution: Execution) {
     const EDGES: &str = "locations.edges=[\"AKL\", \"AMS\", \"ARN\", \"ATH\", \"BOM\", \"CDG\", \

@@ -1,6 +1,7 @@
-//! Compares two caching strategies, and writes a Markdown report and the built-in HTML report.
+//! Compares two caching strategies and saves a custom Markdown report alongside the built-in HTML
+//! one.
 //!
-//! cargo run --example custom_report
+//! Run with `cargo run --example custom_report`.
 
 use std::error::Error;
 use std::fmt::Write;

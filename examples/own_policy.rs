@@ -1,12 +1,12 @@
-//! Chain replication (van Renesse and Schneider, OSDI 2004) as a custom policy, compared with a
-//! majority quorum.
+//! Implements chain replication (van Renesse and Schneider, OSDI 2004) as a custom policy and
+//! compares it to a majority quorum.
 //!
-//! cargo run --example own_policy
+//! Run with `cargo run --example own_policy`.
 
 use edgelag::{Error, Metric, Op, Operation, Options, ReadQuorum, ReplicationPolicy, Stat};
 
-/// A write passes through all replicas, in scenario order. The last one, the tail,
-/// answers all reads.
+/// Chain replication. Writes visit every replica in the order the scenario lists them, and the last
+/// replica (the tail) serves all reads.
 #[derive(Debug)]
 pub struct Chain;
 

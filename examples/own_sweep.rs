@@ -1,13 +1,13 @@
-//! Searches for the longest TTL that keeps stale reads below 5%, by running one scenario with
-//! different settings.
+//! Finds the longest TTL that keeps the stale rate under 5% by rerunning a scenario with different
+//! settings.
 //!
-//! cargo run --example own_sweep
+//! Run with `cargo run --example own_sweep`.
 
 use edgelag::{Error, Metric, Op, Options};
 
 const SCENARIO: &str = include_str!("../scenarios/quickstart.toml");
 
-/// The stale rate's upper confidence bound with this TTL.
+/// Runs the scenario with the given TTL and returns the upper confidence bound on the stale rate.
 fn stale_rate(ttl_seconds: u32) -> Result<f64, Error> {
     let ttl = format!("namespace.preferences.cache.edge.ttl={ttl_seconds}s");
     let results = edgelag::run(SCENARIO, &Options::new().set(ttl))?;
@@ -17,7 +17,7 @@ fn stale_rate(ttl_seconds: u32) -> Result<f64, Error> {
 }
 
 fn main() -> Result<(), Error> {
-    // The stale rate rises with the TTL, so bisection finds the answer in a few runs.
+    // The stale rate increases monotonically with the TTL, so we can use binary search.
     let (mut good, mut bad) = (0, 60);
     while bad - good > 1 {
         let middle = u32::midpoint(good, bad);

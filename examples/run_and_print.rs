@@ -1,6 +1,6 @@
-//! Runs a scenario and prints how often reads are stale, and how long they take.
+//! Runs a scenario and prints the stale rate and p99 read latency per location.
 //!
-//! cargo run --example run_and_print
+//! Run with `cargo run --example run_and_print`.
 
 use edgelag::{Error, Metric, Op, Options, Stat};
 

@@ -1,9 +1,9 @@
-//! edgelag simulates edge key-value stores: caches at edge locations, and replicas behind them. It
-//! estimates latency and stale reads, with confidence intervals.
+//! edgelag simulates edge key-value stores, from the caches at edge locations to the replicas
+//! behind them. It estimates latency and stale reads with confidence intervals.
 //!
-//! [`run`] takes the text of a scenario and returns [`Results`]. Query them by metric, or get the
-//! tables and HTML report that the `edgelag` CLI writes. In all examples below, `scenario` is this
-//! text:
+//! Start with [`run`], which takes a TOML scenario and a set of `Options` and returns [`Results`].
+//! From there, build a `Query` to get an `Estimate` for any metric, or export the same tables and
+//! HTML report as the `edgelag` CLI. The examples below use this `scenario`:
 //!
 //! ```toml
 #![doc = include_str!("../examples/settings.toml")]
@@ -11,7 +11,7 @@
 //!
 //! # Run a scenario and read a metric
 //!
-//! Each [`Estimate`] has a value and its 95% confidence interval. More trials narrow it.
+//! Each [`Estimate`] holds a point estimate and a 95% confidence interval. Running more trials narrows the interval.
 //!
 //! ```
 //! use edgelag::{Metric, Op, Options};
@@ -26,9 +26,9 @@
 //! # Ok::<(), edgelag::Error>(())
 //! ```
 //!
-//! # Change a setting, or try several values
+//! # Override or sweep a setting
 //!
-//! [`Options::set`] changes a key. [`Options::vary`] creates a *case* for each value.
+//! [`Options::set`] overrides a scenario key. [`Options::vary`] sweeps a key, creating one *case* per value.
 //!
 //! ```
 //! use edgelag::{Metric, Op, Options};
@@ -48,8 +48,7 @@
 //!
 //! # Compare systems
 //!
-//! [`Options::on`] runs the scenario's workload on other stores. `edgelag list presets` shows
-//! their names.
+//! [`Options::on`] runs the scenario's workload on other stores. Run `edgelag list presets` to see which are available.
 //!
 //! ```
 //! use edgelag::{Metric, Op, Options};
@@ -70,8 +69,7 @@
 //!
 //! # Check a threshold
 //!
-//! [`Results::thresholds`] has a check for each threshold and case. [`Results::status`] says
-//! whether every case passes all thresholds.
+//! [`Results::thresholds`] yields one check per threshold and case. [`Results::status`] returns the overall verdict.
 //!
 //! ```
 //! use edgelag::{Options, Status};
@@ -159,9 +157,7 @@
 //!
 //! # Files and reproducibility
 //!
-//! The library never reads files, the clock, or environment variables. Scenarios that reference
-//! files get them from [`Options`]. The same scenario, edits and seed produce byte-identical
-//! results on a given platform, regardless of thread count.
+//! The library never reads the file system, the clock, or environment variables. If a scenario references files, supply them through [`Options`]. On a given platform, the same scenario, overrides, and seed produce byte-identical results, regardless of thread count.
 //!
 //! # Features
 //!
@@ -173,7 +169,7 @@
 //! | `teach` | its command `play` |
 //! | `png` | PNG charts in the result files; part of `cli` |
 //!
-//! All are on by default.
+//! All features are enabled by default.
 
 #[doc(inline)]
 pub use edgelag_api::{

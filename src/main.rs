@@ -1,4 +1,5 @@
-//! The `edgelag` program: its arguments, and which crate handles them.
+//! Entry point for the `edgelag` binary. Parses arguments and dispatches each subcommand to its
+//! crate.
 
 use std::io::ErrorKind;
 use std::process::ExitCode;
@@ -32,7 +33,8 @@ struct Args {
 
 const AFTER_HELP: &str = "Start with `edgelag new my.toml`, then `edgelag run my.toml`.";
 
-/// clap cannot group commands, so their list is made here and takes the place of `before-help`.
+/// clap can't group subcommands under headings, so we render the list ourselves and inject it
+/// through the `before-help` slot.
 const HELP_TEMPLATE: &str = "\
 {about-with-newline}
 {usage-heading} {usage}
@@ -40,7 +42,7 @@ const HELP_TEMPLATE: &str = "\
 {before-help}Options:
 {options}{after-help}";
 
-/// The commands under their headings, as the help lists them.
+/// Help headings and their subcommands, in display order.
 const COMMAND_GROUPS: [(&str, &[&str]); 4] = [
     ("Simulate", &["new", "check", "run", "why", "report"]),
     ("Measure a real store", &["probe", "calibrate", "validate"]),
@@ -48,7 +50,7 @@ const COMMAND_GROUPS: [(&str, &[&str]); 4] = [
     ("Learn and look up", &["play", "list", "generate"]),
 ];
 
-/// The commands that simulate and explain, and those of the add-ons.
+/// The core subcommands, plus those enabled by Cargo features.
 #[derive(Debug, Subcommand)]
 enum Command {
     #[command(flatten)]
@@ -76,7 +78,7 @@ enum Command {
     Generate(Artifact),
 }
 
-/// What `generate` prints.
+/// An artifact that `edgelag generate` can print.
 #[derive(Debug, Subcommand)]
 enum Artifact {
     /// The JSON Schema of scenario files, for editor support, or of results
@@ -95,7 +97,7 @@ enum Artifact {
     Man,
 }
 
-/// What a JSON Schema describes.
+/// Selects the JSON Schema to print.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 enum SchemaSubject {
     /// Scenario files
@@ -126,8 +128,8 @@ fn main() -> ExitCode {
     if !cfg!(windows) {
         return real_main();
     }
-    // The limits for nested input assume the stack of Unix. On Windows, the first thread has an
-    // eighth of it.
+    // The input nesting limits assume the 8 MiB stack that is typical on Unix. The main thread on
+    // Windows only gets 1 MiB.
     let thread = std::thread::Builder::new()
         .stack_size(8 << 20)
         .spawn(real_main);
@@ -152,13 +154,13 @@ fn real_main() -> ExitCode {
     }
 
     match run(&args.command) {
-        // A signal counts even if it came too late to stop the command.
+        // Report a signal in the exit code even if it arrived too late to interrupt the command.
         Ok(code) => signal_exit_code().map_or(code, ExitCode::from),
         Err(error) => error.report(),
     }
 }
 
-/// Adds the list of commands for [`HELP_TEMPLATE`].
+/// Renders the grouped subcommand list and attaches it to `cli` for use by [`HELP_TEMPLATE`].
 fn with_grouped_commands(cli: clap::Command) -> clap::Command {
     let heading_style = *cli.get_styles().get_header();
     let name_style = *cli.get_styles().get_literal();
@@ -167,7 +169,7 @@ fn with_grouped_commands(cli: clap::Command) -> clap::Command {
 
     let mut groups = Vec::new();
     for (heading, names) in COMMAND_GROUPS {
-        // The commands of an add-on are missing if the program was built without it.
+        // Skip subcommands whose feature is disabled in this build.
         let mut lines = String::new();
         for command in names.iter().filter_map(|name| cli.find_subcommand(name)) {
             let name = command.get_name();
@@ -186,7 +188,8 @@ fn with_grouped_commands(cli: clap::Command) -> clap::Command {
     cli.before_help(groups.join("\n\n"))
 }
 
-/// clap returns the help and the version as errors, too.
+/// Prints a clap error and returns the matching exit code. clap also reports `--help` and
+/// `--version` as errors, but those aren't failures.
 fn print_help_or_usage(error: &clap::Error) -> ExitCode {
     if error.use_stderr() {
         write_message(&error.render().ansi().to_string());
@@ -230,7 +233,7 @@ fn generate(artifact: &Artifact) -> Result<(), CliError> {
     }
 }
 
-/// The manual pages of the program and of each command, concatenated.
+/// Renders the man pages for the binary and its subcommands into one buffer.
 fn render_man_pages() -> std::io::Result<Vec<u8>> {
     let mut cli = Args::command();
     cli.build();

@@ -1,4 +1,4 @@
-//! The JSON document that `--format json` prints, and its schema.
+//! The `--format json` output and its JSON Schema.
 
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -13,68 +13,70 @@ use edgelag_report::{Bundle, Verbosity, describe_sample};
 use crate::estimate::Estimate;
 use crate::threshold_check::ThresholdCheck;
 
-/// The version of the format. New fields do not change it; removing a field or changing its meaning
-/// does.
+/// Output format version. Bump it when you remove a field or change its meaning, but not when you
+/// add one.
 const VERSION: u32 = 4;
 
 /// Results of `edgelag run` or `edgelag report`.
 ///
-/// Times are in seconds, ratios from 0 to 1, sizes in bytes, and costs in US dollars. Confidence
-/// bounds are null if they cannot be computed, and values are null if they extend past the end of
-/// the trial.
+/// Times are in seconds, sizes are in bytes, costs are in US dollars, and ratios range from 0 to 1.
+/// A confidence bound is null if it can't be computed. A value is null if it extends past the end
+/// of the trial.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ResultsDocument<'a> {
-    /// Version of this format: 4. New fields may appear in the same version.
+    /// Format version: 4. Fields may be added without a version change.
     version: u32,
-    /// Name of the scenario, from its file name.
+    /// Scenario name, taken from the file name.
     scenario: &'a str,
-    /// Title of the scenario; may be empty.
+    /// Scenario title. May be empty.
     title: &'a str,
-    /// The lines of the summary, as in the terminal and on the report page.
+    /// Summary lines, as shown in the terminal and the HTML report.
     summary: Vec<String>,
-    /// The verdict: pass (exit code 0), fail (1), or inconclusive (3). Every case must pass, unless
-    /// an objective chooses among them. Null without thresholds.
+    /// Overall verdict: pass (exit code 0), fail (1), or inconclusive (3). Every case must pass,
+    /// unless an objective selects among them. Null if there are no thresholds.
     outcome: Option<Status>,
-    /// Labels of the best passing cases by the objective: none, one, or several that
-    /// tie.
+    /// Labels of the passing cases that score best on the objective. May be empty, and has multiple
+    /// entries in a tie.
     chosen: Vec<String>,
-    /// The value found by the search for each system, variant or sweep point; only if the
-    /// objective is a setting.
+    /// Search result for each system, variant, or sweep point. Present only if the objective is a
+    /// setting.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     solved: Vec<SolvedValue>,
-    /// The main statistics of each metric, case by case. Those of thresholds, the objective and
-    /// `show` come first.
+    /// Main statistics for each metric, grouped by case. Metrics used in thresholds, the objective,
+    /// or `show` are listed first.
     metrics: Vec<MetricEntry>,
-    /// Warnings about the scenario, to read before trusting the results.
+    /// Scenario warnings. Read these before relying on the results.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     notes: &'a [String],
-    /// Whether trials are missing: the run was interrupted, or `report` did not get all shards.
+    /// True if trials are missing because the run was interrupted or `report` wasn't given every
+    /// shard.
     partial: bool,
-    /// What each trial has simulated, in words; only if that is a weighted sample of the traffic.
-    /// All estimates apply to the full traffic.
+    /// Description of the weighted traffic sample that each trial simulated. Present only in
+    /// sampled runs. Estimates still apply to the full traffic.
     #[serde(skip_serializing_if = "Option::is_none")]
     sample: Option<String>,
-    /// Random seed; only in comparisons.
+    /// Random seed. Present only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     seed: Option<u64>,
-    /// Number of trials of each variant; only in comparisons.
+    /// Trials per variant. Present only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     trials: Option<u32>,
-    /// Names of the compared variants, the first of which is the baseline; only in comparisons.
+    /// Variant names, baseline first. Present only in comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     variants: Option<Vec<&'a str>>,
     /// All estimates, as in `summary.csv`.
     estimates: Vec<Estimate>,
-    /// Differences of each variant from the first one, as in `comparison.csv`; only in comparisons.
+    /// Differences between each variant and the baseline, as in `comparison.csv`. Present only in
+    /// comparisons.
     #[serde(skip_serializing_if = "Option::is_none")]
     comparison: Option<Vec<DifferenceEntry<'a>>>,
-    /// Checks of the thresholds, as in `thresholds.csv`; only if the scenario has thresholds.
+    /// Threshold checks, as in `thresholds.csv`. Present only if the scenario has thresholds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     thresholds: Vec<ThresholdCheck>,
 }
 
 impl<'a> ResultsDocument<'a> {
-    /// The document of results.
+    /// Builds the JSON document from a run's result bundle.
     pub fn new(bundle: &Bundle<'a>) -> Self {
         let decision = bundle.decision();
         let label = |&case: &usize| decision.candidates[case].assessment.case.clone();
@@ -114,32 +116,33 @@ impl<'a> ResultsDocument<'a> {
     }
 }
 
-/// One metric of one case, as in the table of the summary.
+/// A metric's value for one case, as shown in the summary table.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Metric")]
 struct MetricEntry {
-    /// Label of the case; empty if there is only one.
+    /// Case label. Empty if the scenario has a single case.
     case: String,
-    /// Its name, as in thresholds.
+    /// Metric name, in threshold syntax.
     metric: String,
-    /// The namespace with the worst value, or `client.NAME` for flows; null
-    /// for servers and for sums.
+    /// Namespace with the worst value, or `client.NAME` for flow metrics. Null for server metrics
+    /// and totals.
     namespace: Option<String>,
-    /// The location that has this value; null for all together.
+    /// Location where the value was measured. Null for all locations combined.
     location: Option<String>,
-    /// The time that the value covers, such as `during`; null for the whole run.
+    /// Phase that the value covers, such as `during`. Null for the whole run.
     phase: Option<String>,
-    /// Unit: `1`, `s`, `1/s`, `B`, `B/s` or `USD`.
+    /// Unit: `1`, `s`, `1/s`, `B`, `B/s`, or `USD`.
     unit: &'static str,
-    /// The value; null if it is missing.
+    /// Estimated value, or null if unavailable.
     value: Option<f64>,
-    /// Lower bound of its confidence interval.
+    /// Lower confidence bound.
     ci_lo: Option<f64>,
-    /// Upper bound of its confidence interval.
+    /// Upper confidence bound.
     ci_hi: Option<f64>,
-    /// Whether the run ended before the measured time did.
+    /// True if the value is only a lower bound because the run ended mid-measurement
+    /// (right-censoring).
     at_least: bool,
-    /// Why there is no value: `not_simulated`, `no_price`, `untested`, `no_responses`, or
+    /// Reason the value is missing: `not_simulated`, `no_price`, `untested`, `no_responses`, or
     /// `overloaded`.
     missing: Option<&'static str>,
 }
@@ -192,43 +195,44 @@ impl MetricEntry {
     }
 }
 
-/// The difference between two variants in one estimate, a row of `comparison.csv`.
+/// A comparison of one estimate between two variants. Corresponds to a row in `comparison.csv`.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Difference")]
 struct DifferenceEntry<'a> {
-    /// Namespace; `*` for all namespaces together; `client.NAME` for the flows of a client.
+    /// Namespace name, `*` for all namespaces combined, or `client.NAME` for a client group's
+    /// flows.
     namespace: &'a str,
-    /// Location; `*` for all locations together.
+    /// Location name, or `*` for all locations combined.
     location: &'a str,
-    /// Operation, or cost item for costs; `*` for all.
+    /// Operation, or line item for cost metrics. `*` means all.
     op: &'a str,
-    /// Name of the metric.
+    /// Metric name.
     metric: &'a str,
-    /// Name of the statistic.
+    /// Statistic name.
     stat: &'a str,
-    /// Unit: `1`, `s`, `1/s`, `B`, `B/s` or `USD`.
+    /// Unit: `1`, `s`, `1/s`, `B`, `B/s`, or `USD`.
     unit: &'a str,
-    /// The first variant.
+    /// Baseline variant.
     a: &'a str,
-    /// The other variant.
+    /// Variant being compared with the baseline.
     b: &'a str,
-    /// Value of the first variant.
+    /// Value for variant `a`.
     #[schemars(with = "Option<f64>")]
     value_a: f64,
-    /// Value of the other variant.
+    /// Value for variant `b`.
     #[schemars(with = "Option<f64>")]
     value_b: f64,
-    /// The second value minus the first.
+    /// `value_b` minus `value_a`.
     #[schemars(with = "Option<f64>")]
     difference: f64,
-    /// Lower bound of the 95% confidence interval of the difference.
+    /// Lower bound of the 95% confidence interval for the difference.
     ci_lo: Option<f64>,
-    /// Upper bound of the 95% confidence interval of the difference.
+    /// Upper bound of the 95% confidence interval for the difference.
     ci_hi: Option<f64>,
-    /// The verdict, as in `comparison.csv`: `b lower`, `b higher`, `no significant difference` or
+    /// Verdict, as in `comparison.csv`: `b lower`, `b higher`, `no significant difference`, or
     /// `identical`.
     verdict: &'static str,
-    /// The phase, as in `summary.csv`.
+    /// Phase that both values cover, as in `summary.csv`.
     phase: String,
 }
 
@@ -257,7 +261,7 @@ impl<'a> From<&'a MetricComparison> for DifferenceEntry<'a> {
     }
 }
 
-/// The JSON Schema (draft 7) of the results that `--format json` prints.
+/// JSON Schema (draft 7) for the `--format json` output.
 pub const RESULTS_SCHEMA: &str = include_str!("results.schema.json");
 
 /// Generates [`RESULTS_SCHEMA`].

@@ -1,4 +1,4 @@
-//! What a run changes in its scenario: the options that the library and the command share.
+//! Scenario overrides, shared by the library and the CLI so that both apply them the same way.
 
 use std::path::Path;
 
@@ -8,44 +8,45 @@ use edgelag_report::{seed_and_trial_flags, shell_quote};
 use edgelag_scenario::text::escape;
 use edgelag_scenario::{Scenario, SearchValue, Setting, Shortlist};
 
-/// The changes to a scenario. Each field holds the values of the option with its name.
+/// Overrides to apply when loading a scenario. Unless noted, each field mirrors the CLI flag of the
+/// same name.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Edits {
-    /// The presets or scenario files on which the workload runs.
+    /// Presets or scenario files to run the workload on.
     pub on: Vec<String>,
-    /// The replica locations.
+    /// Replica locations.
     pub regions: Vec<String>,
-    /// Assignments `key=value`.
+    /// Assignments in `key=value` form.
     pub set: Vec<String>,
-    /// Lists of values `key=value,value,…`.
+    /// Sweeps in `key=value,value,…` form.
     pub vary: Vec<String>,
     /// Thresholds, such as `stale_rate < 1%`.
     pub require: Vec<String>,
-    /// The metric or setting whose lowest value is sought.
+    /// Metric or setting to minimize.
     pub minimize: Option<String>,
-    /// The metric or setting whose highest value is sought.
+    /// Metric or setting to maximize.
     pub maximize: Option<String>,
-    /// The metrics to the top of the summary.
+    /// Metrics to show at the top of the summary.
     pub show: Vec<String>,
-    /// The simulated time of a trial, with its unit.
+    /// Simulated time per trial, including the unit.
     pub duration: Option<String>,
-    /// Whether invalid rows of traces are skipped.
+    /// Whether to skip invalid trace rows.
     pub skip_bad_rows: bool,
-    /// The seed of all random draws.
+    /// Random seed.
     pub seed: Option<u64>,
-    /// The number of trials of each case.
+    /// Trials per case.
     pub trials: Option<u32>,
-    /// The factor by which the budget of each case is scaled.
+    /// Multiplier for the per-case budget.
     pub effort: Option<String>,
-    /// The values of one step of a search. No option sets them.
+    /// Values to try in the current search step. This field has no CLI flag.
     pub search_values: Vec<SearchValue>,
-    /// The placements that a search has chosen as the cases. No option sets them.
+    /// Placements that a search selected to run as cases. This field has no CLI flag.
     pub shortlist: Shortlist,
 }
 
 impl Edits {
-    /// The settings for the loader. Each overrides those before it, so `--set` can change what
-    /// `--regions` has placed.
+    /// Converts the overrides to loader settings. Later settings take precedence, so `--set` can
+    /// adjust a placement made by `--regions`.
     pub fn settings(&self) -> Vec<Setting> {
         let mut settings = Vec::new();
         if !self.regions.is_empty() {
@@ -89,7 +90,7 @@ impl Edits {
         settings
     }
 
-    /// The same changes for a step of a search.
+    /// Returns a copy with `search_values` replaced, for loading one search step.
     #[must_use]
     pub(crate) fn with_search_values(&self, values: &[SearchValue]) -> Edits {
         Edits {
@@ -98,13 +99,14 @@ impl Edits {
         }
     }
 
-    /// The name of the results of the scenario `name`. Other cases than those of the file get
-    /// another name, so that their folder does not replace that of the scenario's own results.
+    /// Derives the output name from the scenario's `name`. `--on` and `--vary` change which cases
+    /// run, so they add a suffix to avoid overwriting the original scenario's output directory.
     pub fn results_name(&self, name: &str) -> String {
         let mut name = name.to_owned();
         match &self.on[..] {
             [] => {}
-            // A closer look at one system must not replace the comparison that led to it.
+            // Use a distinct name so that drilling into one system doesn't overwrite the
+            // multi-system comparison.
             [system] => {
                 let path = Path::new(system);
                 name.push_str("-on-");
@@ -118,8 +120,8 @@ impl Edits {
         name
     }
 
-    /// The command line `edgelag VERB ARGUMENTS …` that makes these changes, with the seed and the
-    /// number of trials of the loaded scenario.
+    /// Formats an `edgelag SUBCOMMAND ARGUMENTS …` command line that reproduces these overrides.
+    /// The seed and trial count come from the loaded `scenario`.
     pub fn command(&self, subcommand: &str, arguments: &[String], scenario: &Scenario) -> String {
         let mut words = vec!["edgelag".to_owned(), subcommand.to_owned()];
         words.extend(arguments.iter().map(|argument| quote(argument)));
@@ -154,7 +156,7 @@ impl Edits {
     }
 }
 
-/// Quotes a word for a shell, with its control characters escaped.
+/// Escapes control characters in `word`, then shell-quotes it.
 pub fn quote(word: &str) -> String {
     shell_quote(&escape(word))
 }

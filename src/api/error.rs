@@ -1,4 +1,4 @@
-//! Errors of the public interface.
+//! Error types for the public API.
 
 use thiserror::Error;
 
@@ -6,79 +6,79 @@ use edgelag_experiment::RunError;
 use edgelag_explain::WhyError;
 use edgelag_scenario::text::{Diagnostic, LoadError, SourceMap};
 
-/// An error from a run or query. Messages are plain text; those that quote the scenario have
-/// several lines.
+/// An error from running a scenario or querying its results. Messages are plain text, and span
+/// multiple lines when they quote the scenario.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[non_exhaustive]
 pub enum Error {
-    /// The scenario, an option that changes it, or a file that it names is invalid.
+    /// The scenario, an override, or a referenced file is invalid.
     #[error(transparent)]
     Scenario(ScenarioError),
-    /// A file that the scenario references cannot be stored with the results.
+    /// A referenced file couldn't be read for inclusion in the results.
     #[error("cannot read {name}: {reason}")]
     File {
-        /// The name that the scenario gives the file.
+        /// The file name as written in the scenario.
         name: String,
-        /// Why it cannot be read.
+        /// The underlying error message.
         reason: String,
     },
     /// No case has a value for the metric to minimize or maximize.
     #[error("no case has a value for the objective `{objective}`: {reason}")]
     Objective {
-        /// The objective as it is written.
+        /// The objective's source text.
         objective: String,
-        /// Why the first case has no value.
+        /// The reason the first case has no value.
         reason: String,
     },
-    /// No case can have a value for a threshold.
+    /// A threshold uses a metric that no case can produce.
     #[error("can't check `{threshold}`: {reason}")]
     Threshold {
-        /// The threshold as it is written.
+        /// The threshold's source text.
         threshold: String,
-        /// Why the first case has no value.
+        /// The reason the first case has no value.
         reason: String,
     },
-    /// A trial has exceeded a limit, such as `waiting` or `timers` of `[limits]`.
+    /// A trial exceeded a resource limit, such as `waiting` or `timers` under `[limits]`.
     #[error("{message}")]
     Overrun {
         /// The zero-based trial index.
         trial: u32,
-        /// The whole message, with the case, the time, the cause and a suggested fix.
+        /// The full message, including the case, time, cause, and a suggested fix.
         message: String,
     },
-    /// The progress callback stopped a run before its first trial ended, or
-    /// [`why`](crate::why()) before the fixes were tested.
+    /// The progress callback canceled before any trial completed, or before [`why`](crate::why())
+    /// finished testing fixes.
     #[error("stopped before any results were available")]
     Stopped,
-    /// The text passed to [`Results::get`](crate::Results::get) selects no metric.
+    /// The string passed to [`Results::get`](crate::Results::get) isn't a valid metric selector.
     #[error("{0}")]
     InvalidMetric(String),
-    /// No estimate matches a query.
+    /// A query matched no estimates.
     #[error("the results have no estimate of `{metric}`{}", no_estimate_reason(.unmet))]
     NoEstimate {
-        /// The name of the metric.
+        /// The metric name.
         metric: &'static str,
-        /// The filter that matched nothing, such as "the location `SIN`"; `None` if the results
-        /// lack the metric altogether.
+        /// The filter that matched nothing, such as "the location `SIN`", or `None` if the results
+        /// don't include the metric at all.
         unmet: Option<String>,
     },
-    /// Several estimates match a query.
+    /// A query for a single estimate matched more than one.
     #[error(
         "{count} estimates of `{metric}` match; select one with `{}`",
         .methods.join("` and `")
     )]
     SeveralEstimates {
-        /// The name of the metric.
+        /// The metric name.
         metric: &'static str,
-        /// How many estimates match.
+        /// The number of matches.
         count: usize,
-        /// The methods of [`Query`](crate::Query) that select one of them.
+        /// The [`Query`](crate::Query) methods to call to narrow it to one match.
         methods: Vec<&'static str>,
     },
     /// The [`why`](crate::why()) query failed.
     #[error(transparent)]
     Why(#[from] WhyError),
-    /// The operating system failed to start threads.
+    /// The OS failed to spawn worker threads.
     #[error("cannot start threads: {reason}")]
     Threads {
         /// The OS error message.
@@ -94,24 +94,25 @@ fn no_estimate_reason(unmet: &Option<String>) -> String {
     }
 }
 
-/// All errors found in a scenario. Displays each with its source lines.
+/// All errors found while loading a scenario. The `Display` output includes a source snippet for
+/// each.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("{rendered}")]
 pub struct ScenarioError {
-    /// The errors; at least one.
+    /// The individual errors. Never empty.
     pub diagnostics: Vec<ScenarioDiagnostic>,
     rendered: String,
 }
 
-/// One error in a scenario.
+/// A single scenario error and its source position.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct ScenarioDiagnostic {
-    /// What is wrong, in one line.
+    /// A one-line description of the problem.
     pub message: String,
-    /// How to fix it; may be empty.
+    /// Suggested fixes, if any.
     pub help: Vec<String>,
-    /// The source of the error: a file name, `preset:NAME`, or an option such as `--set`.
+    /// The input that contains the error: a file name, `preset:NAME`, or a flag such as `--set`.
     pub source: String,
     /// The line number, starting at 1.
     pub line: usize,

@@ -1,4 +1,4 @@
-//! Estimates as users of the library get them.
+//! The public representation of a metric estimate.
 
 use std::fmt;
 
@@ -10,48 +10,50 @@ use edgelag_model::case::MetricKey;
 use edgelag_report::format_estimate;
 use edgelag_stats as stats;
 
-/// One estimate over all trials, a row of `summary.csv`.
+/// A metric estimate aggregated over all trials. Corresponds to a row in `summary.csv`.
 ///
-/// It prints with its unit and interval, such as `12.3 ms (11.9–12.7 ms)`.
+/// The text form includes the unit and confidence interval, as in `12.3 ms (11.9–12.7 ms)`.
 #[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Estimate {
-    /// Sweep point or variant; empty if there is only one.
+    /// Sweep point or variant. Empty if the scenario has a single case.
     pub case: String,
-    /// Namespace; `*` for all namespaces together; `client.NAME` for the flows of a client.
+    /// Namespace name, `*` for all namespaces combined, or `client.NAME` for a client group's
+    /// flows.
     pub namespace: String,
-    /// Location; `*` for all locations together.
+    /// Location name, or `*` for all locations combined.
     pub location: String,
-    /// Operation, or cost item for costs; `*` for all.
+    /// Operation, or line item for cost metrics. `*` means all.
     pub op: &'static str,
-    /// Name of the metric.
+    /// Metric name.
     pub metric: &'static str,
-    /// Name of the statistic.
+    /// Statistic name.
     pub stat: &'static str,
-    /// Unit: `1`, `s`, `1/s`, `B`, `B/s` or `USD`.
+    /// Unit: `1`, `s`, `1/s`, `B`, `B/s`, or `USD`.
     pub unit: &'static str,
-    /// Value.
+    /// Point estimate.
     #[schemars(with = "Option<f64>")]
     pub value: f64,
     /// Lower bound of the 95% confidence interval.
     pub ci_lo: Option<f64>,
     /// Upper bound of the 95% confidence interval.
     pub ci_hi: Option<f64>,
-    /// Number of trials behind it.
+    /// Number of trials used for the estimate.
     pub trials: u32,
-    /// Number of operations, writes or other items behind it; in a sampled run, those that the
-    /// sample stands for.
+    /// Number of observations, such as operations or writes. Sampled runs report the count that the
+    /// sample represents.
     pub n: u64,
-    /// `before`, `during`, `recovery`, `after`, or `busiest_hour`; `during:NAME` or `recovery:NAME`
-    /// for one of several incidents; `*` for a value that has no phase.
+    /// Phase that the value covers: `before`, `during`, `recovery`, `after`, or `busiest_hour`.
+    /// With multiple incidents, `during:NAME` and `recovery:NAME` identify a specific one. `*`
+    /// means no phase applies.
     pub phase: String,
-    /// The typed form of `op`, `metric` and `stat`, which selects the format.
+    /// Typed equivalent of `op`, `metric`, and `stat`. `Display` uses it to format the value.
     #[serde(skip)]
     measure: MetricKey,
 }
 
 impl Estimate {
-    /// The 95% confidence interval; `None` if it cannot be computed.
+    /// Returns the 95% confidence interval as `(low, high)`, or `None` if it can't be computed.
     pub fn interval(&self) -> Option<(f64, f64)> {
         self.ci_lo.zip(self.ci_hi)
     }

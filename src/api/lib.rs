@@ -1,4 +1,9 @@
-//! The public interface of the library.
+//! The library API for running scenarios and querying their results, re-exported by the `edgelag`
+//! crate.
+//!
+//! `run` takes a scenario and `Options` and returns `Results`, which you read through a `Query`.
+//! `why` explains a stale read and returns a `Diagnosis`. Start reading at `run.rs`, then follow it
+//! into `pipeline`, which the CLI also uses.
 
 #![warn(missing_docs)]
 

@@ -1,4 +1,4 @@
-//! How a scenario is run.
+//! A builder for configuring a run.
 
 use std::collections::BTreeMap;
 use std::num::NonZero;
@@ -34,13 +34,13 @@ pub struct Options<'a> {
 }
 
 impl<'a> Options<'a> {
-    /// The scenario as it is written, on all cores.
+    /// Creates the default options, which run the scenario unmodified on all cores.
     pub fn new() -> Options<'a> {
         Options::default()
     }
 
-    /// Names the scenario in tables and error messages: `quickstart` for `quickstart.toml`. The
-    /// default is `scenario`.
+    /// Sets the scenario name used in tables and error messages, such as `quickstart` for
+    /// `quickstart.toml`. Defaults to `scenario`.
     #[must_use]
     pub fn name(mut self, name: impl Into<String>) -> Self {
         self.name = Some(name.into());
@@ -54,8 +54,8 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Puts every system's replicas in these locations, with the leader in the first. The
-    /// [warnings](crate::Results::warnings) name the systems that do not fit there.
+    /// Places every system's replicas in `regions`, with the leader in the first. Systems that
+    /// don't support this placement are listed in the [warnings](crate::Results::warnings).
     #[must_use]
     pub fn regions(mut self, regions: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.edits
@@ -64,24 +64,25 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Tries several values of a key, such as `ttl=5s,30s,60s`. Several calls try all combinations.
+    /// Sweeps a key over a list of values, such as `ttl=5s,30s,60s`. Multiple calls sweep the
+    /// Cartesian product.
     #[must_use]
     pub fn vary(mut self, values: impl Into<String>) -> Self {
         self.edits.vary.push(values.into());
         self
     }
 
-    /// Adds a threshold, such as `staleness.max < 5s`. Can be called several times. The scenario's
-    /// own thresholds still apply.
+    /// Adds a threshold, such as `staleness.max < 5s`, on top of any that the scenario defines. May
+    /// be called repeatedly.
     #[must_use]
     pub fn require(mut self, threshold: impl Into<String>) -> Self {
         self.edits.require.push(threshold.into());
         self
     }
 
-    /// Chooses the passing case with the lowest value of a metric, such as `cost`, or
-    /// [solves](crate::Results::solved) for a setting, such as `concurrency`. Replaces any other
-    /// objective.
+    /// Sets the objective to minimize, replacing any existing objective. Given a metric such as
+    /// `cost`, the run picks the passing case with the lowest value. Given a setting such as
+    /// `concurrency`, it [solves](crate::Results::solved) for the lowest value that passes.
     #[must_use]
     pub fn minimize(mut self, metric: impl Into<String>) -> Self {
         self.edits.minimize = Some(metric.into());
@@ -89,8 +90,8 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Like [`Options::minimize`], but for the highest value of a metric or a setting, such as
-    /// `hit_ratio`, `ttl` or `traffic`.
+    /// Sets a metric or setting to maximize, such as `hit_ratio`, `ttl`, or `traffic`. See
+    /// [`Options::minimize`] for details.
     #[must_use]
     pub fn maximize(mut self, metric: impl Into<String>) -> Self {
         self.edits.maximize = Some(metric.into());
@@ -98,36 +99,36 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Adds a metric to the top of the summary, such as `staleness.p99`.
+    /// Shows a metric, such as `staleness.p99`, at the top of the summary.
     #[must_use]
     pub fn show(mut self, metric: impl Into<String>) -> Self {
         self.edits.show.push(metric.into());
         self
     }
 
-    /// Changes a key of the scenario, such as `ttl=30s`. You can shorten a key to any unique
-    /// suffix. Can be called several times.
+    /// Overrides a scenario key, as in `ttl=30s`. Keys can be abbreviated to any unique suffix. May
+    /// be called repeatedly.
     #[must_use]
     pub fn set(mut self, edit: impl Into<String>) -> Self {
         self.edits.set.push(edit.into());
         self
     }
 
-    /// Sets the simulated time of each trial, such as `10min`.
+    /// Sets the simulated time per trial, such as `10min`.
     #[must_use]
     pub fn duration(mut self, time: impl Into<String>) -> Self {
         self.edits.duration = Some(time.into());
         self
     }
 
-    /// Fixes the number of trials, which edgelag otherwise chooses.
+    /// Sets a fixed trial count. By default, edgelag chooses the count adaptively.
     #[must_use]
     pub fn trials(mut self, trials: u32) -> Self {
         self.edits.trials = Some(trials);
         self
     }
 
-    /// Multiplies the budget, which is about 20 CPU seconds per case. It must be greater than 0.
+    /// Scales the default budget of about 20 CPU seconds per case. `factor` must be positive.
     #[must_use]
     pub fn effort(mut self, factor: f64) -> Self {
         self.edits.effort = Some(factor.to_string());
@@ -141,21 +142,23 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Limits the number of threads. Results do not depend on it.
+    /// Sets the maximum thread count. This doesn't affect the results.
     #[must_use]
     pub fn threads(mut self, threads: usize) -> Self {
         self.threads = Some(threads);
         self
     }
 
-    /// Provides a file that the scenario references, such as a trace. Can be called several times.
+    /// Supplies the contents of a file that the scenario references, such as a trace. Call it once
+    /// per file.
     #[must_use]
     pub fn file(mut self, name: impl Into<String>, content: impl Into<Vec<u8>>) -> Self {
         self.files.insert(name.into(), content.into());
         self
     }
 
-    /// Reads all other files that the scenario references. Without this, no file is read.
+    /// Sets a callback that loads any referenced file not supplied through `file`. The library
+    /// never reads from disk on its own.
     ///
     /// ```
     /// # use edgelag_api::Options;
@@ -170,7 +173,7 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Adds a custom replication policy. A namespace uses it with
+    /// Registers a custom replication policy, which namespaces can select with
     /// `replication.custom = "NAME"`.
     #[must_use]
     pub fn policy(
@@ -191,7 +194,7 @@ impl<'a> Options<'a> {
         self
     }
 
-    /// Adds a PNG of each chart to the result files. Requires the `png` feature.
+    /// Sets whether the output files include a PNG of each chart. Requires the `png` feature.
     #[must_use]
     pub fn png(mut self, png: bool) -> Self {
         self.png = png;
@@ -202,7 +205,7 @@ impl<'a> Options<'a> {
         self.name.as_deref().unwrap_or("scenario")
     }
 
-    /// What messages and commands call the text of the scenario.
+    /// Returns the scenario file name to show in diagnostics and command lines.
     pub(super) fn file_name(&self) -> String {
         format!("{}.toml", self.scenario_name())
     }
@@ -217,7 +220,7 @@ impl<'a> Options<'a> {
         }
     }
 
-    /// Returns whether to continue.
+    /// Invokes the progress callback, if any. Returns `false` if the run should stop.
     pub(super) fn report_progress(&self, fraction: f64) -> bool {
         self.progress
             .as_ref()
@@ -236,7 +239,7 @@ impl<'a> Options<'a> {
             .map_err(|error| error.to_string())
     }
 
-    /// The command that gives the same results.
+    /// Formats the equivalent `edgelag run` command line.
     pub(super) fn command(&self, scenario: &Scenario) -> String {
         self.edits.command("run", &[self.file_name()], scenario)
     }

@@ -1,4 +1,4 @@
-//! Selects estimates from results, and explains why a selection has none or several.
+//! Looks up estimates by metric and filters, with actionable errors for empty or ambiguous matches.
 
 use std::fmt;
 
@@ -11,17 +11,18 @@ use crate::error::Error;
 use crate::estimate::Estimate;
 use crate::{CostPart, Metric, Op, Stage, Stat};
 
-/// A query for estimates of one metric.
+/// A builder that selects estimates for one metric.
 ///
-/// It finds the same values as a threshold does. By default, it selects the metric's first
-/// statistic for all locations combined, in the worst namespace and the worst phase. It has one
-/// estimate per case and operation, unless it names them.
+/// Queries resolve values the same way thresholds do. By default, a query selects the metric's
+/// default statistic for all locations combined, in the worst namespace and phase. It yields one
+/// estimate per case and operation unless you filter on those.
 #[derive(Clone)]
 #[must_use]
 pub struct Query<'r> {
     cases: &'r [Case],
     summary: &'r Summary,
-    /// Its operation and statistic are placeholders for `op` and `stat`.
+    /// The metric and its scope filters. `op` and `stat` override the placeholder operation and
+    /// statistic stored here.
     selector: MetricSelector,
     op: Option<OpLabel>,
     stat: Option<Stat>,
@@ -42,7 +43,7 @@ impl<'r> Query<'r> {
         }
     }
 
-    /// Selects one location by its name, such as `FRA`, instead of all together.
+    /// Selects a single location, such as `FRA`, instead of the aggregate over all locations.
     pub fn at(mut self, location: impl Into<String>) -> Self {
         self.selector.locations = match location.into() {
             each if each == EACH_LOCATION => LocationFilter::Each,
@@ -51,45 +52,45 @@ impl<'r> Query<'r> {
         self
     }
 
-    /// Selects one kind of operation, such as the reads of [`Metric::Latency`].
+    /// Selects an operation type, for example to restrict [`Metric::Latency`] to reads.
     pub fn op(mut self, op: Op) -> Self {
         self.op = Some(OpLabel::Op(op));
         self
     }
 
-    /// Selects a part of [`Metric::Cost`].
+    /// Selects one line item of [`Metric::Cost`].
     pub fn part(mut self, part: CostPart) -> Self {
         self.op = Some(OpLabel::Cost(part));
         self
     }
 
-    /// Selects a statistic, such as [`Stat::P99`], instead of the metric's first one.
+    /// Selects a statistic, such as [`Stat::P99`], instead of the metric's default.
     pub fn stat(mut self, stat: Stat) -> Self {
         self.stat = Some(stat);
         self
     }
 
-    /// Selects a namespace by its name in the scenario: `kv` for `[namespace.kv]`.
+    /// Selects a namespace by name, such as `kv` for `[namespace.kv]`.
     pub fn in_namespace(mut self, namespace: impl Into<String>) -> Self {
         self.selector.namespace = Some(namespace.into());
         self
     }
 
-    /// Selects the flows of a client by its name in the scenario: `visitors` for
-    /// `[client.visitors]`. Flow metrics, such as [`Metric::FlowFailures`], have no namespace.
+    /// Selects a client group's flows, such as `visitors` for `[client.visitors]`. Use this for
+    /// flow metrics like [`Metric::FlowFailures`], which don't belong to a namespace.
     pub fn of_client(mut self, client: &str) -> Self {
         self.selector.flow = Some(client.to_owned());
         self
     }
 
-    /// Selects a case: a point of a sweep or a variant, by a name that
-    /// [`Results::cases`](crate::Results::cases) lists.
+    /// Selects a sweep point or variant by name. [`Results::cases`](crate::Results::cases) lists
+    /// the valid names.
     pub fn in_case(mut self, case: impl Into<String>) -> Self {
         self.case = Some(case.into());
         self
     }
 
-    /// Selects a phase of all incidents combined, instead of the worst phase.
+    /// Selects a phase, aggregated over all incidents. The default is the worst phase.
     ///
     /// ```
     /// # use edgelag_api::{Error, Estimate, Metric, Op, Results, Stage};
@@ -102,8 +103,8 @@ impl<'r> Query<'r> {
         self
     }
 
-    /// Selects the time during one incident or its recovery, by its name in the scenario:
-    /// `cable` for `[fault.cable]`.
+    /// Selects the `during` or `recovery` phase of a single incident, such as `cable` for
+    /// `[fault.cable]`.
     pub fn phase_of(mut self, stage: Stage, incident: impl Into<String>) -> Self {
         self.selector.period = TimeFilter::Phase(Phase {
             incident: Some(incident.into()),
@@ -112,10 +113,11 @@ impl<'r> Query<'r> {
         self
     }
 
-    /// The one estimate that matches.
+    /// Returns the only matching estimate.
     ///
     /// # Errors
-    /// No estimate matches, or several do. The message says what to change.
+    /// Fails unless exactly one estimate matches. The error message explains how to adjust the
+    /// query.
     pub fn estimate(&self) -> Result<Estimate, Error> {
         match &self.estimates()[..] {
             [only] => Ok(only.clone()),
@@ -124,7 +126,7 @@ impl<'r> Query<'r> {
         }
     }
 
-    /// All estimates that match, by case and then by operation.
+    /// Returns all matching estimates, ordered by case and then by operation.
     pub fn estimates(&self) -> Vec<Estimate> {
         let mut estimates = Vec::new();
         for case in self.cases {
@@ -154,7 +156,8 @@ impl<'r> Query<'r> {
             .map_or_else(|| key.row_keys(), |op| vec![key.with_op(op)])
     }
 
-    /// Names the first filter that matches nothing by itself.
+    /// Builds the error for an empty result. Retries each filter in isolation and blames the first
+    /// one that matches nothing.
     fn no_match_error(&self) -> Error {
         let metric = self.selector.metric.name;
         let base_query = || Query::new(self.cases, self.summary, metric);
@@ -249,7 +252,8 @@ impl fmt::Debug for Query<'_> {
     }
 }
 
-/// Finds the value that a threshold on `selector` would check.
+/// Returns the estimate that a threshold on `selector` would check, or `None` if `case` has no such
+/// value.
 pub(crate) fn look_up(
     case: &Case,
     summary: &Summary,

@@ -1,4 +1,4 @@
-//! Results of a run.
+//! Access to a run's estimates, verdicts, and output files.
 
 use std::fmt;
 use std::sync::OnceLock;
@@ -18,9 +18,9 @@ use crate::query::{Query, look_up};
 use crate::threshold_check::ThresholdCheck;
 use crate::{Metric, Status};
 
-/// Results of a run: estimates with confidence intervals, threshold checks, and output files.
+/// The results of a run: estimates with confidence intervals, threshold checks, and output files.
 ///
-/// They serialize to what `edgelag run --format json` prints.
+/// Serializing this type produces the same document as `edgelag run --format json`.
 pub struct Results {
     name: String,
     command: String,
@@ -29,7 +29,7 @@ pub struct Results {
     output: RunOutput,
     /// The files that the scenario references.
     inputs: Vec<ScenarioInput>,
-    /// Created on first use.
+    /// Output files, rendered lazily.
     files: OnceLock<Vec<ResultFile>>,
 }
 
@@ -51,7 +51,8 @@ impl Results {
         }
     }
 
-    /// The comparison of `why`, which no command of `run` repeats.
+    /// Wraps the fix comparison from `why`. `command` stays empty because no `edgelag run`
+    /// invocation reproduces it.
     pub(super) fn for_fixes(scenario: Scenario, output: RunOutput) -> Results {
         Results {
             name: "fixes".to_owned(),
@@ -76,11 +77,11 @@ impl Results {
         Query::new(&self.scenario.cases, self.summary(), metric)
     }
 
-    /// Looks up a metric as a threshold names it, such as `write.p99` or
-    /// `stale_rate{location="FRA"}`. Returns one estimate for each case that has a value.
+    /// Looks up a metric using threshold syntax, such as `write.p99` or
+    /// `stale_rate{location="FRA"}`. Returns one estimate per case, skipping cases with no value.
     ///
     /// # Errors
-    /// If `metric` is malformed, or names something that a case lacks.
+    /// Fails if `metric` is malformed or refers to something that one of the cases doesn't define.
     pub fn get(&self, metric: &str) -> Result<Vec<Estimate>, Error> {
         let mut estimates = Vec::new();
         for case in &self.scenario.cases {
@@ -90,51 +91,53 @@ impl Results {
         Ok(estimates)
     }
 
-    /// All estimates, in the order of `summary.csv`.
+    /// Iterates over all estimates in `summary.csv` order.
     pub fn estimates(&self) -> impl Iterator<Item = Estimate> + '_ {
         self.summary().reported_rows().map(Estimate::from)
     }
 
-    /// The case names: sweep points or variants. A single case has an empty name.
+    /// Iterates over the case names, one per sweep point or variant. A single-case scenario yields
+    /// one empty name.
     pub fn cases(&self) -> impl Iterator<Item = &str> {
         self.scenario.cases.iter().map(|case| case.label.as_str())
     }
 
-    /// The check of each threshold in each case, in the order of `thresholds.csv`.
+    /// Iterates over the checks for every threshold and case, in `thresholds.csv` order.
     pub fn thresholds(&self) -> impl Iterator<Item = ThresholdCheck> + '_ {
         ThresholdCheck::all(&self.output.results)
     }
 
-    /// The overall threshold status, matching the exit code of `edgelag run`; `None` without
-    /// thresholds.
+    /// Returns the overall verdict, or `None` if there are no thresholds. The verdict matches the
+    /// `edgelag run` exit code.
     pub fn status(&self) -> Option<Status> {
         self.output.results.decide(&self.scenario).verdict
     }
 
-    /// If the objective is a setting: its value for each system, variant or point of a sweep.
+    /// Returns the search result for each system, variant, or sweep point. The list is empty unless
+    /// the objective is a setting.
     pub fn solved(&self) -> Vec<SolvedValue> {
         self.output.results.decide(&self.scenario).solved_values()
     }
 
-    /// Warnings and notes about the scenario, such as a warm-up that is too short.
+    /// Returns warnings and notes about the scenario, such as an insufficient warm-up.
     pub fn warnings(&self) -> Vec<String> {
         [self.scenario.warnings(), self.scenario.notes.clone()].concat()
     }
 
-    /// Whether the run was stopped before all trials ended.
+    /// Returns `true` if the run was stopped before all trials completed.
     pub fn is_partial(&self) -> bool {
         self.output.is_partial
     }
 
-    /// The content of a file that the command writes: `summary.csv`, `latency.csv`,
-    /// `report.html`, `run.json`, …
+    /// Returns the contents of the named output file, such as `summary.csv`, `latency.csv`,
+    /// `report.html`, or `run.json`.
     pub fn file(&self, name: &str) -> Option<&[u8]> {
         self.files()
             .find(|(file_name, _)| *file_name == name)
             .map(|(_, content)| content)
     }
 
-    /// All files that the command writes, by name.
+    /// Iterates over every file the CLI would write, as `(name, contents)` pairs.
     pub fn files(&self) -> impl Iterator<Item = (&str, &[u8])> {
         let files = self.files.get_or_init(|| {
             let (mut files, manifest) =
@@ -147,19 +150,19 @@ impl Results {
             .map(|(name, content)| (name.as_str(), content.as_slice()))
     }
 
-    /// The charts of the report, in its order. `decision` must be [`Bundle::decision`].
+    /// Builds the report's charts in display order. `decision` must come from [`Bundle::decision`].
     #[doc(hidden)]
     pub fn charts(&self, decision: &Decision) -> Vec<Chart> {
         self.with_bundle(|bundle| self.output.narrative.visuals(bundle, decision).charts)
     }
 
-    /// All estimates.
+    /// Returns the underlying table of estimates.
     #[doc(hidden)]
     pub fn summary(&self) -> &Summary {
         &self.output.results.summary
     }
 
-    /// Applies a function to the data behind the summary, the charts and the files.
+    /// Calls `apply` with the data used to render the summary, charts, and output files.
     #[doc(hidden)]
     pub fn with_bundle<T>(&self, apply: impl FnOnce(&Bundle) -> T) -> T {
         apply(&Bundle {

@@ -1,4 +1,4 @@
-//! Runs a scenario from its text.
+//! The library entry point for loading and running a scenario.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -15,15 +15,15 @@ use crate::options::Options;
 use crate::pipeline::{MemoryStore, MemoryTrials, Pipeline, ResultDetail};
 use crate::results::Results;
 
-/// Runs the scenario in `text`, as `edgelag run` does.
+/// Runs the TOML scenario in `text`. This is the library equivalent of `edgelag run`.
 ///
-/// This includes all points of a `[sweep]` and all variants. Unless the scenario fixes `trials`,
-/// each case runs until its result is clear or its budget is spent. Results depend on the scenario,
-/// the options and the seed only, not on the number of threads.
+/// The run covers every variant and `[sweep]` point. Unless the scenario sets `trials`, each case
+/// runs until its result is conclusive or its budget is exhausted. Results are deterministic for a
+/// given scenario, options, and seed, regardless of thread count.
 ///
 /// # Errors
-/// The scenario is invalid, a trial exceeds its limits, or the run stops before its first trial
-/// ends.
+/// Fails if the scenario is invalid, a trial exceeds its limits, or the run is canceled before any
+/// trial completes.
 pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
     let LoadedScenario { scenario, inputs } = load(text, options)?;
 
@@ -58,13 +58,14 @@ pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
     ))
 }
 
-/// A scenario, and what `run.json` stores of the files that it names.
+/// A parsed scenario, plus the input file records to store in `run.json`.
 pub(crate) struct LoadedScenario {
     pub(crate) scenario: Scenario,
     pub(crate) inputs: Vec<ScenarioInput>,
 }
 
-/// Loads a scenario with the edits, files and policies of the options.
+/// Loads a scenario using the overrides, files, and policies in `options`, and records the input
+/// files it opens.
 pub(crate) fn load(text: &str, options: &Options) -> Result<LoadedScenario, Error> {
     let opened_files: RefCell<BTreeMap<String, SourceFile>> = RefCell::default();
     let open = |name: &str| {
@@ -78,7 +79,7 @@ pub(crate) fn load(text: &str, options: &Options) -> Result<LoadedScenario, Erro
 
     let mut inputs = Vec::new();
     for (name, file) in opened_files.into_inner() {
-        // Other scenarios are part of the merged text.
+        // Referenced scenario files are already inlined in the merged scenario.
         if is_scenario_file(&name) {
             continue;
         }
@@ -112,25 +113,25 @@ fn load_scenario(
     )?)
 }
 
-/// Reports progress from all threads to the caller's function.
+/// Aggregates progress across worker threads and forwards it to the user's callback.
 pub(crate) struct ProgressReporter<'a> {
     options: &'a Options<'a>,
-    /// The most trials that the run can have.
+    /// The trial count that corresponds to 100% progress. The run may finish sooner.
     total_trials: f64,
     state: Mutex<ProgressState>,
 }
 
 #[derive(Default)]
 struct ProgressState {
-    /// The number of finished trials, with fractions.
+    /// Trials completed so far, including partial progress on running trials.
     completed_trials: f64,
-    /// Whether the caller has stopped the run. Its function is then not called again.
+    /// Set once the callback returns `false`, after which it's never called again.
     is_stopped: bool,
 }
 
 impl<'a> ProgressReporter<'a> {
     fn new(options: &'a Options<'a>, scenario: &Scenario) -> ProgressReporter<'a> {
-        /// The values that a search usually tries.
+        /// Typical number of steps in a search.
         const SEARCH_STEPS: f64 = 10.0;
 
         let steps = scenario.search.as_ref().map_or(1.0, |_| SEARCH_STEPS);
@@ -146,7 +147,7 @@ impl<'a> ProgressReporter<'a> {
         }
     }
 
-    /// Adds a fraction of a trial; returns whether to continue.
+    /// Advances progress by `fraction` of a trial. Returns `false` if the run should stop.
     pub(crate) fn advance(&self, fraction: f64) -> bool {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.completed_trials += fraction;

@@ -1,4 +1,4 @@
-//! Checks of thresholds as users of the library get them.
+//! The public representation of a threshold check.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -6,54 +6,56 @@ use serde::Serialize;
 use edgelag_experiment::{Assessment, Check, MetricValue, Status};
 use edgelag_model::case::Unit;
 
-/// The result of one threshold for one case, as in `thresholds.csv`. Reports the worst namespace or
-/// location.
+/// The result of checking one case against one threshold, as in `thresholds.csv`. The value comes
+/// from the worst namespace or location.
 #[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ThresholdCheck {
-    /// Sweep point or variant; empty if there is only one.
+    /// Sweep point or variant. Empty if the scenario has a single case.
     pub case: String,
-    /// The threshold as written. `error_rate < 1%` has two checks: for reads and for writes.
+    /// The threshold as written. `error_rate < 1%` produces two checks, one for reads and one for
+    /// writes.
     pub threshold: String,
-    /// Name of the metric in thresholds, such as `read.p99`.
+    /// Metric name in threshold syntax, such as `read.p99`.
     pub metric: String,
     /// Human-readable metric name, such as `read p99`.
     pub label: String,
-    /// Namespace of the value, or `client.NAME` for flows; `None` for all together, or without a
-    /// value.
+    /// Namespace where the value was measured, or `client.NAME` for flows. `None` if the value is
+    /// missing or covers all namespaces.
     pub namespace: Option<String>,
-    /// Location of the value; `None` for all together, or without a value.
+    /// Location where the value was measured. `None` if the value is missing or covers all
+    /// locations.
     pub location: Option<String>,
-    /// Time that the value covers, such as `during`; `None` for the whole run.
+    /// Phase that the value covers, such as `during`. `None` for the whole run.
     pub phase: Option<String>,
-    /// The value of the metric; `None` if the case has none.
+    /// Estimated value, or `None` if unavailable for this case.
     pub value: Option<f64>,
-    /// Whether the value is only a lower bound, because the run was too short.
+    /// True if the value is only a lower bound because the run was too short (right-censoring).
     pub is_at_least: bool,
-    /// Unit of the value and the limit: `1`, `s`, `1/s`, `B`, `B/s` or `USD`.
+    /// Unit for `value` and `limit`: `1`, `s`, `1/s`, `B`, `B/s`, or `USD`.
     pub unit: &'static str,
-    /// Whether the value is a ratio, from 0 to 1.
+    /// True if the value is a ratio between 0 and 1.
     pub is_share: bool,
     /// Lower bound of the 95% confidence interval.
     pub ci_lo: Option<f64>,
     /// Upper bound of the 95% confidence interval.
     pub ci_hi: Option<f64>,
-    /// How the value must compare with the limit: `<`, `<=`, `>`, `>=` or `==`.
+    /// Comparison operator: `<`, `<=`, `>`, `>=`, or `==`.
     pub operator: &'static str,
-    /// Limit of the metric.
+    /// Limit that the value is checked against.
     pub limit: f64,
-    /// Whether the case passes the threshold.
+    /// Verdict for this check.
     pub status: Status,
-    /// Why the value alone does not determine the status: `too_few_samples`, `not_guaranteed`,
-    /// `not_simulated`, `no_price`, `untested`, `no_responses`, `overloaded`, or `not_allowed` if
-    /// the case exceeds a limit of its system.
+    /// Reason for a status that doesn't follow from the value alone: `too_few_samples`,
+    /// `not_guaranteed`, `not_simulated`, `no_price`, `untested`, `no_responses`, `overloaded`, or
+    /// `not_allowed` (the case exceeds a system limit).
     pub reason: Option<&'static str>,
-    /// Number of trials behind the value.
+    /// Number of trials used for the estimate.
     pub trials: u32,
 }
 
 impl ThresholdCheck {
-    /// The checks of all thresholds, case by case.
+    /// Iterates over all threshold checks, grouped by case.
     pub(crate) fn all(
         results: &edgelag_experiment::ExperimentResults,
     ) -> impl Iterator<Item = ThresholdCheck> {

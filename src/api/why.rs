@@ -1,4 +1,4 @@
-//! Explains a stale read or a failed flow, and tests fixes.
+//! The library entry point for diagnosing stale reads and failed flows.
 
 use edgelag_explain::{Explainer, RenderedNarrative, TestedFix, WhyQuery};
 
@@ -8,32 +8,33 @@ use crate::options::Options;
 use crate::results::Results;
 use crate::run::{ProgressReporter, load};
 
-/// The cause of stale reads or failed flows, with fixes. Displays like `edgelag why`.
+/// A root-cause analysis of stale reads or failed flows, with tested fixes. The `Display` output
+/// matches `edgelag why`.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Diagnosis {
-    /// What led to each explained stale read, failed flow, or lost update.
+    /// The events leading up to each selected stale read, failed flow, or lost update.
     pub stories: Vec<RenderedNarrative>,
-    /// The tested fixes: the best one first, then the others that pass.
+    /// Tested fixes, starting with the best, followed by any others that pass.
     pub fixes: Vec<TestedFix>,
-    /// All metrics with each fix. The cases are `no change` and the names of the fixes. `None` if
-    /// there is nothing to fix, or the system allows no fix.
+    /// Full results for the fix comparison, with a `no change` baseline and one case named after
+    /// each fix. `None` if nothing needs fixing or the system supports no fix.
     pub results: Option<Results>,
     text: String,
     json: String,
 }
 
-/// Explains the stale read that `query` selects in the scenario `text`, and compares the fixes for
-/// its namespace, as `edgelag why` does. If flows fail and `query` selects no reads, it does so for
-/// a failed flow.
+/// Explains the stale read selected by `query` in the scenario `text`, and compares candidate fixes
+/// for its namespace. This is the library equivalent of `edgelag why`. If `query` selects no reads
+/// and flows are failing, it explains a failed flow instead.
 ///
-/// All fixes share the budget of a few runs. Results do not depend on the number of threads.
+/// The fixes share one budget, worth a few ordinary runs. Thread count doesn't affect the results.
 ///
 /// See the crate-level documentation for an example.
 ///
 /// # Errors
-/// The scenario is invalid, the query selects something that it lacks, a trial exceeds its limits,
-/// or the progress callback stops the work.
+/// Fails if the scenario is invalid, `query` refers to something that isn't in the scenario, a
+/// trial exceeds its limits, or the progress callback cancels.
 pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis, Error> {
     let scenario = load(text, options)?.scenario;
     let explainer = Explainer::record(&scenario, options.scenario_name(), query)?;
@@ -73,12 +74,12 @@ pub fn why(text: &str, query: &WhyQuery, options: &Options) -> Result<Diagnosis,
 }
 
 impl Diagnosis {
-    /// The fix that [`TestedFix::is_best`], if there is one.
+    /// Returns the recommended fix, if any. See [`TestedFix::is_best`].
     pub fn best(&self) -> Option<&TestedFix> {
         self.fixes.iter().find(|fix| fix.is_best)
     }
 
-    /// The output of `edgelag why --format json`.
+    /// Returns the diagnosis as JSON, matching `edgelag why --format json`.
     pub fn json(&self) -> &str {
         &self.json
     }

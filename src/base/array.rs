@@ -1,13 +1,12 @@
-//! Serializes arrays of any length as lists, for `#[serde(with = "array")]`. Serde itself supports
-//! at most 32 elements.
+//! Works around serde's 32-element limit on arrays. Use with `#[serde(with = "array")]`.
 
 use serde::de::{Deserialize, Deserializer, Error};
 use serde::ser::{Serialize, Serializer};
 
-/// Serializes an array as a list.
+/// Serializes an array as a sequence.
 ///
 /// # Errors
-/// Errors of the serializer.
+/// Propagates serializer errors.
 pub fn serialize<S: Serializer, T: Serialize, const N: usize>(
     array: &[T; N],
     serializer: S,
@@ -15,10 +14,10 @@ pub fn serialize<S: Serializer, T: Serialize, const N: usize>(
     array.as_slice().serialize(serializer)
 }
 
-/// Deserializes a list of exactly `N` elements.
+/// Deserializes a sequence into an array.
 ///
 /// # Errors
-/// Errors of the deserializer, or a list of another length.
+/// Fails if the deserializer fails or the sequence doesn't have exactly `N` elements.
 pub fn deserialize<'de, D: Deserializer<'de>, T: Deserialize<'de>, const N: usize>(
     deserializer: D,
 ) -> Result<[T; N], D::Error> {

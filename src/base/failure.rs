@@ -1,22 +1,22 @@
-//! Reasons for failed operations in the model. Failures are results, not program errors.
+//! The ways a simulated operation can fail. These are simulation results, not errors in the
+//! simulator.
 
 crate::named! {
-    /// Why an operation failed.
+    /// The reason a simulated operation failed.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum Failure {
-        /// The response did not arrive in time. A write may still take effect.
+        /// No response arrived before the deadline. A write that times out may still take effect.
         TimedOut = "timed_out",
-        /// Rejected by the quota of its key or store.
+        /// The operation exceeded a per-key or per-store quota.
         Throttled = "throttled",
-        /// Another write changed the value between the read and the write of an update.
+        /// A read-modify-write lost a race with another write.
         Conflict = "conflict",
-        /// The location where the operation entered is down; a write may still take effect in this
-        /// case. Or the coordinator rejected the operation, because too few replicas were
-        /// available.
+        /// Either the operation's entry location was down, or the coordinator rejected it for lack
+        /// of available replicas. In the first case, a write may still take effect.
         Unavailable = "unavailable",
-        /// Rejected because the queue was full.
+        /// The operation was shed because a queue was full.
         Overloaded = "overloaded",
-        /// The store was up, but answered with an error. A write has no effect.
+        /// The store was up but returned an error. A write that fails this way has no effect.
         StoreError = "store_error",
     }
 }

@@ -1,24 +1,26 @@
-//! Frees what a trial no longer needs, so that its memory does not grow with the duration.
+//! Reclaims dead state so that a trial's memory use doesn't grow with simulated time.
 
 use std::hash::Hash;
 
 use rustc_hash::FxHashMap;
 
-/// When expired cache entries and old commits are freed. Measurements are the same in all cases.
+/// Controls when expired cache entries and old commits are freed. The choice never affects metrics.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum GarbageCollection {
-    /// Everything stays, for trials that are looked into.
+    /// Keep everything, so the trial can be inspected afterward.
     #[default]
     Never,
-    /// When they take noticeable memory.
+    /// Collect once memory use becomes significant.
     WhenLarge,
-    /// At every opportunity. This is slow; it tests that garbage collection changes nothing.
+    /// Collect at every opportunity. This slow mode exists to test that collection doesn't change
+    /// results.
     Always,
 }
 
 impl GarbageCollection {
-    /// Call before an insertion: removes the entries that are not needed instead of letting the map
-    /// grow. That takes constant time per insertion on average.
+    /// Evicts entries that fail `is_needed` if a collection is due. Call this before each insert so
+    /// that a full map drops its garbage before it grows. With `WhenLarge`, the cost is amortized
+    /// O(1) per insert.
     pub fn make_room<K: Eq + Hash, V>(
         self,
         map: &mut FxHashMap<K, V>,
@@ -30,7 +32,7 @@ impl GarbageCollection {
         }
     }
 
-    /// Whether to free now.
+    /// Returns `true` if the caller should collect now, given whether its data has grown large.
     #[inline]
     pub fn is_due(self, is_large: bool) -> bool {
         match self {

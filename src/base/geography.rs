@@ -1,12 +1,12 @@
-//! Coordinates on the earth, and the network areas of the world.
+//! Geographic coordinates, great-circle distances, and network areas.
 
 use super::InputError;
 use super::math::{asin, cos, sin};
 
-/// Mean radius R1 of the WGS 84 ellipsoid, as the IUGG defines it.
+/// The IUGG mean radius (R1) of the WGS 84 ellipsoid.
 const EARTH_RADIUS_KM: f64 = 6371.0088;
 
-/// Coordinates in degrees: latitude in [−90, 90], longitude in [−180, 180].
+/// A point on Earth, with latitude in [−90, 90] and longitude in [−180, 180] degrees.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Coordinates {
     latitude_deg: f64,
@@ -14,11 +14,10 @@ pub struct Coordinates {
 }
 
 impl Coordinates {
-    /// Creates coordinates; north and east are positive.
+    /// Creates coordinates from degrees. North and east are positive.
     ///
     /// # Errors
-    ///
-    /// A value is outside its range or not a number.
+    /// Fails if either value is out of range or NaN.
     pub fn new(latitude_deg: f64, longitude_deg: f64) -> Result<Self, InputError> {
         if !(-90.0..=90.0).contains(&latitude_deg) {
             let message = format!("latitude {latitude_deg} is not between -90 and 90 degrees");
@@ -35,69 +34,70 @@ impl Coordinates {
         })
     }
 
-    /// Degrees north of the equator, in [−90, 90].
+    /// Returns the latitude in degrees north, in [−90, 90].
     pub fn latitude_deg(self) -> f64 {
         self.latitude_deg
     }
 
-    /// Degrees east of Greenwich, in [−180, 180].
+    /// Returns the longitude in degrees east, in [−180, 180].
     pub fn longitude_deg(self) -> f64 {
         self.longitude_deg
     }
 }
 
-/// Length of the shorter great-circle arc between two points, in kilometers: [0, 20 016].
+/// Returns the great-circle distance between two points, from 0 to 20,016 km.
 ///
-/// Uses the haversine formula: exact to a millimeter, except within a few kilometers of the
-/// antipode, where rounding costs up to a meter. The result differs from the ellipsoid by at most
-/// 0.6%.
+/// Uses the haversine formula. Rounding error is under a millimeter, rising to a meter within a few
+/// kilometers of the antipode. Treating Earth as a sphere rather than an ellipsoid adds up to 0.6%
+/// error.
 pub fn great_circle_km(a: Coordinates, b: Coordinates) -> f64 {
     let north = haversine(b.latitude_deg - a.latitude_deg);
     let east = haversine(b.longitude_deg - a.longitude_deg);
     let cosines = cos(a.latitude_deg.to_radians()) * cos(b.latitude_deg.to_radians());
 
-    // Rounding can lift the haversine of antipodes above 1, where the arcsine is undefined.
+    // For antipodal points, rounding can push this above 1 and out of `asin`'s domain.
     let arc_haversine = (north + cosines * east).min(1.0);
     2.0 * EARTH_RADIUS_KM * asin(arc_haversine.sqrt())
 }
 
-/// sin²(θ / 2).
+/// Computes sin²(θ / 2).
 fn haversine(degrees: f64) -> f64 {
     let sine = sin((degrees / 2.0).to_radians());
     sine * sine
 }
 
 crate::named! {
-    /// A part of the world inside which packets take direct paths. Cables define the areas, not
-    /// continents: Europe includes North Africa, the Caucasus and Central Asia; North America
-    /// includes the Caribbean.
+    /// A geographic area within which packets are routed directly.
+    ///
+    /// Boundaries follow cable topology rather than continents. For example, Europe includes North
+    /// Africa, the Caucasus, and Central Asia, and North America includes the Caribbean.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Area {
-        /// `NA`: Greenland to Panama, with the Caribbean and Hawaii.
+        /// `NA`: Greenland to Panama, plus the Caribbean and Hawaii.
         NorthAmerica = "North America",
-        /// `EU`: Iceland to Siberia, with North Africa, Turkey, the Caucasus and Central Asia.
+        /// `EU`: Iceland to Siberia, plus North Africa, Turkey, the Caucasus, and Central Asia.
         Europe = "Europe",
-        /// `LV`: Israel, Jordan, Lebanon, Palestine, Syria.
+        /// `LV`: Israel, Jordan, Lebanon, Palestine, and Syria.
         Levant = "Levant",
-        /// `RS`: the landing points between Suez and the Gulf.
+        /// `RS`: cable landing points between Suez and the Gulf.
         RedSea = "Red Sea",
-        /// `ME`: the Arabian peninsula, Iraq, Iran.
+        /// `ME`: the Arabian Peninsula, Iraq, and Iran.
         MiddleEast = "Middle East",
-        /// `IN`: India and its neighbors, with Afghanistan.
+        /// `IN`: India and its neighbors, including Afghanistan.
         SouthAsia = "South Asia",
-        /// `AS`: Mongolia to Indonesia, with Guam.
+        /// `AS`: Mongolia to Indonesia, plus Guam.
         EastAsia = "East Asia",
-        /// `OC`: Australia, New Zealand, the Pacific islands.
+        /// `OC`: Australia, New Zealand, and the Pacific Islands.
         Oceania = "Oceania",
         /// `SA`: Colombia to Patagonia.
         SouthAmerica = "South America",
-        /// `AF`: Africa south of the Sahara, with the islands around it.
+        /// `AF`: sub-Saharan Africa and nearby islands.
         Africa = "Africa",
     }
 }
 
 impl Area {
-    /// The two-letter code in the tables.
+    /// Returns the two-letter code used in the data tables.
     pub(crate) fn code(self) -> &'static str {
         match self {
             Self::NorthAmerica => "NA",
@@ -113,7 +113,7 @@ impl Area {
         }
     }
 
-    /// The area with this code.
+    /// Looks up an area by its two-letter code, such as `EU`.
     pub fn from_code(code: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|area| area.code() == code)
     }
@@ -135,8 +135,8 @@ mod tests {
         );
     }
 
-    /// A quarter and a half of the circumference, π/2 · R and π · R, and one degree, π/180 · R,
-    /// with R = 6371.0088; computed by hand.
+    /// Expected values are computed by hand with R = 6371.0088: π/2 · R for a quarter circle, π · R
+    /// for a half circle, and π/180 · R for one degree.
     #[test]
     fn distances_match_known_arcs() {
         assert_distance(at(0.0, 0.0), at(0.0, 90.0), 10_007.557);
@@ -146,7 +146,7 @@ mod tests {
         assert_distance(at(47.3, 8.5), at(-47.3, -171.5), 20_015.115);
     }
 
-    /// Ranges from the definition of latitude and longitude, both ends included.
+    /// The standard latitude and longitude ranges are inclusive at both ends.
     #[test]
     fn rejects_out_of_range_coordinates() {
         assert!(Coordinates::new(-90.0, 180.0).is_ok());

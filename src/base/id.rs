@@ -1,10 +1,11 @@
-//! Typed indices into the lists of a case, and versions of keys.
+//! Newtypes for entity indices and key versions, so the compiler catches mix-ups between them.
 
 use std::ops::{Index, IndexMut};
 
 use serde::{Deserialize, Serialize};
 
-/// Declares a typed index into slices and vectors, so that a location cannot be taken for a key.
+/// Defines a newtype that indexes slices and vectors, so that a location index can't be passed as a
+/// key, for example.
 macro_rules! index {
     ($(#[$doc:meta])* $name:ident($int:ty)) => {
         $(#[$doc])*
@@ -12,12 +13,13 @@ macro_rules! index {
         pub struct $name(pub $int);
 
         impl $name {
-            /// The position in a list. For `list[index]`, no conversion is needed.
+            /// Returns the index as a `usize`. Slices and vectors also accept the typed index
+            /// directly.
             pub const fn index(self) -> usize {
                 self.0 as usize
             }
 
-            /// Converts a position in a list; the limits of a scenario keep lists short enough.
+            /// Converts a list position to a typed index. Scenario limits guarantee that it fits.
             pub fn from_position(position: usize) -> $name {
                 let index = <$int>::try_from(position);
                 $name(index.expect("limits of the scenario keep indices small"))
@@ -59,80 +61,80 @@ macro_rules! index {
 }
 
 index!(
-    /// A location of the scenario.
+    /// An index into the scenario's locations.
     LocationIx(u16)
 );
 index!(
-    /// A namespace of the scenario.
+    /// An index into the scenario's namespaces.
     NamespaceIx(u16)
 );
 index!(
-    /// A client population of the scenario.
+    /// An index into the scenario's client groups.
     ClientGroupIx(u16)
 );
 index!(
-    /// A pool of servers with its queue.
+    /// Identifies a station: a queue and its server pool.
     StationIx(u32)
 );
 index!(
-    /// A flow of the scenario.
+    /// An index into the scenario's flows.
     FlowIx(u16)
 );
 index!(
-    /// A replica of a namespace, by its position in `replicas` of the scenario.
+    /// An index into a namespace's `replicas` list.
     ReplicaIx(u16)
 );
 index!(
-    /// A key of a namespace.
+    /// Identifies a key within a namespace.
     KeyId(u32)
 );
 
-/// A version of a key: its number in the key's write order, and a flag that says whether reading it
-/// returns "not found". The flag is set if the write was a delete, or if its value has expired.
+/// A per-key write sequence number plus a tombstone flag. The flag marks a deleted or expired
+/// value, which reads as "not found."
 ///
-/// Versions of one key compare by their number, then by the flag. So version 3 comes before the
-/// expired version 3, which comes before version 4.
+/// A key's versions sort by number and then by flag: version 3 < expired version 3 < version 4.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
 pub struct Version(u32);
 
 impl Version {
-    /// Newer than every version that a write gets.
+    /// A sentinel that is newer than any written version.
     pub const MAX: Version = Version(u32::MAX);
 
-    /// What a replica has that knows nothing of a key. Any other version replaces it, even the
-    /// initial value.
+    /// The version held by a replica that has never seen the key. Every other version supersedes
+    /// it, including the initial value.
     pub const NONE: Version = Version::absent(0);
 
-    /// The flag for "not found" is the lowest bit, and the higher bits are the number. Packing both
-    /// into one word keeps the large arrays of versions small.
+    /// The tombstone flag. It takes the low bit and the sequence number takes the rest, which keeps
+    /// large version arrays compact.
     const ABSENT: u32 = 1;
 
-    /// The `number`-th write of the key; 0 is the initial state. `absent` marks a delete.
+    /// Creates the version for a key's `number`th write, where 0 is the initial state. Set `absent`
+    /// for a delete.
     pub const fn new(number: u32, absent: bool) -> Version {
         Version((number << 1) | absent as u32)
     }
 
-    /// The version with this number, if it has a value.
+    /// Creates a version that holds a value.
     pub const fn present(number: u32) -> Version {
         Version::new(number, false)
     }
 
-    /// The version with this number, if reading it returns "not found".
+    /// Creates a tombstone, which reads as "not found."
     pub const fn absent(number: u32) -> Version {
         Version::new(number, true)
     }
 
-    /// The position in the key's write order, from 1; 0 is the initial state.
+    /// Returns the write sequence number. The first write is 1, and 0 is the initial state.
     pub const fn number(self) -> u32 {
         self.0 >> 1
     }
 
-    /// Whether reading this version returns "not found".
+    /// Returns `true` if this version reads as "not found."
     pub const fn is_absent(self) -> bool {
         self.0 & Version::ABSENT != 0
     }
 
-    /// This version after its value has expired.
+    /// Returns the tombstone that replaces this version when its value expires.
     #[must_use]
     pub const fn expired(self) -> Version {
         Version(self.0 | Version::ABSENT)

@@ -1,23 +1,24 @@
-//! The versions that keys have before their first write.
+//! Decides which keys already exist before their first write.
 
 use super::{KeyId, Probability, RngStream, Version};
 
-/// The stream for the size of a key is labeled with the 32 bits of the key. The stream that
-/// decides whether the key exists has this bit set in addition, so that the two are independent.
+/// A label bit that makes a key's existence independent of its size. The size substream is labeled
+/// with the bare 32-bit key ID, and the existence substream also sets this bit.
 const EXISTENCE_STREAM: u64 = 1 << 32;
 
-/// Which keys of a namespace exist when a trial begins. It is drawn on demand, so it takes no
-/// memory for a key.
+/// The state of a namespace's keys at the start of a trial. Each key's state is drawn on demand, so
+/// there is no per-key storage.
 #[derive(Clone, Copy, Debug)]
 pub struct InitialVersions {
-    /// The share of the keys that exist.
+    /// The fraction of keys that start out with a value.
     pub existing: Probability,
-    /// The random stream of the namespace.
+    /// The namespace's RNG stream.
     pub rng_stream: RngStream,
 }
 
 impl InitialVersions {
-    /// The version of a key, which is always the same: number 0, with or without a value.
+    /// Returns `key`'s version 0, which is either a value or a tombstone. Repeated calls return the
+    /// same result.
     #[inline]
     pub fn get(self, key: KeyId) -> Version {
         if self.existing == Probability::ONE {

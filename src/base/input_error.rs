@@ -1,14 +1,13 @@
-//! What is wrong with a value that the user wrote, and how to fix it.
+//! User-facing errors for invalid input, with suggested fixes.
 
 use std::fmt;
 
-/// Separates the message from its help where a problem has to travel as text.
+/// Separates the message from the help text when an error is flattened to a string.
 const HELP_PREFIX: &str = "\nhelp: ";
 
-/// What is wrong with the user's input, and what to write instead.
+/// An error in user input, with an optional suggested fix.
 ///
-/// A problem does not know where in the input the value stands. The caller that knows the position
-/// adds it.
+/// The error carries no source position. Callers that know the position attach it.
 ///
 /// ```
 /// use edgelag_base::InputError;
@@ -18,14 +17,14 @@ const HELP_PREFIX: &str = "\nhelp: ";
 /// ```
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct InputError {
-    /// What is wrong: one line, in lower case, without a full stop.
+    /// A one-line description, in lowercase with no trailing period.
     pub message: String,
-    /// What the user can do about it, in the imperative.
+    /// A suggested fix, in the imperative mood.
     pub help: Option<String>,
 }
 
 impl InputError {
-    /// A problem without help.
+    /// Creates an error with no help text.
     pub fn new(message: impl Into<String>) -> InputError {
         InputError {
             message: message.into(),
@@ -33,20 +32,20 @@ impl InputError {
         }
     }
 
-    /// Adds what the user can do about the problem.
+    /// Sets the suggested fix, replacing any existing one.
     #[must_use]
     pub fn help(mut self, help: impl Into<String>) -> InputError {
         self.help = Some(help.into());
         self
     }
 
-    /// The message and the help in one line, for a problem that becomes part of another message.
+    /// Formats the message and help on one line, for embedding in another message.
     pub fn to_single_line(&self) -> String {
         self.to_string().replace(HELP_PREFIX, "; ")
     }
 
-    /// The inverse of [`Display`](fmt::Display), for problems that have passed through serde, whose
-    /// custom errors carry only text.
+    /// Parses [`Display`](fmt::Display) output back into an error. This recovers the help text
+    /// after a round trip through serde, whose custom errors are plain strings.
     pub fn from_displayed(text: &str) -> InputError {
         match text.split_once(HELP_PREFIX) {
             Some((message, help)) => InputError::new(message).help(help),

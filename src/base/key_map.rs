@@ -1,5 +1,7 @@
-//! State that only some keys have. A namespace may have a hundred million keys, of which a trial
-//! touches few, so the memory follows the keys that are present.
+//! Sparse per-key storage.
+//!
+//! A namespace can have 100 million keys, but a trial touches only a few of them. These containers
+//! use memory proportional to the number of keys inserted.
 
 use std::num::NonZeroU32;
 
@@ -7,28 +9,29 @@ use rustc_hash::FxHashMap;
 
 use super::KeyId;
 
-/// The array of a [`KeyRows`] has about this many slots for each key that is present, at most.
+/// The approximate cap on dense array slots per key inserted into a [`KeyRows`].
 const SLOTS_PER_KEY: usize = 64;
 
-/// The longest such array; 4 MB. Keys are usually numbered by popularity, so it serves most reads.
+/// Caps the dense array at 4 MB. Keys are usually numbered by popularity, so the array still serves
+/// most lookups.
 const MAX_SLOTS: usize = 1 << 20;
 
-/// Gives keys the rows 0, 1, 2, … of a table, in the order in which they are added.
+/// Assigns consecutive table rows (0, 1, 2, …) to keys in insertion order.
 ///
-/// The first keys are looked up in an array, and only the others need hashing.
+/// Low key IDs index directly into an array. The rest fall back to a hash map.
 #[derive(Clone, Debug, Default)]
 pub struct KeyRows {
-    /// For each of the first keys, its row, counted from 1.
+    /// One-based rows for low keys, indexed by key ID.
     dense: Vec<Option<NonZeroU32>>,
-    /// The same for the later keys that have a row.
+    /// One-based rows for keys past the end of `dense`.
     sparse: FxHashMap<KeyId, NonZeroU32>,
     count: usize,
-    /// One more than the greatest key.
+    /// One past the highest key ID inserted.
     end: usize,
 }
 
 impl KeyRows {
-    /// The row of a key, if it has one.
+    /// Returns the row assigned to `key`, if any.
     #[inline]
     pub fn get(&self, key: KeyId) -> Option<usize> {
         let row = match self.dense.get(key.index()) {
@@ -38,7 +41,7 @@ impl KeyRows {
         Some(row?.get() as usize - 1)
     }
 
-    /// Gives the next row to a key that has none, and returns it.
+    /// Assigns the next row to `key` and returns that row. `key` must not already have one.
     pub fn insert(&mut self, key: KeyId) -> usize {
         debug_assert!(self.get(key).is_none());
         let row = NonZeroU32::MIN.saturating_add(self.count as u32);
@@ -53,7 +56,7 @@ impl KeyRows {
         self.count - 1
     }
 
-    /// The keys in ascending order, with their rows.
+    /// Iterates over `(key, row)` pairs in ascending key order.
     pub fn iter_sorted(&self) -> impl Iterator<Item = (KeyId, usize)> {
         let mut sparse: Vec<_> = self.sparse.iter().map(|(&key, &row)| (key, row)).collect();
         sparse.sort_unstable();
@@ -65,7 +68,8 @@ impl KeyRows {
             .map(|(key, row)| (key, row.get() as usize - 1))
     }
 
-    /// Makes the array as long as is useful, and as the number of keys justifies.
+    /// Grows `dense` toward the highest key, as far as the slot budget allows, and migrates the
+    /// newly covered keys out of `sparse`.
     fn grow_dense(&mut self) {
         let slot_budget = self.count.saturating_mul(SLOTS_PER_KEY).min(MAX_SLOTS);
         let length = slot_budget.min(self.end).next_power_of_two();
@@ -80,7 +84,7 @@ impl KeyRows {
     }
 }
 
-/// A value for each of some keys.
+/// A sparse map from key IDs to values.
 #[derive(Clone, Debug)]
 pub struct KeyMap<T> {
     rows: KeyRows,
@@ -97,19 +101,19 @@ impl<T> Default for KeyMap<T> {
 }
 
 impl<T> KeyMap<T> {
-    /// The value of a key, if it has one.
+    /// Returns the value for `key`, if any.
     #[inline]
     pub fn get(&self, key: KeyId) -> Option<&T> {
         Some(&self.values[self.rows.get(key)?])
     }
 
-    /// As [`KeyMap::get`], to change the value.
+    /// Returns a mutable reference to the value for `key`, if any.
     #[inline]
     pub fn get_mut(&mut self, key: KeyId) -> Option<&mut T> {
         Some(&mut self.values[self.rows.get(key)?])
     }
 
-    /// The value of a key, which `create` makes if there is none.
+    /// Returns the value for `key`, inserting the result of `create` if it's missing.
     pub fn get_or_insert_with(&mut self, key: KeyId, create: impl FnOnce() -> T) -> &mut T {
         let row = self.rows.get(key).unwrap_or_else(|| {
             self.values.push(create());
@@ -118,7 +122,7 @@ impl<T> KeyMap<T> {
         &mut self.values[row]
     }
 
-    /// The keys in ascending order, with their values.
+    /// Iterates over the entries in ascending key order.
     pub fn iter_sorted(&self) -> impl Iterator<Item = (KeyId, &T)> {
         let rows = self.rows.iter_sorted();
         rows.map(|(key, row)| (key, &self.values[row]))
@@ -134,7 +138,7 @@ mod tests {
     use super::*;
     use crate::RngStream;
 
-    /// Compared with a tree, while keys of all magnitudes move from the hash table to the array.
+    /// The keys span many orders of magnitude to exercise migration from the hash map to the array.
     #[test]
     fn matches_btree_map() {
         let mut map = KeyMap::default();

@@ -1,27 +1,28 @@
-//! A set of keys that numbers its members without gaps, so that a dense array can hold their state.
+//! Maps a sparse set of keys to consecutive indices so that per-key state fits in a dense array.
+//! For example, keys 3, 70, and 900 map to 0, 1, and 2.
 
 use super::KeyId;
 
 const KEYS_PER_BLOCK: usize = u64::BITS as usize;
 
-/// A set has at most this many blocks for each member, so its memory follows the members.
+/// Caps the bitmap size so that memory scales with the member count rather than the highest key.
 const BLOCKS_PER_MEMBER: usize = 16;
 
-/// A subset of the keys of a namespace: one bit per key and, for each 64 keys, the number of
-/// earlier members (a rank directory as in Jacobson, Space-efficient static trees and graphs, FOCS
-/// 1989). A million keys need a quarter of a megabyte, which fits into the faster processor caches.
+/// A set of keys with fast rank queries. A key's *rank* is the number of members smaller than it.
 ///
-/// The *rank* of a key is the number of smaller keys in the set.
+/// The set is a bitmap with a running member count every 64 keys (the rank directory from Jacobson,
+/// "Space-efficient static trees and graphs," FOCS 1989). A million keys take 250 KB, small enough
+/// to stay in a fast CPU cache.
 #[derive(Clone, Debug, Default)]
 pub struct KeySet {
     blocks: Vec<RankBlock>,
-    /// The number of members in the blocks.
+    /// The number of members stored in `blocks`.
     in_blocks: usize,
-    /// The members after the last block, in ascending order.
+    /// A sorted list of the members past the last block.
     overflow: Vec<KeyId>,
 }
 
-/// [`KEYS_PER_BLOCK`] successive keys.
+/// The bitmap word and running count for [`KEYS_PER_BLOCK`] consecutive keys.
 #[derive(Clone, Copy, Debug, Default)]
 struct RankBlock {
     /// Bit `i` is set if the block's key `i` is a member.
@@ -31,7 +32,7 @@ struct RankBlock {
 }
 
 impl KeySet {
-    /// The set of these keys, which must ascend.
+    /// Builds a set from `members`, which must be in strictly ascending order.
     pub fn new(members: &[KeyId]) -> KeySet {
         let end = members.last().map_or(0, |last| last.index() + 1);
         let block_count = end
@@ -56,12 +57,12 @@ impl KeySet {
         }
     }
 
-    /// The number of keys in the set.
+    /// Returns the number of keys in the set.
     pub fn count(&self) -> usize {
         self.in_blocks + self.overflow.len()
     }
 
-    /// The rank of a key; `None` if the set does not contain it.
+    /// Returns `key`'s rank, or `None` if it isn't a member.
     #[inline]
     pub fn rank(&self, key: KeyId) -> Option<usize> {
         if self.contains(key) {
@@ -71,14 +72,14 @@ impl KeySet {
         }
     }
 
-    /// The rank of a key, or 0 if the set does not contain it. Within the blocks it needs no
-    /// branch, which suits prefetching.
+    /// Returns `key`'s rank, or 0 if it isn't a member. This is branchless for keys that the bitmap
+    /// covers, so it works well for prefetching.
     #[inline]
     pub fn rank_or_zero(&self, key: KeyId) -> usize {
         self.rank_below(key) * usize::from(self.contains(key))
     }
 
-    /// The number of smaller keys in the set, whether or not it contains this key.
+    /// Counts the members smaller than `key`, which doesn't have to be a member itself.
     #[inline]
     pub fn rank_below(&self, key: KeyId) -> usize {
         let Some(block) = self.block_for(key) else {
@@ -102,7 +103,7 @@ impl KeySet {
     }
 }
 
-/// The mask of a key in [`RankBlock::members`].
+/// Returns the mask that selects `key` in [`RankBlock::members`].
 #[inline]
 fn bit_mask(key: KeyId) -> u64 {
     1 << (key.index() % KEYS_PER_BLOCK)
@@ -112,7 +113,7 @@ fn bit_mask(key: KeyId) -> u64 {
 mod tests {
     use super::*;
 
-    /// The cubes are dense at first, and then too scattered for blocks.
+    /// Cubes start dense and thin out, so they exercise both the bitmap and the overflow list.
     #[test]
     fn rank_matches_sorted_position() {
         let cubes: Vec<KeyId> = (0..400).map(|root| KeyId(root * root * root)).collect();

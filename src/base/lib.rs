@@ -1,5 +1,12 @@
-//! What all other crates use: time, quantities with units, typed indices, random streams and
-//! distributions.
+//! Foundation types shared by every edgelag crate.
+//!
+//! - `Time` and `Duration` measure simulated time. `Rate`, `Bytes`, and the other quantities are
+//!   parsed from strings with units.
+//! - Typed indices such as `KeyId` and `LocationIx` identify a case's entities.
+//! - `RngStream` makes random draws reproducible regardless of execution order.
+//! - `dist::Dist` samples delays and sizes from a distribution.
+//!
+//! Start with `Time` and `RngStream`, which the rest of the simulator builds on.
 
 pub mod array;
 pub mod csv_line;

@@ -1,97 +1,94 @@
-//! Limits of input sizes and scenario contents. Input beyond a limit is rejected before processing,
-//! with a message that names the limit.
+//! Size limits for scenarios and input files. Oversized input is rejected up front, with an error
+//! that names the limit.
 
-/// Maximum size of a scenario, in bytes; enough for `NAMESPACES` namespaces with their clients.
+/// Maximum scenario size in bytes. Large enough for `NAMESPACES` namespaces and their clients.
 pub const SCENARIO_BYTES: usize = 4 << 20;
 
-/// Maximum size of a file that is read as a whole, in bytes; enough for the round-trip times
-/// between thousands of locations.
+/// Maximum size in bytes for a file that is read fully into memory. Large enough for an RTT matrix
+/// with thousands of locations.
 pub const FILE_BYTES: u64 = 64 << 20;
 
-/// Maximum length of a line in a trace, in bytes.
+/// Maximum trace line length in bytes.
 pub const TRACE_LINE_BYTES: usize = 1 << 16;
 
-/// Maximum number of rows of a trace that are kept in memory, at 16 bytes each. A longer trace is
-/// read from its file again in each trial.
+/// Maximum number of trace rows cached in memory, at 16 bytes each. Longer traces are reread from
+/// the file for every trial.
 pub const COMPACT_TRACE_ROWS: usize = 1 << 24;
 
-/// The memory in which the requests of a CDN's log are sorted by time, in bytes; enough for about a
-/// million.
+/// Buffer size in bytes for sorting a CDN log by timestamp. Holds about a million requests.
 pub const TRACE_SORTING_BYTES: usize = 128 << 20;
 
-/// Maximum length of a compressed trace after unpacking, as a multiple of the size of its file.
-/// Texts up to [`FILE_BYTES`] are always accepted.
+/// Maximum decompression ratio for a compressed trace. Traces that decompress to [`FILE_BYTES`] or
+/// less are exempt.
 pub const TRACE_EXPANSION: u64 = 200;
 
-/// Maximum length of a chain of scenarios that extend each other.
+/// Maximum depth of a scenario's `extends` chain.
 pub const EXTENDS_DEPTH: usize = 16;
 
 /// Maximum number of trials per case.
 pub const TRIALS: u32 = 100_000;
 
-/// Maximum number of operations for which a trial stands, whether it simulates them or not.
+/// Maximum number of operations one trial can represent, including those that aren't simulated.
 pub const OPERATIONS_PER_TRIAL: f64 = 1e15;
 
-/// Maximum number of operations for which all trials of a case stand. Their counts have 64 bits,
-/// which leaves room for retries.
+/// Maximum number of operations a case can represent across all its trials. This leaves headroom
+/// for retries in the 64-bit counters.
 pub const OPERATIONS_PER_CASE: f64 = 1e18;
 
 /// Maximum number of locations per case. The simulation stores a delay for each pair.
 pub const LOCATIONS: usize = 2_000;
 
-/// Maximum number of delays after which probes read.
+/// Maximum number of probe delays in `visibility.delays`.
 pub(crate) const DELAYS: usize = 1_000;
 
-/// Maximum number of `[network.link]` entries. Each link has six legs, and the legs of all links
-/// and of all other pairs of locations together must be numbered by a `u16`.
+/// Maximum number of `[network.link]` entries. Each link adds six legs, which share a `u16` index
+/// space with the legs for all other location pairs.
 pub const LINKS: usize = 1_000;
 
-/// Maximum number of location pairs set by links, summed over all links.
+/// Maximum total number of location pairs that links can configure.
 pub const LINKED_PAIRS: usize = 20_000_000;
 
-/// Maximum number of pairs that consist of a location and a replica or upper cache, summed over all
+/// Maximum number of (location, replica) and (location, upper-tier cache) pairs across all
 /// namespaces.
 pub const PAIRS: usize = 1_000_000;
 
-/// Maximum number of peaks times the locations of all clients. Each such pair has arrivals of its
-/// own.
+/// Maximum number of (peak, client location) pairs. Each pair needs its own arrival process.
 pub const PEAK_STREAMS: usize = 100_000;
 
 /// Maximum number of locations in each combination of `{ choose = …, from = … }`.
 pub const COMBINED_LOCATIONS: usize = 64;
 
-/// Maximum number of namespaces.
 pub(crate) const NAMESPACES: usize = 10_000;
 
-/// Maximum number of namespaces with a `source`. A commit is announced along their chains by
-/// recursion.
+/// Maximum number of namespaces with a `source`. Commits propagate recursively along `source`
+/// chains, so this bounds the recursion depth.
 pub const RECEIVERS: usize = 200;
 
-/// Maximum number of `[client.NAME]` tables. Streams of changes can add as many
-/// populations again, and all must be numbered by a `u16`, together with those of [`STEPS`].
+/// Maximum number of `[client.NAME]` tables. Change streams can double the client group count and
+/// [`STEPS`] adds more. The total must fit in a `u16`.
 pub const CLIENT_GROUPS: usize = 20_000;
 
-/// Maximum number of the `steps` of all clients together.
+/// Maximum number of `steps` across all clients.
 pub const STEPS: usize = 2_000;
 
-/// Maximum number of locations of clients, summed over all clients. Each has arrivals of its own.
+/// Maximum number of (client, location) pairs. Each pair needs its own arrival process.
 pub const CLIENT_LOCATIONS: usize = 4_000_000;
 
-/// Maximum number of entries in any other list or table of a scenario.
+/// Maximum number of entries in a scenario list or table that has no specific limit.
 pub const ENTRIES: usize = 5_000;
 
-/// Limits the memory of a sweep: all its cases together may have this many TOML values for each
-/// case that `limits.cases` allows.
+/// Per-case TOML value budget, which bounds a sweep's memory use. A sweep can hold up to
+/// `VALUES_PER_CASE` × `limits.cases` values in total.
 pub const VALUES_PER_CASE: usize = 1_000;
 
-/// A limit that replaces [`ENTRIES`] for one list or table of a scenario.
+/// Overrides [`ENTRIES`] for a specific scenario list or table.
 #[derive(Clone, Copy, Debug)]
 pub struct ListLimit {
-    /// The dotted path of the list or table; `*` matches any name.
+    /// The dotted path to the list or table, where `*` matches any name.
     pub path: &'static str,
-    /// Maximum number of its entries.
+    /// The maximum number of entries allowed.
     pub max_entries: usize,
-    /// What messages call its entries, in the plural.
+    /// The plural noun used for the entries in error messages.
     pub entry_name: &'static str,
 }
 
@@ -105,7 +102,7 @@ impl ListLimit {
     }
 }
 
-/// All lists and tables with a limit of their own.
+/// The lists and tables that override the default entry limit.
 pub const LIST_LIMITS: &[ListLimit] = &[
     ListLimit::new("require", 1_000, "thresholds"),
     ListLimit::new("show", 100, "metrics"),

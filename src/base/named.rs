@@ -1,7 +1,7 @@
-//! Enums whose variants have a name in tables and messages.
+//! A macro for enums that need display names in tables and messages.
 
-/// Declares an enum in which each variant is followed by `= "its name"`, with the list `ALL` and
-/// the method `name`. Both are usable in constants, so `ALL.len()` can be the length of an array.
+/// Defines an enum from `Variant = "display name"` pairs, along with an `ALL` array and a `name`
+/// method. Both are `const`, so `ALL.len()` works as an array length.
 ///
 /// ```
 /// edgelag_base::named! {
@@ -34,10 +34,10 @@ macro_rules! named {
         }
 
         impl $Enum {
-            /// All variants, in the order of tables.
+            /// All variants in declaration order, which is also how tables list them.
             $vis const ALL: [$Enum; [$($name,)*].len()] = [$($Enum::$Variant,)*];
 
-            /// The name in tables and messages.
+            /// Returns the display name used in tables and messages.
             $vis const fn name(self) -> &'static str {
                 match self {
                     $($Enum::$Variant => $name,)*

@@ -1,10 +1,11 @@
-//! Work on several threads. In browsers, all work runs on the calling thread, in order.
+//! Portable parallelism. Native builds use Rayon, and browser builds run everything in order on the
+//! calling thread.
 
 use thiserror::Error;
 
 pub use threads::{Pool, join, map};
 
-/// The operating system refuses to start threads.
+/// The error returned when the OS fails to spawn a pool's threads.
 #[derive(Debug, Error)]
 #[error("{0}")]
 pub struct ThreadError(String);
@@ -16,14 +17,14 @@ mod threads {
 
     use super::ThreadError;
 
-    /// Threads that share work.
+    /// A work-stealing thread pool.
     pub struct Pool(rayon::ThreadPool);
 
     impl Pool {
-        /// Starts threads.
+        /// Spawns a pool with `threads` workers.
         ///
         /// # Errors
-        /// The operating system refuses.
+        /// Fails if the OS can't spawn the threads.
         pub fn new(threads: usize) -> Result<Pool, ThreadError> {
             match rayon::ThreadPoolBuilder::new().num_threads(threads).build() {
                 Ok(pool) => Ok(Pool(pool)),
@@ -31,15 +32,15 @@ mod threads {
             }
         }
 
-        /// Runs work in which [`map`] uses the threads of this pool.
+        /// Runs `work` inside this pool, so that any [`map`] calls it makes use the pool's threads.
         pub fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
             self.0.install(work)
         }
     }
 
-    /// The results for all items, in their order.
+    /// Applies `work` to each item in parallel and returns the results in input order.
     pub fn map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync + Send) -> Vec<R> {
-        // Items take long and unequal times, so each one is a task of its own.
+        // Items are expensive and vary in cost, so use one task per item to balance the load.
         items.par_iter().with_max_len(1).map(work).collect()
     }
 }
@@ -48,30 +49,30 @@ mod threads {
 mod threads {
     use super::ThreadError;
 
-    /// Stands in for threads.
+    /// A single-threaded stub for the native thread pool.
     pub struct Pool;
 
     impl Pool {
-        /// Starts no thread.
+        /// Creates the stub without spawning any threads.
         ///
         /// # Errors
-        /// Never. It returns a `Result` to have the same signature as on other platforms.
+        /// Never fails. The `Result` matches the native signature.
         pub fn new(_threads: usize) -> Result<Pool, ThreadError> {
             Ok(Pool)
         }
 
-        /// Runs work on the calling thread.
+        /// Runs `work` on the calling thread.
         pub fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
             work()
         }
     }
 
-    /// The results for all items, in their order.
+    /// Applies `work` to each item in order and collects the results.
     pub fn map<T: Sync, R: Send>(items: &[T], work: impl Fn(&T) -> R + Sync + Send) -> Vec<R> {
         items.iter().map(work).collect()
     }
 
-    /// The results of both functions.
+    /// Runs `first`, then `second`, and returns both results.
     pub fn join<A, B>(first: impl FnOnce() -> A, second: impl FnOnce() -> B) -> (A, B) {
         (first(), second())
     }

@@ -1,7 +1,8 @@
-//! Parses the quantities of a scenario, which are text with a number and a unit: `"250ms"`,
-//! `"400/s"`, `"5%"`, `"4KiB"`, `"1Gbit/s"`, `"6x"`.
+//! Parses scenario values that have units, such as `"250ms"`, `"400/s"`, `"5%"`, `"4KiB"`,
+//! `"1Gbit/s"`, and `"6x"`.
 //!
-//! Each quantity implements [`Parse`], and gets `Deserialize` and `JsonSchema` from that.
+//! Each quantity type implements [`Parse`], and a macro builds `Deserialize` and `JsonSchema` on
+//! top of it.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -17,18 +18,19 @@ use super::{
     RateOrSchedule,
 };
 
-/// A quantity that is written as text with a unit.
+/// A quantity that can be parsed from a string with a unit suffix.
 trait Parse: Sized {
-    /// A description of the expected text, with examples.
+    /// Describes the accepted format, with examples, for error messages and the schema.
     const EXPECTED: &str;
-    /// The unit that help suggests for a number without one.
+    /// The unit to suggest when the user writes a bare number.
     const USUAL_UNIT: &str;
-    /// A regular expression for the JSON Schema.
+    /// The regex for the JSON Schema `pattern` keyword.
     const PATTERN: &str;
 
     fn parse(text: &str) -> Result<Self, InputError>;
 
-    /// Converts a TOML number, which has no unit. `written` is the number as messages show it.
+    /// Converts a bare TOML number, which is an error by default. `literal` is the text to quote in
+    /// error messages.
     fn from_number(_number: f64, literal: &str) -> Result<Self, InputError> {
         Err(missing_unit::<Self>(literal))
     }
@@ -53,7 +55,7 @@ impl Parse for Duration {
             return Err(InputError::new(format!("`{text}` is negative")));
         }
 
-        // humantime would read `5M` as five months, which is hardly ever what the user means.
+        // humantime parses `5M` as five months, which is almost never what the user meant.
         if let Some(number) = text.strip_suffix('M') {
             let number = number.trim_end();
             let (millis, minutes) = (format!("{number}ms"), format!("{number}min"));
@@ -89,8 +91,8 @@ fn parse_duration(text: &str) -> Option<StdDuration> {
         return Some(duration);
     }
 
-    // humantime rejects a time that is no whole number of nanoseconds, such as `0.3333333333s`.
-    // Programs write such numbers, so a single number with a single unit is rounded.
+    // Generated scenarios can contain fractional nanoseconds, like `0.3333333333s`, which humantime
+    // rejects. Round them, as long as the input is a single number and unit.
     let (number, unit) = text.split_at(text.find(char::is_alphabetic)?);
     if !unit.chars().all(char::is_alphabetic) {
         return None;
@@ -100,10 +102,10 @@ fn parse_duration(text: &str) -> Option<StdDuration> {
     StdDuration::try_from_secs_f64(number * one_unit.as_secs_f64()).ok()
 }
 
-/// The nanoseconds of a time as measuring tools and dashboards write it, such as `13 ms` or
-/// `1,2 s`; `None` if the text is no such time, or negative.
+/// Parses a duration from a benchmark tool or dashboard, such as `13 ms` or `1,2 s`, into
+/// nanoseconds. Returns `None` if `text` is malformed or negative.
 ///
-/// `default_unit` is the unit of a bare number, in nanoseconds.
+/// A bare number is scaled by `default_unit`, given in nanoseconds.
 pub fn parse_measured_nanos(text: &str, default_unit: f64) -> Option<f64> {
     let text = text.trim();
     let number_end = text
@@ -114,7 +116,7 @@ pub fn parse_measured_nanos(text: &str, default_unit: f64) -> Option<f64> {
     let nanos_per_unit = match unit.trim() {
         "" => default_unit,
         "ns" => 1.0,
-        // The micro sign and the Greek letter are different characters.
+        // Accept both the micro sign (U+00B5) and Greek mu (U+03BC).
         "us" | "µs" | "μs" => 1e3,
         "ms" => 1e6,
         "s" | "sec" | "seconds" => 1e9,
@@ -183,7 +185,7 @@ impl Parse for RateLimit {
     }
 }
 
-/// Parses the part of a rate before the slash: `400`, `40k` or `0.5M`.
+/// Parses a rate's numerator, such as `400`, `40k`, or `0.5M`.
 fn parse_event_count(text: &str) -> Result<f64, InputError> {
     if let Some(thousands) = text.strip_suffix('k') {
         Ok(parse_number(thousands)? * 1e3)
@@ -194,7 +196,7 @@ fn parse_event_count(text: &str) -> Result<f64, InputError> {
     }
 }
 
-/// Parses the part of a rate after the slash: `s`, or with a count, `5min`.
+/// Parses a rate's denominator, such as `s` or `5min`, into seconds.
 fn parse_period_seconds(text: &str) -> Result<f64, InputError> {
     let unit_start = text.find(char::is_alphabetic).unwrap_or(text.len());
     let (count, unit) = text.split_at(unit_start);
@@ -307,7 +309,7 @@ impl Parse for Bandwidth {
         let bits = if let Some(bits) = amount.strip_suffix("bit") {
             parse_bit_count(bits)?
         } else {
-            // The help for a size would suggest no bandwidth.
+            // Override the help from `Bytes`, whose suggestions aren't valid bandwidths.
             let help = format!("use {}", Bandwidth::EXPECTED);
             let bytes = Bytes::parse(amount).map_err(|error| error.help(help))?;
             bytes.as_u64() as f64 * 8.0
@@ -316,7 +318,7 @@ impl Parse for Bandwidth {
     }
 }
 
-/// Parses the part of a bandwidth before `bit`: a number with an optional decimal prefix.
+/// Parses a number with an optional SI prefix, such as the `1G` in `1Gbit/s`.
 fn parse_bit_count(text: &str) -> Result<f64, InputError> {
     for (prefix, factor) in [('k', 1e3), ('M', 1e6), ('G', 1e9), ('T', 1e12)] {
         if let Some(number) = text.strip_suffix(prefix) {
@@ -340,7 +342,7 @@ impl Parse for Multiplier {
     }
 }
 
-/// Parses a finite number, in which `_` may group the digits.
+/// Parses a finite number, allowing `_` as a digit separator.
 fn parse_number(text: &str) -> Result<f64, InputError> {
     let text = text.trim();
     if text.contains(',') {
@@ -358,7 +360,8 @@ fn negative_or_infinite(text: &str) -> InputError {
     InputError::new(format!("`{text}` must be finite and non-negative"))
 }
 
-/// The problem of a text without a known unit. It suggests the usual unit if that makes it valid.
+/// Builds the error for a missing or unknown unit. Suggests appending `T::USUAL_UNIT` if the result
+/// would parse.
 fn missing_unit<T: Parse>(text: &str) -> InputError {
     let with_unit = format!("{}{}", text.trim(), T::USUAL_UNIT);
     if T::parse(&with_unit).is_ok() {
@@ -374,8 +377,8 @@ fn missing_unit<T: Parse>(text: &str) -> InputError {
     InputError::new(message).help(format!("use {}", T::EXPECTED))
 }
 
-/// Accepts numbers as well as text, so that a number without a unit gets a helpful message instead
-/// of serde's "invalid type".
+/// A serde visitor that handles numbers as well as strings, so that a missing unit produces a
+/// helpful error instead of "invalid type."
 struct QuantityVisitor<T>(PhantomData<T>);
 
 impl<T: Parse> Visitor<'_> for QuantityVisitor<T> {
@@ -398,8 +401,8 @@ impl<T: Parse> Visitor<'_> for QuantityVisitor<T> {
     }
 }
 
-/// Implements `Deserialize` and `JsonSchema` for a type that implements [`Parse`]. This is a macro
-/// because the orphan rule forbids a blanket implementation.
+/// Implements `Deserialize` and `JsonSchema` in terms of [`Parse`]. A blanket impl would violate
+/// the orphan rule.
 macro_rules! impl_deserialize_and_schema {
     ($quantity:ident) => {
         impl_deserialize_and_schema!($quantity, written as $quantity);
@@ -488,7 +491,8 @@ mod tests {
         assert_rejected::<Bytes>(&["64k", "12", "3Mb", "1e30GB"]);
     }
 
-    /// Parses all that the help for a rejected text has in quotes. Returns how much that was.
+    /// Asserts that every quoted suggestion in the error help for `text` parses. Returns the number
+    /// of suggestions checked.
     fn check_suggestions<T: Parse>(text: &str) -> usize {
         let help = T::parse(text).err().and_then(|error| error.help);
         let help = help.unwrap_or_default();

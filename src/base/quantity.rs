@@ -1,15 +1,15 @@
-//! Rates, probabilities, sizes and bandwidths. Their constructors check the range, so a value of
-//! these types is always valid.
+//! Newtypes for rates, probabilities, sizes, and bandwidths. Values are range-checked on
+//! construction, so downstream code can assume they're valid.
 
 use super::Duration;
 
-/// A quantity that a distribution can produce. Distributions compute in the base unit: nanoseconds
-/// or bytes.
+/// A value that can be sampled from a distribution. Distributions work with `f64`s in a base unit,
+/// either nanoseconds or bytes.
 pub trait Quantity: Copy {
-    /// The value in the base unit.
+    /// Converts the value to base units.
     fn to_base(self) -> f64;
 
-    /// Converts from the base unit; rounds and clamps to the valid range.
+    /// Converts from base units, rounding and clamping to the valid range.
     fn from_base(value: f64) -> Self;
 }
 
@@ -24,15 +24,15 @@ impl Quantity for Duration {
     }
 }
 
-/// Events per second; finite, 0 or more.
+/// A finite, non-negative rate in events per second.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Default)]
 pub struct Rate(f64);
 
 impl Rate {
-    /// The length of a month in rates and prices: 30 days.
+    /// Rates and prices assume a 30-day month.
     pub const SECONDS_PER_MONTH: f64 = 30.0 * 86_400.0;
 
-    /// `None` if the rate is negative or not finite.
+    /// Creates a rate from events per second. Returns `None` if `rate` is negative or not finite.
     pub fn per_second(rate: f64) -> Option<Rate> {
         if rate.is_finite() && rate >= 0.0 {
             Some(Rate(rate))
@@ -41,23 +41,23 @@ impl Rate {
         }
     }
 
-    /// Events per second, whichever unit the scenario used.
+    /// Returns the rate in events per second, regardless of the unit in the scenario.
     pub fn as_per_second(self) -> f64 {
         self.0
     }
 }
 
-/// How often clients read or write.
+/// The arrival pattern for client reads or writes.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum RateOrSchedule {
-    /// At random times, with this total rate.
+    /// Random arrivals at this aggregate rate.
     Rate(Rate),
-    /// Each key at each location once per interval, which is longer than zero.
+    /// One operation per key and location in every interval. The interval is nonzero.
     Every(Duration),
 }
 
-/// A number of requests that are allowed per period. Unlike with a [`Rate`], the period matters:
-/// `60/min` allows a burst of 60, and `1/s` a burst of 1.
+/// A request quota per period. Unlike a [`Rate`], it distinguishes `60/min`, which allows a burst
+/// of 60, from `1/s`, which allows a burst of 1.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct RateLimit {
     pub(crate) rate: Rate,
@@ -65,57 +65,57 @@ pub struct RateLimit {
 }
 
 impl RateLimit {
-    /// The requests per second that it allows in the long run; 0 or more.
+    /// Returns the sustained limit in requests per second, which may be zero.
     pub fn as_per_second(self) -> f64 {
         self.rate.as_per_second()
     }
 
-    /// The requests that it allows at once after an idle period; at least 1.
+    /// Returns how many requests are allowed at once after an idle period. Always at least 1.
     pub fn burst(self) -> f64 {
         self.count.max(1.0)
     }
 }
 
-/// A multiple of something, such as of all traffic; finite and greater than 0.
+/// A finite, positive scale factor, such as a traffic multiplier.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
 pub struct Multiplier(f64);
 
 impl Multiplier {
-    /// `None` unless the factor is finite and greater than 0.
+    /// Creates a multiplier. Returns `None` unless `factor` is finite and positive.
     pub fn new(factor: f64) -> Option<Multiplier> {
         (factor.is_finite() && factor > 0.0).then_some(Multiplier(factor))
     }
 
-    /// The factor: 6 for `"6x"`.
+    /// Returns the scale factor, such as 6 for `"6x"`.
     pub fn as_f64(self) -> f64 {
         self.0
     }
 }
 
-/// A probability or share, 0 to 1.
+/// A probability or fraction in [0, 1].
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Default)]
 pub struct Probability(f64);
 
 impl Probability {
-    /// The impossible event.
+    /// 0%: the event never occurs.
     pub const ZERO: Probability = Probability(0.0);
-    /// The certain event.
+    /// 100%: the event always occurs.
     pub const ONE: Probability = Probability(1.0);
 
-    /// `None` if the value is outside 0 to 1, or NaN.
+    /// Creates a probability. Returns `None` if `value` is NaN or outside [0, 1].
     pub fn new(value: f64) -> Option<Probability> {
         (0.0..=1.0).contains(&value).then_some(Probability(value))
     }
 
-    /// The value from 0 to 1, not in percent.
+    /// Returns the probability as a fraction in [0, 1].
     pub fn as_f64(self) -> f64 {
         self.0
     }
 
-    /// Whether an event with this probability occurs, decided by 64 uniformly random bits.
+    /// Returns `true` with this probability (a Bernoulli draw). `bits` must be uniformly random.
     pub fn occurs(self, bits: u64) -> bool {
-        // A float holds only 53 bits exactly. With more, the draw could be rounded up to the number
-        // of outcomes, and a certain event would not occur.
+        // Keep only the 53 bits that an `f64` represents exactly. A wider draw could round up to
+        // `outcomes` and return `false` even at probability 1.
         let draw = bits >> (u64::BITS - f64::MANTISSA_DIGITS);
         let outcomes = 1_u64 << f64::MANTISSA_DIGITS;
         (draw as f64) < self.0 * outcomes as f64
@@ -127,12 +127,12 @@ impl Probability {
 pub struct Bytes(u64);
 
 impl Bytes {
-    /// A size of this many bytes.
+    /// Creates a size from a byte count.
     pub const fn new(bytes: u64) -> Bytes {
         Bytes(bytes)
     }
 
-    /// The number of bytes.
+    /// Returns the size in bytes.
     pub const fn as_u64(self) -> u64 {
         self.0
     }
@@ -144,17 +144,17 @@ impl Quantity for Bytes {
     }
 
     fn from_base(value: f64) -> Bytes {
-        // The cast truncates and saturates.
+        // Add 0.5 to round, since the cast truncates. Out-of-range values saturate.
         Bytes((value + 0.5) as u64)
     }
 }
 
-/// A bandwidth in bits per second; finite, 0 or more.
+/// A finite, non-negative bandwidth in bits per second.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Default)]
 pub struct Bandwidth(f64);
 
 impl Bandwidth {
-    /// `None` if the bandwidth is negative or not finite.
+    /// Creates a bandwidth. Returns `None` if `bits` is negative or not finite.
     pub(crate) fn bits_per_second(bits: f64) -> Option<Bandwidth> {
         if bits.is_finite() && bits >= 0.0 {
             Some(Bandwidth(bits))
@@ -163,12 +163,12 @@ impl Bandwidth {
         }
     }
 
-    /// Bits per second, even if the scenario gave bytes.
+    /// Returns the bandwidth in bits per second, regardless of the unit in the scenario.
     pub fn as_bits_per_second(self) -> f64 {
         self.0
     }
 
-    /// The time that it takes to send this many bytes, at most [`Duration::MAX`].
+    /// Returns the time needed to transmit `bytes`, saturating at [`Duration::MAX`].
     pub fn transmission_time(self, bytes: Bytes) -> Duration {
         const NANOS_PER_BYTE_AT_ONE_BIT_PER_SECOND: f64 = 8e9;
 
@@ -176,7 +176,7 @@ impl Bandwidth {
     }
 }
 
-/// Formats an amount of memory for the user: `250 MiB` or `1.5 GiB`.
+/// Formats a byte count for display, such as `250 MiB` or `1.5 GiB`.
 pub fn format_memory(bytes: f64) -> String {
     let mib = bytes / (1024.0 * 1024.0);
     if mib < 1000.0 {

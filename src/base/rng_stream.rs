@@ -1,18 +1,24 @@
-//! Seeds and random streams. Every random draw depends only on the seed of the scenario and the
-//! purpose of the draw, never on the order of execution.
+//! Reproducible randomness that doesn't depend on execution order.
+//!
+//! With one shared generator, reordering two events would change their draws. Splittable streams
+//! avoid this: each draw depends only on the scenario seed and on labels that identify its purpose.
+//! For example, `RngStream::for_trial(7, 0).named("reader").substream(3)` always yields the same
+//! numbers.
 
 use std::convert::Infallible;
 
 use rand::TryRng;
 use rand::rand_core::utils;
 
-/// The random number generator: SplitMix64 (Steele, Lea, Flood: Fast splittable pseudorandom number
-/// generators, OOPSLA 2014). Most streams yield only a few numbers, so seeding must be cheap, and
-/// for this generator it costs nothing. Its results are the same on every machine.
+/// A SplitMix64 generator (Steele, Lea, and Flood, "Fast splittable pseudorandom number
+/// generators," OOPSLA 2014).
+///
+/// Seeding is free, which matters because most streams produce only a few numbers. The output is
+/// identical on every platform.
 #[derive(Clone, Debug)]
 pub struct Rng(u64);
 
-/// The difference between successive states: 2⁶⁴ divided by the golden ratio.
+/// SplitMix64's state increment: 2⁶⁴ divided by the golden ratio.
 const GOLDEN_GAMMA: u64 = 0x9E37_79B9_7F4A_7C15;
 
 impl TryRng for Rng {
@@ -34,18 +40,17 @@ impl TryRng for Rng {
     }
 }
 
-/// A node in the tree of seeds. Different labels lead to independent streams.
+/// A splittable seed. Streams form a tree in which children with different labels are independent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct RngStream(u64);
 
 impl RngStream {
-    /// The root of the tree for one trial.
+    /// Returns the root stream for a trial.
     pub fn for_trial(seed: u64, trial: u32) -> RngStream {
         RngStream(mix(seed)).substream(u64::from(trial))
     }
 
-    /// The child of this node with the given label. A label stands for a purpose, an entity or a
-    /// sequence number.
+    /// Derives a child stream. `label` identifies a purpose, an entity, or a sequence number.
     #[must_use]
     pub const fn substream(self, label: u64) -> RngStream {
         RngStream(mix(
@@ -53,8 +58,8 @@ impl RngStream {
         ))
     }
 
-    /// The child of this node that is labeled by a name. Unlike an index, a name stays the same
-    /// when the scenario gains other entities, so their addition does not change existing draws.
+    /// Derives a child stream from a name. Names are more stable than indices, so adding an entity
+    /// to the scenario doesn't perturb existing draws.
     #[must_use]
     pub fn named(self, name: &str) -> RngStream {
         self.substream(fnv1a(name))
@@ -65,13 +70,14 @@ impl RngStream {
         Rng(self.0)
     }
 
-    /// 64 uniformly random bits of this stream, without a generator.
+    /// Returns 64 uniformly random bits without creating a generator. A given stream always returns
+    /// the same bits.
     pub const fn bits(self) -> u64 {
         self.0
     }
 }
 
-/// The 64-bit FNV-1a hash. Unlike the hashers of the standard library, it never changes.
+/// Computes the 64-bit FNV-1a hash. Unlike `std`'s hashers, FNV is stable across Rust releases.
 fn fnv1a(text: &str) -> u64 {
     const OFFSET_BASIS: u64 = 0xCBF2_9CE4_8422_2325;
     const PRIME: u64 = 0x0000_0100_0000_01B3;
@@ -83,7 +89,7 @@ fn fnv1a(text: &str) -> u64 {
     hash
 }
 
-/// The finalizer of SplitMix64: a bijection whose output bits each depend on every input bit.
+/// Applies the SplitMix64 finalizer, a bijection in which every input bit affects every output bit.
 const fn mix(x: u64) -> u64 {
     let x = (x ^ (x >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     let x = (x ^ (x >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);
@@ -95,8 +101,8 @@ mod tests {
     use super::*;
     use rand::{Rng as _, RngExt};
 
-    /// The first numbers for the seed 1234567, as other implementations of SplitMix64 return them
-    /// (Rosetta Code, Pseudo-random numbers/Splitmix64).
+    /// The test vector for seed 1234567 comes from Rosetta Code, "Pseudo-random
+    /// numbers/Splitmix64."
     #[test]
     fn matches_splitmix64_reference() {
         let mut rng = Rng(1_234_567);
@@ -108,8 +114,8 @@ mod tests {
         assert_eq!(numbers, std::array::from_fn(|_| rng.next_u64()));
     }
 
-    /// Fixed on 2026-12-20: an unintended change of the generator or of seeding would change every
-    /// result.
+    /// Guards against accidental changes to the generator or seeding, which would alter every
+    /// result. The golden values were recorded on 2026-12-20.
     #[test]
     fn fixed_seed_draws_are_stable() {
         let mut rng = RngStream::for_trial(7, 0)

@@ -1,4 +1,5 @@
-//! A file that belongs to a scenario, such as a trace or a table of round trips.
+//! Reads a scenario's input files, such as traces and RTT tables, without depending on a file
+//! system.
 
 use std::fmt;
 use std::io::{self, Cursor, Read};
@@ -8,25 +9,25 @@ use sha2::{Digest, Sha256};
 
 use super::limits::FILE_BYTES;
 
-/// The size of the buffer through which a file is hashed.
 const HASH_BUFFER_BYTES: usize = 1 << 16;
 
-/// Opens the file at its beginning.
+/// A callback that returns a new reader positioned at the start of the file.
 type Opener = dyn Fn() -> io::Result<Box<dyn Read + Send>> + Send + Sync;
 
-/// A file that can be read as a whole, or opened repeatedly.
+/// An input file that can be read into memory or streamed any number of times.
 ///
-/// The simulator never touches the file system itself: the caller supplies the function that opens
-/// the file. So in a browser or a test, the file can be bytes in memory.
+/// The caller supplies the function that opens it, so the simulator never touches the file system
+/// directly. Browsers and tests can use an in-memory buffer instead.
 #[derive(Clone)]
 pub struct SourceFile {
     open: Arc<Opener>,
-    /// The SHA-256 of the content when it was first read as a whole. Clones share it.
+    /// The SHA-256 digest from the first full read, shared between clones.
     sha256_as_read: Arc<OnceLock<[u8; 32]>>,
 }
 
 impl SourceFile {
-    /// Creates a file from the function that opens it at its beginning.
+    /// Creates a file backed by `open`. Each call to `open` must return a reader positioned at the
+    /// start.
     pub fn new(
         open: impl Fn() -> io::Result<Box<dyn Read + Send>> + Send + Sync + 'static,
     ) -> SourceFile {
@@ -36,18 +37,18 @@ impl SourceFile {
         }
     }
 
-    /// Opens the file at its beginning.
+    /// Opens a new reader at the start of the file.
     ///
     /// # Errors
-    /// The file cannot be opened.
+    /// Fails if the file can't be opened.
     pub fn open(&self) -> io::Result<Box<dyn Read + Send>> {
         (self.open)()
     }
 
-    /// Reads all bytes.
+    /// Reads the entire file into memory.
     ///
     /// # Errors
-    /// The file cannot be read, or it is longer than [`FILE_BYTES`].
+    /// Fails if the file can't be read or is larger than [`FILE_BYTES`].
     pub fn read_all(&self) -> io::Result<Vec<u8>> {
         self.read_if_within_limit()?.ok_or_else(|| {
             let message = format!("it exceeds the limit of {} MiB", FILE_BYTES >> 20);
@@ -55,20 +56,20 @@ impl SourceFile {
         })
     }
 
-    /// Reads all bytes; `None` if there are more than [`FILE_BYTES`].
+    /// Reads the entire file, or returns `None` if it's larger than [`FILE_BYTES`].
     ///
     /// # Errors
-    /// The file cannot be read.
+    /// Fails if the file can't be read.
     pub fn read_if_within_limit(&self) -> io::Result<Option<Vec<u8>>> {
         self.read_up_to(FILE_BYTES)
     }
 
-    /// Reads all bytes; `None` if there are more than `limit`.
+    /// Reads the entire file, or returns `None` if it's larger than `limit` bytes.
     ///
     /// # Errors
-    /// The file cannot be read.
+    /// Fails if the file can't be read.
     pub fn read_up_to(&self, limit: u64) -> io::Result<Option<Vec<u8>>> {
-        // One more byte shows whether the file is longer than the limit.
+        // Read one extra byte to detect an oversized file.
         let mut bytes = Vec::new();
         self.open()?.take(limit + 1).read_to_end(&mut bytes)?;
         if bytes.len() as u64 > limit {
@@ -80,22 +81,23 @@ impl SourceFile {
         Ok(Some(bytes))
     }
 
-    /// The SHA-256 of the content when it was first read as a whole; `None` if that has not
-    /// happened. The file may have changed since.
+    /// Returns the SHA-256 digest recorded on the first full read, or `None` if there hasn't been
+    /// one. The file may have changed since then.
     pub fn sha256_as_read(&self) -> Option<[u8; 32]> {
         self.sha256_as_read.get().copied()
     }
 
-    /// Sets [`SourceFile::sha256_as_read`], for callers that stream the file through
-    /// [`SourceFile::open`] and hash it on the way. A hash that is already set stays.
+    /// Sets [`SourceFile::sha256_as_read`] unless it's already set. Use this after hashing the file
+    /// while streaming it from [`SourceFile::open`].
     pub fn record_sha256(&self, sha256: [u8; 32]) {
         self.sha256_as_read.get_or_init(|| sha256);
     }
 
-    /// Computes the SHA-256 of the present content, which may have any length.
+    /// Computes the SHA-256 digest of the file's current contents. The file is streamed, so no size
+    /// limit applies.
     ///
     /// # Errors
-    /// The file cannot be read.
+    /// Fails if the file can't be read.
     pub fn sha256(&self) -> io::Result<[u8; 32]> {
         let mut file = self.open()?;
         let mut hasher = Sha256::new();

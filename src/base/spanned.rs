@@ -1,4 +1,4 @@
-//! A value with its *span*: its range of bytes in the text of a scenario.
+//! Tracks a value's *span* (its byte range in the scenario source) so that errors can point to it.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -6,23 +6,23 @@ use std::ops::Range;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
-/// A wrapper of [`toml::Spanned`] that adds a JSON Schema, which is the schema of `T`.
+/// Wraps [`toml::Spanned`] to implement `JsonSchema` by delegating to `T`.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Deserialize, Serialize)]
 #[serde(transparent)]
 pub struct Spanned<T>(toml::Spanned<T>);
 
 impl<T> Spanned<T> {
-    /// A value at these byte offsets.
+    /// Attaches a source byte range to `value`.
     pub fn new(span: Range<usize>, value: T) -> Spanned<T> {
         Spanned(toml::Spanned::new(span, value))
     }
 
-    /// The byte offsets of the value.
+    /// Returns the value's byte range in the source.
     pub fn span(&self) -> Range<usize> {
         self.0.span()
     }
 
-    /// The value without its span.
+    /// Returns a reference to the inner value.
     pub fn get_ref(&self) -> &T {
         self.0.get_ref()
     }

@@ -1,6 +1,6 @@
-//! Simulated time in whole nanoseconds: instants ([`Time`]) and lengths ([`Duration`]).
+//! Simulated instants ([`Time`]) and durations ([`Duration`]), with nanosecond resolution.
 //!
-//! Sums and differences saturate, so no delay in a scenario can cause an overflow.
+//! Addition and subtraction saturate, so even extreme scenario delays can't overflow.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Mul, Sub};
@@ -8,69 +8,71 @@ use std::time::Duration as StdDuration;
 
 use serde::{Deserialize, Serialize};
 
-/// An instant of simulated time in nanoseconds. Times in a scenario count from [`Time::ZERO`];
-/// earlier events warm up the caches and are not reported.
+/// An instant on the simulated clock, in nanoseconds. Scenario times are relative to
+/// [`Time::ZERO`]. Anything earlier is cache warm-up and isn't reported.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash, Serialize, Deserialize,
 )]
 pub struct Time(u64);
 
 impl Time {
-    /// Earlier than every event.
+    /// A sentinel that precedes every event.
     pub const MIN: Time = Time(0);
 
-    /// The origin of the times in a scenario. It leaves room for a warm-up of [`Duration::MAX`].
+    /// The epoch for scenario times. It's offset to allow a warm-up as long as [`Duration::MAX`].
     pub const ZERO: Time = Time(Duration::MAX.0);
 
-    /// The instant [`Duration::MAX`] after [`Time::ZERO`], at which periodic activity stops, such
-    /// as contacts between replicas. Later times saturate, so successive periods could get the same
-    /// time. Operations with very long delays can still end after this instant.
+    /// The cutoff for periodic activity such as replica syncs, [`Duration::MAX`] after
+    /// [`Time::ZERO`].
+    ///
+    /// Past this point, saturation could give consecutive periods the same timestamp. Operations
+    /// with very long delays may still finish later.
     pub const END: Time = Time(Time::ZERO.0 + Duration::MAX.0);
 
-    /// Later than every event: the infinity of simulated time.
+    /// A sentinel that is later than every event and acts as infinity.
     ///
-    /// It is the right deadline for something that does not expire or arrive, because `<`, `min`
-    /// and `+` then need no special case. For a time that is merely unknown, use `Option<Time>`.
+    /// Use it as the deadline for something that never expires or arrives, so that `<`, `min`, and
+    /// `+` work without special cases. Use `Option<Time>` if the time is just unknown.
     pub const NEVER: Time = Time(u64::MAX);
 
-    /// Nanoseconds since [`Time::ZERO`]; 0 for earlier instants.
+    /// Returns the nanoseconds since [`Time::ZERO`], or 0 during warm-up.
     pub const fn as_nanos(self) -> u64 {
         self.0.saturating_sub(Time::ZERO.0)
     }
 
-    /// Nanoseconds since [`Time::ZERO`], negative for earlier instants.
+    /// Returns the nanoseconds since [`Time::ZERO`]. The result is negative during warm-up.
     pub const fn signed_nanos(self) -> i64 {
         self.0.wrapping_sub(Time::ZERO.0).cast_signed()
     }
 
-    /// Seconds since [`Time::ZERO`], negative for earlier instants.
+    /// Returns the seconds since [`Time::ZERO`]. The result is negative during warm-up.
     pub fn as_secs_f64(self) -> f64 {
         self.signed_nanos() as f64 / 1e9
     }
 
-    /// A unique number for this instant, as a label for
-    /// [`RngStream::substream`](super::RngStream::substream).
+    /// Returns an [`RngStream::substream`](super::RngStream::substream) label that is unique to
+    /// this instant.
     pub const fn label(self) -> u64 {
         self.signed_nanos().cast_unsigned()
     }
 
-    /// Nanoseconds since [`Time::MIN`]: a number that sorts like the instant.
+    /// Returns the nanoseconds since [`Time::MIN`], for use as a sort key.
     pub const fn ordinal(self) -> u64 {
         self.0
     }
 
-    /// The inverse of [`Time::ordinal`].
+    /// Converts a [`Time::ordinal`] value back to an instant.
     pub const fn from_ordinal(ordinal: u64) -> Time {
         Time(ordinal)
     }
 
-    /// The number of the period that contains this instant, if time is divided into periods of the
-    /// length `every`. Period 0 begins at [`Time::ZERO`].
+    /// Returns the index of the period that contains this instant. Periods are `interval` long, and
+    /// period 0 starts at [`Time::ZERO`].
     pub const fn period(self, interval: Duration) -> i64 {
         self.signed_nanos().div_euclid(interval.signed_nanos())
     }
 
-    /// The first [period](Time::period) that begins at or after this instant.
+    /// Returns the first [period](Time::period) that starts at or after this instant.
     pub fn next_period(self, interval: Duration) -> NextPeriod {
         let current = self.period(interval);
         let elapsed = self.signed_nanos().rem_euclid(interval.signed_nanos());
@@ -88,18 +90,18 @@ impl Time {
         }
     }
 
-    /// The beginning of a [period](Time::period).
+    /// Returns the start time of the given [period](Time::period).
     pub const fn from_period(period: i64, interval: Duration) -> Time {
         let since_zero = period.saturating_mul(interval.signed_nanos());
         Time(Time::ZERO.0.wrapping_add_signed(since_zero))
     }
 
-    /// The span from `earlier` to `self`; zero if `earlier` is the later instant.
+    /// Returns the time elapsed since `earlier`, saturating at zero.
     pub const fn since(self, earlier: Time) -> Duration {
         Duration(self.0.saturating_sub(earlier.0))
     }
 
-    /// The instant `span` before `self`, at least [`Time::MIN`].
+    /// Subtracts `duration`, saturating at [`Time::MIN`].
     #[must_use]
     pub const fn earlier_by(self, duration: Duration) -> Time {
         Time(self.0.saturating_sub(duration.0))
@@ -114,27 +116,28 @@ impl Add<Duration> for Time {
     }
 }
 
-/// The result of [`Time::next_period`].
+/// An upcoming period boundary, returned by [`Time::next_period`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct NextPeriod {
-    /// Its number, as [`Time::period`] counts.
+    /// The period's index, as defined by [`Time::period`].
     pub number: i64,
-    /// The time until it begins; zero if it begins at this instant.
+    /// The time until the period starts, or zero if it starts right now.
     pub starts_in: Duration,
 }
 
-/// A length of simulated time in nanoseconds, at most [`Duration::MAX`].
+/// A span of simulated time in nanoseconds, capped at [`Duration::MAX`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash)]
 pub struct Duration(u64);
 
 impl Duration {
-    /// No time at all.
+    /// A zero-length duration.
     pub const ZERO: Duration = Duration(0);
 
-    /// 2^62 ns, about 146 years. The sum of two such spans does not overflow.
+    /// The longest duration: 2^62 ns, or about 146 years. The cap ensures that adding two durations
+    /// can't overflow.
     pub const MAX: Duration = Duration(1 << 62);
 
-    /// A span of whole nanoseconds, clamped to [`Duration::MAX`].
+    /// Creates a duration from nanoseconds, saturating at [`Duration::MAX`].
     pub const fn from_nanos(nanos: u64) -> Duration {
         if nanos > Duration::MAX.0 {
             Duration::MAX
@@ -159,17 +162,17 @@ impl Duration {
         Duration::from_nanos_f64(seconds * 1e9)
     }
 
-    /// A span of milliseconds. Negative values and NaN become zero; large values become
-    /// [`Duration::MAX`].
+    /// Creates a duration from milliseconds, saturating at [`Duration::MAX`]. Negative values and
+    /// NaN map to zero.
     pub fn from_millis_f64(millis: f64) -> Duration {
         Duration::from_nanos_f64(millis * 1e6)
     }
 
-    /// A span of nanoseconds, rounded. Negative values and NaN become zero; large values become
-    /// [`Duration::MAX`].
+    /// Creates a duration by rounding to the nearest nanosecond, saturating at [`Duration::MAX`].
+    /// Negative values and NaN map to zero.
     #[inline]
     pub fn from_nanos_f64(nanos: f64) -> Duration {
-        // Processors convert to signed integers faster than to unsigned ones.
+        // Casting a float to `i64` is faster than casting it to `u64`.
         let rounded = (nanos + 0.5) as i64;
         Duration(
             rounded
@@ -178,7 +181,7 @@ impl Duration {
         )
     }
 
-    /// The length in nanoseconds, which is exact.
+    /// Returns the exact duration in nanoseconds.
     pub const fn as_nanos(self) -> u64 {
         self.0
     }
@@ -187,7 +190,7 @@ impl Duration {
         self.0.cast_signed()
     }
 
-    /// The length in seconds.
+    /// Returns the duration in seconds.
     pub fn as_secs_f64(self) -> f64 {
         self.0 as f64 / 1e9
     }
@@ -199,19 +202,19 @@ impl Duration {
         Duration::from_nanos_f64(self.0 as f64 * factor)
     }
 
-    /// Half of the span, rounded down.
+    /// Halves the duration, rounding down.
     #[must_use]
     pub const fn half(self) -> Duration {
         Duration(self.0 / 2)
     }
 
-    /// Formats the span as a scenario would write it, with one unit and this many significant
-    /// digits: `13.1ms`.
+    /// Formats the duration in scenario syntax with a single unit, such as `13.1ms`, rounded to
+    /// `digits` significant digits.
     ///
     /// # Panics
-    /// `digits` is 0.
+    /// Panics if `digits` is 0.
     pub fn format_rounded(self, digits: usize) -> String {
-        // Scientific notation rounds to significant digits.
+        // Go through scientific notation to round to significant digits.
         let scientific = format!("{:.decimals$e}", self.0 as f64, decimals = digits - 1);
         let nanos: f64 = scientific.parse().expect("a formatted float can be parsed");
 
@@ -224,7 +227,7 @@ impl Duration {
     }
 }
 
-/// The exact length, with as many units as that takes: `1m 30s`.
+/// Formats the exact duration, using multiple units if needed, as in `1m 30s`.
 impl fmt::Display for Duration {
     fn fmt(&self, formatter: &mut fmt::Formatter) -> fmt::Result {
         humantime::format_duration(StdDuration::from_nanos(self.0)).fmt(formatter)

@@ -1,16 +1,17 @@
-//! Small pieces of text that messages, tables and generated scenarios share.
+//! Text formatting helpers for messages, tables, and generated scenarios.
 
 use std::fmt::Display;
 
 use toml_writer::{ToTomlKey, TomlKeyBuilder};
 
-/// A count with its noun: `1 trial`, `2 trials`.
+/// Formats a count and a noun, such as `1 trial` or `2 trials`.
 pub fn pluralize(count: impl Display, noun: &str) -> String {
     let plural = if count.to_string() == "1" { "" } else { "s" };
     format!("{count} {noun}{plural}")
 }
 
-/// A key as a part of a dotted TOML path: bare if TOML allows that, otherwise in double quotes.
+/// Formats `key` as a segment of a dotted TOML path, double-quoting it unless it's a valid bare
+/// key.
 ///
 /// ```
 /// use edgelag_base::words::quoted;
@@ -20,13 +21,13 @@ pub fn pluralize(count: impl Display, noun: &str) -> String {
 /// assert_eq!(quoted(r#"a"b\c"#), r#""a\"b\\c""#);
 /// ```
 pub fn quoted(key: &str) -> String {
-    // The library's default would prefer single quotes for some keys.
+    // Pick the style explicitly, since the builder defaults to single quotes for some keys.
     let builder = TomlKeyBuilder::new(key);
     let key = builder.as_unquoted().unwrap_or_else(|| builder.as_basic());
     key.to_toml_key()
 }
 
-/// A number with at most this many decimals, without trailing zeros: `2.5`, not `2.500`.
+/// Formats `value` to `decimals` places and trims trailing zeros, so `2.500` becomes `2.5`.
 pub fn format_trimmed(value: f64, decimals: usize) -> String {
     let text = format!("{value:.decimals$}");
     if text.contains('.') {

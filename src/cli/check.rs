@@ -1,4 +1,4 @@
-//! `edgelag check`: validates a scenario, and shows what it would run.
+//! `edgelag check`: validates a scenario and previews the run without simulating it.
 
 use std::cmp::Ordering;
 
@@ -11,11 +11,11 @@ use crate::failure::CliError;
 use crate::output::{pluralize, print, print_scenario};
 use crate::source::{LoadRequest, LoadedScenario};
 
-/// Loads the cases that `run` would simulate, and prints their size.
+/// Loads the cases that `run` would simulate and prints a summary of the work involved.
 pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
     let request = LoadRequest::new(&args.cases)?;
     if args.resolved {
-        // The values come first, because they help to understand an error.
+        // Print the resolved values before validating, since they help diagnose any error.
         print_scenario(&request.annotated_toml()?)?;
         return request.load().map(drop);
     }
@@ -59,7 +59,8 @@ fn describe_run(cases: &[Case]) -> String {
     )
 }
 
-/// The trials of a case and their work. A run ends between its pilot and its last round.
+/// Describes the trials per case and the total operations to simulate. Both can be ranges, since a
+/// run may stop anywhere from the pilot round to the last.
 fn describe_work(cases: &[Case]) -> String {
     let rounds = || {
         cases
@@ -92,7 +93,8 @@ fn describe_sampling(cases: &[Case]) -> Option<String> {
     Some(format!("each trial simulates a weighted sample: {sample}"))
 }
 
-/// The rate of all clients at all locations, rounded to four digits.
+/// Returns the total operation rate across all client groups and locations, rounded to four
+/// significant digits.
 fn operations_per_second(case: &Case) -> f64 {
     let rate: f64 = case
         .client_groups
@@ -106,7 +108,7 @@ fn round_to_four_digits(value: f64) -> f64 {
     format!("{value:.3e}").parse().unwrap_or(value)
 }
 
-/// The value that all cases share, or the range of their values: `5`, or `3 to 8`.
+/// Formats `values` as a range (`3 to 8`), or as one value (`5`) if they're all equal.
 fn format_range<T: PartialOrd + Copy>(
     values: impl Iterator<Item = T>,
     format: fn(T) -> String,
@@ -121,7 +123,7 @@ fn format_range<T: PartialOrd + Copy>(
     }
 }
 
-/// The number of locations of cases: `5 locations`, or `3 to 8 locations`.
+/// Formats the per-case location count, such as `5 locations` or `3 to 8 locations`.
 fn format_location_count(cases: &[Case]) -> String {
     let count = format_range(
         cases.iter().map(|case| case.locations.len() as f64),

@@ -1,16 +1,16 @@
-//! Escapes characters that a terminal would interpret or hide: titles, names and messages may come
-//! from untrusted files.
+//! Prevents terminal escape injection. Titles, names, and messages can come from untrusted files,
+//! so we escape any character that a terminal would interpret or hide.
 
 use std::borrow::Cow;
 
 use edgelag_scenario::text::is_hidden;
 
-/// Escapes hidden characters in text for a terminal.
+/// Replaces control and invisible characters, except newlines and tabs, with `\u{…}` escapes.
 pub(super) fn escape_hidden(text: &str) -> Cow<'_, str> {
     escape_with(text, |c| c.escape_unicode().to_string())
 }
 
-/// Escapes hidden characters in JSON, which has escapes of 16 bits.
+/// Replaces control and invisible characters in serialized JSON with UTF-16 `\uXXXX` escapes.
 pub(super) fn escape_json(text: &str) -> Cow<'_, str> {
     escape_with(text, json_escape)
 }
@@ -39,7 +39,7 @@ fn escape_with(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
     Cow::Owned(visible)
 }
 
-/// Line breaks and tabs are the layout of the text.
+/// Returns `true` for hidden characters other than newlines and tabs, which are needed for layout.
 fn needs_escape(c: char) -> bool {
     is_hidden(c) && !matches!(c, '\n' | '\t')
 }
@@ -48,7 +48,7 @@ fn needs_escape(c: char) -> bool {
 mod tests {
     use super::*;
 
-    /// U+202E reverses the direction of writing, and U+E0041 is invisible.
+    /// U+202E is the right-to-left override, and U+E0041 is an invisible tag character.
     #[test]
     fn escapes_hidden_characters() {
         assert_eq!(

@@ -1,4 +1,4 @@
-//! The execution and the number of threads of a run.
+//! Turns the execution flags into a trial plan and a thread pool.
 
 use std::io;
 use std::num::NonZero;
@@ -10,7 +10,7 @@ use edgelag_scenario::Scenario;
 use crate::args::ExecutionArgs;
 use crate::failure::CliError;
 
-/// All cases with the requested execution.
+/// Builds a trial plan that runs every case in the requested execution mode.
 pub fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> TrialPlan<'a> {
     TrialPlan {
         cases: &scenario.cases,
@@ -18,15 +18,15 @@ pub fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> TrialPlan<'a> {
     }
 }
 
-/// The requested number of threads, by default the number of cores.
+/// Returns the requested thread count, which defaults to the core count.
 pub fn threads(args: &ExecutionArgs) -> usize {
     args.threads.map_or_else(cores, usize::from)
 }
 
-/// Does work that shares `threads` threads.
+/// Runs `work` in a new pool of `threads` threads.
 ///
 /// # Errors
-/// The OS fails to start the threads.
+/// Fails if the OS can't spawn the threads.
 pub fn with_thread_pool<R: Send>(
     threads: usize,
     work: impl FnOnce() -> R + Send,
@@ -38,7 +38,7 @@ pub(crate) fn thread_pool(threads: usize) -> Result<Pool, CliError> {
     Pool::new(threads).map_err(|error| CliError::io("starting threads", &io::Error::other(error)))
 }
 
-/// The number of cores that this process may use; 1 if the system does not say.
+/// Returns the number of cores available to this process, or 1 if it can't be determined.
 pub fn cores() -> usize {
     std::thread::available_parallelism().map_or(1, NonZero::get)
 }

@@ -1,4 +1,4 @@
-//! Errors of commands, and the exit codes of errors and verdicts.
+//! Maps command errors and verdicts to exit codes, and formats errors for the user.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -11,38 +11,39 @@ use edgelag_scenario::text::escape;
 use crate::escape::escape_hidden;
 use crate::terminal::write_message;
 
-/// The exit code if thresholds fail, or if measurements or a history fail their check.
+/// Exit code when a threshold, measurement check, or history check fails.
 pub const FAILED: u8 = 1;
-/// The exit code for an error in the arguments or the files.
+/// Exit code for invalid arguments or input files.
 pub const USER_ERROR: u8 = 2;
-/// The exit code if the data cannot decide between success and [`FAILED`].
+/// Exit code when the data is insufficient to distinguish a pass from [`FAILED`].
 pub const INCONCLUSIVE: u8 = 3;
-/// The exit code after a failure of the disk or the system.
+/// Exit code for a disk or OS failure.
 pub const IO_ERROR: u8 = 4;
-/// The exit code of results for which shards are missing.
+/// Exit code when results are incomplete because shards are missing.
 pub(crate) const PARTIAL: u8 = 5;
 
-/// An error that ends a command.
+/// A fatal command error, already formatted for display.
 #[derive(Debug)]
 pub enum CliError {
-    /// A user error; the message may contain color codes.
+    /// A user error, such as invalid input. The message may contain ANSI color codes.
     User(String),
     /// An I/O or system error.
     Io(String),
 }
 
 impl CliError {
-    /// A user error with a plain message.
+    /// Creates a user error from a plain-text message.
     pub fn user(message: impl fmt::Display) -> CliError {
         CliError::User(error_text(&message.to_string()))
     }
 
-    /// An I/O error during an action such as "writing results/x".
+    /// Creates an I/O error, with `action` (such as "writing results/x") as context.
     pub fn io(action: impl fmt::Display, error: &io::Error) -> CliError {
         CliError::Io(error_text(&format!("{action}: {error}")))
     }
 
-    /// For `map_err`: the error of an action such as "writing" on a path.
+    /// Returns a `map_err` adapter that prefixes an I/O error with `action` (such as "writing") and
+    /// `path`.
     pub(crate) fn on_path(
         action: &'static str,
         path: impl AsRef<Path>,
@@ -53,18 +54,19 @@ impl CliError {
         }
     }
 
-    /// An I/O error if threads cannot be started; a user error if a trial exceeds its limits.
+    /// Converts a run error. A thread spawn failure becomes an I/O error, and an exceeded trial
+    /// limit becomes a user error.
     pub fn from_run(error: RunError) -> CliError {
         edgelag_api::Error::from(error).into()
     }
 
-    /// Adds a line that says what the user can do.
+    /// Appends a `help:` line that suggests a fix.
     #[must_use]
     pub fn with_help(self, help: impl fmt::Display) -> CliError {
         self.with_line("help", &help.to_string())
     }
 
-    /// Adds a line with a fact that explains the error.
+    /// Appends a `note:` line that gives more context.
     pub(crate) fn with_note(self, note: impl fmt::Display) -> CliError {
         self.with_line("note", &note.to_string())
     }
@@ -75,7 +77,7 @@ impl CliError {
         self
     }
 
-    /// Prints the message and returns the exit code.
+    /// Prints the error to stderr and returns the matching exit code.
     pub fn report(&self) -> ExitCode {
         let (message, code) = match self {
             CliError::User(message) => (message, USER_ERROR),

@@ -1,14 +1,16 @@
-//! Which requests the local servers accept. Any page in the user's browser can send them some.
+//! Protects the local servers from DNS rebinding and cross-site request forgery (CSRF). Any page
+//! open in the user's browser can send requests to localhost.
 
 use std::net::IpAddr;
 
 use clap::Args;
 
 const LOCALHOST: &str = "localhost";
-/// Names that no site can register. workerd sends the second one to its KV namespaces.
+/// Hostnames that are always safe because nobody can register them. workerd uses `fake-host` in KV
+/// namespace requests.
 const RESERVED_NAMES: [&str; 2] = [LOCALHOST, "fake-host"];
 
-/// The names under which a server may be reached.
+/// The hostname allowlist for a local server.
 #[derive(Clone, Debug, Args)]
 pub struct AllowedHosts {
     /// Accept requests for this hostname, in addition to localhost and IP addresses; repeatable
@@ -17,11 +19,12 @@ pub struct AllowedHosts {
 }
 
 impl AllowedHosts {
-    /// Checks a request by its headers. Links on other sites may lead to an address that `is_page`.
+    /// Validates a request's `Host`, `Origin`, and fetch metadata headers. Set `is_page` to let
+    /// other sites link to the requested URL.
     ///
     /// # Errors
-    /// The reason for a rejection: the request is for a name that another site may have pointed at
-    /// this machine (DNS rebinding), or it comes from a page of another site.
+    /// Returns the rejection reason if the host isn't allowed (possible DNS rebinding) or the
+    /// request is cross-site.
     pub fn check<'h>(
         &self,
         header: impl Fn(&str) -> Option<&'h [u8]>,
@@ -52,9 +55,10 @@ impl AllowedHosts {
     }
 }
 
-/// The headers with which a browser says where a request goes and comes from, in lower case.
+/// The browser-set headers that identify a request's target and initiator. All values are
+/// lowercased.
 struct RequestHeaders {
-    /// With its port, if it has one.
+    /// The `Host` header, including any port.
     host: String,
     origin: Option<String>,
     fetch_site: Option<String>,
@@ -65,7 +69,8 @@ impl RequestHeaders {
     fn read<'h>(header: impl Fn(&str) -> Option<&'h [u8]>) -> RequestHeaders {
         let text = |name| header(name).map(|value| String::from_utf8_lossy(value).to_lowercase());
         RequestHeaders {
-            // Browsers always name the host, so a request without one is no danger.
+            // Browsers always send `Host`, so a request without it can't come from a malicious
+            // page.
             host: text("host").unwrap_or_else(|| LOCALHOST.to_owned()),
             origin: text("origin"),
             fetch_site: text("sec-fetch-site"),
@@ -83,7 +88,8 @@ impl RequestHeaders {
         }
     }
 
-    /// The site `none` means that the user has typed the address or opened a bookmark.
+    /// Returns `true` if `Sec-Fetch-Site` reports an initiator from another origin. The value
+    /// `none` is safe: it means the user typed the URL or opened a bookmark.
     fn is_cross_site(&self) -> bool {
         !matches!(
             self.fetch_site.as_deref(),
@@ -98,14 +104,14 @@ impl RequestHeaders {
 
 fn strip_port(host: &str) -> &str {
     match host.rsplit_once(':') {
-        // The last colon of `[::1]` belongs to the address.
+        // Don't mistake a colon inside an IPv6 literal like `[::1]` for the port separator.
         Some((name, port)) if !port.contains(']') => name,
         _ => host,
     }
 }
 
-/// Whether a name is an IP address in its usual form. Browsers do not say where a request comes
-/// from if it is for another spelling of this machine's address, such as `0.0.0.0`.
+/// Returns `true` if `name` is an IP address that is neither unspecified nor IPv4-mapped. Aliases
+/// such as `0.0.0.0` reach this machine too, but browsers omit the fetch metadata headers for them.
 fn is_canonical_ip(name: &str) -> bool {
     let Ok(address) = name.trim_matches(['[', ']']).parse::<IpAddr>() else {
         return false;

@@ -1,5 +1,5 @@
-//! Opens all input files: those that a user, a scenario or a results folder names. It
-//! remembers them, so that no command replaces one.
+//! Opens and tracks input files so that no command overwrites its own input. This covers files
+//! named by the user, a scenario, or a results directory.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -12,20 +12,21 @@ use cap_fs_ext::MetadataExt;
 
 use edgelag_base::SourceFile;
 
-/// The paths of all inputs of this process. Scenarios open files wherever they are loaded, so a
-/// list that each command passed along would miss some.
+/// Every input path this process has seen. The set is global because loading a scenario can open
+/// files from anywhere in the code, and a list threaded through each command would miss some.
 static INPUTS: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
 fn inputs() -> MutexGuard<'static, BTreeSet<PathBuf>> {
     INPUTS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Marks files as inputs that are opened later, or not by this module.
+/// Registers `paths` as inputs. Use this for files that are opened later or outside this module.
 pub fn register(paths: impl IntoIterator<Item: AsRef<Path>>) {
     inputs().extend(paths.into_iter().map(|path| path.as_ref().to_owned()));
 }
 
-/// Whether a path leads to an input, under any of its names.
+/// Returns `true` if `path` refers to a registered input, even through a link or a different
+/// spelling.
 pub(super) fn is_input(path: &Path) -> bool {
     let Some(file) = FileId::new(path) else {
         return false;
@@ -35,7 +36,7 @@ pub(super) fn is_input(path: &Path) -> bool {
         .any(|input| FileId::new(input) == Some(file))
 }
 
-/// What all names of a file have in common: spellings of its path, symbolic links and hard links.
+/// A file's identity, which is the same across path spellings, symlinks, and hard links.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct FileId {
     device: u64,
@@ -43,9 +44,9 @@ struct FileId {
 }
 
 impl FileId {
-    /// `None` unless the path leads to a regular file that can be read.
+    /// Identifies the file at `path`. Returns `None` unless it's a readable regular file.
     fn new(path: &Path) -> Option<FileId> {
-        // Windows has these numbers only for open files.
+        // Windows only exposes file IDs through an open handle.
         let metadata = cap_std::fs::Metadata::from_file(&open_regular(path).ok()?).ok()?;
         Some(FileId {
             device: metadata.dev(),
@@ -54,7 +55,8 @@ impl FileId {
     }
 }
 
-/// Standard input. The shell may have connected it to a file, which is then an input.
+/// Locks stdin. On Unix, also registers it as an input, since the shell may have redirected it from
+/// a file.
 pub(super) fn stdin() -> io::StdinLock<'static> {
     if cfg!(unix) {
         register(["/dev/stdin"]);
@@ -62,22 +64,22 @@ pub(super) fn stdin() -> io::StdinLock<'static> {
     io::stdin().lock()
 }
 
-/// Opens an input, which must be a regular file.
+/// Opens a file and registers it as an input.
 ///
 /// # Errors
-/// The file cannot be opened, or is not a regular file.
+/// Fails if `path` can't be opened or isn't a regular file.
 pub fn open(path: &Path) -> io::Result<File> {
     let file = open_regular(path)?;
     register([path]);
     Ok(file)
 }
 
-/// Opens a regular file. Directories, pipes and devices are rejected before they are opened:
-/// opening a pipe blocks until there is a writer, and a device may be endless.
+/// Opens a regular file, rejecting directories, pipes, and devices up front. Opening a FIFO would
+/// block until a writer connects, and a device may never reach EOF.
 fn open_regular(path: &Path) -> io::Result<File> {
     check_regular_file(&fs::metadata(path)?)?;
     let file = File::open(path)?;
-    // The file may have been replaced since the first check.
+    // Check again in case the file was swapped after the first check (TOCTOU).
     check_regular_file(&file.metadata()?)?;
     Ok(file)
 }
@@ -95,11 +97,11 @@ fn check_regular_file(metadata: &fs::Metadata) -> io::Result<()> {
     Ok(())
 }
 
-/// Reads a regular file of at most `limit` bytes.
+/// Reads an entire input file into memory.
 ///
 /// # Errors
-/// The file cannot be read, is no regular file, or is larger than the limit
-/// ([`ErrorKind::FileTooLarge`]).
+/// Fails if `path` can't be read or isn't a regular file. Returns [`ErrorKind::FileTooLarge`] if
+/// the file exceeds `limit` bytes.
 pub fn read(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     open(path)?.take(limit + 1).read_to_end(&mut bytes)?;
@@ -110,7 +112,8 @@ pub fn read(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Whether an error is an I/O failure. A path that does not lead to a regular file is a user error.
+/// Returns `true` for a real I/O failure, as opposed to a user error such as a missing, oversized,
+/// or non-regular file.
 pub fn is_io_failure(error: &io::Error) -> bool {
     use ErrorKind::{FileTooLarge, InvalidInput, IsADirectory, NotADirectory, NotFound};
     !matches!(
@@ -119,12 +122,13 @@ pub fn is_io_failure(error: &io::Error) -> bool {
     )
 }
 
-/// Records I/O failures: the reader of a file receives only the error text.
+/// A shared flag that records I/O failures out of band. Code that consumes a file only gets the
+/// error text, not the error kind.
 #[derive(Clone, Debug, Default)]
 pub(super) struct IoFailureFlag(Arc<AtomicBool>);
 
 impl IoFailureFlag {
-    /// Sets the flag if the result is such a failure, and passes the result on.
+    /// Sets the flag if `result` is a real I/O failure, and returns `result` unchanged.
     fn record<T>(&self, result: io::Result<T>) -> io::Result<T> {
         if let Err(error) = &result
             && error.kind() != ErrorKind::Interrupted
@@ -140,7 +144,7 @@ impl IoFailureFlag {
     }
 }
 
-/// A file whose I/O failures are recorded.
+/// A file wrapper that sets `io_failure` when an open or read hits an I/O failure.
 struct MonitoredFile {
     file: File,
     io_failure: IoFailureFlag,
@@ -161,9 +165,10 @@ impl Read for MonitoredFile {
     }
 }
 
-/// A regular file that can be reopened; the error is a message for the user.
+/// Creates a `SourceFile` that reopens the regular file at `path` on demand. Returns a user-facing
+/// message if the file can't be opened.
 pub(super) fn open_source(path: &Path, io_failure: &IoFailureFlag) -> Result<SourceFile, String> {
-    // A file that cannot be opened is reported now, not when it is first read.
+    // Open the file once now to fail fast, instead of on the first read.
     MonitoredFile::open(path, io_failure).map_err(|error| error.to_string())?;
 
     let path = path.to_owned();

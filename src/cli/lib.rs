@@ -1,9 +1,16 @@
-//! The commands that simulate and explain. They read files and the environment, write the results
-//! folder and set exit codes.
+//! Implements the core `edgelag` subcommands: `new`, `check`, `run`, `why`, `report`, `history`,
+//! and `list`. This crate does the simulator's I/O: it reads files and the environment, writes the
+//! results directory, and picks the exit code.
 //!
-//! [`args`] defines the command line. `new`, `check`, `run`, `why`, `report`, `history`
-//! and `list` are the commands. They share [`source`], which loads scenarios, [`results_dir`], which
-//! writes results, [`output`] and [`signals`].
+//! Start reading at `CoreCommand::run`, which dispatches to one module per subcommand. The main
+//! types are:
+//!
+//! - `CoreCommand`, the parsed command line, defined in [`args`].
+//! - `LoadedScenario`, a scenario that [`source`] has read and validated.
+//! - `ResultsDir`, which writes result files (see [`results_dir`]).
+//! - `CliError`, a user-facing error that maps to an exit code.
+//!
+//! Subcommands print through [`output`] and shut down gracefully through [`signals`].
 
 pub mod args;
 mod check;
@@ -41,10 +48,10 @@ pub use signals::handle_limits;
 pub use terminal::write_message;
 
 impl CoreCommand {
-    /// Runs the command and returns its exit code.
+    /// Runs the subcommand and returns its exit code.
     ///
     /// # Errors
-    /// The input is wrong, or a file cannot be read or written.
+    /// Fails on invalid input or an I/O error.
     pub fn run(&self) -> Result<ExitCode, CliError> {
         let succeeded = |()| ExitCode::SUCCESS;
         match self {

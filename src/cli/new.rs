@@ -1,4 +1,4 @@
-//! `edgelag new`: writes a short scenario about the user's workload, on a preset.
+//! `edgelag new`: generates a short starter scenario for modeling the user's workload on a preset.
 
 use std::path::Path;
 
@@ -24,7 +24,7 @@ pub(super) fn new(args: &NewArgs) -> Result<(), CliError> {
     add_schema(path)
 }
 
-/// Finds the preset that `--on` names.
+/// Looks up the preset passed to `--on`, rejecting a comma-separated list.
 fn find_system(name: &str) -> Result<&'static Preset, CliError> {
     if name.contains(',') {
         return Err(
@@ -38,7 +38,8 @@ fn find_system(name: &str) -> Result<&'static Preset, CliError> {
     find_preset(name)
 }
 
-/// Writes the JSON Schema that the first line of the scenario refers to, unless the file exists.
+/// Writes the JSON Schema next to `scenario`, whose first line references it. Leaves an existing
+/// schema file alone.
 fn add_schema(scenario: &Path) -> Result<(), CliError> {
     let path = scenario.with_file_name("scenario.schema.json");
     if path.symlink_metadata().is_err() {

@@ -1,5 +1,5 @@
-//! Prints on standard output and standard error. Each kind of text has a function, which escapes
-//! it and wraps its lines as that kind allows.
+//! Prints to stdout and stderr. Prose, scenarios, and JSON need different escaping and line
+//! wrapping, so each kind of output has its own function.
 
 use std::io::{ErrorKind, Write};
 use std::path::Path;
@@ -11,11 +11,10 @@ use crate::escape::{escape_hidden, escape_json};
 use crate::failure::CliError;
 use crate::terminal;
 
-/// Prints text for people. Lines are wrapped only for a terminal, so that other programs can search
-/// them.
+/// Prints human-readable text. Wraps lines only on a terminal, so piped output stays greppable.
 ///
 /// # Errors
-/// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
+/// Fails if writing to stdout fails, such as on a full disk. A broken pipe is ignored.
 pub fn print(text: &str) -> Result<(), CliError> {
     let text = escape_hidden(text);
     match terminal::output_width() {
@@ -24,19 +23,19 @@ pub fn print(text: &str) -> Result<(), CliError> {
     }
 }
 
-/// Prints results or an explanation. Their lines are wrapped even without a terminal.
+/// Prints results or an explanation, wrapping lines even if stdout isn't a terminal.
 ///
 /// # Errors
-/// Standard output cannot be written.
+/// Fails if writing to stdout fails.
 pub fn print_results(text: &str) -> Result<(), CliError> {
     let text = escape_hidden(text);
     print_bytes(terminal::wrap(&text, terminal::results_width()).as_bytes())
 }
 
-/// Prints the text of a scenario. It stays valid if its lines are wrapped for a terminal.
+/// Prints scenario TOML. On a terminal, wraps long lines without breaking the syntax.
 ///
 /// # Errors
-/// Standard output cannot be written.
+/// Fails if writing to stdout fails.
 pub fn print_scenario(text: &str) -> Result<(), CliError> {
     let text = escape_hidden(text);
     match terminal::output_width() {
@@ -45,32 +44,33 @@ pub fn print_scenario(text: &str) -> Result<(), CliError> {
     }
 }
 
-/// Prints a document for other programs.
+/// Prints machine-readable or preformatted text, escaped but never wrapped.
 ///
 /// # Errors
-/// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
+/// Fails if writing to stdout fails, such as on a full disk. A broken pipe is ignored.
 pub fn print_document(text: &str) -> Result<(), CliError> {
     print_bytes(escape_hidden(text).as_bytes())
 }
 
-/// Prints JSON on standard output.
+/// Prints JSON, replacing hidden characters with JSON escapes.
 ///
 /// # Errors
-/// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
+/// Fails if writing to stdout fails, such as on a full disk. A broken pipe is ignored.
 pub fn print_json(text: &str) -> Result<(), CliError> {
     print_bytes(escape_json(text).as_bytes())
 }
 
-/// Writes to standard output without escaping anything.
+/// Writes `bytes` to stdout unescaped, then flushes.
 ///
 /// # Errors
-/// Standard output cannot be written, as on a full disk. A closed pipe is not an error.
+/// Fails if writing to stdout fails, such as on a full disk. A broken pipe is ignored.
 pub fn print_bytes(bytes: &[u8]) -> Result<(), CliError> {
     let mut out = anstream::stdout();
     ignore_broken_pipe(out.write_all(bytes).and_then(|()| out.flush()))
 }
 
-/// The result of writing to standard output. A closed pipe is not an error; a full disk is.
+/// Converts a failed stdout write (a full disk, for example) to a `CliError`, but treats a broken
+/// pipe as success.
 pub(super) fn ignore_broken_pipe(result: std::io::Result<()>) -> Result<(), CliError> {
     match result {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
@@ -80,12 +80,12 @@ pub(super) fn ignore_broken_pipe(result: std::io::Result<()>) -> Result<(), CliE
     }
 }
 
-/// A path for messages, with control characters escaped.
+/// Formats a path for display, escaping control characters.
 pub fn display_path(path: &Path) -> String {
     escape(&path.display().to_string())
 }
 
-/// Prints a message on standard error; failures are ignored.
+/// Prints a line to stderr, ignoring write errors.
 pub fn print_message(text: &str) {
     terminal::write_message(&format!("{}\n", escape_hidden(text)));
 }

@@ -1,5 +1,5 @@
-//! Progress on standard error: a bar with the main metrics on a terminal, otherwise one line per
-//! minute.
+//! Reports a run's progress on stderr. Terminals get a progress bar with live metrics, and logs get
+//! one line per minute.
 
 #![expect(
     clippy::disallowed_methods,
@@ -20,26 +20,27 @@ use edgelag_sim::counters::TrialResult;
 
 use crate::output::print_message;
 
-/// Steps of the bar.
+/// The progress bar's resolution.
 const BAR_STEPS: f64 = 1_000.0;
 const LOG_INTERVAL: Duration = Duration::from_mins(1);
-/// Shorter runs show only their results.
+/// Minimum time between live table redraws. A run that finishes sooner never shows the table.
 const DRAW_INTERVAL: Duration = Duration::from_millis(400);
-/// Lines of the screen reserved for the progress bar, the command line and spacing.
+/// Terminal rows set aside for the progress bar, the command line, and padding.
 const RESERVED_ROWS: usize = 4;
-/// More cases would not fit on the screen, and their trials are better left on the disk.
+/// Case limit for the live table. A larger table wouldn't fit on screen and would hold too many
+/// trials in memory.
 const MAX_LIVE_CASES: usize = 20;
 
-/// Whether a command shows its progress.
+/// Controls whether a command reports progress.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ProgressDisplay {
-    /// A bar on a terminal outside CI, otherwise lines.
+    /// Draws a progress bar, falling back to log lines in CI or when stderr isn't a terminal.
     Bar,
     Hidden,
 }
 
 impl ProgressDisplay {
-    /// What the flags `--quiet` and `--no-progress` ask for.
+    /// Hides progress if either `--quiet` or `--no-progress` is set.
     pub(crate) fn from_flags(quiet: bool, no_progress: bool) -> ProgressDisplay {
         if quiet || no_progress {
             ProgressDisplay::Hidden
@@ -49,24 +50,24 @@ impl ProgressDisplay {
     }
 }
 
-/// The progress of a run.
+/// A thread-safe progress reporter for a run.
 pub struct Progress {
     bar: ProgressBar,
-    /// The time between lines of progress; `None` if there is a bar, or nothing is shown.
+    /// Time between progress log lines, or `None` if progress is hidden or drawn as a bar.
     log_interval: Option<Duration>,
     state: Mutex<State>,
 }
 
 struct State {
-    /// The trials of the current round.
+    /// Number of trials in the current round.
     trials: f64,
-    /// The number of finished trials, with fractions.
+    /// Trials completed so far, with partial credit for those still running.
     finished: f64,
     last_logged_at: Instant,
 }
 
 impl Progress {
-    /// Starts at 0 of `trials`.
+    /// Creates a reporter that counts up to `trials` trials.
     pub fn new(trials: u64, display: ProgressDisplay) -> Progress {
         let is_in_ci = std::env::var_os("CI").is_some_and(|value| !value.is_empty());
         let can_draw = !is_in_ci && std::io::stderr().is_terminal();
@@ -92,7 +93,7 @@ impl Progress {
         }
     }
 
-    /// Starts again at 0, for a round of this many trials.
+    /// Resets progress for a new round of `trials` trials.
     pub(crate) fn start_round(&self, trials: usize) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.trials = trials as f64;
@@ -101,7 +102,7 @@ impl Progress {
         self.bar.set_message(format!("{trials} trials"));
     }
 
-    /// Adds a completed fraction of a trial.
+    /// Advances progress by `fraction` of one trial.
     pub fn advance(&self, fraction: f64) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.finished += fraction;
@@ -120,7 +121,7 @@ impl Progress {
         }
     }
 
-    /// Removes the bar.
+    /// Clears the progress bar from the terminal.
     pub fn finish(&self) {
         self.bar.finish_and_clear();
     }
@@ -128,7 +129,7 @@ impl Progress {
 
 fn bar_style() -> ProgressStyle {
     let time_left = |state: &ProgressState, text: &mut dyn Write| {
-        // The text is a string, so writing cannot fail.
+        // Writing to a `String` can't fail.
         let _ = match state.pos() {
             0 => write!(text, "estimating the time"),
             _ => write!(text, "about {:#} left", HumanDuration(state.eta())),
@@ -139,26 +140,29 @@ fn bar_style() -> ProgressStyle {
         .with_key("left", time_left)
 }
 
-/// The Python module draws its own bar from frequent lines.
+/// Reads the log interval override from `EDGELAG_PROGRESS_MS`. The Python module sets a short
+/// interval and parses the lines to drive its own progress bar.
 fn log_interval_from_env() -> Option<Duration> {
     let milliseconds = std::env::var("EDGELAG_PROGRESS_MS").ok()?.parse().ok()?;
     Some(Duration::from_millis(milliseconds))
 }
 
-/// The main metrics with their confidence intervals above the bar, from the second trial on.
+/// A table of key metrics and their confidence intervals, drawn above the progress bar once any
+/// case has two trials.
 pub(crate) struct LiveTable<'a> {
     bar: &'a ProgressBar,
     state: Mutex<LiveState<'a>>,
 }
 
 struct LiveState<'a> {
-    /// The trials that this process has finished.
+    /// Trials completed by this process, grouped by case.
     cases: Vec<CaseTrials<'a>>,
     last_drawn_at: Instant,
 }
 
 impl<'a> LiveTable<'a> {
-    /// An empty table; `None` if there is no bar, or if there are too many cases.
+    /// Creates an empty table. Returns `None` if the progress bar is hidden or the plan has too
+    /// many cases.
     pub(crate) fn new(progress: &'a Progress, plan: &TrialPlan<'a>) -> Option<LiveTable<'a>> {
         if progress.bar.is_hidden() || plan.cases.len() > MAX_LIVE_CASES {
             return None;
@@ -174,7 +178,7 @@ impl<'a> LiveTable<'a> {
         })
     }
 
-    /// Adds a finished trial, and draws the table unless it has just been drawn.
+    /// Records a finished trial and redraws the table, at most once per `DRAW_INTERVAL`.
     pub(crate) fn record(&self, id: TrialId, result: TrialResult) {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         state.cases[id.case].insert(id.trial, result);

@@ -1,4 +1,4 @@
-//! `edgelag report`: makes results from saved trials, or the page from finished results.
+//! `edgelag report`: builds results from saved trials, or rebuilds a finished run's HTML report.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -14,10 +14,11 @@ use crate::results_dir::{
 };
 use crate::run::merge::{has_saved_trials, merge};
 
-/// The help if the argument is no results folder.
+/// Hint shown when the argument isn't a results directory.
 const HELP: &str = "use a folder written by `edgelag run`, by default in results/";
 
-/// Writes the results of saved trials, or the page of finished results.
+/// Merges saved trials into results. Given a single directory with no saved trials, rebuilds only
+/// its HTML report.
 pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
     match &args.folders[..] {
         [dir] if !has_saved_trials(dir) => {
@@ -28,10 +29,10 @@ pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
     }
 }
 
-/// Recreates the report page of a results folder from `run.json`.
+/// Rebuilds a results directory's HTML report from `run.json`.
 fn rebuild_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
-    // Check before the folder is locked; read again afterward, when no other run can replace the
-    // manifest.
+    // Validate the manifest before locking the directory. We reread it under the lock, when no
+    // other run can replace it.
     read_manifest(&open(path)?)?;
     if args.needs_trials() {
         return Err(CliError::user(format!(
@@ -62,7 +63,7 @@ fn open(path: &Path) -> Result<Directory, CliError> {
     })
 }
 
-/// Creates the page of a manifest in this folder.
+/// Renders the HTML report from `manifest`. `directory` is only used in error messages.
 pub(super) fn render_page(directory: &Directory, manifest: &[u8]) -> Result<ResultFile, CliError> {
     let content = PageContent::parse(manifest).map_err(|error| {
         CliError::user(format!("in {}: {error}", display_path(directory.path())))
@@ -81,8 +82,8 @@ fn read_manifest(directory: &Directory) -> Result<ManifestFile, CliError> {
     Ok(manifest)
 }
 
-/// The text of a manifest with the checksums of new files. One that already has them keeps its
-/// bytes.
+/// Serializes `manifest` with checksums for `files`. Returns the original bytes if the checksums
+/// are already up to date.
 fn with_checksums(mut manifest: ManifestFile, files: &[ResultFile]) -> Vec<u8> {
     let old_checksums = Checksums::from_manifest(&manifest.json);
     let mut checksums = old_checksums.clone();

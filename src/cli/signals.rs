@@ -1,10 +1,12 @@
-//! Ends a command in an orderly way after Ctrl-C, another signal or an exceeded limit.
+//! Shuts a command down gracefully on Ctrl-C, another signal, or an exceeded resource limit.
 //!
-//! A signal ends the program at once until it has something to lose. From the first call of
-//! `defer` on, a signal is only a request to stop, which the command reads from [`Signals`].
+//! Signals kill the process immediately until it has work to lose. At that point the command calls
+//! `defer` to switch to cooperative cancellation: a signal only sets a flag, which the command
+//! polls through [`Signals`].
 //!
-//! One request often arrives twice: through the process group, and from a parent such as `timeout`,
-//! npm or Python. So further signals change nothing, except for a Ctrl-C that comes much later.
+//! The same signal often arrives twice, once through the process group and once forwarded by a
+//! parent such as `timeout`, npm, or Python. Repeats therefore don't force an exit, except for a
+//! Ctrl-C more than 2 seconds after the first.
 
 #![expect(
     clippy::disallowed_methods,
@@ -29,43 +31,47 @@ use crate::failure::IO_ERROR;
 use crate::failure::{CliError, USER_ERROR};
 use crate::output::print_message;
 
-/// As in shells, the exit code after a signal is this plus the number of the signal.
+/// By shell convention, a process stopped by signal `n` exits with 128 + `n`.
 const EXIT_CODE_BASE: u8 = 128;
-/// The number of SIGINT. Ctrl-C on Windows counts as this signal, too.
+/// SIGINT's signal number, also used for Ctrl-C on Windows.
 const CTRL_C: u8 = 2;
 
-/// Stands for no signal.
 const NO_SIGNAL: usize = 0;
-/// The number of the last deferred signal, or [`NO_SIGNAL`].
+/// The most recent deferred signal's number, or [`NO_SIGNAL`].
 static LAST_SIGNAL: LazyLock<Arc<AtomicUsize>> = LazyLock::new(Arc::default);
 
-/// A Ctrl-C this long after the first one is not its copy: the user does not want to wait.
+/// A Ctrl-C within this window of the first counts as a duplicate. A later one means the user wants
+/// to force an exit.
 const DEBOUNCE_WINDOW: Duration = Duration::from_secs(2);
-/// How often a waiting thread looks for a signal, or for the end of the parent process.
+/// How often watcher threads check for a signal or for the parent's exit.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Makes exceeded file-size and memory limits end with an error message instead of a silent abort.
+/// Installs Unix signal handlers so that hitting a file size or memory limit produces an error
+/// instead of a silent abort.
 ///
 /// # Errors
-/// The signal handlers cannot be installed.
+/// Fails if a handler can't be installed.
 pub fn handle_limits() -> io::Result<()> {
-    // The write then fails with an error, and the incomplete file is removed.
+    // With SIGXFSZ caught, an oversized write returns an error and the partial file gets cleaned
+    // up.
     #[cfg(unix)]
     flag::register(signal::SIGXFSZ, Arc::default())?;
-    // After a failed allocation, Rust prints a message and aborts; this sets the exit code.
+    // Rust already prints a message before aborting on allocation failure, so just set the exit
+    // code.
     #[cfg(unix)]
     flag::register_conditional_shutdown(signal::SIGABRT, IO_ERROR.into(), Arc::new(true.into()))?;
     Ok(())
 }
 
-/// Sends SIGTERM to this process when the process that `EDGELAG_PARENT_PID` names has ended.
+/// Spawns a watchdog that raises SIGTERM once the process in `EDGELAG_PARENT_PID` exits (Unix
+/// only).
 ///
-/// The Python module sets the variable. A library must not take over the signals of its
-/// application, and nobody can handle SIGKILL. Without the variable, the program may outlive its
-/// parent, as under `nohup`.
+/// The Python module sets this variable because it can't forward signals itself: a library
+/// shouldn't take over the application's handlers, and SIGKILL can't be caught. If the variable is
+/// unset, this process can outlive its parent, as `nohup` expects.
 ///
 /// # Errors
-/// The OS fails to start a thread.
+/// Fails if the OS can't spawn the thread.
 pub fn exit_with_parent() -> io::Result<()> {
     #[cfg(unix)]
     if let Ok(text) = std::env::var("EDGELAG_PARENT_PID")
@@ -85,20 +91,21 @@ fn wait_for_exit(caller: rustix::process::Pid) {
     use rustix::io::Errno;
     use rustix::process::{getppid, test_kill_process};
 
-    // A process that has ended is a zombie until its own parent waits for it.
+    // An exited process lingers as a zombie until its parent reaps it.
     let id = caller.as_raw_nonzero();
     let is_zombie = || process_status(id, "State").is_some_and(|state| state.starts_with('Z'));
     let has_exited = || test_kill_process(caller) == Err(Errno::SRCH) || is_zombie();
 
-    // A new parent shows the end on all systems, but only if it comes after this line. The parent
-    // need not be the caller, which may have started this program through a script.
+    // Reparenting is a portable sign that the parent exited, but it misses an exit before this
+    // line. The parent may also be a wrapper script rather than `caller`, so check both.
     let parent = getppid();
     while getppid() == parent && !has_exited() {
         thread::sleep(POLL_INTERVAL);
     }
 }
 
-/// A field of the status of a process; `None` on other systems than Linux.
+/// Reads `field` from `/proc/<process>/status`. Returns `None` if it's unavailable, as on non-Linux
+/// systems.
 #[cfg(unix)]
 fn process_status(process: impl std::fmt::Display, field: &str) -> Option<String> {
     let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
@@ -112,7 +119,8 @@ fn process_status(process: impl std::fmt::Display, field: &str) -> Option<String
     None
 }
 
-/// Makes all later signals requests to stop. Further calls do nothing.
+/// Installs handlers that record termination signals instead of killing the process. Repeated calls
+/// are no-ops.
 pub(crate) fn defer() -> io::Result<()> {
     static IS_DEFERRED: Mutex<bool> = Mutex::new(false);
 
@@ -124,7 +132,7 @@ pub(crate) fn defer() -> io::Result<()> {
     Ok(())
 }
 
-/// The exit code after a deferred signal: 128 plus its number. `None` if none has arrived.
+/// Returns 128 plus the signal number if a deferred signal has arrived.
 pub fn signal_exit_code() -> Option<u8> {
     match LAST_SIGNAL.load(Ordering::Relaxed) {
         NO_SIGNAL => None,
@@ -145,7 +153,8 @@ fn install_handlers() -> io::Result<()> {
 fn install_handlers() -> io::Result<()> {
     use signal::{SIGALRM, SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGVTALRM, SIGXCPU};
 
-    // All signals of POSIX that end a program, except those of crashes, profilers and failed I/O.
+    // Catch the POSIX signals that terminate by default, except for crash, profiling, and I/O error
+    // signals.
     let mut signals = vec![SIGINT, SIGQUIT, SIGTERM];
     for signal in [SIGHUP, SIGUSR1, SIGUSR2, SIGALRM, SIGVTALRM, SIGXCPU] {
         if !is_ignored(signal) {
@@ -156,8 +165,8 @@ fn install_handlers() -> io::Result<()> {
         flag::register_usize(signal, Arc::clone(&LAST_SIGNAL), signal as usize)?;
     }
 
-    // Without this thread, a command still stops at the first request. If threads are unavailable,
-    // a command that needs them reports the error itself.
+    // Ignore a spawn failure, since graceful shutdown works without this thread. A command that
+    // needs threads will report the error itself.
     let mut interrupts = signal_hook::iterator::Signals::new([SIGINT])?;
     let _ = thread::Builder::new().spawn(move || {
         for _ in &mut interrupts {
@@ -167,8 +176,8 @@ fn install_handlers() -> io::Result<()> {
     Ok(())
 }
 
-/// Whether the caller wants the program to survive a signal, as `nohup` does. A handler would undo
-/// that.
+/// Returns `true` if this process was started with `signal` ignored, as under `nohup`. Installing a
+/// handler would override that disposition.
 #[cfg(unix)]
 fn is_ignored(signal: std::ffi::c_int) -> bool {
     use std::io::IsTerminal;
@@ -179,11 +188,13 @@ fn is_ignored(signal: std::ffi::c_int) -> bool {
         return ignored & (1 << (signal - 1)) != 0;
     }
 
-    // `sigaction` needs unsafe code. But `nohup` also takes the output away from the terminal.
+    // Querying `sigaction` requires unsafe code, so fall back on a heuristic: `nohup` also
+    // redirects output away from the terminal.
     signal == signal::SIGHUP && !io::stderr().is_terminal()
 }
 
-/// The way out of a command that cannot stop, for example because nobody reads its output.
+/// Forces an exit if the first Ctrl-C was more than `DEBOUNCE_WINDOW` ago. This is the escape hatch
+/// for a stuck command, such as one blocked on a full pipe.
 fn exit_on_repeated_ctrl_c() {
     static FIRST: OnceLock<Instant> = OnceLock::new();
 
@@ -192,13 +203,14 @@ fn exit_on_repeated_ctrl_c() {
     }
 }
 
-/// A writer that fails after a deferred signal, for output that is not worth waiting for.
+/// A writer that fails once a deferred signal arrives, so that expendable output doesn't delay
+/// shutdown.
 pub(crate) struct InterruptibleWriter<W>(pub(crate) W);
 
 impl<W: Write> Write for InterruptibleWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if signal_exit_code().is_some() {
-            // After `ErrorKind::Interrupted`, callers would try again.
+            // Avoid `ErrorKind::Interrupted`, which callers would retry.
             return Err(io::Error::other("interrupted by a signal"));
         }
         self.0.write(bytes)
@@ -209,21 +221,22 @@ impl<W: Write> Write for InterruptibleWriter<W> {
     }
 }
 
-/// Says whether a command has to stop.
+/// A cancellation token that trips on a signal or an exceeded memory limit.
 #[derive(Clone, Debug)]
 pub struct Signals {
-    /// A run that uses more memory, in bytes, ends as after a signal.
+    /// Memory limit in bytes. Exceeding it cancels the run just like a signal.
     max_memory: usize,
-    /// It stays set when the abandoned trials free their memory.
+    /// Latches when the limit is exceeded, and stays set even after canceled trials free their
+    /// memory.
     is_out_of_memory: Arc<AtomicBool>,
 }
 
 impl Signals {
-    /// From now on, signals such as SIGTERM do not end the program: the caller has to look at
-    /// [`exit_code`](Self::exit_code).
+    /// Starts deferring signals such as SIGTERM. They no longer kill the process, so the caller
+    /// must poll [`exit_code`](Self::exit_code).
     ///
     /// # Errors
-    /// The signal handlers cannot be installed.
+    /// Fails if the signal handlers can't be installed.
     pub fn listen() -> Result<Signals, CliError> {
         defer().map_err(|error| CliError::io("installing signal handlers", &error))?;
         Ok(Signals {
@@ -232,7 +245,7 @@ impl Signals {
         })
     }
 
-    /// Also ends the run as soon as it uses more memory than `limit`.
+    /// Sets a memory limit that cancels the run when exceeded.
     #[must_use]
     pub fn with_max_memory(self, limit: Bytes) -> Signals {
         Signals {
@@ -241,12 +254,14 @@ impl Signals {
         }
     }
 
-    /// Does work that changes nothing outside the process, and therefore can be abandoned anywhere.
-    /// If a signal arrives meanwhile, `before_exit` is called and the program ends. So no loop in
-    /// statistics, charts or pages has to look for signals, and none can forget to.
+    /// Runs `work` while a watcher thread polls for cancellation. On a signal or an exceeded memory
+    /// limit, the watcher calls `before_exit` and exits the process.
+    ///
+    /// This way, statistics and rendering loops need no cancellation checks, which are easy to
+    /// forget. `work` can be killed at any point, so it must have no external side effects.
     ///
     /// # Errors
-    /// The thread that watches for signals cannot be started.
+    /// Fails if the watcher thread can't be spawned.
     pub fn exit_on_signal_during<R>(
         &self,
         work: impl FnOnce() -> R,
@@ -254,7 +269,7 @@ impl Signals {
     ) -> Result<R, CliError> {
         let (done_tx, done_rx) = mpsc::channel();
 
-        // The scope waits for the watcher, so the program never ends after this function returns.
+        // The scope joins the watcher, so it can't exit the process after this function returns.
         thread::scope(|scope| {
             thread::Builder::new()
                 .spawn_scoped(scope, move || self.watch(&done_rx, before_exit))
@@ -265,7 +280,8 @@ impl Signals {
         })
     }
 
-    /// Ends the program if a signal arrives before the sender of `watched` is dropped.
+    /// Polls for cancellation until `done_rx` disconnects. If canceled, calls `before_exit` and
+    /// exits the process.
     fn watch(&self, done_rx: &Receiver<()>, before_exit: impl FnOnce()) {
         loop {
             let is_done = done_rx.recv_timeout(POLL_INTERVAL) != Err(RecvTimeoutError::Timeout);
@@ -279,7 +295,8 @@ impl Signals {
         }
     }
 
-    /// The exit code of the received signal: 128 plus its number; 2 if too much memory is used.
+    /// Returns an exit code if the command should stop: 128 plus the signal number, or 2 if it
+    /// exceeded the memory limit.
     pub fn exit_code(&self) -> Option<u8> {
         if self.is_out_of_memory.load(Ordering::Relaxed) {
             return Some(USER_ERROR);
@@ -294,7 +311,7 @@ impl Signals {
         None
     }
 
-    /// Only the first thread that notices prints the error.
+    /// Sets the out-of-memory flag and prints the error once, even if several threads race here.
     fn report_out_of_memory(&self) {
         let was_reported = self.is_out_of_memory.swap(true, Ordering::Relaxed);
         if !was_reported {

@@ -1,5 +1,6 @@
-//! Fault injection: each command runs on a disk on which one step fails. Afterward the folder
-//! holds either the old results or the new ones, complete, and no other files.
+//! Tests that commands replace their results atomically, by injecting a disk fault at each I/O step
+//! in turn. The directory must end up with exactly the old results or exactly the new ones, and no
+//! stray files.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -35,10 +36,10 @@ const SWEEP: &str = "[sweep]\n\"namespace.kv.cache.edge.ttl\" = [\"1s\", \"2s\"]
 const OBJECTIVE: &str = "minimize = 'stale_rate'\n";
 const VARIANTS: &str = "[variant.a]\n[variant.b]\nnamespace.kv.keys.count = 2\n";
 
-/// The steps fail with these errors in turn.
+/// Errors to inject, in round-robin order.
 const ERRORS: [Errno; 3] = [Errno::NOSPC, Errno::IO, Errno::DQUOT];
 
-/// The content of each file, by name.
+/// File contents, keyed by file name.
 type DirContents = BTreeMap<String, Vec<u8>>;
 
 #[derive(Parser)]
@@ -47,7 +48,7 @@ struct Args {
     command: CoreCommand,
 }
 
-/// A temporary folder with scenarios, shards, and the results in `out`.
+/// A temporary directory that holds scenarios, shards, and the `out` results directory.
 struct TestDir {
     root: TempDir,
 }
@@ -73,14 +74,14 @@ impl TestDir {
         self.root.path().join("out")
     }
 
-    /// Runs a command in which `@` stands for the folder.
+    /// Runs `command`, replacing `@` with this directory's path.
     fn run(&self, command: &str) -> Result<(), CliError> {
         let line = format!("edgelag {command}").replace('@', self.root.path().to_str().unwrap());
         let args = Args::try_parse_from(line.split(' ')).unwrap();
         args.command.run().map(drop)
     }
 
-    /// All result files, without the saved trials.
+    /// Reads every file in `out` except the trial journal.
     fn results(&self) -> DirContents {
         let mut files = DirContents::new();
         for entry in fs::read_dir(self.out()).unwrap() {
@@ -93,7 +94,7 @@ impl TestDir {
         files
     }
 
-    /// Leaves these files in `out`, and no others.
+    /// Resets `out` to contain exactly `files`.
     fn restore(&self, files: &DirContents) {
         fs::remove_dir_all(self.out()).unwrap();
         fs::create_dir(self.out()).unwrap();
@@ -103,18 +104,18 @@ impl TestDir {
     }
 }
 
-/// Repeats a command, each time with the next step failing, until no step fails. Each time, the
-/// folder must hold either all old results, which the commands `before` write, or all new ones.
+/// Runs `command` once per I/O step, injecting a fault at that step. Asserts that each run leaves
+/// either the complete old results, written by the `setup` commands, or the complete new ones.
 #[track_caller]
 fn assert_atomic(setup: &[&str], command: &str) {
-    // Another test may have left its disk in this thread.
+    // Clear any fault that an earlier test left installed on this thread.
     FaultInjector::install(None);
     let dir = TestDir::new();
     for command in setup {
         dir.run(command).unwrap();
     }
     let mut old = dir.results();
-    // `report` must have something to change.
+    // Drop the HTML report so that `report` has something to change.
     old.remove(PAGE);
 
     dir.restore(&old);
@@ -150,7 +151,8 @@ fn assert_atomic(setup: &[&str], command: &str) {
     }
 }
 
-/// A command that bypassed the simulated disk would pass the test without any failure.
+/// Asserts that the fault injector saw an open, write, sync, and rename. A command that bypassed it
+/// would otherwise pass vacuously.
 #[track_caller]
 fn assert_covers_step_kinds(steps: &[Step], command: &str) {
     for kind in [Step::Open, Step::Write, Step::Sync, Step::Rename] {
@@ -161,7 +163,7 @@ fn assert_covers_step_kinds(steps: &[Step], command: &str) {
     }
 }
 
-/// The command must end with an I/O error that gives the reason of the system.
+/// Asserts that `result` is an I/O error that includes the OS message for `error`.
 #[track_caller]
 fn assert_io_error(result: Result<(), CliError>, error: Errno, context: &str) {
     let message = match result {

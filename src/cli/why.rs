@@ -1,4 +1,4 @@
-//! `edgelag why`.
+//! `edgelag why`: replays a trial to explain a stale read or failed flow.
 
 mod destination;
 
@@ -20,14 +20,14 @@ use crate::signals::Signals;
 use crate::source::{InputScenario, check_traces};
 use destination::Destination;
 
-/// Explains a stale read or a failed flow of one trial, and tests fixes.
+/// Explains a stale read or failed flow from one trial, then compares candidate fixes.
 ///
 /// # Errors
-/// The source cannot be read or is invalid, the arguments select something that it lacks, the trial
-/// fails, or the output cannot be written.
+/// Fails if the source is unreadable or invalid, the arguments select something that isn't in it,
+/// the trial fails, or the output can't be written.
 pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
-    // The scenario of a folder keeps its trials, or it would no longer belong to the folder. Zero
-    // stays, to be reported as invalid.
+    // Don't override the trial count for a results directory, or the scenario would no longer match
+    // its results. Let zero through so that validation rejects it.
     let mut edits = args.edits();
     if args.source.is_dir() && edits.trials != Some(0) {
         edits.trials = None;
@@ -92,7 +92,8 @@ fn warn_if_trial_differs(input: &InputScenario, trial: &RecordedTrial) {
     }
 }
 
-/// Prints the story right away, because testing the fixes takes much longer.
+/// Prints the narrative on its own, so the user can read it while the much slower fix comparison
+/// runs.
 fn print_narrative(explanation: &ExplainerOutput, args: &WhyArgs) -> Result<(), CliError> {
     if args.format == WhyFormat::Human && !args.quiet {
         print_results(&explanation.to_text())?;
@@ -100,7 +101,7 @@ fn print_narrative(explanation: &ExplainerOutput, args: &WhyArgs) -> Result<(), 
     Ok(())
 }
 
-/// Prints the fixes and the `footer`, or else everything as JSON.
+/// Prints the fix comparison and `footer`. In JSON mode, prints the whole explanation instead.
 fn print_fixes(
     explanation: &ExplainerOutput,
     fixes: Option<&FixComparison>,
@@ -129,7 +130,7 @@ fn query(args: &WhyArgs) -> WhyQuery {
     }
 }
 
-/// Tests the fixes, with a progress bar, until a signal arrives.
+/// Simulates and compares the candidate fixes while showing progress. Stops early on a signal.
 fn test_fixes(
     plan: &FixPlan,
     trial: &RecordedTrial,

@@ -1,4 +1,12 @@
-//! Runs many trials in parallel and computes estimates with confidence intervals.
+//! Runs trials in parallel, estimates metrics with confidence intervals, and checks them against
+//! thresholds.
+//!
+//! - `TrialPlan` specifies the cases to run and their execution mode.
+//! - `CaseTrials` holds one case's raw trial results.
+//! - `ExperimentResults` reduces those trials to estimates, curves, and threshold checks.
+//! - `Decision` gives the verdict across all cases.
+//!
+//! Start with `run`, then read `ExperimentResults::from_case` and `ExperimentResults::decide`.
 
 mod curves;
 mod decision;

@@ -1,5 +1,5 @@
-//! Computes the results case by case, so that the trials of a case can be dropped before the next
-//! case is loaded.
+//! Aggregates trials one case at a time, so callers can free each case's raw data before loading
+//! the next.
 
 use rustc_hash::FxHashMap;
 
@@ -18,39 +18,39 @@ use crate::faults::NamespaceFaults;
 use crate::summary::{CaseSummary, FailureMetrics, Summary};
 use crate::trials::CaseTrials;
 
-/// The results of a run.
+/// A run's aggregated results across all cases.
 #[derive(Debug, Default)]
 pub struct ExperimentResults {
-    /// The finished trials of each case.
+    /// Trial metadata for each case.
     pub case_runs: Vec<CaseRun>,
-    /// The estimates.
+    /// The metric estimates for every case.
     pub summary: Summary,
-    /// The curves, by case and namespace.
+    /// The curves for each case and namespace.
     pub curves: Vec<Curves>,
-    /// The faults, by case and namespace.
+    /// The faults for each case and namespace.
     pub faults: Vec<NamespaceFaults>,
-    /// How each case does against its thresholds, in the order of `case_runs`.
+    /// Each case's threshold results, in the same order as `case_runs`.
     pub assessments: Vec<Assessment>,
 }
 
-/// The finished trials of a case, without their data.
+/// Metadata about a case's completed trials.
 #[derive(Clone, Debug)]
 pub struct CaseRun {
-    /// The label of the case.
+    /// The case label.
     pub label: String,
-    /// How the trials were simulated.
+    /// The execution mode the trials used.
     pub execution: Execution,
-    /// The number of finished trials.
+    /// The number of completed trials.
     pub trials: u32,
-    /// The combined fingerprint of the trials.
+    /// The combined fingerprint across all trials.
     pub fingerprint: u64,
 }
 
 impl CaseRun {
-    /// Its case among those of the scenario that was run.
+    /// Looks up this run's case in `cases` by label.
     ///
     /// # Panics
-    /// If no case has its label, so that `cases` are those of another scenario.
+    /// Panics if no label matches, which means `cases` came from a different scenario.
     pub fn case<'c>(&self, cases: &'c [Case]) -> &'c Case {
         cases
             .iter()
@@ -58,7 +58,6 @@ impl CaseRun {
             .expect("a run is of a case of its scenario")
     }
 
-    /// Summarizes the trials of a case.
     pub(crate) fn new(trials: &CaseTrials) -> CaseRun {
         CaseRun {
             label: trials.case.label.clone(),
@@ -70,7 +69,7 @@ impl CaseRun {
 }
 
 impl ExperimentResults {
-    /// Computes the results of all cases.
+    /// Aggregates every case's trials in parallel.
     pub fn new(case_trials: &[CaseTrials]) -> ExperimentResults {
         let failure_metrics = FailureMetrics::new(case_trials);
         let cases = parallel::map(case_trials, |trials| {
@@ -84,21 +83,21 @@ impl ExperimentResults {
         results
     }
 
-    /// Computes the results of one case. `failure_metrics` must cover all cases, so that all report
-    /// the same metrics.
+    /// Aggregates a single case's trials. `failure_metrics` must cover the whole run so that every
+    /// case reports the same metrics.
     pub fn from_case(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> ExperimentResults {
         let case_summary = CaseSummary::new(trials, failure_metrics);
         let assessment = Assessment::new(trials, &case_summary);
 
-        // The summary omits single rows for an unknown or ever-growing queue, but no curve is
-        // valid.
+        // A queue that sampling can't reproduce, or that grows without bound, invalidates only some
+        // summary rows but every curve.
         let curves_are_invalid =
             trials.unmodeled_queue().is_some() || case_summary.is_invalid(MetricKey::READ_P99);
         let empty_trials = curves_are_invalid.then(|| trials.emptied());
         let reported_trials = empty_trials.as_ref().unwrap_or(trials);
         let mut curves = reported_curves(reported_trials);
         if empty_trials.is_some() {
-            // Rates over time would be zeros.
+            // Drop the timelines, since empty trials would report every rate as zero.
             for curves in &mut curves {
                 curves.timeline.clear();
             }
@@ -116,7 +115,7 @@ impl ExperimentResults {
         }
     }
 
-    /// The checks of all thresholds, case by case, each with the assessment of its case.
+    /// Iterates over all threshold checks in case order, pairing each with its case's assessment.
     pub fn checks(&self) -> impl Iterator<Item = (&Assessment, &Check)> {
         self.assessments.iter().flat_map(|assessment| {
             assessment
@@ -126,7 +125,7 @@ impl ExperimentResults {
         })
     }
 
-    /// Adds the results of further cases.
+    /// Appends the cases in `other` to these results.
     pub fn append(&mut self, other: ExperimentResults) {
         self.case_runs.extend(other.case_runs);
         self.summary.append(other.summary);
@@ -135,12 +134,13 @@ impl ExperimentResults {
         self.assessments.extend(other.assessments);
     }
 
-    /// Each run with its case, in one pass over the cases of the scenario that was run.
+    /// Pairs each run with its case in a single pass. `cases` must come from the scenario that
+    /// produced these results.
     pub fn runs_with_cases<'c>(
         &self,
         cases: &'c [Case],
     ) -> impl Iterator<Item = (&CaseRun, &'c Case)> {
-        // Runs are in the order of the cases, but partial results lack some.
+        // Runs are in case order, but partial results may skip some cases.
         let mut cases = cases.iter();
         self.case_runs.iter().map_while(move |run| {
             let case = cases.find(|case| case.label == run.label)?;
@@ -148,7 +148,8 @@ impl ExperimentResults {
         })
     }
 
-    /// Compares each variant with the first one. All must have the same trials.
+    /// Compares each variant against the first, which serves as the baseline. All variants must
+    /// have run the same trials.
     pub fn compare(&self, cases: &[Case]) -> Comparison {
         let mut sides = Vec::new();
         for (run, case) in self.runs_with_cases(cases) {
@@ -160,10 +161,11 @@ impl ExperimentResults {
         compare_sides(&sides, &self.summary)
     }
 
-    /// Draws a conclusion from the results. They must be those of `scenario`.
+    /// Computes the overall decision for `scenario`, which must be the scenario that produced these
+    /// results.
     ///
     /// # Panics
-    /// If a case of the results is not one of the scenario.
+    /// Panics if the results contain a case that isn't in `scenario`.
     pub fn decide<'a>(&'a self, scenario: &'a Scenario) -> Decision<'a> {
         let labels = scenario.cases.iter().map(|case| case.label.as_str());
         let position_by_label: FxHashMap<&str, usize> = labels.zip(0..).collect();
@@ -183,7 +185,7 @@ impl ExperimentResults {
         Decision::new(scenario, &cases)
     }
 
-    /// The expected number of simulated operations in all finished trials.
+    /// Returns the expected number of simulated operations across all completed trials.
     pub fn operations(&self, scenario: &Scenario) -> f64 {
         let mut operations = 0.0;
         for (run, case) in self.runs_with_cases(&scenario.cases) {

@@ -1,4 +1,4 @@
-//! Runs all trials of some cases and keeps them in memory, for those who need the trials themselves.
+//! Runs trials and collects them in memory, for callers that need the raw trial results.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -7,12 +7,14 @@ use edgelag_sim::{Execution, OnProgress};
 
 use crate::trials::{CaseTrials, RunError, TrialId, TrialPlan, for_each_trial};
 
-/// Runs the first round of all cases on `threads` threads. All threads call `on_progress` with small
-/// increments of progress, in trials. If it returns `false`, the trials that have finished are
-/// returned, without the cases that have none.
+/// Runs each case's first round of trials on `threads` threads.
+///
+/// Worker threads call `on_progress` with small progress increments, where 1.0 is one full trial.
+/// Returning `false` cancels the run. The result then contains only completed trials and omits
+/// cases that have none.
 ///
 /// # Errors
-/// If threads cannot be started, or the queues of a trial exceed their limit.
+/// Fails if the threads can't be spawned or a trial exceeds its queue limit.
 pub fn run<'a>(
     cases: &'a [Case],
     threads: usize,

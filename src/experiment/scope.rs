@@ -1,20 +1,20 @@
-//! Which part of a case an estimate covers.
+//! Identifies the slice of a case that an estimate covers.
 
 use edgelag_model::case::{Case, Phase};
 use edgelag_model::station::{StationOwner, StationSpec};
 
-/// How files write all namespaces, all locations, or the whole run. No name in a scenario can be
-/// this.
+/// The wildcard that output files use for all namespaces, all locations, or the whole run.
+/// Scenarios can't use it as a name.
 const WILDCARD: &str = "*";
 
-/// In the column `namespace`, files write this before the name of a client whose flows a row
-/// describes, as in the path of its table.
+/// The prefix that marks a flow row in an output file's `namespace` column. `client.NAME` mirrors
+/// the client's TOML table path.
 const FLOW_PREFIX: &str = "client.";
 
-/// The namespaces or the flows, the locations and the time that an estimate covers.
+/// The namespace or flow, location, and phase that an estimate covers.
 ///
-/// Build it from [`Scope::ALL`], [`Scope::for_namespace`] or [`Scope::for_flow`], and narrow it
-/// with [`Scope::at`] and [`Scope::in_phase`]. It covers the whole run unless it names a phase.
+/// Start with [`Scope::ALL`], [`Scope::for_namespace`], or [`Scope::for_flow`], then narrow the
+/// scope with [`Scope::at`] and [`Scope::in_phase`]. A scope with no phase covers the whole run.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Scope {
     subject: Subject,
@@ -22,25 +22,27 @@ pub struct Scope {
     phase: Option<Phase>,
 }
 
-/// What was measured.
+/// The namespaces or flows being measured.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 enum Subject {
     AllNamespaces,
     Namespace(String),
-    /// The name of the client, after [`FLOW_PREFIX`].
+    /// The client name, prefixed with [`FLOW_PREFIX`].
     Flow(String),
 }
 
 impl Scope {
-    /// All namespaces at all locations. Only the total cost has this scope. Servers and links have
-    /// it at their location, because all namespaces share them.
+    /// The scope covering every namespace and location.
+    ///
+    /// Only total cost uses this scope directly. Servers and links are shared across namespaces, so
+    /// they use it narrowed to their location.
     pub const ALL: Scope = Scope {
         subject: Subject::AllNamespaces,
         location: None,
         phase: None,
     };
 
-    /// One namespace at all locations.
+    /// Creates a scope for one namespace across all locations.
     pub fn for_namespace(name: &str) -> Scope {
         Scope {
             subject: Subject::Namespace(name.to_owned()),
@@ -48,7 +50,7 @@ impl Scope {
         }
     }
 
-    /// The flows of the client with this name, wherever their users are.
+    /// Creates a scope for `client`'s flows across all locations.
     pub fn for_flow(client: &str) -> Scope {
         Scope {
             subject: Subject::Flow(format!("{FLOW_PREFIX}{client}")),
@@ -56,8 +58,10 @@ impl Scope {
         }
     }
 
-    /// A station at its location. The namespace is that of its replicas, `NAME.cache.edge` or
-    /// `NAME.cache.upper` for a cache tier, and all namespaces if they share the station.
+    /// Creates a scope for `station` at its location.
+    ///
+    /// A replica station uses its namespace's name, a cache tier uses `NAME.cache.edge` or
+    /// `NAME.cache.upper`, and a shared station covers all namespaces.
     pub fn from_station(case: &Case, station: &StationSpec) -> Scope {
         let scope = match station.owner {
             StationOwner::Location => Scope::ALL,
@@ -81,8 +85,8 @@ impl Scope {
         }
     }
 
-    /// Narrows the scope to one phase. [`Case::phase`](edgelag_model::case::Case::phase) finds the
-    /// phases of an incident by its name.
+    /// Narrows the scope to one phase. Use [`Case::phase`](edgelag_model::case::Case::phase) to
+    /// look up an incident's phases by name.
     #[must_use]
     pub fn in_phase(self, phase: Phase) -> Scope {
         Scope {
@@ -97,12 +101,12 @@ impl Scope {
         Scope { phase, ..self }
     }
 
-    /// The phase; `None` for the whole run.
+    /// Returns the phase, or `None` if the scope covers the whole run.
     pub fn phase(&self) -> Option<&Phase> {
         self.phase.as_ref()
     }
 
-    /// The name of the namespace; `None` for all together, and for flows.
+    /// Returns the namespace name, or `None` if the scope covers flows or all namespaces.
     pub(crate) fn namespace(&self) -> Option<&str> {
         match &self.subject {
             Subject::Namespace(name) => Some(name),
@@ -110,7 +114,7 @@ impl Scope {
         }
     }
 
-    /// The name of the client whose flows it covers; `None` if it covers namespaces.
+    /// Returns the client name for a flow scope, or `None` for any other scope.
     pub(crate) fn flow(&self) -> Option<&str> {
         match &self.subject {
             Subject::Flow(path) => path.strip_prefix(FLOW_PREFIX),
@@ -118,12 +122,12 @@ impl Scope {
         }
     }
 
-    /// The name of the location; `None` for all together.
+    /// Returns the location name, or `None` if the scope covers all locations.
     pub fn location(&self) -> Option<&str> {
         self.location.as_deref()
     }
 
-    /// Whether nothing but the namespace or the flow narrows it.
+    /// Returns true if the scope covers all locations and the whole run.
     pub(crate) fn is_overall(&self) -> bool {
         let Scope {
             subject: _,
@@ -133,7 +137,8 @@ impl Scope {
         location.is_none() && phase.is_none()
     }
 
-    /// The namespace as files write it: `*` for all together, and `client.NAME` for flows.
+    /// Returns the namespace label for output files: the namespace name, `*` for all namespaces, or
+    /// `client.NAME` for flows.
     pub fn namespace_or_star(&self) -> &str {
         match &self.subject {
             Subject::AllNamespaces => WILDCARD,
@@ -141,12 +146,13 @@ impl Scope {
         }
     }
 
-    /// The location as files write it: `*` for all together.
+    /// Returns the location label for output files: the location name, or `*` for all locations.
     pub fn location_or_star(&self) -> &str {
         self.location().unwrap_or(WILDCARD)
     }
 
-    /// The phase as files write it: `*` for the whole run, `during`, or `during:outage`.
+    /// Returns the phase label for output files, such as `during`, `during:outage`, or `*` for the
+    /// whole run.
     pub fn phase_or_star(&self) -> String {
         match &self.phase {
             Some(phase) => phase.to_string(),

@@ -1,7 +1,7 @@
-//! The way from a loaded scenario to the reasons for its stale reads or failed flows.
+//! Drives a `why` query from a loaded scenario to its explanation.
 //!
-//! The command looks after its files and folders between the steps: [`Explainer::record`],
-//! [`Explainer::explain`], and the test of [`ExplainerOutput::fix_plan`].
+//! The work has three stages so that the CLI can do file I/O between them: [`Explainer::record`],
+//! [`Explainer::explain`], and testing the [`ExplainerOutput::fix_plan`].
 
 use edgelag_scenario::Scenario;
 
@@ -9,20 +9,20 @@ use crate::analysis::{Example, RecordedTrial, WhyError, WhyQuery};
 use crate::fixes::FixPlan;
 use crate::render::{FixComparison, WhyReport, no_failed_flows_message, no_stale_reads_message};
 
-/// A question about stale reads or failed flows, with the trial that answers it.
+/// Explains the stale reads or failed flows that a query selects from a recorded trial.
 pub struct Explainer<'a> {
     scenario: &'a Scenario,
-    /// What the output calls the scenario.
+    /// The scenario's display name.
     name: &'a str,
     query: &'a WhyQuery,
     trial: RecordedTrial<'a>,
 }
 
 impl<'a> Explainer<'a> {
-    /// Runs the trial that the query selects, and picks its reads or flows.
+    /// Records the trial specified by `query` and selects the reads or flows to explain.
     ///
     /// # Errors
-    /// The query selects something that the scenario lacks, or the trial cannot be recorded.
+    /// Fails if the query doesn't match the scenario or the trial can't be recorded.
     pub fn record(
         scenario: &'a Scenario,
         name: &'a str,
@@ -39,12 +39,12 @@ impl<'a> Explainer<'a> {
         })
     }
 
-    /// The trial, and the case to which it belongs.
+    /// Returns the recorded trial, which includes its case.
     pub fn trial(&self) -> &RecordedTrial<'a> {
         &self.trial
     }
 
-    /// Finds out what happened to each read or flow that was picked.
+    /// Reconstructs the events behind each selected read or flow.
     pub fn explain(&'a self) -> ExplainerOutput<'a> {
         ExplainerOutput {
             explainer: self,
@@ -53,14 +53,14 @@ impl<'a> Explainer<'a> {
     }
 }
 
-/// The answer to an [`Explainer`].
+/// The explanations produced by an [`Explainer`].
 pub struct ExplainerOutput<'a> {
     explainer: &'a Explainer<'a>,
     examples: Vec<Example>,
 }
 
 impl ExplainerOutput<'_> {
-    /// Returns the fixes for the first example, or `None` if nothing went wrong.
+    /// Returns candidate fixes for the first example, or `None` if there are no examples.
     pub fn fix_plan(&self) -> Option<FixPlan> {
         let trial = &self.explainer.trial;
         Some(FixPlan::new(
@@ -70,7 +70,7 @@ impl ExplainerOutput<'_> {
         ))
     }
 
-    /// The data for JSON, files and the page.
+    /// Builds the report behind the JSON, file, and HTML output.
     pub fn report<'w>(&'w self, fixes: Option<&'w FixComparison>) -> WhyReport<'w> {
         WhyReport {
             scenario: self.explainer.name,
@@ -80,7 +80,7 @@ impl ExplainerOutput<'_> {
         }
     }
 
-    /// What happened, for people. The sentences are not broken into lines.
+    /// Renders the explanation as human-readable text, without line wrapping.
     pub fn to_text(&self) -> String {
         let Explainer {
             scenario,

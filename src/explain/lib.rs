@@ -1,8 +1,10 @@
-//! `edgelag why`: explains stale reads and failed flows, and lists the fixes that are worth a test.
+//! Implements `edgelag why`, which explains stale reads and failed flows and suggests fixes to
+//! test.
 //!
-//! [`Explainer`] is the entry point. `analysis` picks an [`Example`] and rebuilds its
-//! [`KeyTimeline`], [`Narrative`] puts that into words, and `render` lays those out as text, JSON,
-//! and charts. `fixes` lists the candidates. [`TypicalNarrative`] adds one chart to a run's report.
+//! Start with [`Explainer`]. The `analysis` module selects an [`Example`] and reconstructs its
+//! [`KeyTimeline`]. A [`Narrative`] describes those events in prose, and `render` formats it as
+//! text, JSON, and charts. The `fixes` module proposes candidate fixes. [`TypicalNarrative`]
+//! supplies one chart for a run's report.
 
 mod analysis;
 mod explainer;

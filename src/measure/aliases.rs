@@ -1,4 +1,4 @@
-//! The locations that names and addresses in measurements stand for.
+//! Resolves hostnames, addresses, and file names in measurements to scenario locations.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -7,21 +7,22 @@ use std::path::Path;
 use edgelag_model::topology::locations_named;
 use edgelag_scenario::text::check_name;
 
-/// User-defined aliases that map names in files, or file names, to locations.
+/// A user-supplied mapping from file names, or names that appear in files, to locations.
 pub type LocationAliases = BTreeMap<String, String>;
 
-/// The machine that has measured round trips, if nothing names it.
+/// The fallback name for the host that measured the round trips.
 pub(crate) const UNNAMED_CLIENT: &str = "client";
-/// The machine that has answered, if nothing names it.
+/// The fallback name for the host that responded.
 pub(crate) const UNNAMED_SERVER: &str = "server";
 
-/// A location's name in scenarios: what the user says, a built-in location at the beginning of a
-/// host name, or the name itself. It is always a valid name.
+/// Resolves `name` to a valid scenario location name. Tries the user's aliases, then the built-in
+/// locations, and falls back to sanitizing `name`.
 pub(crate) fn resolve_location(name: &str, aliases: &LocationAliases) -> String {
     known_location(name, aliases).unwrap_or_else(|| sanitize_name(name))
 }
 
-/// The location for a name, if the user or the built-in list knows it.
+/// Looks up `name` in the user's aliases, then in the built-in locations. A hostname can match a
+/// built-in location by its first label.
 pub(crate) fn known_location(name: &str, aliases: &LocationAliases) -> Option<String> {
     if let Some(target) = aliases.get(name) {
         return Some(built_in(target).map_or_else(|| sanitize_name(target), str::to_owned));
@@ -38,7 +39,8 @@ fn built_in(name: &str) -> Option<&'static str> {
     }
 }
 
-/// The name itself if scenarios accept it; otherwise its letters and digits.
+/// Returns `name` unchanged if it's valid in a scenario. Otherwise, truncates it and replaces
+/// everything but ASCII letters and digits with underscores.
 fn sanitize_name(name: &str) -> String {
     const MAX_CHARACTERS: usize = 60;
 
@@ -54,12 +56,12 @@ fn sanitize_name(name: &str) -> String {
         .collect()
 }
 
-/// The path of a file, as the user has written it. Tools do not name the machine on which they
-/// run, but the file's name may: `ping-fra-sin.txt`.
+/// A user-supplied file path, used to infer locations. Tools don't report which host they ran on,
+/// but a file name like `ping-fra-sin.txt` can fill the gap.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FilePath<'p>(pub(crate) &'p str);
 
-/// Both ends of a round trip.
+/// The source and destination of a round trip.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Endpoints {
     pub(crate) from: String,
@@ -72,7 +74,7 @@ impl<'p> FilePath<'p> {
         name.and_then(|name| name.to_str()).unwrap_or(self.0)
     }
 
-    /// The codes of built-in locations in the name.
+    /// Extracts the three-letter built-in location codes from the file name.
     fn location_codes(self) -> Vec<&'p str> {
         self.name()
             .split(|character: char| !character.is_alphanumeric())
@@ -80,20 +82,22 @@ impl<'p> FilePath<'p> {
             .collect()
     }
 
-    /// The key of `aliases` that names this file.
+    /// Returns the key in `aliases` that matches the full path or, failing that, the file name.
     pub(crate) fn alias_key(self, aliases: &LocationAliases) -> Option<&'p str> {
         [self.0, self.name()]
             .into_iter()
             .find(|name| aliases.contains_key(*name))
     }
 
-    /// Where the whole file was measured, as a name that [`resolve_location`] understands.
+    /// Infers where the file was recorded from its alias or first location code. Pass the result to
+    /// `resolve_location`.
     pub(crate) fn location_name(self, aliases: &LocationAliases) -> Option<&'p str> {
         self.alias_key(aliases)
             .or_else(|| self.location_codes().first().copied())
     }
 
-    /// The ends of round trips to one of several hosts, which the file's name cannot all have.
+    /// Infers the endpoints for `host` in a file that covers multiple hosts. The file name can't
+    /// list them all, so it supplies only the source.
     pub(crate) fn multi_host_endpoints(self, host: &str) -> Endpoints {
         let from = self.location_codes().first().copied();
         Endpoints {
@@ -102,8 +106,8 @@ impl<'p> FilePath<'p> {
         }
     }
 
-    /// The ends of round trips to a host. If the host is an address and the file's name has two
-    /// locations, the last one is that of the host.
+    /// Infers the endpoints for round trips to `host`. If `host` is an IP address and the file name
+    /// has at least two location codes, the last code is the destination.
     pub(crate) fn endpoints(self, host: &str) -> Endpoints {
         let codes = self.location_codes();
         let to = match codes[..] {

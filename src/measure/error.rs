@@ -1,10 +1,11 @@
-//! Why a file of measurements cannot be used.
+//! Error types for reading measurement files.
 
 use thiserror::Error;
 
 use edgelag_scenario::text::escape;
 
-/// A file of measurements cannot be used. The message shows no hidden characters of the file.
+/// An error reading a measurement file. The message escapes any nonprinting characters from the
+/// input.
 #[derive(Debug, Error)]
 #[error("cannot read {}: {defect}", escape(.file))]
 pub struct ReadError {
@@ -12,7 +13,7 @@ pub struct ReadError {
     pub(crate) defect: FormatError,
 }
 
-/// What is wrong with a file.
+/// The reason a file's contents were rejected.
 #[derive(Debug, Error)]
 pub(crate) enum FormatError {
     #[error("it is empty")]
@@ -21,7 +22,7 @@ pub(crate) enum FormatError {
     UnknownFormat { known: Vec<&'static str> },
     #[error("its JSON is invalid: {}", escape(&.0.to_string()))]
     Json(#[from] serde_json::Error),
-    /// The format is known, but the file as a whole does not follow it.
+    /// The format was recognized, but the file's overall structure is malformed.
     #[error("{}", escape(.0))]
     Invalid(String),
     #[error("{} (format: {format})\n  = help: fix or remove these lines", escape(.lines))]

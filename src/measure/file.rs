@@ -1,4 +1,4 @@
-//! Files of measurements: each is read alone, and then those of one log are joined.
+//! Parses measurement files individually, then merges those that belong to the same log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use crate::parsed_file::{Input, ParsedFile};
 use crate::request_log::{LogOrigin, RequestLog};
 use crate::text::{LineCount, decode};
 
-/// A file of measurements that has been read.
+/// A parsed measurement file.
 #[derive(Debug)]
 pub struct MeasurementFile {
     path: String,
@@ -23,13 +23,13 @@ pub struct MeasurementFile {
 }
 
 impl MeasurementFile {
-    /// Reads a file in any known format, which its content shows. The `path` is for messages, and
-    /// for locations that the content does not name: `ping-fra-sin.txt`.
+    /// Parses `bytes`, detecting the format from the contents. `path` appears in messages and
+    /// supplies locations that the contents omit, as in `ping-fra-sin.txt`.
     ///
     /// # Errors
-    /// The file is empty, its format is unknown, or too many of its lines cannot be read: more than
-    /// a fifth for a calibration, and more than one in a thousand for a validation, where they may
-    /// be the ones that decide p99.9.
+    /// Fails if the file is empty, is malformed, has an unknown format, or has too many unreadable
+    /// lines. The limit is 20% for calibration but only 0.1% for validation, where the missing
+    /// lines could determine p99.9.
     pub fn read(
         path: &str,
         bytes: &[u8],
@@ -68,31 +68,32 @@ impl MeasurementFile {
         })
     }
 
-    /// What became of its lines.
+    /// Returns the counts of parsed and skipped lines.
     pub fn lines(&self) -> &LineCount {
         &self.contents.lines
     }
 
-    /// Servers write one log into many files. Each file of a load generator is a test of its own.
+    /// Returns the file's requests if they may be a segment of a larger log. Servers split logs
+    /// across files, whereas each load generator file is an independent test.
     fn log_segment(&self) -> Option<&RequestLog> {
         let requests = self.contents.requests.as_ref();
         requests.filter(|requests| requests.origin() != LogOrigin::Client)
     }
 }
 
-/// One file, or all files of one log.
+/// Measurements from a single file or a multi-file log.
 pub(crate) struct MeasurementSource {
-    /// The path of its first file.
+    /// The path to the first file.
     pub(crate) path: String,
     pub(crate) file_count: usize,
     pub(crate) format: &'static str,
-    /// For each file, how many lines it has, and which were not needed.
+    /// Per-file summaries of line counts and ignored lines.
     pub(crate) line_summaries: Vec<String>,
     pub(crate) measurements: Measurements,
 }
 
 impl MeasurementSource {
-    /// `access.log`, or `access.log and 2 more files`.
+    /// Returns a display name, such as `access.log` or `access.log and 2 more files`.
     pub(crate) fn name(&self) -> String {
         match self.file_count {
             1 => self.path.clone(),
@@ -100,12 +101,12 @@ impl MeasurementSource {
         }
     }
 
-    /// Its warnings, each after its name, without hidden characters.
+    /// Returns the warnings, escaped and prefixed with the source name.
     pub(crate) fn warnings(&self) -> impl Iterator<Item = String> {
         self.prefix_with_name(&self.measurements.warnings)
     }
 
-    /// Those of its warnings that say which measurements were left out.
+    /// Returns only the warnings about omitted measurements.
     pub(crate) fn omissions(&self) -> impl Iterator<Item = String> {
         self.prefix_with_name(&self.measurements.omissions)
     }
@@ -117,7 +118,8 @@ impl MeasurementSource {
             .map(move |warning| escape(&format!("{name}: {warning}")))
     }
 
-    /// The error if nothing in it serves the purpose, with all that may explain why.
+    /// Builds the error for a source with no usable data, attaching its warnings, notes, and
+    /// latency summaries as diagnostics.
     pub(crate) fn no_usable_data_error(&self) -> ReadError {
         let measurements = &self.measurements;
         let times = measurements
@@ -141,7 +143,8 @@ impl MeasurementSource {
     }
 }
 
-/// Evaluates the files, in their order. Files of the same format and location are one log.
+/// Groups files into sources, preserving input order. Log segments with the same format and
+/// location merge into one source.
 pub(crate) fn sources(
     files: Vec<MeasurementFile>,
     aliases: &LocationAliases,
@@ -152,7 +155,7 @@ pub(crate) fn sources(
     for file in files {
         let mut group = groups.len();
         if let Some(log) = file.log_segment() {
-            // Only a validation asks where a server has measured.
+            // A server's location only matters for validation.
             let split_by_location =
                 purpose == ReadPurpose::Validation && log.origin() == LogOrigin::Server;
             let location_name = if split_by_location {
@@ -176,9 +179,9 @@ pub(crate) fn sources(
         .collect()
 }
 
-/// `files` has at least one.
+/// Combines `files`, which must not be empty, into one source.
 fn build_source(mut files: Vec<MeasurementFile>, purpose: ReadPurpose) -> MeasurementSource {
-    // Of two logs of the same requests, the one with times is kept.
+    // Sort logs with latencies first, so deduplication keeps their copy of a request.
     files.sort_by_key(|file| !file.log_segment().is_some_and(RequestLog::has_latencies));
 
     let mut measurements = std::mem::take(&mut files[0].contents.measurements);
@@ -240,8 +243,8 @@ fn merge_logs(files: &[MeasurementFile], measurements: &mut Measurements) -> Opt
     Some(merged_log)
 }
 
-/// Warnings about the names in `aliases` that are not among the `known` ones. A mistyped address
-/// would otherwise change nothing, without a word.
+/// Returns a warning for each alias that isn't in `known_names`, so a mistyped address isn't
+/// silently ignored.
 pub(crate) fn unused_aliases(
     aliases: &LocationAliases,
     known_names: &BTreeSet<&str>,

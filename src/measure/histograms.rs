@@ -1,4 +1,4 @@
-//! Histograms with buckets, as monitoring systems have them.
+//! Aggregates bucketed latency histograms exported by monitoring systems.
 
 use std::collections::BTreeMap;
 
@@ -9,29 +9,31 @@ use crate::measurements::{Measurements, Operation, ReadPurpose, RequestGroup, Ti
 use crate::observation::{Observation, proportion_estimate};
 use crate::outcome::{CacheStatus, Outcome, OutcomeCounts};
 
-/// One histogram of a file.
+/// A single histogram parsed from a file.
 pub(crate) struct Histogram {
     pub(crate) group: RequestGroup,
-    /// Monitoring systems keep a histogram for each response status, if they record it.
+    /// The response status, if recorded. Monitoring systems that track it export one histogram per
+    /// status.
     pub(crate) outcome: Option<Outcome>,
     pub(crate) cache: Option<CacheStatus>,
-    /// Upper bounds in nanoseconds, each with the count of its own bucket.
+    /// Each bucket's upper bound in nanoseconds and its noncumulative count.
     pub(crate) buckets: Vec<Frequency>,
-    /// The sum of all times in nanoseconds, if known.
+    /// The sum of all latencies in nanoseconds, if known.
     pub(crate) sum: Option<f64>,
 }
 
-/// The histograms of a file, added up by location and operation.
+/// A file's histograms, aggregated by location and operation.
 pub(crate) struct Histograms {
     purpose: ReadPurpose,
-    /// How many requests have no time here, because a cache has answered them.
+    /// The number of cache hits excluded from the latency buckets during calibration.
     excluded_hits: f64,
     by_group: BTreeMap<RequestGroup, GroupTotals>,
 }
 
 #[derive(Default)]
 struct GroupTotals {
-    /// Counts by the bits of the upper bound, which have the order of positive numbers.
+    /// Bucket counts, keyed by the upper bound's `f64` bit pattern. Nonnegative floats sort in the
+    /// same order as their bits.
     buckets: BTreeMap<u64, f64>,
     sum: f64,
     is_sum_incomplete: bool,
@@ -85,7 +87,8 @@ impl Histograms {
         }
     }
 
-    /// Adds the times, and the traffic if the histograms cover a known number of seconds.
+    /// Adds the latencies, hit ratios, and outcomes to `measurements`. Also sets the traffic if the
+    /// collection period, `seconds`, is known.
     pub(crate) fn add_to(self, measurements: &mut Measurements, seconds: Option<f64>) {
         let mut traffic = seconds.map(Traffic::for_period);
         let mut outcomes = BTreeMap::new();

@@ -1,6 +1,10 @@
-//! Reads what users have measured: dashboards, histograms, traces, logs, and the output of load
-//! generators and network tools. Writes it as a part of a scenario, or as values to compare with a
-//! simulation. Checks histories of operations.
+//! Imports real-world measurements to calibrate scenarios and validate simulations.
+//!
+//! This crate parses dashboard exports, histograms, traces, logs, and output from load generators
+//! and network tools. It also checks recorded operation histories (`MeasuredHistory`).
+//!
+//! Start with `MeasurementFile`, which detects a file's format and parses it. Parsed files become
+//! either a `Fragment` of scenario TOML or `Observations` to compare against a simulation.
 //!
 //! ```
 //! use edgelag_measure::{LocationAliases, MeasurementFile, ReadPurpose, fragment};

@@ -1,4 +1,4 @@
-//! What measurements say about a system, whatever their format.
+//! The format-independent data model that measurement files are parsed into.
 
 use std::collections::BTreeMap;
 
@@ -8,35 +8,38 @@ use crate::aliases::Endpoints;
 use crate::distribution::Distribution;
 use crate::observation::Observation;
 
-/// What measurements are read for.
+/// The intended use of a measurement file, which determines the samples to keep.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReadPurpose {
-    /// To describe the store: times of cache hits, of a warm-up and of a saturated server are left
-    /// out.
+    /// Model the store itself. Excludes latencies from cache hits, warm-up, and server saturation.
     Calibration,
-    /// To validate a simulation: all times count, because the worst ones decide it.
+    /// Check a simulation against reality. Keeps all latencies, because the tail decides the
+    /// result.
     Validation,
 }
 
-/// The content of a file, or of the files of one log.
+/// The data extracted from a single file or a multi-file log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Measurements {
     pub(crate) latencies: Vec<Latencies>,
-    /// The nanoseconds that the network takes of each of `times`, if known.
+    /// The network's contribution to each latency, in nanoseconds, if known.
     pub(crate) network_time: Option<f64>,
     pub(crate) round_trips: Vec<RoundTrips>,
-    /// Shares and rates that a simulation predicts.
+    /// Measured ratios and rates that can be compared against a simulation.
     pub(crate) observations: Vec<Observation>,
     pub(crate) traffic: Option<Traffic>,
-    /// How often each key was used.
+    /// The access count for each key.
     pub(crate) key_access_counts: Vec<u64>,
-    /// The sizes of values in bytes.
+    /// Value sizes in bytes.
     pub(crate) sizes: Option<Distribution>,
-    /// What this kind of file can and cannot show. Notes become comments of the scenario.
+    /// Caveats about what the file format can and can't show. These become comments in the
+    /// generated scenario.
     pub(crate) notes: Vec<String>,
-    /// What was left out or guessed in this file. Warnings also reach the terminal.
+    /// Messages about data that was skipped or guessed. Unlike notes, these are also printed to the
+    /// terminal.
     pub(crate) warnings: Vec<String>,
-    /// The warnings about measurements that were left out. With any, a validation can't pass.
+    /// The subset of `warnings` about omitted measurements. Any omission prevents validation from
+    /// passing.
     pub(crate) omissions: Vec<String>,
 }
 
@@ -49,14 +52,15 @@ impl Measurements {
         self.warnings.push(warning.into());
     }
 
-    /// Warns that the file has measurements which are not used.
+    /// Records a warning that some measurements were omitted, which prevents validation from
+    /// passing.
     pub(crate) fn record_omission(&mut self, warning: impl Into<String>) {
         let warning = warning.into();
         self.warn(&warning);
         self.omissions.push(warning);
     }
 
-    /// Adds times, if there are any.
+    /// Adds a latency distribution for `group`. Does nothing if `values` is `None`.
     pub(crate) fn add_latencies(
         &mut self,
         kind: TimeKind,
@@ -73,14 +77,14 @@ impl Measurements {
         }
     }
 
-    /// Adds round trips, if there are any.
+    /// Adds a round-trip time distribution. Does nothing if `values` is `None`.
     pub(crate) fn add_round_trips(&mut self, endpoints: Endpoints, values: Option<Distribution>) {
         if let Some(values) = values {
             self.round_trips.push(RoundTrips { endpoints, values });
         }
     }
 
-    /// All names and addresses that the user can give a location.
+    /// Returns every name and address that the user can map to a location.
     pub(crate) fn aliasable_names(&self) -> impl Iterator<Item = &str> {
         let traffic_locations = self
             .traffic
@@ -90,7 +94,7 @@ impl Measurements {
             .chain(traffic_locations.filter_map(Option::as_deref))
     }
 
-    /// The locations that have times or round trips.
+    /// Returns the locations that have latency or round-trip data.
     pub(crate) fn measured_locations(&self) -> impl Iterator<Item = &str> {
         let latency_locations = self
             .latencies
@@ -104,16 +108,16 @@ impl Measurements {
     }
 }
 
-/// The requests of one operation at one location.
+/// A key that groups requests by location and operation.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct RequestGroup {
-    /// As the file names it; `None` if it names none.
+    /// The location name as written in the file, if any.
     pub(crate) location_name: Option<String>,
     pub(crate) operation: Operation,
 }
 
 impl RequestGroup {
-    /// An empty name means no location.
+    /// Creates a group, treating an empty location name as `None`.
     pub(crate) fn new(location_name: Option<&str>, operation: Operation) -> RequestGroup {
         RequestGroup {
             location_name: location_name
@@ -128,17 +132,18 @@ impl RequestGroup {
     }
 }
 
-/// A kind of request.
+/// The operation type of a measured request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Operation {
     Read,
     Write,
-    /// Unknown, or all together.
+    /// An unknown operation, or an aggregate of all operations.
     Any,
 }
 
 impl Operation {
-    /// The operation that a word stands for: `GET`, `SELECT`, `update`.
+    /// Classifies an operation name such as `GET`, `SELECT`, or `update`. Unrecognized names map to
+    /// `Any`.
     pub(crate) fn from_name(name: &str) -> Operation {
         match operation_kind(name.as_bytes()) {
             None => Operation::Any,
@@ -147,7 +152,7 @@ impl Operation {
         }
     }
 
-    /// The operation of a simulation that it is compared with.
+    /// Returns the simulated operation to compare against. `Any` is treated as a read.
     pub(crate) fn to_op_kind(self) -> OpKind {
         match self {
             Operation::Read | Operation::Any => OpKind::Read,
@@ -156,7 +161,7 @@ impl Operation {
     }
 }
 
-/// How long requests took, in nanoseconds.
+/// A request group's latency distribution, in nanoseconds.
 #[derive(Clone, Debug)]
 pub(crate) struct Latencies {
     pub(crate) kind: TimeKind,
@@ -166,28 +171,28 @@ pub(crate) struct Latencies {
     pub(crate) values: Distribution,
 }
 
-/// What a time contains.
+/// The part of a request that a latency measurement covers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum TimeKind {
-    /// The work of the store.
+    /// Service time at the store only.
     Service,
-    /// What a client waits for: service, queue and network.
+    /// End-to-end latency seen by the client: service, queueing, and network time.
     Client,
-    /// Either of them.
+    /// Either service time or end-to-end latency. The file doesn't specify which.
     Unknown,
 }
 
-/// The times of the network in both directions, in nanoseconds.
+/// Network round-trip times between two endpoints, in nanoseconds.
 #[derive(Clone, Debug)]
 pub(crate) struct RoundTrips {
     pub(crate) endpoints: Endpoints,
     pub(crate) values: Distribution,
 }
 
-/// The requests of all locations in the same period.
+/// Request counts per location over a common period.
 #[derive(Clone, Debug)]
 pub(crate) struct Traffic {
-    /// The length of the period. `None` if the file has rates: the counts are then those of one
+    /// The period length, or `None` if the file reports rates, in which case the counts are per
     /// second.
     pub(crate) seconds: Option<f64>,
     pub(crate) by_location: BTreeMap<Option<String>, RequestCounts>,
@@ -217,25 +222,25 @@ impl Traffic {
         self.by_location.values().map(RequestCounts::total).sum()
     }
 
-    /// The requests per second that `count` of them make.
+    /// Converts a request count over this period to requests per second.
     pub(crate) fn per_second(&self, count: f64) -> f64 {
         count / self.seconds.unwrap_or(1.0)
     }
 
-    /// Whether there are requests, and a period in which they came.
+    /// Returns true if the total request rate is positive and finite.
     pub(crate) fn has_rate(&self) -> bool {
         let rate = self.per_second(self.total());
         rate.is_normal() && rate > 0.0
     }
 }
 
-/// The requests from one location.
+/// Request counts for one location.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestCounts {
     pub(crate) reads: f64,
     pub(crate) writes: f64,
     others: f64,
-    /// Requests per hour, for each hour of the day in UTC; empty unless the record covers a day.
+    /// Requests per hour, indexed by UTC hour of day. Empty unless the data spans a full day.
     pub(crate) by_hour: Vec<f64>,
 }
 

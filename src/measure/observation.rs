@@ -1,4 +1,4 @@
-//! A measured value that a simulation can predict.
+//! Measured metric values and their confidence intervals.
 
 use serde::Serialize;
 
@@ -6,26 +6,28 @@ use edgelag_model::case::{MetricDefinition, MetricName, Unit};
 use edgelag_model::workload::OpKind;
 use edgelag_stats::IntervalEstimate;
 
-/// A measured value of a metric.
+/// A measured metric value that can be compared against a simulation.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct Observation {
-    /// The location; empty for all together.
+    /// The location name, or an empty string for an aggregate over all locations.
     pub location: String,
-    /// `read` or `write`.
+    /// The operation name: `read` or `write`.
     pub operation: &'static str,
-    /// The metric, as in `edgelag list metrics`.
+    /// The metric name, as shown by `edgelag list metrics`.
     pub metric: &'static str,
-    /// The statistic: `p50`, `mean`, `rate`, …
+    /// The statistic, such as `p50`, `mean`, or `rate`.
     pub stat: String,
-    /// Its time, instance or number, if a table has several rows for the same requests.
+    /// A row label (timestamp, instance, or row number), set when a table has multiple rows for the
+    /// same request group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub row: Option<String>,
-    /// The value in the unit of the metric. It has no interval if the number of samples is unknown.
+    /// The value, in the metric's unit. The confidence interval is absent if the sample size is
+    /// unknown.
     pub estimate: IntervalEstimate,
 }
 
 impl Observation {
-    /// Whether both have the same metric, location, operation and row.
+    /// Returns true if both observations have the same metric, location, operation, and row.
     pub(crate) fn is_same_series(&self, other: &Observation) -> bool {
         self.metric == other.metric
             && self.operation == other.operation
@@ -33,12 +35,12 @@ impl Observation {
             && self.row == other.row
     }
 
-    /// The unit of the value, as in `edgelag list metrics`.
+    /// Returns the metric's unit, as shown by `edgelag list metrics`.
     pub fn unit(&self) -> Unit {
         MetricDefinition::from_name(self.metric).map_or(Unit::Seconds, |metric| metric.unit)
     }
 
-    /// The statistic `rate` of a metric of reads.
+    /// Creates a `rate` observation for a read metric.
     pub(crate) fn for_reads(
         metric: MetricName,
         location_name: Option<&str>,
@@ -55,8 +57,8 @@ impl Observation {
     }
 }
 
-/// A share of `count` requests with the interval of Wilson (JASA 22, 1927), which also holds near 0
-/// and 1.
+/// Estimates a proportion of `count` requests. If `count` is known, attaches a 95% Wilson score
+/// interval (Wilson, JASA 22, 1927), which remains valid near 0 and 1.
 pub(crate) fn proportion_estimate(fraction: f64, count: Option<f64>) -> IntervalEstimate {
     let mut estimate = point_estimate(fraction, count);
     if let Some(count) = count {
@@ -72,7 +74,7 @@ pub(crate) fn proportion_estimate(fraction: f64, count: Option<f64>) -> Interval
     estimate
 }
 
-/// A value without an interval that rests on `count` requests.
+/// Creates an estimate with sample size `count` and no confidence interval.
 pub(crate) fn point_estimate(value: f64, count: Option<f64>) -> IntervalEstimate {
     IntervalEstimate {
         value,

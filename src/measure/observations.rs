@@ -1,4 +1,4 @@
-//! What files and histories have measured that a simulation can predict.
+//! Extracts observations from measurement files and histories for validating a simulation.
 
 use std::collections::BTreeSet;
 
@@ -13,22 +13,23 @@ use crate::measurements::{Latencies, Operation, ReadPurpose, TimeKind};
 use crate::observation::Observation;
 use crate::visibility::visibility;
 
-/// What clients have measured.
+/// Client-side measurements to validate a simulation against.
 #[derive(Clone, Debug, Default)]
 pub struct Observations {
-    /// Locations are named as in the files. Values that are alike follow each other.
+    /// The observations, with location names as written in the files. Statistics from the same
+    /// series are adjacent.
     pub values: Vec<Observation>,
-    /// What was left out or assumed. They contain no hidden characters.
+    /// Messages about skipped data and assumptions, with nonprinting characters escaped.
     pub warnings: Vec<String>,
-    /// Those of the warnings that say which measurements are not among the values.
+    /// The subset of `warnings` about measurements omitted from `values`.
     pub omissions: Vec<String>,
 }
 
-/// The values of files that were read for a [`ReadPurpose::Validation`]. A file without locations has
-/// the location in its name, or the one that `aliases` gives to its name.
+/// Extracts observations from files parsed with [`ReadPurpose::Validation`]. An observation with no
+/// location inherits one from its file's entry in `aliases` or from the file name.
 ///
 /// # Errors
-/// A file has nothing to compare.
+/// Fails if a file has no values that can be compared against a simulation.
 pub fn observations(
     files: Vec<MeasurementFile>,
     aliases: &LocationAliases,
@@ -55,7 +56,7 @@ pub fn observations(
     Ok(result)
 }
 
-/// Adds what it assumes to the warnings of the source.
+/// Extracts a source's observations and records any assumptions in its warnings.
 fn source_observations(source: &mut MeasurementSource) -> Vec<Observation> {
     let measurements = &mut source.measurements;
     let mut values = Vec::new();
@@ -104,10 +105,11 @@ fn latency_observations(times: &Latencies) -> impl Iterator<Item = Observation> 
     })
 }
 
-/// What the reads at each location of a history saw of its writes.
+/// Computes each location's stale rate and time to visibility (p50 and p90) from a history.
 ///
 /// # Errors
-/// An operation has no version; see [`visibility`].
+/// Fails if [`visibility`] rejects the history, for example because a successful operation has no
+/// version.
 pub(crate) fn history_observations(history: &MeasuredHistory) -> Result<Vec<Observation>, String> {
     let mut values = Vec::new();
     for (location, reads) in visibility(history)? {
@@ -133,7 +135,8 @@ pub(crate) fn history_observations(history: &MeasuredHistory) -> Result<Vec<Obse
     Ok(values)
 }
 
-/// `None` if the bounds say nothing.
+/// Estimates a value as the midpoint of its bounds, or as `low` if it's right-censored (`high` is
+/// infinite). Returns `None` for the uninformative range from 0 to infinity.
 fn estimate_between(low: f64, high: f64) -> Option<IntervalEstimate> {
     if low == 0.0 && high.is_infinite() {
         return None;

@@ -1,4 +1,5 @@
-//! How requests ended. Errors and cache hits are answered fast, so their times describe no store.
+//! Classifies measured requests. Errors and cache hits return quickly, so counting their latencies
+//! would make the store look faster than it is.
 
 use std::collections::BTreeMap;
 
@@ -7,18 +8,18 @@ use edgelag_model::case::MetricName;
 use crate::measurements::{Measurements, ReadPurpose, RequestGroup};
 use crate::observation::{Observation, proportion_estimate};
 
-/// How a request ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Outcome {
     Succeeded,
-    /// The store works, but the request was wrong or its key is missing.
+    /// The store is healthy, but the request was invalid or the key doesn't exist.
     ClientError,
-    /// The store failed, rejected the load, or did not respond in time.
+    /// The store returned an error, shed the request, or timed out.
     Failed,
 }
 
 impl Outcome {
-    /// By the status of HTTP. Tools write 0 for no response, and nginx 499 if the client gave up.
+    /// Classifies an HTTP status code. Two nonstandard codes count as failures: 0, which tools log
+    /// for no response, and 499, which nginx logs when the client disconnects.
     pub(crate) fn from_status(status: u16) -> Outcome {
         match status {
             0..100 | 408 | 429 | 499.. => Outcome::Failed,
@@ -28,7 +29,7 @@ impl Outcome {
     }
 }
 
-/// Whether a cache answered a request without waiting for the store.
+/// Whether a cache served a request without blocking on the store.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum CacheStatus {
     Hit,
@@ -36,8 +37,9 @@ pub(crate) enum CacheStatus {
 }
 
 impl CacheStatus {
-    /// From the words of nginx (`$upstream_cache_status`), Cloudflare (`CacheCacheStatus`) and
-    /// CloudFront (`x-edge-result-type`). A revalidation waits for the store, so it is a miss.
+    /// Parses a cache status logged by nginx (`$upstream_cache_status`), Cloudflare
+    /// (`CacheCacheStatus`), or CloudFront (`x-edge-result-type`). Revalidation blocks on the
+    /// store, so it counts as a miss.
     pub(crate) fn parse(status: &str) -> Option<CacheStatus> {
         const HITS: [&str; 4] = ["hit", "stale", "updating", "originshieldhit"];
         const MISSES: [&str; 6] = [
@@ -59,7 +61,7 @@ impl CacheStatus {
     }
 }
 
-/// Numbers of requests by their outcome.
+/// Request counts by outcome.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct OutcomeCounts {
     pub(crate) succeeded: f64,
@@ -80,8 +82,10 @@ impl OutcomeCounts {
         self.succeeded + self.client_errors + self.failed
     }
 
-    /// Says how many requests have errors. For a validation, failures become a value of their own:
-    /// a simulation must not fit only because the worst requests have no time.
+    /// Adds warnings about failed and 4xx requests to `measurements`.
+    ///
+    /// For validation, also records each group's error rate. Failed requests contribute no latency,
+    /// so a simulation could otherwise pass through survivorship bias.
     pub(crate) fn report(
         by_group: &BTreeMap<RequestGroup, OutcomeCounts>,
         measurements: &mut Measurements,

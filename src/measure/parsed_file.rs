@@ -1,4 +1,4 @@
-//! What the reader of a format receives, and what it returns.
+//! The interface shared by all measurement file parsers.
 
 use crate::aliases::FilePath;
 use crate::error::FormatError;
@@ -6,16 +6,16 @@ use crate::measurements::{Measurements, ReadPurpose};
 use crate::request_log::RequestLog;
 use crate::text::LineCount;
 
-/// A format of files with measurements.
+/// A supported file format and its parser.
 pub(crate) struct Format {
-    /// For messages: `access log`.
+    /// The name shown in messages, such as `access log`.
     pub(crate) name: &'static str,
-    /// Whether a text has this format, even if some of its lines are damaged.
+    /// Returns `true` if the text is in this format. Tolerates some malformed lines.
     pub(crate) recognizes: fn(&str) -> bool,
     pub(crate) read: fn(&Input) -> Result<ParsedFile, FormatError>,
 }
 
-/// A file to read.
+/// The file passed to a parser.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Input<'i> {
     pub(crate) text: &'i str,
@@ -23,12 +23,12 @@ pub(crate) struct Input<'i> {
     pub(crate) purpose: ReadPurpose,
 }
 
-/// What a file contains, and what became of its lines.
+/// A parser's output: the extracted measurements, plus line counts for diagnostics.
 #[derive(Debug)]
 pub(crate) struct ParsedFile {
     pub(crate) lines: LineCount,
     pub(crate) measurements: Measurements,
-    /// Single requests are evaluated later, because other files may continue the log.
+    /// Individual requests. Aggregation is deferred because a log can span several files.
     pub(crate) requests: Option<RequestLog>,
 }
 

@@ -1,4 +1,8 @@
-//! Measured values beside those that the simulation predicts.
+//! Decides whether a simulation's predictions match real measurements.
+//!
+//! Both sides are noisy, so each comparison allows for a tolerance and for sampling error. For
+//! example, a predicted latency of 100 ms has a 5 ms tolerance, and a measured 120 ms fails only if
+//! noise can't explain the other 15 ms.
 
 use serde::Serialize;
 
@@ -13,22 +17,22 @@ use edgelag_stats::{IntervalEstimate, weighted_quantiles};
 use crate::observation::Observation;
 
 edgelag_base::named! {
-    /// Whether measurements conform to a simulation, or a history to a guarantee. The greatest of
-    /// several is the worst.
+    /// The result of checking measurements against a simulation, or a history against a guarantee.
+    /// Variants are ordered by severity, so `max` picks the worst.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize)]
     #[serde(rename_all = "lowercase")]
     pub enum ValidationStatus {
-        /// They conform.
+        /// The data matches the prediction or guarantee.
         Pass = "pass",
-        /// The data do not decide it.
+        /// The data is insufficient to decide.
         Inconclusive = "inconclusive",
-        /// They do not conform.
+        /// The data contradicts the prediction or guarantee.
         Fail = "fail",
     }
 }
 
 impl ValidationStatus {
-    /// A symbol for tables.
+    /// Returns the symbol shown in tables.
     pub(crate) fn symbol(self) -> &'static str {
         match self {
             ValidationStatus::Pass => "✓",
@@ -38,32 +42,36 @@ impl ValidationStatus {
     }
 }
 
-/// The tolerated difference of anything but a share, relative to the prediction.
+/// The allowed error relative to the prediction. Fractions use `FRACTION_TOLERANCE` instead.
 const RELATIVE_TOLERANCE: f64 = 0.05;
 const FRACTION_TOLERANCE: f64 = 0.005;
 const LATENCY_TOLERANCE_SECONDS: f64 = 0.001;
-/// Larger than that of latencies, because time passes between two reads.
+/// Looser than the latency tolerance because the gap between reads limits the resolution.
 const VISIBILITY_TOLERANCE_SECONDS: f64 = 0.05;
 
-/// A measured value with its prediction.
+/// The result of comparing one measured value with its prediction.
 #[derive(Clone, Debug, Serialize)]
 pub struct ValidatedMetric {
-    /// The measured value.
+    /// The value observed in the real system.
     pub measured: Observation,
-    /// The predicted value.
+    /// The simulation's estimate.
     pub(crate) predicted: IntervalEstimate,
-    /// The unit of both, as in `edgelag list metrics`.
+    /// The unit for both values, as shown by `edgelag list metrics`.
     pub unit: Unit,
-    /// Whether they agree; inconclusive if there are too few samples.
+    /// Whether the values agree. Inconclusive if there are too few samples.
     pub verdict: ValidationStatus,
 }
 
 impl ValidatedMetric {
-    /// Compares two values as `tools/validation` does: a difference of 1 ms or 5% for latencies,
-    /// 50 ms or 5% for times to visibility, and 0.5 percentage points for shares is tolerated.
-    /// They differ if the whole 99.9% interval of the difference is beyond that: users compare
-    /// dozens of values at once. They agree if the difference is tolerated, or if their 95%
-    /// intervals overlap.
+    /// Compares a measurement with its prediction, using the same rules as `tools/validation`.
+    ///
+    /// The tolerance is 5%, with a floor of 1 ms for latency and 50 ms for time to visibility. For
+    /// fractions, it is 0.5 percentage points.
+    ///
+    /// The comparison fails if the difference's 99.9% confidence interval lies entirely outside the
+    /// tolerance. The high level corrects for multiple comparisons, since users check dozens of
+    /// values at once. Sufficiently precise estimates pass if they are within tolerance or their
+    /// 95% intervals overlap.
     pub fn new(measured: Observation, predicted: IntervalEstimate) -> ValidatedMetric {
         let tolerance = tolerance(&measured, &predicted);
         ValidatedMetric {
@@ -75,7 +83,7 @@ impl ValidatedMetric {
     }
 }
 
-/// The difference that does not matter, in the unit of the values.
+/// Returns the largest acceptable difference, in the metric's unit.
 fn tolerance(measured: &Observation, predicted: &IntervalEstimate) -> f64 {
     let relative = RELATIVE_TOLERANCE * predicted.value;
     match measured.unit() {
@@ -88,22 +96,23 @@ fn tolerance(measured: &Observation, predicted: &IntervalEstimate) -> f64 {
     }
 }
 
-/// Whether two estimates agree, if they may differ by `tolerance`.
+/// Tests whether two estimates agree to within `tolerance`, allowing for sampling error.
 fn compare_estimates(
     measured: &IntervalEstimate,
     predicted: &IntervalEstimate,
     tolerance: f64,
 ) -> ValidationStatus {
-    /// The width of a 99.9% interval over ten trials, in that of a 95% interval.
+    /// Scales a 95% confidence interval to 99.9%, assuming ten trials.
     const INTERVAL_SCALE: f64 = 2.1;
-    /// Agreement means little if the margin exceeds both this many tolerances and the value.
+    /// A comparison is too noisy to pass if its margin of error exceeds both this many tolerances
+    /// and the predicted value.
     const MAX_MARGIN_IN_TOLERANCES: f64 = 5.0;
 
     let measured_margin = margin_toward(measured, predicted.value);
     let predicted_margin = margin_toward(predicted, measured.value);
 
-    // Percentiles hide how rare and long the longest times are. If the simulation is right, it
-    // knows how much a mean of as many samples varies.
+    // A margin derived from percentiles misses the extreme tail. Under the null hypothesis that the
+    // simulation is right, we can instead scale the predicted margin to the measured sample size.
     let expected_margin = if measured.n > 0 {
         predicted_margin * (predicted.n as f64 / measured.n as f64).sqrt()
     } else {
@@ -126,7 +135,7 @@ fn compare_estimates(
     }
 }
 
-/// How far the interval of an estimate reaches in the direction of `other`; 0 if it has none.
+/// Returns the margin of error on the side facing `other`, or 0 if `estimate` has no interval.
 fn margin_toward(estimate: &IntervalEstimate, other: f64) -> f64 {
     let Some((low, high)) = estimate.interval else {
         return 0.0;
@@ -142,7 +151,8 @@ fn is_bounded(estimate: &IntervalEstimate) -> bool {
     estimate.interval.is_none_or(|(_, high)| high.is_finite())
 }
 
-/// Predicts a measured value; `None` if the simulation does not have it.
+/// Returns a function that maps each measurement to its prediction, or to `None` if the simulation
+/// doesn't produce that value.
 pub(crate) fn predictor(trials: &CaseTrials) -> impl Fn(&Observation) -> Option<IntervalEstimate> {
     let summary = CaseSummary::new(trials, &FailureMetrics::new(std::slice::from_ref(trials)));
 
@@ -157,7 +167,8 @@ pub(crate) fn predictor(trials: &CaseTrials) -> impl Fn(&Observation) -> Option<
                 .or_else(|| structural_zero(trials, &summary, measured)),
         }?;
 
-        // The interval is as wide as that of the simulated operations, whatever they stand for.
+        // Undo the sampling weights: the interval width depends on how many operations were
+        // actually simulated.
         let op = op_kind(measured).map_or(OpLabel::All, OpLabel::Op);
         estimate.n = (estimate.n as f64 / weights.weight_for(op)).ceil() as u64;
         Some(estimate)
@@ -176,7 +187,7 @@ fn summary_estimate(
     measured: &Observation,
 ) -> Option<IntervalEstimate> {
     let metric = MetricDefinition::from_name(measured.metric)?.id;
-    // Access logs report the status of the cache that the client talked to.
+    // An access log only reports the status of the client-facing cache tier.
     let operation = match metric {
         MetricName::HitRatio => trials.case.namespaces[0].first_tier().name(),
         _ => measured.operation,
@@ -187,15 +198,16 @@ fn summary_estimate(
         row.location().unwrap_or_default() == measured.location && row.metric_key().names() == names
     })?;
 
-    // A mean of a single trial, or a maximum, says too little about the latency.
+    // Single-trial means and maximums have no interval and are too noisy to compare.
     if metric == MetricName::Latency && row.estimate.interval.is_none() {
         return None;
     }
     Some(row.estimate)
 }
 
-/// Summaries leave out what cannot vary, but a measurement can still contradict it: without caches
-/// no read is a hit, and if nothing can fail, each request is answered.
+/// Returns 0 for a metric that is zero by construction: the hit ratio without caches, or the error
+/// rate when nothing can fail. The summary omits these metrics, but a measurement can still
+/// contradict them.
 fn structural_zero(
     trials: &CaseTrials,
     summary: &CaseSummary,
@@ -214,7 +226,8 @@ fn structural_zero(
     ))
 }
 
-/// A percentile of the latency, also one that the summary does not have, such as p75.
+/// Estimates the latency at quantile `q`. Unlike the summary, this supports any percentile, such as
+/// p75.
 fn latency_percentile(
     trials: &CaseTrials,
     measured: &Observation,
@@ -238,8 +251,9 @@ fn latency_percentile(
         .weight_for(OpLabel::Op(op));
     let nanos = weighted_quantiles(&latencies, weight, &[q]).pop()?;
 
-    // If too few operations were simulated, the percentile neither agrees nor differs. Only a
-    // single trial is taken as it is, as for all other metrics.
+    // With multiple trials, a missing interval means too few simulated operations, so use an
+    // unbounded interval to keep the comparison from passing. A single trial is taken at face
+    // value, as it is for other metrics.
     let mut estimate = nanos.estimate.in_unit(1e9);
     if estimate.interval.is_none() && estimate.trials > 1 {
         estimate.interval = Some((0.0, f64::INFINITY));
@@ -247,19 +261,19 @@ fn latency_percentile(
     Some(estimate)
 }
 
-/// All that was measured, beside what the simulation predicts.
+/// The result of comparing every measurement with the simulation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Validation {
-    /// The values with a prediction. Those that are alike follow each other.
+    /// Measurements that have a prediction. Values in the same metric group are adjacent.
     pub values: Vec<ValidatedMetric>,
-    /// The values without one, such as the latency at a location without clients.
+    /// Measurements that have no prediction, such as latency at a location with no clients.
     pub(crate) unpredicted: Vec<Observation>,
-    /// What the files have measured besides.
+    /// Messages describing input data that was left out of the comparison.
     pub(crate) omissions: Vec<String>,
 }
 
 impl Validation {
-    /// Compares a measured value with its prediction, if it has one.
+    /// Records a measurement and compares it with its prediction, if any.
     pub(crate) fn add(&mut self, measured: Observation, predicted: Option<IntervalEstimate>) {
         match predicted {
             Some(predicted) => self.values.push(ValidatedMetric::new(measured, predicted)),
@@ -267,7 +281,7 @@ impl Validation {
         }
     }
 
-    /// A simulation fits if every measured value was compared, and agrees.
+    /// Returns the overall verdict. A pass requires that every measurement was compared and passed.
     pub(crate) fn verdict(&self) -> ValidationStatus {
         let is_complete = self.unpredicted.is_empty() && self.omissions.is_empty();
         match self.values.iter().map(|value| value.verdict).max() {

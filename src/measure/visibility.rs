@@ -1,4 +1,8 @@
-//! Which reads of a history were stale, and how long each write stayed invisible.
+//! Computes the stale-read rate and time to visibility from a recorded history.
+//!
+//! Reads only poll the store, so time to visibility is interval-censored. If the last stale read
+//! starts 40 ms after a commit and the next read ends at 95 ms, we only know that the write became
+//! visible between 40 and 95 ms.
 
 use std::collections::BTreeMap;
 
@@ -7,32 +11,33 @@ use edgelag_stats::{CensoredDuration, IntervalEstimate, censored_quantiles, esti
 
 use crate::history::MeasuredHistory;
 
-/// Each write is followed at each location that reads its key. A history may have this many such
-/// pairs, and one more for each operation. Each takes 24 bytes.
+/// Caps memory use. Each write is tracked at every location that reads its key, at 24 bytes per
+/// (write, location) pair. The limit is this many pairs plus one per operation.
 const MAX_TRACKED_WRITES: usize = 10_000_000;
 
-/// What the reads at one location saw of the writes.
+/// Staleness, read latency, and time to visibility as observed from one location.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct Visibility {
-    /// Time of each read in seconds.
+    /// Read latencies, in seconds.
     latencies: Vec<f64>,
-    /// The share of stale reads, for each version that they returned. One late update causes all
-    /// stale reads of a version, so only versions are independent.
+    /// The stale-read fraction per returned version. One late update causes all of a version's
+    /// stale reads, so versions, not reads, are the independent samples.
     stale_by_version: Vec<Fraction>,
-    /// Writes that became visible by the same read are together, as they depend on each other.
+    /// Times to visibility, clustered by first fresh read. Writes that share that read are
+    /// correlated.
     delays: Vec<Vec<DelayBounds>>,
 }
 
-/// Bounds on the time from the commit of a write until it is visible for good, in seconds.
+/// Bounds on when a write became permanently visible, in seconds since its commit.
 #[derive(Clone, Copy, PartialEq, Debug)]
 struct DelayBounds {
-    /// The start of the last read that missed it.
+    /// When the last read to miss the write started.
     at_least: f64,
-    /// The end of the next read; `None` if there is none.
+    /// When the following read ended, or `None` if no read followed (right-censored).
     at_most: Option<f64>,
 }
 
-/// A successful operation, with times in nanoseconds.
+/// A successful read or write. Timestamps are in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 struct Operation {
     start: i64,
@@ -43,17 +48,20 @@ struct Operation {
 /// The successful operations on one key.
 #[derive(Debug, Default)]
 struct KeyOperations<'h> {
-    /// In the order of their commits.
+    /// Sorted by commit time.
     writes: Vec<Operation>,
-    /// By location, in the order of their starts.
+    /// Grouped by location and sorted by start time.
     reads: BTreeMap<&'h str, Vec<Operation>>,
 }
 
-/// Checks the reads of each location. Writes commit at their `end_ns`. Operations without a
-/// response are left out; [`MeasuredHistory::skipped`] counts them.
+/// Computes visibility statistics for each location that has reads.
+///
+/// A write's `end_ns` is treated as its commit time. Operations with no response are ignored and
+/// counted by [`MeasuredHistory::skipped`].
 ///
 /// # Errors
-/// A successful operation has no version, or there are too many writes for the number of locations.
+/// Fails if a successful operation has no version, or if there are too many (write, location) pairs
+/// to track.
 pub fn visibility(history: &MeasuredHistory) -> Result<BTreeMap<String, Visibility>, String> {
     let keys = group_by_key(history)?;
 
@@ -110,14 +118,15 @@ fn group_by_key(history: &MeasuredHistory) -> Result<BTreeMap<&str, KeyOperation
     Ok(keys)
 }
 
-/// The seconds between two times; 0 if they are in the other order. Unix times in nanoseconds have
-/// more digits than a float, so they are subtracted first.
+/// Returns `later - earlier` in seconds, saturating at 0. Subtracts before converting because
+/// nanosecond Unix timestamps exceed `f64` precision.
 fn seconds_between(earlier: i64, later: i64) -> f64 {
     later.max(earlier).abs_diff(earlier) as f64 / 1e9
 }
 
 impl Visibility {
-    /// The share of stale reads: a newer version had committed before they began.
+    /// Estimates the stale-read rate. A read is stale if a newer version committed before the read
+    /// started.
     pub fn stale_rate(&self) -> Option<IntervalEstimate> {
         let counts: Vec<_> = self
             .stale_by_version
@@ -127,7 +136,7 @@ impl Visibility {
         estimate_fraction(&counts, counts.len() as u64).map(|rate| rate.estimate)
     }
 
-    /// The time in seconds in which a share of the reads ends.
+    /// Returns the read latency at quantile `q`, in seconds.
     pub fn latency(&self, q: f64) -> f64 {
         let latencies: Vec<_> = self
             .latencies
@@ -139,9 +148,11 @@ impl Visibility {
             .map_or(f64::NAN, |quantile| quantile.estimate.value)
     }
 
-    /// The time in seconds after which a share of the writes is visible, counted from the commit: a
-    /// 95% interval, which includes the time between two reads. Its end is infinite if too few
-    /// writes became visible.
+    /// Returns a 95% confidence interval for the time to visibility at quantile `q`, in seconds
+    /// since commit.
+    ///
+    /// The interval includes the uncertainty from gaps between reads. The upper bound is infinite
+    /// if too few writes became visible.
     pub fn time_to_visibility(&self, q: f64) -> (f64, f64) {
         let best_case = self.delay_interval(q, |at_least, _| at_least);
         let worst_case = self.delay_interval(q, |_, at_most| at_most);
@@ -151,7 +162,8 @@ impl Visibility {
         )
     }
 
-    /// The interval of a quantile, if each delay is the one of its bounds that `choose` returns.
+    /// Returns the confidence interval for quantile `q`, using `pick_bound` to resolve each delay
+    /// to its lower or upper bound.
     fn delay_interval(&self, q: f64, pick_bound: fn(f64, f64) -> f64) -> Option<(f64, f64)> {
         let mut clusters = Vec::new();
         for delays in &self.delays {
@@ -185,14 +197,14 @@ impl Visibility {
     }
 
     fn add_writes(&mut self, writes: &[Operation], reads: &[Operation]) {
-        // The oldest version that a read or a later one returns.
+        // Suffix minimum: `oldest[i]` is the oldest version returned by `reads[i..]`.
         let mut oldest: Vec<u64> = reads.iter().map(|read| read.version).collect();
         for i in (1..oldest.len()).rev() {
             oldest[i - 1] = oldest[i - 1].min(oldest[i]);
         }
 
         let mut by_read: BTreeMap<usize, Vec<DelayBounds>> = BTreeMap::new();
-        // Version 0 is the initial value, even if the history shows who wrote it.
+        // Skip version 0. It is the initial value, even if the history includes a write for it.
         for write in writes.iter().filter(|write| write.version > 0) {
             let first_fresh = oldest.partition_point(|&version| version < write.version);
             let (before, after) = reads.split_at(first_fresh);

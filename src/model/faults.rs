@@ -1,4 +1,5 @@
-//! Faults of links, sites, replicas and clocks: what they do, and when.
+//! Fault injection: describes how links, locations, replicas, and clocks fail, and schedules those
+//! failures in each trial.
 
 use std::ops::Range;
 
@@ -9,50 +10,50 @@ use serde::Deserialize;
 use edgelag_base::dist::{Dist, standard_exponential};
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Probability, Rate, RngStream, Time};
 
-/// A fault must end after it begins.
+/// Lower bound on sampled durations, so that a fault always ends after it starts.
 const MIN_DURATION: Duration = Duration::from_nanos(1);
 
-/// A fault that occurs once or repeatedly.
+/// A one-time or recurring fault.
 #[derive(Clone, Debug)]
 pub struct Fault {
-    /// Its name in the scenario.
+    /// The fault's name in the scenario.
     pub name: String,
-    /// A scenario can let a fault strike several locations independently. Each location then has
-    /// its own `Fault`, and this field names the location.
+    /// The affected location, if the scenario applies the fault to several locations independently.
+    /// Such a fault expands into one `Fault` per location.
     pub location: Option<LocationIx>,
-    /// How the scenario describes it. Several kinds can have the same effect.
+    /// The kind declared in the scenario. Different kinds can map to the same effect.
     pub kind: FaultKind,
-    /// What happens while the fault is active.
+    /// The effect on the system while the fault is active.
     pub effect: FaultEffect,
     /// When the fault is active.
     pub schedule: FaultSchedule,
-    /// The time until other locations know of the fault and can fail over, if the policy allows it.
+    /// The delay before other locations detect the fault and, if the policy allows, fail over.
     pub detection_time: Duration,
 }
 
 edgelag_base::named! {
-    /// The kinds of faults that scenarios and results distinguish.
+    /// A fault's category, as named in scenarios and results.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
     pub enum FaultKind {
-        /// A link carries no messages.
+        /// A link drops all messages.
         LinkDown = "link-down",
         /// A link delays messages.
         LinkSlow = "link-slow",
-        /// A link loses some messages.
+        /// A link drops a fraction of its messages.
         LinkLossy = "link-lossy",
-        /// All links between some locations and the others are down.
+        /// A network partition cuts some locations off from the rest.
         Partition = "partition",
-        /// Locations are down, or their caches.
+        /// Entire locations, or just their caches, are down.
         SiteDown = "site-down",
-        /// Locations serve and send slowly.
+        /// Locations are slow to process requests and send messages.
         SiteSlow = "site-slow",
-        /// The clocks of locations are wrong.
+        /// Clocks at some locations are skewed or drifting.
         Clock = "clock",
         /// Replicas are down, while the caches and clients at their locations keep running.
         ReplicaDown = "replica-down",
-        /// Replicas answer with errors.
+        /// Replicas return errors.
         StoreErrors = "store-errors",
-        /// Streams of changes are paused.
+        /// Change streams are paused.
         ChangesPaused = "changes-paused",
     }
 }
@@ -60,18 +61,18 @@ edgelag_base::named! {
 /// When a fault is active.
 #[derive(Clone, Debug)]
 pub enum FaultSchedule {
-    /// The steady state: the fault began long before the trial, and never ends.
+    /// Active from long before the trial until its end, which models a steady state.
     Always,
-    /// Once, at the same time in every trial.
+    /// Occurs once, at the same time in every trial.
     At {
-        /// When the fault begins.
+        /// The start time.
         from: Time,
-        /// When the fault ends.
+        /// The end time.
         until: Time,
     },
-    /// Random in each trial: while the fault is inactive, it starts at this rate.
+    /// Recurs at random times, sampled separately for each trial.
     Random {
-        /// Rate of the Poisson process.
+        /// The Poisson rate at which the fault starts while inactive.
         rate: Rate,
         /// How long each occurrence lasts.
         duration: Dist<Duration>,
@@ -79,7 +80,8 @@ pub enum FaultSchedule {
 }
 
 impl FaultSchedule {
-    /// When the fault is active from time zero on; `None` if that differs between trials.
+    /// Returns the fault's active period, or `None` if it varies by trial. A steady-state fault's
+    /// period starts at time zero.
     pub fn fixed_period(&self) -> Option<Range<Time>> {
         match *self {
             FaultSchedule::Always => Some(Time::ZERO..Time::END),
@@ -89,30 +91,32 @@ impl FaultSchedule {
     }
 }
 
-/// One period in which a fault is active.
+/// A contiguous period during which a fault is active.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Occurrence {
-    /// The index of the fault in the list of the case.
+    /// Index into the case's fault list.
     pub fault: u16,
-    /// When it begins.
+    /// The start time.
     pub from: Time,
-    /// When it ends. Every fault is lifted after the last operation, so that the trial can drain.
+    /// The end time. All faults clear after the last operation so that the trial can drain.
     pub until: Time,
-    /// When other locations detect the fault; at or after `until` if they never do.
+    /// The time other locations detect the fault. A value at or after `until` means it goes
+    /// undetected.
     pub detected_at: Time,
 }
 
 impl Fault {
-    /// Maximum expected number of occurrences of a random fault in one trial.
+    /// Limit on a random fault's expected number of occurrences per trial.
     pub const MAX_OCCURRENCES: f64 = 10_000.0;
 
-    /// How long before any traffic a steady-state fault begins: 30 days. Elections, promotions and
-    /// leases are over by then, and time without traffic costs nothing to simulate.
+    /// Steady-state faults start 30 days before any traffic, long enough for elections and
+    /// promotions to finish and leases to expire. Idle time is free to simulate.
     const HEAD_START: Duration = Duration::from_secs(30 * 86_400);
 
-    /// The occurrences of this fault in one trial, in order of time. `index` is its position in the
-    /// list of the case. `busy` lasts from the start of the first operation until the last one has
-    /// timed out.
+    /// Generates this fault's occurrences for one trial, in chronological order.
+    ///
+    /// `index` is the fault's position in the case's fault list. `busy_period` runs from the first
+    /// operation's start to the last operation's timeout.
     pub fn occurrences(
         &self,
         index: u16,
@@ -145,18 +149,18 @@ impl Fault {
     }
 }
 
-/// Draws the periods of a random fault that overlap the `busy` time. The gaps between
-/// periods are exponentially distributed.
+/// Samples a random fault's active periods that overlap `busy_period`. The fault is an alternating
+/// renewal process with exponentially distributed gaps.
 fn sample_periods(
     rate: Rate,
     duration: &Dist<Duration>,
     rng_stream: RngStream,
     busy_period: &Range<Time>,
 ) -> Vec<Range<Time>> {
-    /// The process starts between one and two times this many cycles before time zero. By then, it's
-    /// as likely to be active as at any later time.
+    /// The process starts one to two times this many mean cycles before time zero, so it is
+    /// stationary by the time the trial starts.
     const BURN_IN_CYCLES: f64 = 100.0;
-    /// Thirty years, which keeps all times in range.
+    /// Caps the burn-in at about 30 years to keep timestamps from overflowing.
     const MAX_BURN_IN_NANOS: f64 = 1e18;
 
     let per_second = rate.as_per_second();
@@ -166,7 +170,8 @@ fn sample_periods(
 
     let mut rng = rng_stream.rng();
 
-    // The start doesn't depend on `busy`, so cases with different warm-ups get the same faults.
+    // Keep the start independent of `busy_period` so that cases with different warm-ups see the
+    // same faults.
     let burn_in_nanos =
         (BURN_IN_CYCLES * (1e9 / per_second + duration.mean())).min(MAX_BURN_IN_NANOS);
     let mut inactive_since = Time::ZERO.earlier_by(Duration::from_nanos_f64(
@@ -183,7 +188,8 @@ fn sample_periods(
         let gap_seconds = standard_exponential(&mut rng) / per_second;
         let start = inactive_since + Duration::from_secs_f64(gap_seconds);
 
-        // Validation limits the occurrences in the measured time, but not those in a long cooldown.
+        // Validation only bounds occurrences in the measurement window, so a long cooldown needs
+        // its own cap.
         if start >= busy_period.end || periods.len() as f64 > 3.0 * Fault::MAX_OCCURRENCES {
             return periods;
         }
@@ -196,7 +202,8 @@ fn sample_periods(
     }
 }
 
-/// Fills a long warm-up with periods, drawing backward from one that ends at `times.end`.
+/// Samples active periods backward in time to cover a warm-up longer than the burn-in. The latest
+/// period ends at `range.end`.
 fn sample_earlier_periods(
     per_second: f64,
     duration: &Dist<Duration>,
@@ -218,63 +225,62 @@ fn sample_earlier_periods(
     periods
 }
 
-/// What happens while a fault is active.
+/// The effect an active fault has on the system.
 #[derive(Clone, Debug)]
 pub enum FaultEffect {
-    /// Impairs messages between some locations.
+    /// Drops or delays messages between locations.
     Link {
-        /// The affected pairs of locations.
+        /// The affected links' endpoints.
         ends: LinkEnds,
-        /// What happens to their messages.
+        /// The impairment applied to messages on those links.
         impairment: LinkImpairment,
     },
-    /// Takes everything at these locations down.
+    /// Takes entire locations down.
     Site {
         /// The locations that are down.
         at: Vec<LocationIx>,
         /// Whether replicas keep their data.
         disk: DiskState,
-        /// What clients at these locations do.
+        /// How clients at these locations react.
         clients: SiteClients,
-        /// Whether only caches are down, not replicas.
+        /// If true, only caches go down and replicas stay up.
         caches_only: bool,
     },
-    /// Slows these locations down.
+    /// Slows down servers and outgoing messages at some locations.
     Slow {
-        /// The locations that are slow.
+        /// The affected locations.
         at: Vec<LocationIx>,
-        /// Delay added to every message they send.
+        /// Extra delay per outgoing message.
         added: Duration,
-        /// Factor on the service times of their servers, 1 or more.
+        /// Service time multiplier, at least 1.
         factor: f64,
     },
-    /// Makes the clocks of the locations wrong.
+    /// Injects clock skew and drift.
     Clock {
-        /// The locations whose clocks are wrong.
+        /// The affected locations.
         at: Vec<LocationIx>,
-        /// Immediate offset in nanoseconds; negative if the clocks fall behind.
+        /// Initial clock offset in nanoseconds. Negative values set the clocks back.
         ahead: f64,
-        /// How fast the error grows, in nanoseconds per nanosecond; negative if the clocks run
-        /// slow.
+        /// Drift rate in nanoseconds per nanosecond. Negative values make the clocks run slow.
         drift: f64,
     },
-    /// Makes the stores of the namespaces answer requests with errors. Their replicas stay up.
+    /// Makes stores return errors while their replicas stay up.
     StoreErrors {
         /// The namespaces whose requests fail.
         namespaces: Vec<NamespaceIx>,
-        /// Share of the requests that get an error.
+        /// The fraction of requests that fail.
         error_rate: Probability,
     },
-    /// Pauses the streams that bring changes to some namespaces.
+    /// Pauses the change streams that feed some namespaces.
     ChangeStreams {
         /// The namespaces that receive the changes.
         namespaces: Vec<NamespaceIx>,
     },
-    /// Takes replicas down, and nothing else at their locations.
+    /// Takes replicas down, leaving everything else at their locations running.
     Replicas {
         /// The namespaces whose replicas are down.
         namespaces: Vec<NamespaceIx>,
-        /// The locations of these replicas.
+        /// The affected replica locations.
         at: Vec<LocationIx>,
         /// Whether the replicas keep their data.
         disk: DiskState,
@@ -282,7 +288,7 @@ pub enum FaultEffect {
 }
 
 impl FaultEffect {
-    /// Whether replicas lose their data.
+    /// Returns whether the fault makes replicas lose their data.
     pub fn loses_disk(&self) -> bool {
         match self {
             FaultEffect::Site { disk, .. } | FaultEffect::Replicas { disk, .. } => {
@@ -296,9 +302,8 @@ impl FaultEffect {
         }
     }
 
-    /// Checks whether the fault takes down the namespace's replica at `location`. If so, returns
-    /// whether the replica keeps its data; otherwise returns `None`. `placement` lists the
-    /// locations of all replicas of the namespace.
+    /// Returns the disk state of `namespace`'s replica at `location` if this fault takes it down,
+    /// or `None` otherwise. `placement` lists all of the namespace's replica locations.
     pub fn takes_down(
         &self,
         location: LocationIx,
@@ -333,7 +338,7 @@ impl FaultEffect {
         }
     }
 
-    /// Whether the fault can leave operations without a response.
+    /// Returns whether the fault can leave an operation without a response.
     pub fn can_drop_responses(&self) -> bool {
         match self {
             FaultEffect::Link { impairment, .. } => match impairment {
@@ -348,7 +353,8 @@ impl FaultEffect {
         }
     }
 
-    /// Whether the fault affects a namespace. Clock faults only matter if clocks order its writes.
+    /// Returns whether the fault can affect `namespace`. Clock faults matter only if the namespace
+    /// orders writes by timestamp.
     pub(crate) fn affects_namespace(&self, namespace: NamespaceIx, orders_by_clock: bool) -> bool {
         match self {
             FaultEffect::Replicas { namespaces, .. }
@@ -360,20 +366,20 @@ impl FaultEffect {
     }
 }
 
-/// The two ends of the links that a fault impairs, each a set of locations.
+/// The links that a fault impairs, given as a source set and a destination set of locations.
 #[derive(Clone, Debug)]
 pub struct LinkEnds {
-    /// For each location, whether it is at the first end.
+    /// Source set membership, indexed by location.
     pub from: Vec<bool>,
-    /// For each location, whether it is at the second end.
+    /// Destination set membership, indexed by location.
     pub to: Vec<bool>,
-    /// Whether messages from the second end to the first are unaffected.
+    /// If true, only the source-to-destination direction is impaired.
     pub one_way: bool,
 }
 
 impl LinkEnds {
-    /// Whether messages from one location to the other are affected. Messages within a location
-    /// never are.
+    /// Returns whether messages from `sender` to `receiver` are impaired. Messages within a
+    /// location never are.
     pub fn affects(&self, sender: LocationIx, receiver: LocationIx) -> bool {
         if sender == receiver {
             return false;
@@ -384,7 +390,8 @@ impl LinkEnds {
         is_forward || (is_backward && !self.one_way)
     }
 
-    /// The locations of the first end that does not contain all locations; empty if both do.
+    /// Returns the locations in `from`, or in `to` if `from` matches every location. The result is
+    /// empty if both match every location.
     pub(crate) fn targeted_locations(&self) -> Vec<LocationIx> {
         let limited_end = [&self.from, &self.to]
             .into_iter()
@@ -398,42 +405,43 @@ impl LinkEnds {
     }
 }
 
-/// What a fault does to the messages on a link.
+/// A link fault's effect on messages.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum LinkImpairment {
     /// All messages are dropped.
     Down,
-    /// Messages take longer.
+    /// Messages are delayed.
     Slow {
         /// Delay added to each message.
         added: Duration,
-        /// Factor on the normal delay.
+        /// Multiplier applied to the normal delay.
         factor: f64,
     },
-    /// This share of the messages is dropped.
+    /// Each message is dropped with this probability.
     Lossy(Probability),
 }
 
-/// What happens to the data of replicas that are down.
+/// Whether replica data survives an outage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DiskState {
-    /// Replicas return with their data.
+    /// Replicas restart with their data intact.
     #[default]
     Kept,
-    /// Replicas return with the data from the start of the trial, as from an old backup. They serve
-    /// no requests until they have copied the data of the other replicas that are up.
+    /// Replicas restart with the data they had at the start of the trial, as if restored from an
+    /// old backup. They serve no requests until they have resynced from the other live replicas.
     Lost,
 }
 
-/// What clients do when their location is down.
+/// Client behavior during an outage at the client's own location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SiteClients {
-    /// Their operations fail immediately.
+    /// Operations fail immediately.
     #[default]
     Fail,
-    /// After the detection time, they fail over to the nearest location with the namespace's clients
-    /// or replicas that is not known to be down or unreachable. The network delay applies.
+    /// After the detection time, clients fail over to the nearest location that hosts the
+    /// namespace's clients or replicas, skipping any known to be down or unreachable. Their
+    /// requests incur the extra network delay.
     NextNearest,
 }

@@ -1,4 +1,4 @@
-//! The delay before a hedged read: a fixed time, or a quantile of measured latencies.
+//! Decides how long to wait on a slow read before hedging it with a second request.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -16,9 +16,10 @@ use edgelag_stats::{Resolution, RunningQuantile};
 /// The hedging delay: a fixed time or a measured quantile.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum HedgeAfter {
-    /// A fixed time.
+    /// Hedges after a fixed delay.
     Time(Duration),
-    /// This quantile of the latencies of earlier reads, above 0 and below 1.
+    /// Hedges once a read is slower than this quantile of earlier reads. The level must be strictly
+    /// between 0 and 1.
     Quantile(Probability),
 }
 
@@ -26,15 +27,15 @@ pub enum HedgeAfter {
 #[derive(Clone, Copy, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 enum MeasuredSpec {
-    /// Quantile of the read latencies measured so far in the trial; above 0 and below 1. A client
-    /// uses the latencies of its population at its location; a coordinator uses the latencies of
-    /// its quorum reads. Hedging starts after 100 reads. Dean and Barroso (The tail at scale, CACM
+    /// Quantile of the read latencies measured so far in the trial; above 0 and below 1. Clients
+    /// track latency per client group and location, and each coordinator tracks its own quorum
+    /// reads. Hedging starts after 100 reads. Dean and Barroso (The tail at scale, CACM
     /// 56(2), 2013) use 0.95, which adds about 5% load.
     Quantile(Probability),
 }
 
 impl HedgeAfter {
-    /// What is wrong with the setting, if anything.
+    /// Returns an error message if the setting is invalid.
     pub fn validation_error(self) -> Option<String> {
         match self {
             HedgeAfter::Quantile(q) if q == Probability::ZERO || q == Probability::ONE => {
@@ -48,8 +49,8 @@ impl HedgeAfter {
     }
 }
 
-/// Accepts a time or a table. Bare numbers are passed on to [`Duration`] as well, because its error
-/// advises which unit to add.
+/// Deserializes a duration string or a quantile table. Bare numbers are also forwarded to
+/// [`Duration`], whose error message suggests a unit.
 struct HedgeAfterVisitor;
 
 impl<'de> Visitor<'de> for HedgeAfterVisitor {
@@ -95,11 +96,11 @@ impl JsonSchema for HedgeAfter {
     }
 }
 
-/// Minimum number of measured reads for a quantile.
+/// Reads required before a quantile estimate is used for hedging.
 const MIN_READS: u64 = 100;
 
-/// Latencies of all reads answered so far, with a resolution of about 1%. Each `Measurer`, such as
-/// a coordinator, has a separate histogram of the reads that it has measured.
+/// Running read latency histograms with about 1% resolution, one per `Measurer` (a coordinator, for
+/// example).
 #[derive(Debug)]
 pub struct LatencyQuantiles<Measurer> {
     histograms: FxHashMap<Measurer, ReadHistogram>,
@@ -107,12 +108,12 @@ pub struct LatencyQuantiles<Measurer> {
 
 #[derive(Debug)]
 struct ReadHistogram {
-    /// Without weights.
+    /// Unweighted sample count.
     reads: u64,
     latencies: RunningQuantile,
 }
 
-// A derived implementation would require a default `Measurer`.
+// Deriving this would add an unnecessary `Measurer: Default` bound.
 impl<Measurer> Default for LatencyQuantiles<Measurer> {
     fn default() -> LatencyQuantiles<Measurer> {
         LatencyQuantiles {
@@ -122,7 +123,7 @@ impl<Measurer> Default for LatencyQuantiles<Measurer> {
 }
 
 impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
-    /// Adds the latency of a read that stands for `weight` reads.
+    /// Records a latency sample that represents `weight` reads.
     pub fn record(&mut self, measurer: Measurer, latency: Duration, weight: u64) {
         let histogram = self
             .histograms
@@ -135,7 +136,8 @@ impl<Measurer: Copy + Eq + Hash> LatencyQuantiles<Measurer> {
         histogram.latencies.record_times(latency.as_nanos(), weight);
     }
 
-    /// The current hedging delay; `None` if too few reads have been measured.
+    /// Returns the current hedging delay, or `None` if `after` is a quantile and `measurer` has too
+    /// few samples.
     pub fn hedge_delay(&self, measurer: Measurer, after: HedgeAfter) -> Option<Duration> {
         let q = match after {
             HedgeAfter::Time(delay) => return Some(delay),

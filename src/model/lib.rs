@@ -1,7 +1,12 @@
-//! The components of the simulated system, and the validated [`case::Case`] that combines them.
+//! Models the components of a geo-replicated key-value store: its network, replicas, caches,
+//! workload, and faults.
 //!
-//! The oracle, which records what really happened, is in a higher crate. So no cache or replication
-//! policy can act on knowledge that a real system would lack.
+//! Start reading at [`case::Case`], the validated configuration that ties the components together.
+//! From there, `Network` models the links between locations, `Cache` decides whether a read is
+//! served or fetched, and `Fault` describes what breaks and when.
+//!
+//! The oracle, which records the ground truth, lives in a downstream crate. This keeps caches and
+//! replication policies from using information that a real system wouldn't have.
 
 pub mod cache;
 pub mod case;

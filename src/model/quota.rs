@@ -1,4 +1,4 @@
-//! Request quotas of a store.
+//! Models store-side throttling with per-partition and per-key token buckets.
 
 use rustc_hash::FxHashMap;
 use schemars::JsonSchema;
@@ -6,19 +6,20 @@ use serde::Deserialize;
 
 use edgelag_base::{Duration, KeyId, RateLimit, Time, defaults};
 
-/// Rate limits of a namespace's replicas. Excess requests are rejected, as with HTTP status 429.
-/// Each limit is a token bucket that holds one period's requests: `"60/min"` allows a burst of 60,
-/// and `"1/s"` of 1. DynamoDB saves five minutes of capacity, so 6 write units are `"1800/5min"`.
+/// Rate limits enforced by a namespace's replicas. Excess requests are rejected, as with HTTP
+/// status 429. Each limit is a token bucket holding one period's worth of requests: `"60/min"`
+/// allows a burst of 60, and `"1/s"` a burst of 1. DynamoDB banks five minutes of unused capacity,
+/// so model 6 write units as `"1800/5min"`.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuotaSpec {
-    /// Maximum rate of writes to the same key; default unlimited.
+    /// Maximum write rate per key; default unlimited.
     pub writes_per_key: Option<RateLimit>,
-    /// Maximum combined rate of reads and writes to each partition; default unlimited.
+    /// Maximum combined read and write rate per partition; default unlimited.
     pub requests: Option<RateLimit>,
-    /// Maximum rate of reads from each partition; default unlimited.
+    /// Maximum read rate per partition; default unlimited.
     pub reads: Option<RateLimit>,
-    /// Maximum rate of writes to each partition; default unlimited.
+    /// Maximum write rate per partition; default unlimited.
     pub(crate) writes: Option<RateLimit>,
     /// Number of partitions; default 1. Keys are assigned round-robin, so with at least as many
     /// partitions as keys, the limits apply per key.
@@ -27,7 +28,7 @@ pub struct QuotaSpec {
 }
 
 impl QuotaSpec {
-    /// What is wrong with the quota, if anything.
+    /// Returns an error message if the quota is invalid.
     pub fn validation_error(&self) -> Option<&'static str> {
         let rates = [self.writes_per_key, self.requests, self.reads, self.writes];
 
@@ -47,14 +48,14 @@ impl QuotaSpec {
         None
     }
 
-    /// Whether it has any limit that the keys of a partition share.
+    /// Returns whether any per-partition limit is set.
     pub fn has_partition_limits(&self) -> bool {
         PartitionLimit::ALL
             .into_iter()
             .any(|limit| self.rate_for(limit).is_some())
     }
 
-    /// The rate that a limit allows each partition; `None` if it is unlimited.
+    /// Returns the per-partition rate for `limit`, or `None` if unlimited.
     pub fn rate_for(&self, limit: PartitionLimit) -> Option<RateLimit> {
         match limit {
             PartitionLimit::Requests => self.requests,
@@ -63,38 +64,38 @@ impl QuotaSpec {
         }
     }
 
-    /// The partition to which a key belongs, from 0.
+    /// Returns the zero-based partition index for `key`.
     pub fn partition_for(&self, key: KeyId) -> u32 {
         key.0 % self.partitions
     }
 }
 
 edgelag_base::named! {
-    /// A limit that the keys of a partition share.
+    /// A rate limit shared by all keys in a partition.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     pub enum PartitionLimit {
-        /// Of reads and writes together.
+        /// Limits reads and writes combined.
         Requests = "requests",
-        /// Of reads.
+        /// Limits reads only.
         Reads = "reads",
-        /// Of writes.
+        /// Limits writes only.
         Writes = "writes",
     }
 }
 
 impl PartitionLimit {
-    /// Whether such a request counts against it.
+    /// Returns whether `request` counts against this limit.
     pub fn applies_to(self, request: QuotaRequest) -> bool {
         self == PartitionLimit::Requests || self == request.specific_limit()
     }
 }
 
-/// What a request counts as.
+/// The request type, which determines the limits it counts against.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum QuotaRequest {
     /// Counts against `requests` and `reads`.
     Read,
-    /// Counts against `requests`, `writes` and `writes_per_key`.
+    /// Counts against `requests`, `writes`, and `writes_per_key`.
     Write,
 }
 
@@ -107,37 +108,39 @@ impl QuotaRequest {
     }
 }
 
-/// One limit of a quota, for one partition or key.
+/// Identifies a token bucket: one limit applied to one partition or key.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Bucket {
     Partition(PartitionLimit, u32),
     WritesPerKey(KeyId),
 }
 
-/// The limits of a quota whose buckets are empty when the clients begin. All others are full.
+/// The limits whose token buckets are already drained when clients start. All other buckets start
+/// full.
 #[derive(Clone, Debug, Default)]
 pub struct ExhaustedLimits {
-    /// Those that the keys of a partition share.
+    /// The per-partition limits that start exhausted.
     pub per_partition: Vec<PartitionLimit>,
-    /// Whether `writes_per_key` is among them.
+    /// Whether `writes_per_key` starts exhausted.
     pub per_key: bool,
 }
 
-/// The state of a quota in one trial, by the generic cell rate algorithm (ITU-T I.371).
+/// A per-trial rate limiter using the generic cell rate algorithm (GCRA, ITU-T I.371).
 ///
-/// Each limit acts like a server that works at the permitted rate. A request is rejected if that
-/// server would complete it too far in the future.
+/// Each bucket is a virtual server that runs at the permitted rate and rejects requests when its
+/// backlog is too long. At `60/min`, each request adds 1 s of work, and a backlog over 59 s causes
+/// rejection.
 #[derive(Debug)]
 pub struct Quota {
     spec: QuotaSpec,
     exhausted: ExhaustedLimits,
     exhausted_at: Time,
-    /// When the server of each limit would have completed all accepted requests.
+    /// The time each bucket's backlog drains (GCRA's theoretical arrival time).
     busy_until: FxHashMap<Bucket, Time>,
 }
 
 impl Quota {
-    /// A quota against which no request has counted yet.
+    /// Creates a quota with all buckets full.
     pub fn new(spec: QuotaSpec) -> Quota {
         Quota {
             spec,
@@ -147,7 +150,7 @@ impl Quota {
         }
     }
 
-    /// The same quota, but these limits have room for only one request `at` some time.
+    /// Drains the `exhausted` limits so that each bucket has just one token at time `at`.
     #[must_use]
     pub fn with_exhausted(self, exhausted: ExhaustedLimits, at: Time) -> Quota {
         Quota {
@@ -157,8 +160,8 @@ impl Quota {
         }
     }
 
-    /// Counts a request against the quota and returns `true`, or returns `false` if the request
-    /// exceeds a limit. Rejected requests do not count against the quota.
+    /// Charges a request against the quota. Returns `false` and charges nothing if the request
+    /// would exceed any limit.
     pub fn try_charge(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
         let partition = self.spec.partition_for(key);
         let limits = [
@@ -169,7 +172,7 @@ impl Quota {
         self.try_charge_all(&limits, now)
     }
 
-    /// As [`Quota::try_charge`], but without the limits of the partition.
+    /// Charges a request like [`Quota::try_charge`], but only against the per-key limit.
     pub fn try_charge_key(&mut self, key: KeyId, request: QuotaRequest, now: Time) -> bool {
         self.try_charge_all(&[self.key_bucket(key, request)], now)
     }
@@ -193,8 +196,8 @@ impl Quota {
         (Bucket::WritesPerKey(key), rate)
     }
 
-    /// Counts a request against every limit that has a rate, and returns `true`. If the request
-    /// would exceed any of the limits, this changes nothing and returns `false`.
+    /// Takes one token from every bucket that has a rate. Returns `false` and takes none if any
+    /// bucket is empty.
     fn try_charge_all(&mut self, limits: &[(Bucket, Option<RateLimit>)], now: Time) -> bool {
         let active_limits = limits
             .iter()
@@ -219,7 +222,7 @@ impl Quota {
         self.next_start(bucket, rate, now).since(now) <= max_backlog(rate)
     }
 
-    /// When the server of a limit would begin a request that arrives now.
+    /// Returns when the bucket's virtual server would start a request arriving at `now`.
     fn next_start(&self, bucket: Bucket, rate: RateLimit, now: Time) -> Time {
         match self.busy_until.get(&bucket) {
             Some(&busy_until) => busy_until.max(now),
@@ -238,12 +241,12 @@ impl Quota {
     }
 }
 
-/// The backlog with which the last request of a burst is accepted.
+/// Returns the longest backlog that still admits a request (GCRA's burst tolerance).
 fn max_backlog(rate: RateLimit) -> Duration {
     Duration::from_nanos_f64((rate.burst() - 1.0) * service_time(rate).as_nanos() as f64)
 }
 
-/// The time for one request at this rate.
+/// Returns the virtual server's time per request (GCRA's emission interval).
 fn service_time(rate: RateLimit) -> Duration {
     Duration::from_nanos_f64(1e9 / rate.as_per_second())
 }
@@ -261,8 +264,8 @@ mod tests {
         Quota::new(toml::from_str(text).unwrap())
     }
 
-    /// One write per second and key: accepted at 0 s, rejected at 0.9 s, accepted at 1 s; another
-    /// key at any time.
+    /// At one write per second per key, a write at 0 s blocks that key until 1 s. Other keys are
+    /// unaffected.
     #[test]
     fn limits_write_rate_per_key() {
         let mut quota = quota("writes_per_key = '1/s'");
@@ -287,7 +290,7 @@ mod tests {
         }
     }
 
-    /// One request in two seconds: accepted at 0, 2 and 4 s, rejected just before.
+    /// At 0.5/s, tokens become available at 0, 2, and 4 s, and no earlier.
     #[test]
     fn supports_fractional_rates() {
         let mut quota = quota("requests = '0.5/s'");

@@ -1,26 +1,31 @@
-//! When connections send a lost message again. Like TCP, they double their timeout each time.
+//! Models TCP-style retransmission with exponential backoff, which can stall a connection after its
+//! link recovers.
+//!
+//! For example, retries go out 0.2, 0.6, 1.4, 3.0, and 6.2 s after a loss, so a 4 s outage causes a
+//! 6.2 s stall.
 
 use std::ops::Range;
 
 use edgelag_base::{Duration, Time};
 
-/// Time until a connection retransmits a lost message: the minimum of TCP on Linux. It doubles with
-/// each further loss.
+/// The initial retransmission timeout (RTO), equal to Linux's TCP minimum. Each further loss
+/// doubles it.
 pub const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
-/// After this number of doublings, the retransmission timeout stays constant, at about 100 s.
+/// Caps the exponential backoff at about 100 s.
 const MAX_DOUBLINGS: u32 = 9;
 
-/// After this time without a response, replicas open a new connection. It is the default of Redis
+/// Replicas reconnect after this long without a response. The value matches the defaults in Redis
 /// (`repl-timeout`) and PostgreSQL (`wal_sender_timeout`).
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The time until a connection sends a message again that was lost `losses` times before.
+/// Returns the retransmission timeout for a message with `prior_losses` earlier losses.
 pub fn retransmission_timeout(prior_losses: u32) -> Duration {
     Duration::from_nanos(RETRANSMISSION_TIMEOUT.as_nanos() << prior_losses.min(MAX_DOUBLINGS))
 }
 
-/// The time at which connections that lost a message at the beginning of a link failure work again:
-/// at their first retry after its end, or when they are replaced.
+/// Returns when a connection recovers after losing a message at the start of a link `outage`. Once
+/// the link is back, the next retransmission or a reconnect restores the connection, whichever
+/// comes first.
 pub fn resumes_after(outage: Range<Time>) -> Time {
     let mut retry_at = outage.start;
     let mut losses = 0;

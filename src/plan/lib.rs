@@ -1,14 +1,16 @@
-//! Plans a case's trials from its configuration alone, before anything is simulated.
+//! Plans a case's trials from its configuration, before any simulation runs.
 //!
-//! Planning takes three steps, each of which builds on the one before:
+//! Planning has three stages, each building on the last:
 //!
-//! 1. [`choose_duration`] picks the trial length, unless the user did.
-//! 2. [`StartPlan`] says how early traffic must start to be in a steady state by time zero.
-//! 3. [`RunPlan`] says which part of the traffic to simulate, and how many trials fit the budget.
+//! 1. [`choose_duration`] picks the trial length if the user didn't set one.
+//! 2. [`StartPlan`] determines how early traffic must start to reach steady state by time zero.
+//! 3. [`RunPlan`] decides which traffic to simulate and how many trials fit the budget, given the
+//!    user's `RunOptions`.
 //!
-//! The estimates here are an analytic model of the simulator, so a mistake produces plausible but
-//! wrong numbers. `benches/audit/` checks the results against closed forms, and `tuning.rs` has
-//! the constants.
+//! Start reading at `RunPlan::new` in `run.rs`. The tuning constants are in `tuning.rs`.
+//!
+//! This crate is an analytic model of the simulator, so its bugs show up as plausible but wrong
+//! numbers. `benches/audit/` checks the results against closed-form solutions.
 
 pub mod load_conditions;
 pub mod offered_load;

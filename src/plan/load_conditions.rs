@@ -1,5 +1,8 @@
-//! The situations in which the load differs from its mean: peaks, the hours of a day, and faults
-//! that move traffic. Each is a case in which that situation is permanent.
+//! Estimates worst-case loads, which the mean over a run would hide.
+//!
+//! Peaks, daily cycles, and failovers all shift load. This module models each such condition as a
+//! copy of the case in which the condition is permanent, then runs the mean-load estimator on that
+//! copy.
 
 use std::cell::LazyCell;
 use std::ops::Range;
@@ -10,28 +13,28 @@ use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, SiteClients};
 
 use crate::offered_load::{OfferedLoad, OfferedLoads, estimate_loads};
 
-/// At most this many peaks, and as many faults, are examined, because each estimate takes time.
+/// The maximum number of peaks, and separately of faults, to check. Each one costs a load estimate.
 const MAX_INCIDENTS: usize = 32;
 
-/// At most this many periods of a repeated peak are examined.
+/// The maximum number of occurrences to check per recurring peak.
 const MAX_PERIODS: usize = 16;
 
-/// The number of times at which daily traffic is examined.
+/// The number of steps used to scan a daily traffic curve.
 const STEPS_PER_DAY: u32 = 24;
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 
-/// A time at which the load may be higher than on average.
+/// A peak, time of day, or fault during which the load may exceed its mean.
 pub(crate) struct LoadCondition {
-    /// When it occurs, as the end of a sentence: "during the peak `sale`".
+    /// A phrase that identifies the condition in messages, such as "during the peak `sale`".
     when: String,
-    /// The case with the mean rates and the routes of that time.
+    /// A copy of the case with this condition's request rates and routing made permanent.
     pub(crate) case: Case,
-    /// The locations that are down, and so have no load.
+    /// Locations that are down and therefore carry no load.
     down: Vec<LocationIx>,
 }
 
-/// The situations of a case, one by one, because each holds a copy of the case.
+/// Yields a case's load conditions. The iterator is lazy because each item clones the case.
 fn load_conditions(case: &Case) -> impl Iterator<Item = LoadCondition> {
     let busy_times = busy_times(case);
 
@@ -55,13 +58,14 @@ fn load_conditions(case: &Case) -> impl Iterator<Item = LoadCondition> {
     peak_conditions.chain(fault_conditions)
 }
 
-/// An instant with much traffic.
+/// A candidate time for the highest load.
 struct BusyTime {
     when: String,
     time: Time,
 }
 
-/// The busiest instant of each peak, and the hours of a day if the traffic follows them.
+/// Returns each peak's busiest instant, plus evenly spaced times of day if traffic follows a daily
+/// curve.
 fn busy_times(case: &Case) -> Vec<BusyTime> {
     let mut busy_times = Vec::new();
 
@@ -99,15 +103,15 @@ fn streams(case: &Case) -> impl Iterator<Item = &TrafficStream> {
         .flat_map(|clients| &clients.streams)
 }
 
-/// The start, the middle and the last instant of a period. A peak with ramps is highest in its
-/// middle, and one that overlaps another does so at one of its ends.
+/// Returns a period's first, middle, and last instants. A ramped peak tops out in the middle, while
+/// overlapping peaks add up at an endpoint.
 fn probe_times(period: &Range<Time>) -> [Time; 3] {
     let middle = period.start + period.end.since(period.start).half();
     let last = period.end.earlier_by(Duration::from_nanos(1));
     [period.start, middle, last]
 }
 
-/// The instant at which most operations arrive.
+/// Returns the instant with the highest total arrival rate.
 fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
     let mut busiest = None;
     let mut highest_rate = f64::NEG_INFINITY;
@@ -123,7 +127,7 @@ fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
     busiest
 }
 
-/// The busiest instant while a fault is active; `None` if the fault is random.
+/// Returns the busiest instant during a fault, or `None` if the fault occurs at random times.
 fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Option<Time> {
     let active = fault.schedule.fixed_period()?;
     let period = active.start..active.end.min(case.duration);
@@ -133,7 +137,7 @@ fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Optio
     busiest(case, times_in_period.chain(probe_times(&period)))
 }
 
-/// The case with the rates of an instant as its mean rates; unchanged for `None`.
+/// Clones the case, replacing each mean rate with the instantaneous rate at `time`, if given.
 pub(crate) fn at_time(case: &Case, time: Option<Time>) -> Case {
     let mut case = case.clone();
     let Some(time) = time else {
@@ -142,7 +146,8 @@ pub(crate) fn at_time(case: &Case, time: Option<Time>) -> Case {
 
     for clients in &mut case.client_groups {
         for stream in &mut clients.streams {
-            // An arrival may count as several operations, if it reads several keys.
+            // Scale the rate rather than overwrite it: a multi-key read is one arrival but several
+            // operations.
             let mean_arrivals = stream.process.mean_rate(case.duration);
             if mean_arrivals > 0.0 {
                 stream.per_second *= stream.process.rate_at(time) / mean_arrivals;
@@ -152,7 +157,7 @@ pub(crate) fn at_time(case: &Case, time: Option<Time>) -> Case {
     case
 }
 
-/// Whether a fault takes sites or replicas down for long enough that others take over.
+/// Returns true if a fault takes down locations or replicas for long enough to trigger a failover.
 fn triggers_failover(case: &Case, fault: &Fault) -> bool {
     let max_duration = match fault.schedule {
         FaultSchedule::Always => Duration::MAX,
@@ -167,8 +172,8 @@ fn triggers_failover(case: &Case, fault: &Fault) -> bool {
     takes_down && fault.detection_time < max_duration
 }
 
-/// The situation after everybody has detected a fault. It keeps the initial leader, because the
-/// winner of an election is not known.
+/// Reroutes traffic as if every node had detected `fault`. The leader stays the same, since the
+/// election winner can't be predicted.
 pub(crate) fn during_fault(mut case: Case, fault: &Fault) -> LoadCondition {
     for position in 0..case.namespaces.len() {
         let namespace = NamespaceIx::from_position(position);
@@ -183,7 +188,7 @@ pub(crate) fn during_fault(mut case: Case, fault: &Fault) -> LoadCondition {
     }
 }
 
-/// Makes each location prefer the replicas that are up.
+/// Reorders each location's replica preferences to favor live replicas.
 fn avoid_down_replicas(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffect) {
     let placement = &mut case.namespaces[namespace].placement;
     let is_down: Vec<bool> = placement
@@ -198,7 +203,8 @@ fn avoid_down_replicas(case: &mut Case, namespace: NamespaceIx, effect: &FaultEf
     }
 }
 
-/// Moves the clients of sites that are down to the nearest other site, or removes their traffic.
+/// Moves clients from failed locations to the nearest live one. Drops their traffic if they can't
+/// fail over.
 fn fail_over_clients(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffect) {
     let FaultEffect::Site {
         at: down_locations,
@@ -236,10 +242,10 @@ fn fail_over_clients(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffe
     }
 }
 
-/// The load of a station or a link in some situation.
+/// The load on a station or link, along with when that load occurs.
 pub struct TimedLoad<L> {
     pub load: L,
-    /// See [`LoadCondition::when`]; `None` for the mean over the run.
+    /// A [`LoadCondition::when`] phrase, or `None` if this is the mean load over the run.
     when: Option<String>,
 }
 
@@ -248,7 +254,8 @@ impl<L> TimedLoad<L> {
         TimedLoad { load, when: None }
     }
 
-    /// The words that follow the amount of the load.
+    /// Returns a message suffix such as " during the peak `sale`", or an empty string for the mean
+    /// load.
     pub fn when_suffix(&self) -> String {
         match &self.when {
             Some(when) => format!(" {when}"),
@@ -256,7 +263,7 @@ impl<L> TimedLoad<L> {
         }
     }
 
-    /// How long a queue grows under this load.
+    /// Describes how long an overloaded queue keeps growing, as a phrase to follow "grows".
     pub fn growth_phrase(&self) -> &'static str {
         match self.when {
             Some(_) => "as long as this load lasts",
@@ -265,16 +272,17 @@ impl<L> TimedLoad<L> {
     }
 }
 
-/// The situations in which each station and each link has most to do.
+/// The worst-case load on each station and link.
 pub struct PeakLoads {
     pub stations: Vec<TimedLoad<OfferedLoad>>,
-    /// By location, in bits per second.
+    /// Link loads in bits per second, indexed by location.
     pub bits: Vec<TimedLoad<f64>>,
 }
 
-/// The highest loads, among the mean and all situations.
+/// Finds the highest load on each station and link across the mean and all load conditions.
 pub fn highest_loads(case: &Case, mean: &OfferedLoads) -> PeakLoads {
-    /// A situation must exceed the load by this factor, so that rounding errors name none.
+    /// A load must beat the current maximum by this ratio, so a rounding error never gets reported
+    /// as a peak.
     const MIN_RATIO: f64 = 1.0 + 1e-9;
 
     let mut highest = PeakLoads {
@@ -313,7 +321,7 @@ pub fn highest_loads(case: &Case, mean: &OfferedLoads) -> PeakLoads {
     highest
 }
 
-/// Estimates each station's load at its worst time, in busy servers, including slowdowns.
+/// Estimates each station's peak load as a number of busy servers, including slowdown faults.
 pub(crate) fn peak_loads(case: &Case) -> Vec<f64> {
     let highest = highest_loads(case, &estimate_loads(case)).stations;
     case.stations
@@ -334,8 +342,8 @@ pub(crate) fn worst_slowdown<'a>(
     factors.fold(1.0, f64::max)
 }
 
-/// Estimates the utilization of the busiest machine at its worst time, or returns 0 if no request
-/// can queue. The estimate omits retries and cold caches, so it tends to be low.
+/// Estimates the busiest machine's peak utilization, or returns 0 if requests never queue. The
+/// estimate ignores retries and cold caches, so it tends to be low.
 pub fn peak_utilization(case: &Case) -> f64 {
     let loads = LazyCell::new(|| peak_loads(case));
     case.limited_stations()

@@ -1,5 +1,7 @@
-//! Estimates the load that clients offer to servers and links, from mean rates and mean service
-//! times. Nothing is simulated.
+//! Predicts server and link load without simulating, using mean arrival rates and service times.
+//!
+//! For example, 500 reads per second at 4 ms each is an offered load of 2, enough to saturate two
+//! servers.
 
 use std::cell::LazyCell;
 
@@ -9,39 +11,39 @@ use edgelag_model::replication::{PossibleRoute, ReplicaOpKind, Route};
 use edgelag_model::station::{ServerRole, ServiceKind};
 use edgelag_model::workload::{ArrivalProcess, OpKind, Popularity};
 
-/// A queue with this load or more grows without bound. The value is 1, less a margin for rounding
-/// errors.
+/// The utilization at which a queue grows without bound: 1, minus a tolerance for rounding error.
 pub const FULL_LOAD: f64 = 1.0 - 1e-9;
 
-/// How many reads are sampled to estimate which replicas a policy asks.
+/// The number of reads sampled to estimate which replicas a policy queries.
 const REPLICA_DRAWS: u32 = 64;
 
-/// The load that clients put on a station, per second, if each machine were like the busiest.
+/// A station's offered load in seconds of work per second, assuming every machine is as loaded as
+/// the busiest one.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OfferedLoad {
-    /// Seconds of work for writes, and for reads if there is no cache.
+    /// The load from writes, plus reads in namespaces without a cache.
     pub uncached: f64,
-    /// Seconds of work at the replicas for the misses of caches; a lower bound.
+    /// A lower bound on the replica load from cache misses.
     pub misses: f64,
-    /// Seconds of work for reads, if caches serve all of them.
+    /// The cache load from reads, assuming a 100% hit ratio.
     pub hits: f64,
-    /// Seconds of work at the replicas for reads, if no cache serves any.
+    /// The replica load from reads, assuming a 0% hit ratio.
     pub cold: f64,
 }
 
 impl OfferedLoad {
-    /// A lower bound of the seconds of work. The work for misses and that for hits are not added,
-    /// because the latter assumes that no read misses.
+    /// Returns a lower bound on the total load. Only the larger of `misses` and `hits` counts,
+    /// because `hits` assumes there are no misses.
     pub fn lower_bound(self) -> f64 {
         self.uncached + self.misses.max(self.hits)
     }
 }
 
-/// The load that clients put on all stations and links.
+/// The offered load on every station and link in a case.
 pub struct OfferedLoads {
-    /// By station.
+    /// The load per station.
     pub stations: Vec<OfferedLoad>,
-    /// By location: the bits per second that it sends to clients.
+    /// Each location's egress to clients, in bits per second.
     pub egress_bps: Vec<f64>,
 }
 
@@ -64,7 +66,7 @@ pub fn estimate_loads(case: &Case) -> OfferedLoads {
     loads
 }
 
-/// Adds the reads of a stream to the loads of its own location and of the replicas.
+/// Adds a stream's read load to its local link and edge cache, and to the replicas it queries.
 fn add_read_load(
     case: &Case,
     clients: &ClientGroup,
@@ -78,7 +80,7 @@ fn add_read_load(
     let mut hits = 0.0;
     let mut uncached_reads = 0.0;
     if namespace.local.is_some() {
-        // How many of the reads leave the application is not known.
+        // The fraction of reads that get past the in-process cache is unknown.
     } else if namespace.edge.is_some() {
         hits += reads;
     } else {
@@ -92,7 +94,7 @@ fn add_read_load(
         loads.stations[station].hits += hits * seconds;
     }
 
-    // Estimating the misses is slow, so it is done only if a replica has a service time.
+    // The miss ratio is expensive to estimate, and only needed if a replica has a service time.
     let misses = LazyCell::new(|| reads * min_miss_ratio(case, clients, from));
     for QueriedReplica {
         at,
@@ -117,7 +119,7 @@ fn add_read_load(
     }
 }
 
-/// Adds the writes of a stream to the loads of the replicas that store them.
+/// Adds a stream's write load to the replicas that store the data.
 fn add_write_load(
     case: &Case,
     clients: &ClientGroup,
@@ -171,8 +173,8 @@ fn imbalance(case: &Case, station: StationIx, clients: &ClientGroup, kind: OpKin
     case.stations[station].sharding.imbalance(popularity)
 }
 
-/// The station that does a kind of work at a location, and its mean service time in seconds; `None`
-/// if the work takes no time there.
+/// Returns the station that handles `kind` requests at location `at`, and its mean service time in
+/// seconds. Returns `None` if those requests take no time.
 fn mean_service(
     case: &Case,
     namespace: &Namespace,
@@ -184,15 +186,15 @@ fn mean_service(
     Some((station, case.stations[station].mean_service[kind as usize]?))
 }
 
-/// The mean service time of a read at a replica; `None` if it takes no time.
+/// Returns the mean read service time for the replica at `at`, or `None` if reads take no time.
 pub fn mean_read_seconds(case: &Case, namespace: &Namespace, at: LocationIx) -> Option<f64> {
     case.stations[namespace.read_station(at)?].mean_service[ServiceKind::ReplicaRead as usize]
 }
 
-/// A lower bound of the share of reads that miss the edge cache at a location.
+/// Returns a lower bound on the edge cache miss ratio at location `at`.
 ///
-/// Returns 0 if there is no edge cache. Also returns 0 where the formula does not apply: with
-/// write-through, with further tiers of caches, and if the clients have their own keys or a trace.
+/// Falls back to 0 if there is no edge cache or the TTL model doesn't apply. The model excludes
+/// write-through, multiple cache tiers, and client groups with custom read keys or a trace.
 fn min_miss_ratio(case: &Case, clients: &ClientGroup, at: LocationIx) -> f64 {
     let namespace = &case.namespaces[clients.namespace];
     let Some(edge) = &namespace.edge else {
@@ -218,21 +220,21 @@ fn min_miss_ratio(case: &Case, clients: &ClientGroup, at: LocationIx) -> f64 {
     )
 }
 
-/// The share of `reads` per second that miss, if each miss keeps its key for a `ttl`. For a key
-/// with r reads per second, it is 1 / (1 + r × TTL).
+/// Returns a TTL cache's miss ratio at `read_rate` reads per second. Each miss caches the key for
+/// `ttl`, so a key read r times per second has a miss ratio of 1 / (1 + r × TTL).
 pub fn ttl_miss_ratio(popularity: &Popularity, read_rate: f64, ttl: Duration) -> f64 {
     popularity
         .mean_over_requests(|_, fraction| 1.0 / (1.0 + read_rate * fraction * ttl.as_secs_f64()))
 }
 
-/// A replica that serves reads.
+/// A replica and its portion of the read traffic.
 pub struct QueriedReplica {
     pub at: LocationIx,
-    /// The mean number of requests that it receives for each read.
+    /// The mean number of requests this replica receives per client read.
     pub requests_per_read: f64,
 }
 
-/// The replicas that serve the reads from a location.
+/// Returns the replicas queried by reads from location `from`, weighted by route probability.
 fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<QueriedReplica> {
     let Namespace {
         policy, placement, ..
@@ -252,7 +254,7 @@ fn replicas_for_reads(namespace: &Namespace, from: LocationIx) -> Vec<QueriedRep
     replicas
 }
 
-/// The replicas that serve the reads on one route.
+/// Returns the replicas that reads on `route` query, and how often each is queried.
 pub fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<QueriedReplica> {
     if route.serving_replica().is_some() {
         return vec![QueriedReplica {
@@ -261,7 +263,7 @@ pub fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<QueriedRepl
         }];
     }
 
-    // The policy may choose replicas by key or at random, so average over many reads.
+    // Replica selection can be random or depend on the key, so use a Monte Carlo estimate.
     let mut replicas: Vec<QueriedReplica> = namespace
         .placement
         .at

@@ -1,4 +1,5 @@
-//! Fits a case into its budget by choosing a sample and the rounds of trials.
+//! Fits a case into its compute budget by choosing how much traffic to sample and how many trials
+//! to run per round.
 
 use std::sync::Arc;
 
@@ -14,38 +15,38 @@ use crate::tuning::{
 };
 use crate::work::{estimate_events, measured_work};
 
-/// What the user has decided about the size of a run.
+/// User settings that control the size of a run.
 #[derive(Clone, Copy, Debug)]
 pub struct RunOptions {
     pub sampling: Sampling,
     /// A fixed number of trials, which overrides the budget.
     pub trials: Option<u32>,
-    /// A positive factor on the default budget.
+    /// A multiplier for the default budget. Must be positive.
     pub effort: f64,
-    /// Whether edgelag chose the trial length.
+    /// Whether the trial length was chosen automatically.
     pub is_auto_sized: bool,
 }
 
-/// Whether trials simulate only part of the traffic.
+/// Controls whether trials simulate all traffic or a sample.
 #[derive(Clone, Copy, Debug)]
 pub enum Sampling {
-    /// Only if the case is large, and allows it.
+    /// Sample if the case is large and supports sampling.
     Automatic,
     Off,
-    /// Down to about this many operations per trial.
+    /// Sample roughly this many operations per trial.
     Operations(u64),
 }
 
-/// Why a case can't run with the given options.
+/// The reason a case can't run with the given options.
 #[derive(Debug)]
 pub enum PlanError {
-    /// The options ask for a sample, but its results would be wrong.
+    /// Sampling was requested but would give incorrect results.
     CannotSample(SamplingObstacle),
-    /// Even the first round is far over budget.
+    /// The first round alone would far exceed the budget.
     OverBudget { needed_effort: f64 },
 }
 
-/// What a case's trials simulate, and how many of them may run.
+/// A case's traffic sample, if any, and its trial schedule.
 #[derive(Debug)]
 pub struct RunPlan {
     sample: Option<Arc<SamplingPlan>>,
@@ -53,7 +54,8 @@ pub struct RunPlan {
 }
 
 impl RunPlan {
-    /// Plans the run of a valid case whose [`StartPlan`](crate::StartPlan) has been applied.
+    /// Plans a run. `case` must be valid and already have its [`StartPlan`](crate::StartPlan)
+    /// applied.
     ///
     /// # Errors
     /// Returns a [`PlanError`] if no plan satisfies the options.
@@ -89,7 +91,7 @@ impl RunPlan {
         Ok(RunPlan { sample, rounds })
     }
 
-    /// Stores the plan in the case that it was made for.
+    /// Applies the plan to `case`, which must be the case it was built for.
     pub fn apply(self, case: &mut Case) {
         case.sample = self.sample;
         case.rounds = self.rounds;
@@ -113,7 +115,7 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanErro
                 };
                 (scale * MAX_OPERATIONS, scale * SAMPLED_OPERATIONS)
             } else {
-                // More trials can't shrink the error of a sampled queue, but larger ones can.
+                // A sampled queue's error shrinks with trial size, not trial count.
                 let queues = QueueForecast::new(case);
                 let operations = if queues == QueueForecast::Busy {
                     options.effort.max(1.0) * BUSY_QUEUE_OPERATIONS
@@ -128,16 +130,18 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanErro
     }
 }
 
-/// The operations above which a case is sampled, although simulating all keys would tell more.
+/// Returns the most operations per trial to simulate in full. Larger cases are sampled, even though
+/// a full simulation would be more informative.
 fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: RunOptions) -> f64 {
-    /// This many are worth the wait if a sample would leave most metrics inconclusive.
+    /// The largest operation count worth waiting for when sampling would leave most metrics
+    /// inconclusive.
     const LAST_RESORT: f64 = 2e7;
 
     if case.resources().is_empty() {
         return SAMPLED_ABOVE;
     }
 
-    // The trial size at which the first round takes this many budgets.
+    // Computes the trial size at which the first round costs `budgets` times the default budget.
     let within_budgets = |budgets: f64| {
         budgets * BUDGET * case.operations()
             / (f64::from(MIN_FIRST_TRIALS) * estimate_events(case, None))
@@ -152,7 +156,8 @@ fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: RunOpti
     }
 }
 
-/// Returns true if an incident fixes the trial length, and that has hardly any writes.
+/// Returns true if an incident dictates the trial length and some namespace gets almost no writes
+/// in that time.
 fn has_scarce_writes(case: &Case) -> bool {
     const FEW_WRITES: f64 = 5.0;
 
@@ -162,7 +167,7 @@ fn has_scarce_writes(case: &Case) -> bool {
     case.has_incidents() && rates.any(|rate| rate * case.duration.as_secs_f64() < FEW_WRITES)
 }
 
-/// Returns how many trials fit into the default budget, if each one handles this many events.
+/// Returns how many trials of `events_per_trial` events fit in the default budget.
 pub fn affordable_trials(case: &Case, events_per_trial: f64) -> f64 {
     budget(case) / measured_work(case, events_per_trial)
 }
@@ -178,7 +183,8 @@ fn budget(case: &Case) -> f64 {
     }
 }
 
-/// Returns the predicted cost of the first round, in budgets, above which a case is refused.
+/// Returns the limit on the first round's predicted cost, as a multiple of the budget. Auto-sized
+/// cases above the limit are rejected.
 fn max_overdraft(case: &Case) -> f64 {
     if needs_full_incidents(case) {
         10.0
@@ -187,7 +193,8 @@ fn max_overdraft(case: &Case) -> f64 {
     }
 }
 
-/// Returns true if a queue under changing load needs all traffic, which may exceed the budget.
+/// Returns true if the case has queues under time-varying load that sampling can't model. Such a
+/// case needs a full simulation, which may exceed the budget.
 fn needs_full_incidents(case: &Case) -> bool {
     has_timeline(case)
         && !case.resources().is_empty()

@@ -1,8 +1,8 @@
-//! Chooses the warm-up and the duration that a scenario leaves out.
+//! Chooses a warm-up and duration when the scenario doesn't specify them.
 //!
-//! A trial is as short as the scenario's time scales allow, and precision comes from more trials.
-//! So no work is wasted when a run continues, and all choices are made before anything is
-//! simulated.
+//! Trials are kept as short as the scenario's time scales allow, and precision comes from running
+//! more of them. That way, the planner can fix the trial length up front, and extending a run never
+//! discards work.
 
 use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, ClientGroup};
@@ -16,14 +16,15 @@ use crate::tuning::{
     MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, TARGET_FAULTS, TARGET_OPERATIONS,
 };
 
-/// A century, which stands in for a case's duration until [`choose_duration`] has picked one.
+/// A placeholder duration (100 years) that a case uses until [`choose_duration`] picks the real
+/// one.
 pub const UNLIMITED_DURATION: Duration = Duration::from_secs(36_500 * 86_400);
 
 const MINUTE: f64 = 60.0;
 const HOUR: f64 = 3_600.0;
 const DAY: f64 = 86_400.0;
 
-/// The time axis of a trial.
+/// A trial's warm-up and total duration, both measured from time zero.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct TrialTimes {
     pub warmup: Duration,
@@ -38,7 +39,7 @@ impl TrialTimes {
         }
     }
 
-    /// Times that are long enough for both.
+    /// Returns the longer warm-up and the longer duration.
     #[must_use]
     pub fn max(self, other: TrialTimes) -> TrialTimes {
         TrialTimes {
@@ -48,14 +49,15 @@ impl TrialTimes {
     }
 }
 
-/// Whether it matters when something happens in a trial. Such cases get more trials instead of
-/// longer ones, and can only be compared over the same time.
+/// Returns true if a case is nonstationary: it has a trace, a daily curve, or incidents. Such cases
+/// get more trials rather than longer ones, and are only comparable over the same time span.
 pub fn has_timeline(case: &Case) -> bool {
     let has_trace = case.client_groups.iter().any(|group| group.trace.is_some());
     has_trace || case.has_daily_curve() || case.has_incidents()
 }
 
-/// The warm-up that a case needs. Only traces need any; other clients start before time zero.
+/// Returns the warm-up a case requires. Only trace replay needs one, since all other clients start
+/// before time zero.
 pub fn required_warmup(case: &Case) -> Duration {
     if case.starts_cold {
         Duration::ZERO
@@ -64,12 +66,13 @@ pub fn required_warmup(case: &Case) -> Duration {
     }
 }
 
-/// The timing of a fault or a peak, as far as the user gave it.
+/// The user-specified timing of a fault or peak.
 #[derive(Clone, Copy, Debug)]
 pub struct IncidentTimes {
-    /// `None` leaves the start to edgelag. Without a length too, the incident is always active.
+    /// The start time, or `None` to let the planner choose. If `length` is also `None`, the
+    /// incident is always active.
     pub start: Option<Duration>,
-    /// `None` if it never ends.
+    /// The incident's duration, or `None` if it never ends.
     pub length: Option<Duration>,
 }
 
@@ -95,7 +98,7 @@ pub fn choose_duration(case: &Case, incidents: &[IncidentTimes], warmup: Duratio
     from_seconds(end.ceil())
 }
 
-/// The measured seconds of a case in which all times are alike.
+/// Returns how long to measure a stationary case, in seconds.
 fn steady_duration(case: &Case, scale: f64) -> f64 {
     let rate: f64 = case
         .client_groups
@@ -112,7 +115,7 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
         .map(|stall| stall.requests.min(MAX_OPERATIONS))
         .fold(MIN_OPERATIONS, f64::max);
 
-    // Measuring for less than the time scale would waste most of the work on settling.
+    // Measure for at least one time scale, or settling would dominate the trial's cost.
     let min_seconds = scale
         .max(operations / rate)
         .max(closed_loop_seconds)
@@ -122,7 +125,7 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
     if !prefers_sampling(case) {
         seconds = seconds.min(MAX_OPERATIONS / rate);
     } else if !case.may_sample_time() {
-        // The work of such a sample still grows with the duration.
+        // Without time sampling, even a sampled trial gets more expensive as it gets longer.
         while seconds > min_seconds.max(MAX_OPERATIONS / rate)
             && min_operations(case, seconds) > MAX_OPERATIONS
         {
@@ -132,7 +135,8 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
     seconds.max(min_seconds).min(max_trial_seconds(case))
 }
 
-/// Returns the seconds in which every namespace, flow, and random fault has enough events.
+/// Returns how many seconds it takes for every namespace, flow, and random fault to produce enough
+/// events.
 fn time_for_rare_events(case: &Case) -> f64 {
     let mut rates = Vec::new();
     for index in case.namespace_indices() {
@@ -162,7 +166,8 @@ fn time_for_rare_events(case: &Case) -> f64 {
     seconds
 }
 
-/// Returns the longest trial in which no random fault exceeds its limit, even after rounding up.
+/// Returns the maximum trial length that keeps every random fault under its occurrence limit, with
+/// headroom for rounding up.
 fn max_trial_seconds(case: &Case) -> f64 {
     let mut seconds = MAX_SETTLING_TIME.as_secs_f64();
     for fault in &case.faults {
@@ -173,8 +178,8 @@ fn max_trial_seconds(case: &Case) -> f64 {
     seconds
 }
 
-/// Whether a sample is used as soon as it saves work. With queues and quotas, simulating
-/// all keys tells more, unless that would meet hardly any write.
+/// Returns true if a case should be sampled whenever that saves work. With queues or quotas, a full
+/// simulation is more informative, unless it would see almost no writes.
 pub(crate) fn prefers_sampling(case: &Case) -> bool {
     let rate: f64 = case
         .client_groups
@@ -197,14 +202,15 @@ pub(crate) fn prefers_sampling(case: &Case) -> bool {
         && (case.resources().is_empty() || (has_rare_writes() && small_sample_suffices()))
 }
 
-/// The second by which all incidents and the recovery from them are over; 0 without incidents.
+/// Returns the time, in seconds, by which the system has recovered from all incidents, or 0 if
+/// there are none.
 fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f64) -> f64 {
-    /// The least time to watch the system before and after an incident, in seconds.
+    /// The minimum observation time before and after an incident, in seconds.
     const MIN_PADDING: f64 = 30.0;
-    /// A recovery is followed for at most this many times the length of its incident.
+    /// Caps the settling time allowed for recovery, as a multiple of the incident's length.
     const MAX_RECOVERY_RATIO: f64 = 5.0;
 
-    // A peak adds to the load of servers, and a fault may stop them.
+    // During a peak, only the load above capacity backs up. During a fault, all of it may.
     let peak_backlog = backlog_factor(case, |load| case.max_peak_factor() * load - 1.0);
     let fault_backlog = if case.faults.is_empty() {
         0.0
@@ -217,7 +223,8 @@ fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f6
     for &IncidentTimes { start, length } in incidents {
         let start = start.map(Duration::as_secs_f64);
         let Some(length) = length.map(Duration::as_secs_f64) else {
-            // It lasts until the end of the trial, or it is the steady state.
+            // An open-ended incident either runs until the trial ends or is part of the steady
+            // state.
             let trial_end = |start: f64| start.max(warmup) + start.max(2.0 * (scale + MIN_PADDING));
             end = end.max(start.map_or(0.0, trial_end));
             continue;
@@ -231,7 +238,8 @@ fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f6
     end
 }
 
-/// The next of 1, 2, 3, 5, 10, … seconds, minutes, hours or days.
+/// Rounds up to 1, 2, 3, 5, 10, 20, or 30 seconds, minutes, or hours, and beyond 20 hours to whole
+/// days.
 fn round_up(seconds: f64) -> f64 {
     const STEPS: [f64; 7] = [1.0, 2.0, 3.0, 5.0, 10.0, 20.0, 30.0];
 

@@ -1,11 +1,14 @@
-//! How trials start: in the steady state, or with empty caches.
+//! Removes initialization bias by starting trials in steady state, unless the case asks for a cold
+//! start.
 //!
-//! The clients of a namespace start before time zero, and nothing is measured until then. This
-//! is the namespace's *settling time*, after which its caches, values, replicas, flows and
-//! queues no longer show how they started. It does not depend on the duration.
+//! A fresh simulation has empty caches, identical replicas, and idle queues. With a 60-second TTL,
+//! for example, no cache can serve a 50-second-old entry in the first 50 seconds. Each namespace's
+//! clients therefore run unmeasured before time zero, until its caches, values, replicas, flows,
+//! and queues have forgotten their initial state. This *settling time* is largely independent of
+//! the trial duration.
 //!
-//! Clients also continue past the measured time, for a *cooldown*. Otherwise the last retries would
-//! find idle servers, and the last updates would have no other writers to conflict with.
+//! Clients also keep running for a *cooldown* after measurement ends. Otherwise, the last retries
+//! would hit idle servers, and the last updates would have no writers to conflict with.
 
 use std::collections::BTreeMap;
 
@@ -25,10 +28,10 @@ use crate::tuning::{
     MIN_DISTANCE_FROM_SATURATION, RELAXATION_TIMES, TURNOVERS,
 };
 
-/// An estimated number of requests is too large by at most this factor.
+/// The growth factor for geometric searches over request counts, and so their maximum overshoot.
 const SEARCH_STEP: f64 = 1.25;
 
-/// The state in which a case's trials start.
+/// The initial conditions for a case's trials.
 #[derive(Debug)]
 pub struct StartPlan {
     /// Indexed by namespace.
@@ -39,7 +42,7 @@ pub struct StartPlan {
 
 #[derive(Debug)]
 struct NamespaceStart {
-    /// When its clients start, at or before time zero.
+    /// When the namespace's clients start. Never later than time zero.
     starts_at: Time,
     cooldown: Duration,
     /// `None` if no write expires.
@@ -47,17 +50,17 @@ struct NamespaceStart {
     exhausted: ExhaustedLimits,
 }
 
-/// The values that exist in a steady state, if writes expire.
+/// The steady-state contents of a namespace whose writes can expire.
 #[derive(Debug)]
 struct InitialValues {
     /// The fraction of keys whose last write stored a value that never expires.
     permanent_fraction: f64,
-    /// The expected number of values that are yet to expire.
+    /// The expected number of live values that have an expiration time.
     unexpired: f64,
 }
 
 impl StartPlan {
-    /// Plans the start of a case that has no start plan applied yet.
+    /// Computes the start plan for `case`, which must not already have one applied.
     pub fn new(case: &Case) -> StartPlan {
         let mut plan = StartPlan {
             namespaces: case
@@ -80,11 +83,13 @@ impl StartPlan {
             plan.namespaces[index].cooldown = max_cooldown;
         }
 
-        // Each pass carries the earliest start one namespace further along a chain.
+        // Iterate to a fixed point, since a pass may only advance one link along a dependency
+        // chain.
         while extend_dependencies(case, &mut plan.namespaces) {}
 
-        // Empty caches would flood the servers, whose backlog can outlast the settling time or
-        // start a retry storm. Closed loops can't flood them, but would race ahead without queues.
+        // Disable queuing until the caches are warm. Otherwise, cold misses would build a backlog
+        // that could outlast the settling time or trigger a retry storm. Closed loops are the
+        // exception: they can't overload the servers, and they rely on queues for backpressure.
         if !case.starts_cold && case.has_queues() && case.closed_loop_clients().next().is_none() {
             let warm_times = namespaces_with_queued_misses(case)
                 .map(|index| plan.namespaces[index].starts_at + cache_settling_time(case, index));
@@ -93,7 +98,7 @@ impl StartPlan {
         plan
     }
 
-    /// Stores the plan in the case that it was made for.
+    /// Applies the plan to the case it was computed for.
     pub fn apply(self, case: &mut Case) {
         case.queues_start_at = self.queues_begin;
         for (namespace, start) in case.namespaces.iter_mut().zip(self.namespaces) {
@@ -129,8 +134,10 @@ impl NamespaceStart {
     }
 }
 
-/// In the steady state, the value of a key is that of its last write. If that write expires, it
-/// either happened during the settling time or is gone, so the key needs no initial value.
+/// Estimates how many keys hold a value in steady state, or returns `None` if no write expires.
+///
+/// A key needs an initial value only if its last write never expires. An expiring write either
+/// falls within the settling time, where it gets simulated, or has already expired.
 fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
     if case.writers(index).all(|group| group.expires.is_none()) {
         return None;
@@ -161,7 +168,7 @@ fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
     })
 }
 
-/// The expected number of keys that have had an expiring write within its expiry.
+/// Estimates how many keys have an expiring write that is still live.
 fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
     let keys = &case.namespaces[index].catalog;
     let count = keys.count() as f64;
@@ -184,10 +191,11 @@ fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
     count - unwritten_fraction * (count - miss_fills).max(0.0)
 }
 
-/// Extends each namespace's traffic to cover the namespaces that depend on it. Returns true if
-/// anything changed.
+/// Moves up each namespace's start and extends its cooldown to cover the namespaces that depend on
+/// it. Returns true if anything changed.
 fn extend_dependencies(case: &Case, starts: &mut [NamespaceStart]) -> bool {
-    // Pairs of a namespace and another one that must have begun by then.
+    // Each pair is (namespace, dependency). The dependency must be running whenever the namespace
+    // is.
     let mut dependencies = Vec::new();
     for consumer in case.namespace_indices() {
         if let Some(stream) = &case.namespaces[consumer].change_stream {
@@ -216,8 +224,8 @@ fn extend_dependencies(case: &Case, starts: &mut [NamespaceStart]) -> bool {
     changed
 }
 
-/// The time that the caches of traced namespaces need to fill. A trace has no operations before
-/// time zero, so the warm-up must cover it.
+/// Returns the time needed to warm the caches of trace-driven namespaces. A trace can't start
+/// before time zero, so this has to happen during the warm-up.
 pub(crate) fn trace_warmup(case: &Case) -> Duration {
     let traced = case
         .namespace_indices()
@@ -234,7 +242,7 @@ fn settling_time(case: &Case, index: NamespaceIx) -> Duration {
     (data_settling_time(case, index) + zero_if_negligible(case, uncovered)).min(MAX_SETTLING_TIME)
 }
 
-/// Returns how long a namespace's past affects its results.
+/// Returns how long past events keep affecting a namespace's results.
 pub(crate) fn memory_horizon(case: &Case, index: NamespaceIx) -> Duration {
     if !can_start_early(case, index) {
         return Duration::ZERO;
@@ -243,21 +251,22 @@ pub(crate) fn memory_horizon(case: &Case, index: NamespaceIx) -> Duration {
     (data_settling_time(case, index) + traffic_settling_time(case, index)).min(MAX_SETTLING_TIME)
 }
 
-/// Returns the time until all steps and retries arrive at their full rate, and queues have adjusted.
+/// Returns how long it takes for flow steps and retries to ramp up to their full rate and for
+/// queues to settle.
 fn traffic_settling_time(case: &Case, index: NamespaceIx) -> Duration {
-    // An update conflicts with the puts of updates that started a whole think time before it.
+    // An update can conflict with one that started a full think time earlier.
     let has_think_time = case.clients(index).any(|clients| clients.think.is_some());
     let generations = if has_think_time { 2 } else { 1 };
     Delays::planned(case, index).operation * generations + queue_settling_time(case)
 }
 
-/// Returns how long a namespace's clients continue after the measured time.
+/// Returns how long a namespace's clients keep running after measurement ends.
 fn cooldown(case: &Case, index: NamespaceIx) -> Duration {
     if !can_start_early(case, index) {
         return Duration::ZERO;
     }
 
-    // An update can be overwritten for as long as others may read the value before it.
+    // An update can still be lost as long as other clients can read the value it replaced.
     let mut time = Delays::planned(case, index).operation;
     let has_updates = case
         .clients(index)
@@ -271,13 +280,13 @@ fn cooldown(case: &Case, index: NamespaceIx) -> Duration {
     zero_if_negligible(case, time).min(MAX_SETTLING_TIME)
 }
 
-/// Returns the time after which caches, replicas, and sessions no longer show how they started.
+/// Returns how long caches, replicas, and sessions take to reach steady state.
 fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let Delays {
         clock_skew,
         pin,
         random_fault,
-        // Values expire where they are written.
+        // Expiration comes from the source namespace and is handled below.
         expiry: _,
         // `cache_settling_time` and `store_settling_time` cover these.
         replication: _,
@@ -295,7 +304,8 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     } = Delays::planned(case, index);
 
     let mut expiry = Delays::planned(case, case.ultimate_source(index)).expiry;
-    // When a miss comes depends on the value before it.
+    // With fill-on-miss, each write's timing depends on when the previous value expired, so allow
+    // several generations.
     if case
         .writers(index)
         .any(|writers| writers.fills_misses_for.is_some())
@@ -309,7 +319,7 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         + pin
         + expiry;
 
-    // A fault that's in progress at time zero must have struck a system in its steady state.
+    // The system must settle before the start of any fault that is still active at time zero.
     if !case.is_never_stale(index) {
         time += zero_if_negligible(case, random_fault);
     }
@@ -317,7 +327,7 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         return Duration::ZERO;
     }
 
-    // A trial that is shorter than this has no such delays.
+    // Cap the allowance for network lag, since a trial can't observe delays longer than itself.
     let network_time = LAG_SETTLING_TIME.min(case.duration.since(Time::ZERO));
     time + longest_stale_if_error(case, index) + network_time
 }
@@ -340,11 +350,12 @@ fn replication_time(case: &Case, index: NamespaceIx) -> Duration {
     time
 }
 
-/// The time after which the replicas of a namespace no longer show that they started alike.
+/// Returns how long a namespace's replicas, which start out identical, and its quotas take to reach
+/// steady state.
 fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let mut time = replication_time(case, index);
 
-    // What a replica has missed stays old until it is repaired, or written again.
+    // A replica that misses a write stays stale until the key is repaired or overwritten.
     let namespace = &case.namespaces[index];
     let repair_time = if has_permanent_partition(case) {
         Duration::MAX
@@ -355,7 +366,7 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         time = time.max(repair_time.min(time_to_rewrite(case, index)));
     }
 
-    // Even a bucket for one write remembers the last few.
+    // Even with a burst size of one, a token bucket's state depends on the last few writes.
     if let Some(limit) = namespace.quota.and_then(|quota| quota.writes_per_key) {
         let write_interval = 1.0 / limit.as_per_second();
         if write_interval > LAG_SETTLING_TIME.as_secs_f64() {
@@ -371,7 +382,8 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     time + quota_time.unwrap_or_default()
 }
 
-/// Whether a permanent fault may keep writes from a replica that still serves reads.
+/// Returns true if a permanent fault can cut a replica off from writes while it keeps serving
+/// reads.
 fn has_permanent_partition(case: &Case) -> bool {
     let is_partition = |effect: &FaultEffect| match effect {
         FaultEffect::Link { impairment, .. } => matches!(impairment, LinkImpairment::Down),
@@ -384,8 +396,8 @@ fn has_permanent_partition(case: &Case) -> bool {
     permanent_faults.any(|fault| is_partition(&fault.effect))
 }
 
-/// The time after which nearly all keys have been written, if they are equally popular; zero
-/// without writes.
+/// Returns how long it takes to overwrite nearly every key, assuming uniform popularity, or zero if
+/// there are no writes.
 fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Duration {
     let write_rate = case.write_rate(index);
     if write_rate == 0.0 {
@@ -395,7 +407,7 @@ fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Duration {
     Duration::from_secs_f64(RELAXATION_TIMES * write_interval)
 }
 
-/// The longest time for which the past of a case matters.
+/// Returns how long past events keep affecting the results of any namespace.
 pub(crate) fn time_scale(case: &Case) -> Duration {
     case.namespace_indices()
         .map(|index| memory_horizon(case, index))
@@ -403,11 +415,12 @@ pub(crate) fn time_scale(case: &Case) -> Duration {
         .unwrap_or_default()
 }
 
-/// The time that the slowest queue needs to reach its steady length.
+/// Returns how long the slowest queue takes to reach its steady-state length.
 ///
-/// The relaxation time of an M/M/c queue is S / (c (1 − √ρ)²) (P. Morse, Stochastic properties of
-/// waiting lines, Operations Research 3(3), 1955). A queue with K slots has settled once it could
-/// have filled or emptied, after K S / (c |ρ − 1|). Any other overloaded queue never settles.
+/// An M/M/c queue with mean service time S and utilization ρ has relaxation time S / (c (1 − √ρ)²)
+/// (P. Morse, Stochastic properties of waiting lines, Operations Research 3(3), 1955). A bounded
+/// queue with K slots settles within the time it takes to fill or drain, K S / (c |ρ − 1|). An
+/// overloaded unbounded queue never settles.
 fn queue_settling_time(case: &Case) -> Duration {
     let mut longest: f64 = 0.0;
     for (station, servers, utilization) in utilizations(case) {
@@ -427,7 +440,8 @@ fn queue_settling_time(case: &Case) -> Duration {
             .chain(fill_time)
             .reduce(f64::min)
         {
-            // A heavy tail has stalls of any length, but no trial can afford to wait them out.
+            // Heavy-tailed service times produce arbitrarily long stalls, so cap the wait at what a
+            // trial can afford.
             let max_stall = (MAX_STALL_SERVICES * service).min(case.duration.as_secs_f64());
             let stall = station
                 .stall()
@@ -435,7 +449,8 @@ fn queue_settling_time(case: &Case) -> Duration {
             longest = longest.max(time).max(service).max(stall);
         }
 
-        // Clients that are backing off act as a much longer queue, which must fill up, too.
+        // Clients in backoff form a second, much longer queue (the retry orbit), which also has to
+        // fill.
         if utilization >= FULL_LOAD && station.queue.is_some() {
             let namespaces = case
                 .namespace_indices()
@@ -449,7 +464,8 @@ fn queue_settling_time(case: &Case) -> Duration {
     server_time.max(post_fill_settling_time(case))
 }
 
-/// Returns the mean time that a request which keeps failing spends between its attempts.
+/// Returns the mean total backoff for a request that exhausts its retries, using the namespace's
+/// slowest retry policy.
 fn backoff_seconds(case: &Case, index: NamespaceIx) -> f64 {
     case.clients(index)
         .filter_map(|clients| clients.retries)
@@ -461,14 +477,14 @@ fn backoff_seconds(case: &Case, index: NamespaceIx) -> f64 {
         .fold(0.0, f64::max)
 }
 
-/// The steady load on one limit of a quota.
+/// The steady-state load on one of a quota's rate limits.
 struct QuotaLoad {
-    /// `None` for `writes_per_key`.
+    /// The per-partition limit, or `None` for `writes_per_key`.
     partition_limit: Option<PartitionLimit>,
     rate: RateLimit,
-    /// The load on its busiest bucket, as a multiple of `rate`.
+    /// The load on the busiest token bucket, as a multiple of `rate`.
     load: f64,
-    /// Whether buckets may have less, because keys differ or caches take some.
+    /// Whether some buckets may see less than `load`, due to key skew or cache hits.
     is_upper_bound: bool,
 }
 
@@ -500,18 +516,20 @@ fn quota_loads(case: &Case, index: NamespaceIx) -> Vec<QuotaLoad> {
 }
 
 impl QuotaLoad {
-    /// Just above the limit, a full bucket would take very long to drain, and hide the throttling.
+    /// Returns true if the token bucket is saturated and should start empty. Under slight overload,
+    /// a full bucket would drain so slowly that it would mask the throttling.
     fn starts_empty(&self) -> bool {
         self.load >= 1.0
     }
 
-    /// The level of a bucket is a random walk, which forgets its start after about 1 / (ρ − 1)²
-    /// steps, or once it could have crossed the bucket.
+    /// Returns how long the token bucket takes to reach steady state. The token count is a random
+    /// walk that mixes after about 1 / (ρ − 1)² steps, or once it has had time to traverse the
+    /// bucket.
     fn settling_time(&self) -> Duration {
-        /// After this many periods, a bucket with half of the allowed load is full again.
+        /// The number of rate limit periods that an empty bucket takes to refill at 50% load.
         const PERIODS_TO_REFILL: f64 = 2.0;
 
-        // Below the limit, a bucket is empty with a probability of about e^(−2 (1 − ρ) burst).
+        // Below the limit, P(bucket is empty) ≈ e^(−2 (1 − ρ) burst).
         let spare_tokens = self.rate.burst() - 1.0;
         if (1.0 - self.load) * spare_tokens > RELAXATION_TIMES {
             return Duration::ZERO;
@@ -539,8 +557,8 @@ fn exhausted_limits(case: &Case, index: NamespaceIx) -> ExhaustedLimits {
     }
 }
 
-/// The time that queues get after the caches have filled. The load behind caches has only a lower
-/// bound, so it is a share of the time that those take.
+/// Returns the extra settling time that queues get once the caches are warm. The planner has only a
+/// lower bound on the miss load, so it uses a fixed fraction of the cache settling time.
 fn post_fill_settling_time(case: &Case) -> Duration {
     const FILL_TIME_FRACTION: f64 = 0.25;
 
@@ -566,10 +584,11 @@ fn namespaces_with_queued_misses(case: &Case) -> impl Iterator<Item = NamespaceI
         .filter(move |&index| owns_servers(index) || shares_resources(case, index))
 }
 
-/// How many times as long as an incident the servers may need to work off its backlog. During the
-/// incident, `excess` gives the load that they cannot serve, from their usual utilization.
+/// Returns the worst-case time to drain an incident's backlog, as a multiple of the incident's
+/// length. `excess` maps a station's normal utilization to the load it can't serve during the
+/// incident.
 pub(crate) fn backlog_factor(case: &Case, excess: impl Fn(f64) -> f64) -> f64 {
-    /// Busier servers would take practically forever.
+    /// A floor on spare capacity, since the drain time diverges near saturation.
     const MIN_SPARE_CAPACITY: f64 = 0.05;
 
     let loads = utilizations(case).into_iter().map(|(_, _, load)| load);
@@ -579,7 +598,7 @@ pub(crate) fn backlog_factor(case: &Case, excess: impl Fn(f64) -> f64) -> f64 {
         .fold(0.0, f64::max)
 }
 
-/// Each pool of a limited number of servers, with that number and their usual utilization.
+/// Returns `(station, server count, mean utilization)` for each station with limited concurrency.
 fn utilizations(case: &Case) -> Vec<(&StationSpec, f64, f64)> {
     if case.limited_stations().next().is_none() {
         return Vec::new();
@@ -597,12 +616,12 @@ fn utilizations(case: &Case) -> Vec<(&StationSpec, f64, f64)> {
     pools.collect()
 }
 
-/// Returns zero instead of a time that is too short to affect the results.
+/// Rounds `time` down to zero if it is too short to affect the results.
 ///
-/// A different settling time changes a trial's arrivals. So negligible times get none, and cases
-/// that differ only in them still compare the same operations.
+/// Changing the settling time changes a trial's arrivals. Dropping negligible times preserves
+/// common random numbers, so cases that differ only in those times still see the same operations.
 fn zero_if_negligible(case: &Case, time: Duration) -> Duration {
-    /// The share of the measured time that may be unsettled.
+    /// The fraction of the measured time that may be spent outside steady state.
     const NEGLIGIBLE_FRACTION: f64 = 0.01;
 
     let measured_time = case.duration.since(case.warmup);
@@ -612,8 +631,8 @@ fn zero_if_negligible(case: &Case, time: Duration) -> Duration {
     time
 }
 
-/// Whether a namespace has clients that can start before time zero. Clients that replay a trace
-/// cannot, because a trace has no operations before time zero.
+/// Returns true if any of a namespace's clients can start before time zero. Trace-driven clients
+/// can't, since a trace starts at zero.
 fn can_start_early(case: &Case, index: NamespaceIx) -> bool {
     case.clients(index)
         .any(|clients| case.arrival_source(clients).trace.is_none())
@@ -623,7 +642,8 @@ fn location_indices(case: &Case) -> impl Iterator<Item = LocationIx> + use<> {
     (0..case.locations.len()).map(LocationIx::from_position)
 }
 
-/// How long a cache may serve an expired entry because fetches fail. Zero if none can fail.
+/// Returns the effective stale-if-error window: how long a cache may serve an expired entry while
+/// fetches fail. Returns zero if fetches can't fail.
 fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Duration {
     let namespace = &case.namespaces[index];
     let limits_reads = |quota: QuotaSpec| quota.reads.is_some() || quota.requests.is_some();
@@ -635,33 +655,34 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Duration {
         return Duration::ZERO;
     }
 
-    // Once every key has an entry to fall back on, a longer window changes nothing.
+    // Cap the window at the fill time, after which every key already has a fallback entry.
     match namespace.lifetimes().map(|tier| tier.extra_on_error).max() {
         None | Some(Duration::ZERO) => Duration::ZERO,
         Some(window) => window.min(time_to_fill(case, index, cache_turnover_time(case, index))),
     }
 }
 
-/// The time after which the caches of a namespace no longer show that they started empty.
+/// Returns how long a namespace's caches take to go from empty to steady state.
 pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let namespace = &case.namespaces[index];
     if !namespace.has_caches() {
         return Duration::ZERO;
     }
 
-    // However slowly a cache fills, each of its entries has expired twice after two lifetimes.
+    // Two lifetimes are enough even for a cache that fills slowly, since every entry has expired
+    // twice by then.
     let lifetime = effective_lifetime(case, index);
     let turnover = cache_turnover_time(case, index);
     let expiry_bound = turnover.clamp(lifetime, lifetime + lifetime);
 
-    // Unless something removes old values, they grow as old as the TTL allows.
+    // Without purges or refreshes, a stale value survives for its full TTL.
     let write_rate = case.write_rate(index);
     let is_renewed = |tier: &TierSpec| {
         let is_purged = tier.purge.as_ref().is_some_and(PurgeSpec::may_arrive);
         is_purged || tier.refresh_every.is_some()
     };
     let keeps_stale_values = write_rate > 0.0 && !namespace.tiers().all(is_renewed);
-    // A closed loop is far slower than its nominal rate for as long as it misses.
+    // A closed loop runs far below its nominal rate while the cache is cold.
     let is_hard_to_estimate = (turnover > Duration::ZERO && !has_predictable_turnover(case, index))
         || case.clients(index).any(ClientGroup::has_closed_loop);
     if lifetime < Duration::MAX && (keeps_stale_values || is_hard_to_estimate) {
@@ -675,7 +696,8 @@ pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let delays = Delays::planned(case, index);
     traffic_bound += delays.purge + delays.purge_repeat;
 
-    // A value that stays is noticed only once the versions that it refers to are gone.
+    // A lingering stale value only breaks a flow once the versions it references are no longer
+    // retained.
     let steps = case.flows.iter().flat_map(|flow| &flow.steps);
     if keeps_stale_values {
         traffic_bound += steps
@@ -686,8 +708,8 @@ pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     traffic_bound.min(expiry_bound)
 }
 
-/// Whether [`cache_turnover_time`] is accurate: for LRU or FIFO caches with steady reads of one
-/// namespace.
+/// Returns true if [`cache_turnover_time`] is accurate, which requires LRU or FIFO eviction and a
+/// steady, read-only workload on a single namespace.
 fn has_predictable_turnover(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     let mut edges =
@@ -711,7 +733,8 @@ fn has_predictable_turnover(case: &Case, index: NamespaceIx) -> bool {
         })
 }
 
-/// The time after which the caches have all keys, or have evicted what they got first.
+/// Returns how long it takes until every cache either holds all keys or has evicted its earliest
+/// entries.
 fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration {
     let namespace = &case.namespaces[index];
     let key_count = namespace.catalog.count() as f64;
@@ -727,7 +750,7 @@ fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration
         let time = match evicting_edge.map(|edge| edge.capacity.eviction) {
             _ if rate == 0.0 => Duration::ZERO,
             Some(EvictionSpec::Lru) => turnover,
-            // The other policies remember older reads, too.
+            // Other eviction policies retain more history than LRU.
             Some(_) => turnover + turnover,
             None => Duration::from_secs_f64(requests / rate),
         };
@@ -736,7 +759,7 @@ fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration
     longest
 }
 
-/// The number of requests after which hardly any is the first one for its key.
+/// Estimates how many requests it takes for compulsory (first-access) misses to become negligible.
 fn requests_to_see_all(keys: &KeyMix) -> f64 {
     let distinct = |requests| keys.expected_distinct(requests, Duration::ZERO);
     let mut requests = 1.0;
@@ -749,12 +772,13 @@ fn requests_to_see_all(keys: &KeyMix) -> f64 {
     }
 }
 
-/// The longest time for which caches serve a value after a replica has sent it, summed over all
-/// tiers. Only failing fetches can extend this time. [`Duration::MAX`] if entries need not end.
+/// Returns the maximum time that caches can serve a value after it leaves a replica, summed over
+/// all tiers and assuming that fetches succeed. Returns [`Duration::MAX`] if entries can live
+/// forever.
 fn longest_lifetime(namespace: &Namespace) -> Duration {
     let mut lifetime = Duration::ZERO;
     for tier in namespace.lifetimes() {
-        // With polls, even the entry of a key that was read only once stays.
+        // Polling keeps an entry alive indefinitely, even if its key was read only once.
         if tier.is_unbounded() {
             return Duration::MAX;
         }
@@ -763,8 +787,8 @@ fn longest_lifetime(namespace: &Namespace) -> Duration {
     lifetime
 }
 
-/// Like [`longest_lifetime`], but ends each revalidation window at the key's next read. A key that
-/// is read every 2 seconds never uses a window of 30 days.
+/// Computes [`longest_lifetime`], but cuts each stale-while-revalidate window short at the key's
+/// next read. For example, a key that is read every 2 seconds never uses up a 30-day window.
 fn effective_lifetime(case: &Case, index: NamespaceIx) -> Duration {
     let namespace = &case.namespaces[index];
     let lifetime = longest_lifetime(namespace);
@@ -783,24 +807,23 @@ fn effective_lifetime(case: &Case, index: NamespaceIx) -> Duration {
         let fresh_time = tier.lifetimes().max_added - window;
         total += fresh_time + window.min(request_gap);
 
-        // The next tier gets no requests while this one is fresh.
+        // A fresh entry in this tier shields the next tier from requests.
         request_gap += tier.lifetimes().max_fresh;
     }
     total
 }
 
-/// The time that the slowest edge cache needs to replace its contents [`TURNOVERS`] times. Caches
-/// that can hold all keys do not count.
+/// Returns how long the slowest edge cache takes to turn over [`TURNOVERS`] times, ignoring caches
+/// that can hold every key.
 ///
-/// One turnover lasts until as many different keys have been requested as fit into the cache. This
-/// is known as the characteristic time of the cache (H. Che, Y. Tung, Z. Wang, Hierarchical web
-/// caching systems, IEEE JSAC 20(7), 2002).
+/// One turnover is the characteristic time from Che's approximation: the time it takes to request
+/// enough distinct keys to fill the cache (H. Che, Y. Tung, Z. Wang, Hierarchical web caching
+/// systems, IEEE JSAC 20(7), 2002).
 fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Duration {
     let key_count = case.namespaces[index].catalog.count() as f64;
     let keys = KeyMix::for_reads(case, index);
 
-    // `requests_to_fill` is slow, and most locations have the same capacity, so its results are
-    // reused.
+    // Memoize `requests_to_fill`, since it's slow and most locations have the same capacity.
     let mut requests_by_capacity = BTreeMap::new();
     let mut longest_seconds: f64 = 0.0;
     for location in location_indices(case) {
@@ -819,11 +842,10 @@ fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Duration {
     Duration::from_secs_f64(TURNOVERS * longest_seconds)
 }
 
-/// Estimates how many requests it takes to see `entries` different keys, out of `key_count` keys in
-/// all.
+/// Estimates how many requests it takes to see `entries` distinct keys out of `key_count`.
 pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
-    /// The search stops at this share of all keys, because the rarest keys may take extremely long
-    /// to appear.
+    /// Caps the target as a fraction of all keys, since the long tail can take almost forever to
+    /// show up.
     const MAX_KEY_FRACTION: f64 = 0.9;
     const MAX_REQUESTS: f64 = 1e12;
 
@@ -844,8 +866,8 @@ pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f
     }
 }
 
-/// The mean rate at which clients at `location` read from a namespace. The read that begins an
-/// update counts, too. Peaks do not count, because the settling time has none.
+/// Returns a namespace's mean read rate at `location`, including the read half of each update.
+/// Excludes peaks, which never occur during the settling time.
 fn gets_per_second_at(case: &Case, index: NamespaceIx, location: LocationIx) -> f64 {
     case.clients(index)
         .flat_map(|clients| &clients.streams)

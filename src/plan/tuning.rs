@@ -6,109 +6,115 @@ use edgelag_base::Duration;
 
 // Budget
 //
-// `benches/audit/length.py` and `benches/audit/budget.py` measure the CPU time that these lead to.
+// `benches/audit/length.py` and `benches/audit/budget.py` measure the resulting CPU time.
 
-/// The events that a case may take at `effort = 1`: about 20 CPU seconds.
+/// The per-case event budget at `effort = 1`, or about 20 CPU seconds.
 pub(crate) const BUDGET: f64 = 1.5e8;
 
-/// The factor on the budget if rare stalls dominate a queue. Each stall is one observation, and a
-/// tail percentile needs about twenty.
+/// The budget multiplier for cases where rare stalls dominate a queue. Each stall counts as one
+/// observation, and a tail percentile needs about 20.
 pub(crate) const STALL_BUDGET_FACTOR: f64 = 1.5;
 
-/// The part of the budget that the first round takes, so that easy questions finish soon.
+/// The fraction of the budget spent on the first round. Keeping it small lets clear-cut cases
+/// finish quickly.
 pub(crate) const FIRST_ROUND_FRACTION: f64 = 1.0 / 32.0;
 
-/// The limits of the number of trials in the first round.
+/// Bounds on the first round's trial count.
 pub(crate) const MIN_FIRST_TRIALS: u32 = 4;
 pub(crate) const MAX_FIRST_TRIALS: u32 = 10;
 
-/// A trial can cost this many times its prediction. If that could exceed the budget, a pilot
-/// measures the cost before the rest of the first round runs.
+/// The assumed worst-case ratio of a trial's actual cost to its estimate. If such an overrun would
+/// exceed the budget, pilot trials measure the cost before the rest of the first round runs.
 pub(crate) const MAX_UNDERESTIMATE: f64 = 3.0;
 
-/// The fewest trials that give a confidence interval.
+/// The pilot size, which is the minimum needed for a confidence interval.
 pub(crate) const PILOT_TRIALS: u32 = 2;
 
 // Trial length
 //
-// `benches/audit/audit.py` checks verdicts and interval coverage against closed forms, and
-// `tests/it/sizing/short_runs.rs` has the cases that short trials got wrong.
+// `benches/audit/audit.py` checks verdicts and interval coverage against closed-form results.
+// `tests/it/sizing/short_runs.rs` has regression tests for trials that were too short.
 
-/// A trial with fewer operations would spend most of its time on being set up and saved.
+/// The minimum number of operations per trial. Below this, setup and saving dominate the cost.
 pub(crate) const MIN_OPERATIONS: f64 = 15_000.0;
 
-/// The operations of each kind and the random faults that a trial should have, so that trials
-/// resemble one another.
+/// Per-trial targets for each kind of operation and each random fault, which keep the variance
+/// between trials low.
 pub(crate) const TARGET_OPERATIONS: f64 = 20.0;
 pub(crate) const TARGET_FAULTS: f64 = 3.0;
 
-/// The clients of a closed loop all start at once. After this many requests each, that is
-/// negligible.
+/// The number of requests each closed-loop client must send before the clients' synchronized start
+/// stops mattering.
 pub(crate) const MIN_CYCLES: f64 = 100.0;
 
-/// Waiting for those events makes a trial at most this large, unless it is sampled.
+/// The cap on operations when an unsampled trial is lengthened to meet the targets above.
 pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
 
 // Warm-up
 //
-// `benches/audit/length.py` compares default runs with trials eight times as long. See also
-// `warmup_covers_slow_settings` in `tests/it/sizing.rs`.
+// `benches/audit/length.py` compares default runs against trials eight times as long. See also the
+// test in `tests/it/sizing.rs` that checks that slow settings settle before measurement starts.
 
-/// Time after which the lag of replicas has usually reached its long-run distribution.
+/// The typical time for replication lag to reach its steady-state distribution.
 pub(crate) const LAG_SETTLING_TIME: Duration = Duration::from_secs(1);
 
-/// How often a cache of limited capacity must fill before it is in its long-run state. A cache that
-/// fills in 10 s is taken to have settled after `TURNOVERS` × 10 s.
+/// The number of times a bounded cache must turn over to reach steady state. A cache that fills in
+/// 10 s counts as settled after `TURNOVERS` × 10 s.
 pub const TURNOVERS: f64 = 2.0;
 
-/// Caches are full once at most this share of reads is the first read of its key.
+/// A cache counts as warm once its compulsory (first-access) miss rate drops to this level.
 pub(crate) const MAX_COMPULSORY_MISS_RATE: f64 = 1e-6;
 
-/// After this many mean times between events, less than 1% of a start is left.
+/// The number of time constants to wait for the initial transient to decay below 1% (e⁻⁵ ≈ 0.7%).
 pub(crate) const RELAXATION_TIMES: f64 = 5.0;
 
-/// Closer to saturation, settling times explode, and the estimate of the load is too coarse for
-/// them.
+/// A floor on |1 − utilization|. Settling times diverge near saturation, where the load estimate is
+/// too coarse to predict them.
 pub(crate) const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
 
-/// The warm-up covers stalls of up to this many mean service times.
+/// The longest stall that the warm-up accounts for, in mean service times.
 pub(crate) const MAX_STALL_SERVICES: f64 = 1e5;
 
-/// Ten years. Nobody runs a store for longer, so whatever has not settled by then never does.
+/// Caps the settling time at ten years. No store runs longer than that, so anything slower
+/// effectively never settles.
 pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_secs(3_650 * 86_400);
 
 // Sample accuracy
 //
-// Values that are too small bias the results. `benches/audit/sampled_vs_full.py`, and
-// `beside_full.rs` and `long_effects.rs` in `src/sim/tests/it/sampling/`, check for that.
+// Setting these too low biases the results. Check for bias with `benches/audit/sampled_vs_full.py`,
+// and with `beside_full.rs` and `long_effects.rs` in `src/sim/tests/it/sampling/`.
 
-/// Even without caches and lags, operations are in flight for a moment.
+/// The minimum margin around a sampling window. It covers in-flight operations, which exist even
+/// without caching or replication lag.
 pub(crate) const MIN_MARGIN: Duration = Duration::from_secs(1);
 
-/// A key at its `writes_per_key` accepts writes in a rhythm that begins with the traffic. This many
-/// of them are in a margin, and twice as many in a window, which makes the error at most 1%.
+/// The number of rate-limited writes that a margin must span. A key throttled by `writes_per_key`
+/// accepts writes periodically, in phase with the start of traffic. A window spans twice this many,
+/// which keeps the error within 1%.
 pub(crate) const THROTTLED_WRITES_PER_MARGIN: f64 = 25.0;
 
-/// After an incident, at least this many margins are simulated in full. Caches that were refilled
-/// together need some lifetimes to fall out of step.
+/// The minimum time to simulate in full after an incident, in margins. Caches that refilled at the
+/// same time take a few lifetimes to desynchronize.
 pub(crate) const RECOVERY_MARGINS: u64 = 3;
 
-/// If the rate follows the day, no period is longer than two hours, or than one slice.
+/// The maximum sampling period (two hours) when traffic follows a daily curve. A period always
+/// spans at least one slice, even if that is longer.
 pub(crate) const MAX_DAILY_PERIOD: Duration = Duration::from_secs(2 * 3_600);
 
-/// At least this many entries of the widest strata fit into each queue of a cache. With fewer, the
-/// time until an eviction varies too much: with 100, the p99 of staleness was 3.5% too long.
+/// Each eviction queue must fit at least this many entries from the widest stratum. Fewer entries
+/// make eviction times too noisy: a value of 100 overestimated p99 staleness by 3.5%.
 pub(crate) const MIN_ENTRIES_PER_QUEUE: f64 = 200.0;
 
-/// The work of a sampled trial with busy queues. It sends about 50,000 requests through each of
-/// them during an incident, which gives the load to within half a percent.
+/// The operation budget for a sampled trial with busy queues. Each queue sees about 50,000 requests
+/// during an incident, enough to estimate its load to within 0.5%.
 pub(crate) const BUSY_QUEUE_OPERATIONS: f64 = 600_000.0;
 
-/// Whoever hedges by a quantile does not hedge the first 100 reads. With this many operations,
-/// those are 1% of the reads.
+/// The operation budget per client or coordinator that hedges at a latency quantile. Each one
+/// leaves its first 100 reads unhedged, and this budget keeps those to 1% of all reads.
 pub(crate) const OPERATIONS_PER_HEDGER: f64 = 20_000.0;
 
-/// A time in which this many reads are expected passes without one in 2 of 10⁹ cases.
+/// The expected number of reads that thinning must keep in the time it takes to evict an idle
+/// entry. The probability of getting none is e⁻²⁰ ≈ 2 × 10⁻⁹.
 pub(crate) const READS_TO_STAY_CACHED: f64 = 20.0;
 
 // Sample efficiency
@@ -116,45 +122,51 @@ pub(crate) const READS_TO_STAY_CACHED: f64 = 20.0;
 // These trade CPU time against interval width. A poor value shows up as slow or inconclusive
 // runs in `benches/audit/audit.py`.
 
-/// By default, trials with more operations are sampled. This many take some seconds.
+/// The default operation count above which a trial is sampled. A trial this size takes a few
+/// seconds.
 pub const SAMPLED_ABOVE: f64 = 1e7;
 
-/// The default work of a sampled trial. Five such trials give shares within about one point.
+/// The default operation budget for a sampled trial. Five such trials estimate a rate to within
+/// about one percentage point.
 pub const DEFAULT_OPERATIONS: f64 = 1e6;
 
-/// The work of a sampled trial whose duration edgelag has chosen, if it is sampled early.
+/// The operation budget for a sampled trial when the planner chose the duration and
+/// `prefers_sampling` is true.
 pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
 
-/// A shorter window is not worth its few operations unless it saves this factor of the work.
+/// The minimum speedup that justifies a shorter window, which measures fewer operations.
 pub(crate) const MIN_SPEEDUP: f64 = 1.25;
 
-/// With fewer writes that matter in a trial, it pays to give rare ones windows of their own.
+/// Below this many effective writes per trial, it pays to give rare writes dedicated sampling
+/// windows.
 pub(crate) const FEW_WRITES: f64 = 10.0;
 
-/// If most trials have no write that matters, many small ones say more than a few large ones.
+/// Scales down the trial size when most trials would see no relevant write. Many small trials are
+/// then more informative than a few large ones.
 pub(crate) const SCARCE_WRITES_SCALE: f64 = 0.15;
 
-/// Even equally popular items differ, for example in size. So at least this many are drawn.
+/// The minimum number of items to sample. Even equally popular items differ in other ways, such as
+/// size.
 pub(crate) const MIN_STRATA: u32 = 64;
 
-/// The thinned reads of a hot key take this share of the operations of a trial.
+/// The fraction of a trial's operations allotted to one hot key's thinned reads.
 pub(crate) const HOT_KEY_FRACTION: f64 = 1.0 / 200.0;
 
-/// If there are few keys, their thinned reads take this share together. It must be well below the
-/// half that a schedule may take, or none with thinned reads would be affordable.
+/// The fraction of a trial's operations allotted to all thinned reads when there are few keys. This
+/// must stay well below a schedule's 50% budget, or no schedule with thinning would fit.
 pub(crate) const ALL_KEYS_FRACTION: f64 = 0.2;
 
-/// Thinning leaves at least this many reads for each entry of a cache, since its fetch is
-/// simulated anyway.
+/// The minimum number of reads that thinning keeps per cache entry, since the entry's fetch has to
+/// be simulated anyway.
 pub(crate) const MIN_READS_PER_ENTRY: f64 = 2.0;
 
-/// The work of a fetch, as a multiple of that of a hit.
+/// The cost of simulating a fetch, relative to a cache hit.
 pub(crate) const FETCH_COST: f64 = 2.0;
 
-/// The variance of "a read is stale" that all reads of a key share, because they depend on the same
-/// writes. It is at most a quarter.
+/// The assumed covariance of the stale-read indicator between reads of one key, which depend on the
+/// same writes. It can't exceed 0.25.
 pub(crate) const SHARED_VARIANCE: f64 = 0.1;
 
-/// Writes have metrics of their own, however rare they are. Their relative error counts this much
-/// beside that of reads.
+/// The weight of relative error in write metrics, compared to read metrics. Writes have their own
+/// metrics, so even rare ones need to be sampled.
 pub(crate) const WRITE_ERROR_WEIGHT: f64 = 0.1;

@@ -3,12 +3,12 @@
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, ClientGroup, SamplingPlan};
 
-/// The approximate work of one trial, in events. It follows from the scenario alone, so a
-/// budget in this unit gives the same results on any machine.
+/// Estimates one trial's cost in events. The estimate depends only on the scenario, so an event
+/// budget gives the same results on every machine.
 ///
-/// The weights were fitted to CPU times; an event takes about 0.1 µs.
+/// The coefficients were fitted to measured CPU times. One event takes about 0.1 µs.
 pub(crate) fn estimate_events(case: &Case, sample: Option<&SamplingPlan>) -> f64 {
-    /// A message with the work that it causes.
+    /// The cost of sending and handling one message, in events.
     const PER_MESSAGE: f64 = 4.0;
 
     let mut operations = 0.0;
@@ -22,7 +22,7 @@ pub(crate) fn estimate_events(case: &Case, sample: Option<&SamplingPlan>) -> f64
         messages += writes * (2.0 * replicas + namespace.visibility.readers.len() as f64);
     }
 
-    // Most reads of a full trial take a shortcut, unless they need events in time order.
+    // In an unsampled trial, most reads take a fast path unless events must run in time order.
     let per_read = if sample.is_some() || case.needs_time_order() {
         2.0 * PER_MESSAGE
     } else {
@@ -37,12 +37,12 @@ pub(crate) fn estimate_events(case: &Case, sample: Option<&SamplingPlan>) -> f64
         + overhead(case)
 }
 
-/// Converts the events that a trial really handled to the unit of [`estimate_events`].
+/// Converts a trial's actual event count to the cost unit used by [`estimate_events`].
 pub(crate) fn measured_work(case: &Case, events: f64) -> f64 {
-    /// Drawing a key and setting up its state.
+    /// The cost of sampling a key and initializing its state.
     const PER_SAMPLED_KEY: f64 = 20.0;
 
-    // Events take longer in one large queue, and longer still if each needs a weight.
+    // Events cost more in a single global queue, and more still when they carry sampling weights.
     let simulation = match &case.sample {
         Some(_) => 4.0 * events + PER_SAMPLED_KEY * case.simulated_keys() as f64,
         None if case.needs_time_order() => 2.0 * events,
@@ -51,7 +51,8 @@ pub(crate) fn measured_work(case: &Case, events: f64) -> f64 {
     queue_overhead(case, case.sample.as_deref()) * simulation + overhead(case)
 }
 
-/// Sampled queues about double the cost of an event.
+/// Returns the per-event cost multiplier. Simulating queues in a sampled trial roughly doubles the
+/// cost.
 fn queue_overhead(case: &Case, sample: Option<&SamplingPlan>) -> f64 {
     if sample.is_some() && case.has_queues() {
         2.0
@@ -60,15 +61,15 @@ fn queue_overhead(case: &Case, sample: Option<&SamplingPlan>) -> f64 {
     }
 }
 
-/// Returns the work to set up, save, and analyze a trial.
+/// Returns the fixed cost of setting up, saving, and analyzing a trial.
 fn overhead(case: &Case) -> f64 {
-    /// For the counters of one namespace at one location.
+    /// The cost of one namespace's counters at one location.
     const PER_COUNTER_SET: f64 = 4_000.0;
 
     PER_COUNTER_SET * ((case.locations.len() + 1) * case.namespaces.len()) as f64
 }
 
-/// An upper estimate of the fetches that `refresh_every` causes in a trial of `simulated`
+/// Estimates an upper bound on `refresh_every` fetches in a trial that simulates `simulated_ops`
 /// operations.
 fn simulated_polls(case: &Case, simulated_ops: f64) -> f64 {
     let mut polls = 0.0;

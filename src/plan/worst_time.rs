@@ -1,7 +1,7 @@
-//! Finds the time of day at which an incident hurts most.
+//! Finds the worst time of day for an incident.
 //!
-//! Losing one of two West Coast regions is harmless at noon UTC, but overloads the other one in the
-//! local afternoon. A plan has to hold at the second time.
+//! Losing one of two West Coast regions is harmless at noon UTC, but overloads the survivor in the
+//! local afternoon. A capacity plan has to handle the latter.
 
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::case::{Case, Incident, TrafficStream};
@@ -13,25 +13,26 @@ use crate::offered_load::estimate_loads;
 const STEP: Duration = Duration::from_secs(1_800);
 const STEPS_PER_DAY: u32 = 48;
 
-/// How much incidents hurt at some time. The first field matters most.
+/// The severity of incidents at a given time. Comparison is lexicographic, so field order matters.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Default)]
 struct Impact {
-    /// The highest utilization among the machines that get more load.
+    /// The highest utilization of any machine whose load increases.
     utilization: f64,
-    /// Operations per second that start at or next to a fault.
+    /// Operations per second from clients whose location or nearest replica is hit by a fault.
     affected_traffic: f64,
     total_traffic: f64,
 }
 
-/// Returns the worst midpoint for the named incidents, the longest of which lasts for `length`.
+/// Returns the worst time on which to center the named incidents. `length` is the longest
+/// incident's duration.
 ///
-/// Returns `None` if the traffic has no daily curve, or the trial is too short to leave a choice.
+/// Returns `None` if traffic has no daily curve or the trial is too short to move the incidents.
 pub fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<Time> {
     if !case.has_daily_curve() {
         return None;
     }
 
-    // One step on each side leaves room for a baseline and a recovery.
+    // Reserve one step before the incidents for a baseline and one after for recovery.
     let valid_range =
         case.warmup + STEP + length.half()..case.duration.earlier_by(STEP + length.half());
     let (movable_incidents, fixed_incidents): (Vec<Incident>, _) = case
@@ -73,7 +74,7 @@ pub fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<T
     worst_time
 }
 
-/// Removes the named peaks and flash crowds, which are still at provisional times.
+/// Clones the case without the named peaks and flash crowds, whose times are still placeholders.
 fn without_peaks(case: &Case, names: &[&str]) -> Case {
     let is_named = |stream: &TrafficStream| {
         let name = stream
@@ -91,7 +92,8 @@ fn without_peaks(case: &Case, names: &[&str]) -> Case {
 }
 
 impl Impact {
-    /// Rates the `faults`, and any peak, on top of the `ongoing` faults.
+    /// Estimates the impact of adding `faults`, and a peak if `has_peak` is set, on top of the
+    /// `ongoing` faults.
     fn new(mut case: Case, faults: &[&Fault], ongoing: &[&Fault], has_peak: bool) -> Impact {
         let mut impact = Impact::default();
         let fault_locations: Vec<LocationIx> = faults

@@ -1,25 +1,25 @@
-//! The data from which tables and charts are made.
+//! Input data for tables and charts.
 
 use edgelag_experiment::{Comparison, ExperimentResults};
 use edgelag_model::case::{Case, SweepAxis};
 
-/// A result file: its name and its content.
+/// An output file, as `(name, contents)`.
 pub type ResultFile = (String, Vec<u8>);
 
-/// The data of a report.
+/// A borrowed view of a run's results and the scenario details needed to present them.
 #[derive(Clone, Copy, Debug)]
 pub struct Report<'a> {
-    /// The name of the scenario, from its file name.
+    /// The scenario name, derived from the file name.
     pub scenario: &'a str,
-    /// The title; may be empty.
+    /// The scenario title, which may be empty.
     pub title: &'a str,
-    /// The estimates, curves and checks of thresholds.
+    /// Estimates, curves, and threshold checks.
     pub(crate) results: &'a ExperimentResults,
-    /// The differences of the variants, if they are compared.
+    /// The differences between variants, if the run compares them.
     pub comparison: Option<&'a Comparison>,
-    /// All cases of the scenario, also those without results.
+    /// Every case in the scenario, including cases with no results.
     pub(crate) cases: &'a [Case],
-    /// The axes of a sweep; empty without one.
+    /// The sweep axes. Empty if the scenario has no sweep.
     pub(crate) axes: &'a [SweepAxis],
 }
 

@@ -1,4 +1,8 @@
-//! Words the summary of a run, and creates its files: tables, charts and the report page.
+//! Turns simulation results into a text summary, CSV tables, charts, and an HTML report.
+//!
+//! Start with `Bundle`, which pairs a scenario with its results and renders the files in a results
+//! directory. `RunSummary` is the human-readable summary, `Report` holds the data behind the
+//! tables, and `Chart` renders to SVG or PNG.
 
 mod bundle;
 pub mod charts;
@@ -32,10 +36,11 @@ pub use text::numbers::{
 };
 pub use text::shell::{seed_and_trial_flags, shell_quote};
 
-/// The name of the table that `why` writes.
+/// The file name for the table that `why` writes.
 pub const WHY_TABLE: &str = "why.csv";
 
-/// Whether edgelag writes files with this name into a results folder, apart from the manifest.
+/// Returns whether `name` is a file that edgelag writes to a results directory. The manifest
+/// doesn't count.
 pub fn is_result(name: &str) -> bool {
     name == PAGE
         || TABLES.iter().any(|table| table.name == name)
@@ -43,7 +48,7 @@ pub fn is_result(name: &str) -> bool {
         || is_explanation(name)
 }
 
-/// Whether `why` writes a file of this name.
+/// Returns whether `name` is one of the `why` command's output files.
 pub fn is_explanation(name: &str) -> bool {
     let number = name
         .strip_prefix("why-")

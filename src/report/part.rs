@@ -1,17 +1,18 @@
-//! A section of a page besides the summary: an explanation, or the card of a validation.
+//! Report sections other than the summary, such as a stale-read explanation or a validation
+//! scorecard.
 
 use serde::{Deserialize, Serialize};
 
 use crate::charts::Chart;
 use crate::text::grid::{Grid, escape_markdown};
 
-/// A part of a report.
+/// A report section with text, an optional table, and an optional chart.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReportPart {
-    /// Its heading.
+    /// The section heading.
     pub title: String,
-    /// Sentences and other lines of text.
+    /// The body text, one entry per line.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lines: Vec<String>,
     /// A table below the text.
@@ -23,7 +24,8 @@ pub struct ReportPart {
 }
 
 impl ReportPart {
-    /// The part as text: its table has a heading, sentences speak for themselves.
+    /// Renders the section as plain text. The title appears only if there is a table, since prose
+    /// needs no heading.
     pub fn to_text(&self, width: usize) -> String {
         let mut lines = self.lines.clone();
         if let Some(table) = &self.table {
@@ -35,7 +37,7 @@ impl ReportPart {
         lines.join("\n")
     }
 
-    /// The part as Markdown, with its title.
+    /// Renders the title, text, and table as Markdown.
     pub fn to_markdown(&self) -> String {
         let mut text = format!("## {}\n\n", escape_markdown(&self.title));
         for line in &self.lines {

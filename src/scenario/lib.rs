@@ -1,5 +1,15 @@
-//! Parses scenario text into [`Case`](edgelag_model::case::Case)s. A `Case` is always valid, so
-//! later stages need no checks.
+//! Parses and validates TOML scenarios and expands them into [`Case`](edgelag_model::case::Case)s.
+//! Every `Case` it produces is valid, so later stages don't need to check their input.
+//!
+//! The main types are:
+//! - `Scenario`: a loaded scenario and its cases.
+//! - `Setting`: an override for scenario values, such as a `--set` flag.
+//! - `Preset`: a built-in model of a real system.
+//! - `text::Diagnostic`: an error that points into the source text.
+//!
+//! Start reading at the `load` function, which merges presets, parent files, variants, sweeps, and
+//! settings. The `spec` module defines the file format, `resolve` turns it into cases, and `check`
+//! validates them.
 
 mod check;
 mod load;
@@ -25,5 +35,5 @@ pub use schema::schema;
 pub use starter::starter_scenario;
 pub use text::{Files, quoted};
 
-/// The JSON Schema (draft 7) of scenario files, for editor support.
+/// The pregenerated JSON Schema (draft 7) that editors use to validate scenario files.
 pub const SCHEMA: &str = include_str!("../../scenarios/scenario.schema.json");

@@ -1,4 +1,4 @@
-//! Built-in descriptions of real stores, which a namespace selects with `system = "NAME"`.
+//! Built-in models of real systems. A namespace selects one with `system = "NAME"`.
 
 mod marks;
 
@@ -6,24 +6,24 @@ use crate::text::nearest;
 
 pub use marks::Provenance;
 
-/// Precedes the name of a preset in the names of source texts.
+/// Prefix that marks a source name as a preset, as in `preset:etcd`.
 pub(crate) const PRESET_PREFIX: &str = "preset:";
 
-/// A built-in store: the keys of a namespace that do not depend on its workload.
+/// A built-in model of a real system. It supplies a namespace's workload-independent settings.
 #[derive(Clone, Copy, Debug)]
 pub struct Preset {
-    /// Its name, as in `system = "NAME"`.
+    /// The identifier used in `system = "NAME"`.
     pub name: &'static str,
-    /// Its name in summaries, such as `Workers KV`; short enough for a row of a table.
+    /// The display name in summaries, such as `Workers KV`. Must be short enough for a row label.
     pub title: &'static str,
-    /// What it models, in one line.
+    /// A one-line description of the modeled system.
     pub about: &'static str,
-    /// Its TOML text, with sources and dates of its values, and marked assumptions.
+    /// The preset's TOML, which cites dated sources for its values and flags its assumptions.
     pub text: &'static str,
 }
 
-/// The services that place their replicas themselves. Customers can at most give a hint or a
-/// jurisdiction.
+/// Presets whose vendor controls replica placement. Customers can specify at most a location hint
+/// or a jurisdiction.
 pub(crate) const PLACED_BY_VENDOR: [&str; 5] = [
     "d1-replicas",
     "durable-objects",
@@ -32,8 +32,8 @@ pub(crate) const PLACED_BY_VENDOR: [&str; 5] = [
     "workers-kv-instant",
 ];
 
-/// Defines `PRESETS` from names, titles and descriptions. Each text is the file
-/// `presets/NAME.toml`.
+/// Defines `PRESETS` from `name as title: description` entries, embedding `presets/NAME.toml` for
+/// each one.
 macro_rules! presets {
     ($($name:literal as $title:literal: $about:literal,)*) => {
         const PRESETS: &[Preset] = &[
@@ -97,7 +97,7 @@ presets! {
     "cosmos-eventual" as "Cosmos DB eventual":
         "Azure Cosmos DB, eventual: reads go to any replica in the nearest region",
 
-    // Every replica accepts writes.
+    // Leaderless and multi-primary replication.
     "dynamo-quorum" as "Dynamo quorum":
         "Textbook: a Dynamo-style leaderless quorum over three continents, N=3 R=2 W=2",
     "cassandra-local-quorum" as "Cassandra":
@@ -137,18 +137,18 @@ presets! {
         "Apache ZooKeeper with sync() before each read",
 }
 
-/// All presets, in display order.
+/// Returns all presets in display order.
 pub fn presets() -> &'static [Preset] {
     PRESETS
 }
 
-/// Finds a preset by its name.
+/// Looks up a preset by name.
 pub fn preset_named(name: &str) -> Option<&'static Preset> {
     PRESETS.iter().find(|preset| preset.name == name)
 }
 
-/// The help for an unknown preset name. It suggests one with a similar name. If there is none, it
-/// lists a few presets whose description contains a word of `name`.
+/// Builds the help text for an unknown preset name. Suggests a close match if there is one, and
+/// otherwise lists up to five presets that mention a word from `name`.
 pub fn suggest_preset(name: &str) -> String {
     const LIST_HELP: &str = "`edgelag list presets` lists all presets";
     const MAX_RELATED: usize = 5;
@@ -171,11 +171,11 @@ pub fn suggest_preset(name: &str) -> String {
     format!("{LIST_HELP}; related: {}", related.join(", "))
 }
 
-/// The words of an unknown name that are worth searching for, in lower case.
+/// Splits `name` into lowercase search terms.
 fn search_terms(name: &str) -> Vec<String> {
-    /// Shorter words are part of nearly every description.
+    /// Shorter words would match almost every description.
     const MIN_LENGTH: usize = 3;
-    /// Bounds the work for a very long name.
+    /// Caps the search cost for very long names.
     const MAX_WORDS: usize = 8;
 
     name.split(|character: char| !character.is_alphanumeric())

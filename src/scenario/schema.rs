@@ -1,25 +1,26 @@
-//! The JSON Schema of scenario files, generated from the types that parse them.
+//! Derives the JSON Schema for scenario files from the types they deserialize into.
 
 use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
 use crate::spec::file::ScenarioFile;
 
-/// The JSON Schema (draft 7) of scenario files, for editor support.
+/// Generates the JSON Schema (draft 7) that editors use to validate scenario files.
 pub fn schema() -> Value {
     let mut schema = SchemaSettings::draft07()
         .into_generator()
         .into_root_schema_for::<ScenarioFile>()
         .to_value();
 
-    // The loader removes these keys before it reads a `ScenarioFile`, so no type describes them.
+    // Add these keys by hand. The loader strips them before deserializing, so `ScenarioFile` has no
+    // fields for them.
     let properties = &mut schema["properties"];
     properties["extends"] = extends_schema();
     properties["sweep"] = sweep_schema();
     properties["variant"] = variant_schema();
     schema["title"] = "edgelag scenario".into();
 
-    // Required keys may come from the extended scenario, so the schema requires none.
+    // A file can inherit any required key through `extends`, so make every key optional.
     if let Some(definitions) = schema["definitions"].as_object_mut() {
         for definition in definitions.values_mut() {
             make_keys_optional(definition);

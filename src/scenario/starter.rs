@@ -1,12 +1,12 @@
-//! The scenario that `edgelag new` writes: a small workload on a preset.
+//! Generates the starter scenario for `edgelag new`.
 
 use crate::load::load;
 use crate::presets::Preset;
 
-/// A complete scenario of about a dozen lines that runs on a preset.
+/// Returns a complete scenario, about a dozen lines long, that runs a small workload on `preset`.
 ///
 /// # Panics
-/// If the preset is invalid, which no built-in one is.
+/// Panics if `preset` fails to load. All built-in presets are valid.
 pub fn starter_scenario(preset: &Preset) -> String {
     const MANY_KEYS: u64 = 1_000;
     const FEW_KEYS: u64 = 100;
@@ -16,7 +16,8 @@ pub fn starter_scenario(preset: &Preset) -> String {
     let scenario =
         load(preset.name, text.as_bytes(), &[], &no_files).expect("the tests load every preset");
 
-    // Some stores hold less than a megabyte.
+    // Use fewer keys if the data would exceed the store's size limit, which can be under a
+    // megabyte.
     let namespace = &scenario.cases[0].namespaces[0];
     let total_bytes = MANY_KEYS as f64 * namespace.catalog.mean_size();
     match namespace.limits.as_ref().and_then(|limits| limits.data) {

@@ -1,4 +1,4 @@
-//! Explains a stale read of a session by its replay.
+//! Explains a stale read by replaying its session.
 
 use std::io;
 use std::sync::{Arc, OnceLock};
@@ -22,21 +22,20 @@ use edgelag_sim::{Record, TrialError, record_trial_while};
 use crate::scenario::{EXTERNAL_PREFIX, ServedScenario};
 use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 
-/// Fixes are tested only if the replay has at most this many operations. They simulate it about 25
-/// times.
+/// Size limit for testing fixes, which reruns the replay about 25 times.
 const MAX_OPERATIONS_FOR_FIXES: usize = 200_000;
 
-/// What happened to a stale read, and what each fix does to all reads of its session.
+/// A stale read's explanation, plus each candidate fix's effect on all reads in the session.
 #[derive(Debug, Serialize)]
 pub(crate) struct Analysis {
-    /// The number of the read in the log.
+    /// The read's log entry ID.
     id: u64,
     verdict: Option<String>,
     heading: String,
     events: Vec<String>,
     changes: Vec<String>,
     advice: Vec<String>,
-    /// SVG.
+    /// SVG markup.
     diagram: String,
 }
 
@@ -46,7 +45,7 @@ pub(crate) enum AnalysisError {
     Failed(CliError),
 }
 
-/// Runs one analysis at a time on another thread, while the server handles other requests.
+/// Runs analyses one at a time on a background thread, so they don't block other requests.
 pub(crate) struct AnalysisWorker {
     scenario: Arc<ServedScenario>,
     semaphore: Arc<Semaphore>,
@@ -60,14 +59,15 @@ impl AnalysisWorker {
         }
     }
 
-    /// Explains the stale read with this number. The analysis stops if the future is dropped, or
-    /// if the server exceeds its memory.
+    /// Explains the stale read with log entry ID `id`.
+    ///
+    /// Dropping the future or exceeding the server's memory limit cancels the analysis.
     pub(crate) async fn explain(
         &self,
         store: &StoreClient,
         id: u64,
     ) -> Result<Analysis, AnalysisError> {
-        // Recordings are large, so the next one is copied only when the analysis before has ended.
+        // Recordings are large, so wait for the previous analysis to finish before cloning one.
         let permit = Arc::clone(&self.semaphore).acquire_owned().await;
         let read = store
             .stale_read(id)
@@ -80,7 +80,7 @@ impl AnalysisWorker {
             let result = analyze_with_memory_limit(&scenario, read, &|| sender.is_closed());
             drop(permit);
             if let Some(result) = result.transpose() {
-                // A disconnected client needs no response.
+                // Sending fails only if the client has disconnected.
                 let _ = sender.send(result);
             }
         });
@@ -92,16 +92,16 @@ impl AnalysisWorker {
     }
 }
 
-/// Returns `None` if the analysis was abandoned.
+/// Runs `analyze`, failing if the process exceeds its memory limit. Returns `None` if canceled.
 ///
-/// The size of a recording does not bound that of its replay: closed loops are not recorded, but
-/// simulated again.
+/// Even a small recording can produce a large replay, because closed-loop clients are re-simulated
+/// instead of recorded.
 fn analyze_with_memory_limit(
     scenario: &ServedScenario,
     read: StaleRead,
     is_canceled: &(dyn Fn() -> bool + Sync),
 ) -> Result<Option<Analysis>, AnalysisError> {
-    // The rejection is kept, because stopping frees the memory that has caused it.
+    // Latch the error. Aborting the analysis frees its memory, so a later check would pass.
     let memory_error = OnceLock::new();
     let should_continue = || {
         if let Err(error) = MemoryLimit(scenario.max_memory).check() {
@@ -117,7 +117,8 @@ fn analyze_with_memory_limit(
     }
 }
 
-/// Returns `None` if the analysis is no longer wanted.
+/// Replays the session to explain `read` and test fixes. Returns `None` if `should_continue`
+/// cancels the analysis.
 fn analyze(
     scenario: &ServedScenario,
     read: StaleRead,
@@ -139,7 +140,8 @@ fn analyze(
         return Ok(None);
     }
 
-    // Operations from outside begin at different times. In the replay, their clients have traces.
+    // External operations have unique start times. The replay turns their client groups into
+    // trace-driven ones, so identify those groups by name.
     let is_target_read = |record: &Record| {
         let group = &case.client_groups[record.client.client_group];
         record.started_at == entry.begun && group.name.starts_with(EXTERNAL_PREFIX)
@@ -162,7 +164,7 @@ fn analyze(
         trial: 0,
     };
     let mut explanation = Explanation::new(&trial_context, &history, selected_read);
-    // The trace has another name for the key.
+    // Show the client's original key instead of its alias in the trace.
     explanation.facts.key_name = entry.key;
     let example = Example::StaleRead(Box::new(explanation));
 
@@ -210,7 +212,8 @@ fn analyze(
     }))
 }
 
-/// What an application can do about the caches of a service; empty for other namespaces.
+/// Suggests application-level workarounds for stale caches. Returns an empty list unless the
+/// namespace is a managed service with edge caches.
 fn advice(namespace: &Namespace, cause: Option<Cause>) -> Vec<String> {
     if namespace.adjustable().is_none() || namespace.edge.is_none() {
         return Vec::new();

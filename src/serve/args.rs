@@ -1,4 +1,4 @@
-//! Arguments of `edgelag serve`.
+//! Command-line arguments for `edgelag serve`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -43,7 +43,7 @@ pub struct ServeArgs {
 }
 
 impl ServeArgs {
-    /// The end of the help text.
+    /// Usage examples appended to the `--help` output.
     pub const EXAMPLES: &str = "Examples:
   edgelag serve preset:workers-kv --port-per-location      a port for each location, and a workerd \
         configuration

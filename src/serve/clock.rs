@@ -1,4 +1,4 @@
-//! The clock of a session: relates simulated to real time.
+//! Maps wall-clock time to a session's simulated time.
 
 #![expect(
     clippy::disallowed_methods,
@@ -10,12 +10,12 @@ use std::time::{Duration as StdDuration, Instant, SystemTime, UNIX_EPOCH};
 
 use edgelag_base::{Duration, Time};
 
-/// How simulated time passes.
+/// Controls how simulated time advances.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) enum ClockMode {
-    /// Only with operations and on request.
+    /// Time advances only during operations or on explicit request.
     Manual,
-    /// This many times as fast as real time.
+    /// Time advances at this multiple of wall-clock speed.
     Scaled(f64),
 }
 
@@ -39,16 +39,16 @@ impl FromStr for ClockMode {
     }
 }
 
-/// The clock of a session.
+/// Paces a session's simulation against wall-clock time.
 #[derive(Debug)]
 pub(crate) struct Clock {
     mode: ClockMode,
-    /// A simulated time, and when it was reached.
+    /// A simulated time and the wall-clock instant it corresponds to.
     anchor: (Time, Instant),
 }
 
 impl Clock {
-    /// Starts at time zero.
+    /// Creates a clock starting at simulated time zero.
     pub(crate) fn new(mode: ClockMode) -> Clock {
         Clock {
             mode,
@@ -60,18 +60,18 @@ impl Clock {
         self.mode
     }
 
-    /// Changes the pace from now on.
+    /// Switches to `mode`, continuing from simulated time `now`.
     pub(crate) fn set_mode(&mut self, mode: ClockMode, now: Time) {
         self.anchor = (now, Instant::now());
         self.mode = mode;
     }
 
-    /// Skips ahead to a simulated time.
+    /// Jumps forward to the given simulated time.
     pub(crate) fn skip_to(&mut self, time: Time) {
         self.anchor = (time, Instant::now());
     }
 
-    /// The simulated time that real time has reached; `None` if the clock is manual.
+    /// Converts the current wall-clock time to simulated time. Returns `None` in manual mode.
     pub(crate) fn now(&self) -> Option<Time> {
         let ClockMode::Scaled(factor) = self.mode else {
             return None;
@@ -83,7 +83,7 @@ impl Clock {
         )
     }
 
-    /// Real time until a simulated time; `None` if the clock is manual.
+    /// Returns the wall-clock delay until simulated `time`, or `None` in manual mode.
     pub(crate) fn until(&self, time: Time) -> Option<StdDuration> {
         let ClockMode::Scaled(factor) = self.mode else {
             return None;
@@ -93,7 +93,7 @@ impl Clock {
     }
 }
 
-/// The real time in seconds since 1970.
+/// Returns the wall-clock time in seconds since the Unix epoch.
 pub(crate) fn unix_seconds() -> u64 {
     SystemTime::now()
         .duration_since(UNIX_EPOCH)

@@ -1,4 +1,4 @@
-//! Accepts connections, and passes each request to the protocol that its path belongs to.
+//! Accepts HTTP connections and routes requests by path.
 
 use std::convert::Infallible;
 use std::future::{Future, poll_fn};
@@ -26,23 +26,23 @@ use crate::http::response::{Response, error_response};
 use crate::http::server::Server;
 use crate::workers_kv::{binding, rest_api};
 
-/// Maximum number of open connections. Further ones wait.
+/// New clients wait once this many connections are open.
 const MAX_CONNECTIONS: u64 = 16_384;
-/// How long a connection may take to send the rest of a response before it is closed.
+/// Grace period for a closing connection to finish sending its response.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
-/// A connection is closed after this time without a complete head of a request, or if the client
-/// does not read a response.
+/// How long a client can go without sending complete request headers, or leave a response unread,
+/// before the server disconnects it.
 const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
-/// While a client waits for a connection, an idle one is closed after each such interval.
+/// How often to try evicting an idle connection while a new client waits for a slot.
 const EVICTION_INTERVAL: Duration = Duration::from_millis(1);
-/// Maximum size of the head of a request, in bytes.
+/// Size limit for the request line and headers combined.
 const MAX_HEAD_BYTES: usize = 64 << 10;
 
-/// The open connections of all ports.
+/// Limits the number of open connections across all ports.
 #[derive(Debug)]
 pub(crate) struct Connections {
     slots: Arc<Semaphore>,
-    /// Asks a connection to close if it is idle, the oldest first.
+    /// Wakes connections, oldest first, so they can close if idle.
     eviction: Notify,
 }
 
@@ -54,7 +54,7 @@ impl Connections {
         }
     }
 
-    /// Waits until another connection can be opened.
+    /// Acquires a connection slot, evicting idle connections until one frees up.
     async fn reserve(&self) -> Option<OwnedSemaphorePermit> {
         let mut acquire = pin!(Arc::clone(&self.slots).acquire_owned());
         loop {
@@ -66,21 +66,22 @@ impl Connections {
     }
 }
 
-/// The number of connections that may be open at the same time. Raises the limit of the system if
-/// possible; it is often 1,024 files for each process.
+/// Returns how many concurrent connections to allow under the file descriptor limit.
+///
+/// The soft limit is often only 1,024 per process, so this function tries to raise it first.
 #[cfg(unix)]
 fn max_connections(ports: usize) -> usize {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-    /// Files that the process opens besides connections and ports.
+    /// File descriptors set aside for anything other than connections and listeners.
     const RESERVED_FDS: u64 = 128;
-    // Each port also holds the connection that waits for a slot.
+    // Each port needs two descriptors: the listener and one connection waiting for a slot.
     let overhead = RESERVED_FDS + 2 * ports as u64;
 
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let target = (MAX_CONNECTIONS + overhead).min(maximum.unwrap_or(u64::MAX));
     if current.is_some_and(|current| current < target) {
-        // If this fails, the present limit applies.
+        // Best effort: on failure, the existing limit stays in effect.
         let _ = setrlimit(
             Resource::Nofile,
             Rlimit {
@@ -99,7 +100,7 @@ fn max_connections(_ports: usize) -> usize {
     MAX_CONNECTIONS as usize
 }
 
-/// Accepts connections at a port.
+/// Runs the accept loop for one port, spawning a task per connection.
 pub(crate) async fn accept(
     listener: TcpListener,
     location: Option<LocationIx>,
@@ -108,7 +109,7 @@ pub(crate) async fn accept(
 ) {
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            // The process has too many open files, or the client has gone.
+            // Either the process is out of file descriptors or the client disconnected.
             sleep(Duration::from_millis(10)).await;
             continue;
         };
@@ -125,19 +126,21 @@ pub(crate) async fn accept(
     }
 }
 
-/// Answers the requests of a connection until it is closed or idle. If the client closes it, hyper
-/// drops the future of the request in progress, which abandons the work for it.
+/// Serves requests until the connection closes or goes idle.
+///
+/// If the client disconnects, hyper drops the in-flight request's future, which cancels its work.
 async fn serve_connection(
     stream: TcpStream,
     location: Option<LocationIx>,
     server: &Server,
     connections: &Connections,
 ) {
-    // Otherwise the end of a long response could wait for an acknowledgment. The response is
-    // complete even without it.
+    // Disable Nagle's algorithm, which can delay the tail of a long response until an ACK arrives.
+    // A failure here only costs latency.
     let _ = stream.set_nodelay(true);
 
-    // Counts the beginning and the end of each request, so it is odd while a response is computed.
+    // Each request increments this counter on entry and exit, so an odd value means a handler is
+    // running.
     let activity = AtomicU32::new(0);
     let service = service_fn(async |request| {
         activity.fetch_add(1, Ordering::Relaxed);
@@ -156,7 +159,7 @@ async fn serve_connection(
     loop {
         let before = activity.load(Ordering::Relaxed);
         let mut eviction = pin!(connections.eviction.notified());
-        // A connection that ends with an error has no client to report it to.
+        // Ignore connection errors, since there's no client left to notify.
         let close_or_eviction = poll_fn(|context| match connection.as_mut().poll(context) {
             Poll::Ready(_) => Poll::Ready(true),
             Poll::Pending => eviction.as_mut().poll(context).map(|()| false),
@@ -187,7 +190,7 @@ async fn respond(
         Err(rejection) => error_response(&rejection),
     };
 
-    // A browser must not run a value as a page of this server.
+    // Prevent MIME sniffing, so a browser never runs a stored value as a page from this origin.
     let headers = response.headers_mut();
     headers
         .entry(CONTENT_TYPE)
@@ -196,7 +199,7 @@ async fn respond(
     response
 }
 
-/// Handles a request by the protocol that its path belongs to.
+/// Dispatches a request by path to the control API, the REST API, or the Workers binding.
 async fn route(
     server: &Server,
     request: Request<Incoming>,

@@ -1,4 +1,5 @@
-//! The paths below `/edgelag/`: the clock, the log, and explanations of stale reads.
+//! The control API under `/edgelag/`, which exposes the clock, the log, and stale read
+//! explanations.
 
 use std::net::SocketAddr;
 
@@ -15,10 +16,10 @@ use crate::http::response::{Response, json};
 use crate::http::server::{Server, session_name};
 use crate::store::{ClockState, LogEntry};
 
-/// The longest time that a request can ask for, in seconds. The duration is usually much closer.
+/// Upper bound on a single clock advance. The session duration is usually a much tighter limit.
 const MAX_ADVANCE_SECS: f64 = 1e9;
 
-/// Handles a request to the session itself.
+/// Handles a control API request.
 pub(crate) async fn respond<B>(
     server: &Server,
     request: &Request<B>,
@@ -69,7 +70,7 @@ pub(crate) async fn respond<B>(
     }
 }
 
-/// Prints a stale read, with the link to its explanation on the server at `address`.
+/// Prints a stale read and the URL of its explanation on the server at `address`.
 pub(crate) fn print_stale_read(address: SocketAddr, read: &LogEntry) {
     let mut query = form_urlencoded::Serializer::new(String::new());
     query.append_pair("id", &read.id.to_string());

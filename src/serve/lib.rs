@@ -1,15 +1,19 @@
-//! `edgelag serve`: the simulated store behind the protocol of Workers KV.
+//! Implements `edgelag serve`, which exposes the simulated store over the Workers KV protocol so
+//! that real applications can be tested against it.
 //!
 //! ```text
 //!  Workers, wrangler, tests
 //!        │ HTTP
 //!        ▼
-//!  connections ► workers_kv, control     paths, limits of Workers KV; `http` has what they share
+//!  connections ► workers_kv, control     routes and Workers KV limits (shared helpers in `http`)
 //!        │ StoreClient
 //!        ▼
-//!  store                                 for each session, the only thread that uses its
+//!  store                                 one thread per session, which owns that session's
 //!                                        simulation, clock and values
 //! ```
+//!
+//! Start reading at `serve`. It loads a `ServedScenario` from `ServeArgs` and builds the `Server`
+//! state that all connections share. Request handlers talk to a session through a `StoreClient`.
 
 mod analysis;
 mod args;
@@ -39,22 +43,22 @@ use scenario::ServedScenario;
 use store::{Log, Sessions};
 use workers_kv::workerd_config;
 
-/// How often the server checks whether it should end.
+/// How often the server polls for a signal or a simulation failure.
 const SHUTDOWN_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// An open port.
+/// A listening TCP port.
 struct Port {
     listener: TcpListener,
     address: SocketAddr,
-    /// Where its requests enter, unless they name a location.
+    /// Default location for requests that don't specify one.
     location: Option<LocationIx>,
 }
 
-/// Serves until a signal arrives or the simulation fails.
+/// Runs the server until it receives a signal or the simulation fails.
 ///
 /// # Errors
-/// The scenario is invalid or cannot be served, a port or the log cannot be opened, or the
-/// simulation fails.
+/// Returns an error if the scenario is invalid or unsupported, a port or the log file can't be
+/// opened, or the simulation fails.
 pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
     let scenario = Arc::new(ServedScenario::load(args)?);
     let log_file = args.force.claim_if_given(args.log.as_deref())?;
@@ -65,7 +69,8 @@ pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
         control::print_stale_read(address, read);
     })?;
 
-    // Not earlier: a log that is a pipe waits for its reader, and a signal must end that wait.
+    // Install signal handlers only after opening the log. Opening a pipe blocks until it has a
+    // reader, and a signal must still be able to interrupt that.
     let signals = Signals::listen()?;
     let sessions = Sessions::new(Arc::clone(&scenario), args.clock, log)?;
     announce(&scenario, &ports)?;
@@ -105,13 +110,14 @@ fn run_server(ports: Vec<Port>, server: &Arc<Server>, signals: &Signals) -> io::
         Ok(())
     });
 
-    // Analyses in progress have nobody to report to.
+    // Don't wait for in-flight analyses, since no client will receive their results.
     runtime.shutdown_background();
     result
 }
 
-/// Opens the port of `--address`, and then those of the locations: the following ones, or any free
-/// ones if the first is 0.
+/// Binds `--address`, then one port per client location if `--port-per-location` is set.
+///
+/// Location ports count up from the base port. If the base port is 0, they are all ephemeral.
 fn open_ports(args: &ServeArgs, scenario: &ServedScenario) -> Result<Vec<Port>, CliError> {
     let mut address = args.address;
     let mut ports = vec![open_port(address, None)?];
@@ -143,7 +149,7 @@ fn open_port(address: SocketAddr, location: Option<LocationIx>) -> Result<Port, 
     })
 }
 
-/// Prints the address. With a port for each location, the output is a configuration for workerd.
+/// Prints the listening address. With per-location ports, the output doubles as a workerd config.
 fn announce(scenario: &ServedScenario, ports: &[Port]) -> Result<(), CliError> {
     let address = ports[0].address;
     if !address.ip().is_loopback() {

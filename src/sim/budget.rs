@@ -1,10 +1,11 @@
-//! Bounds the work of a trial that its scenario does not reveal beforehand: timers that repeat until
-//! something happens, and clients in closed loops.
+//! Stops runaway trials by capping the work that can't be predicted from the scenario: repeating
+//! timers and closed-loop clients.
 //!
-//! The budget only counts, so it changes no result. Each world has one of its own, and the event
-//! loop checks it after each batch of events. The limits hold for the whole trial: if several worlds
-//! share its work, their budgets are added and checked again, so the outcome does not depend on the
-//! number of threads.
+//! A budget only counts work, so it never changes results. Each world has its own, which the event
+//! loop checks after every event batch. Limits apply per trial, so when a trial is split across
+//! worlds, their budgets are merged and checked again. This keeps the outcome independent of the
+//! thread count: two worlds with 600 operations each exceed a limit of 1,000, just as one world
+//! with 1,200 would.
 
 use std::collections::BTreeMap;
 
@@ -16,21 +17,21 @@ use edgelag_model::replication::{PolicyKind, Timer};
 use crate::trial::Trial;
 use crate::trial_error::{ExceededLimit, TrialError};
 
-/// A timer that starts itself again, any number of times.
+/// A timer that can re-arm itself indefinitely.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum RepeatingTimer {
     HintDelivery,
-    /// Gossip and anti-entropy.
+    /// A gossip or anti-entropy round.
     Contact,
     LocalRefresh,
     EdgeRefresh,
     UpperRefresh,
-    /// A replica without data searches for a source to copy.
+    /// A replica that lost its data looks for a peer to copy from.
     Rebuild,
 }
 
 impl RepeatingTimer {
-    /// `None` for a timer of a policy that fires once for each request.
+    /// Classifies a replication policy timer. Returns `None` for one-shot, per-request timers.
     pub(crate) fn from_policy_timer(timer: Timer) -> Option<RepeatingTimer> {
         match timer {
             Timer::HandOff(_) => Some(RepeatingTimer::HintDelivery),
@@ -47,7 +48,8 @@ impl RepeatingTimer {
         }
     }
 
-    /// The key that sets the interval, within the table of the namespace; `None` if it is fixed.
+    /// Returns the scenario key that sets this timer's interval, relative to the namespace table,
+    /// or `None` if the interval is hard-coded.
     fn interval_key(self, namespace: &Namespace) -> Option<&'static str> {
         match self {
             RepeatingTimer::HintDelivery => Some("replication.quorum.hints.retry"),
@@ -74,7 +76,7 @@ impl RepeatingTimer {
     }
 }
 
-/// What a world has spent, or all worlds of a trial together.
+/// Work counters for one world, or for a whole trial after merging.
 #[derive(Debug, Default)]
 pub(crate) struct Budget {
     timers: u64,
@@ -92,12 +94,12 @@ impl Budget {
         self.closed_loop_operations += 1;
     }
 
-    /// Adds what another world has spent on its part of the same trial.
+    /// Merges in the counts from another world in the same trial.
     pub(crate) fn merge(&mut self, other: &Budget) {
         for (&(namespace, timer), &count) in &other.by_timer {
             let total = self.by_timer.entry((namespace, timer)).or_default();
             if timer == RepeatingTimer::Rebuild {
-                // Each world simulates all faults, and so the same rebuilds.
+                // Every world simulates every fault, so summing would double-count rebuilds.
                 *total = count.max(*total);
             } else {
                 *total += count;
@@ -108,7 +110,7 @@ impl Budget {
         self.closed_loop_operations += other.closed_loop_operations;
     }
 
-    /// Returns an error if more was spent than the limits of the trial allow.
+    /// Returns an error if the trial has exceeded its limit on closed-loop operations or timers.
     pub(crate) fn check(&self, trial: &Trial, now: Time) -> Result<(), TrialError> {
         let max_operations = trial.case.limits.operations;
         if self.closed_loop_operations > max_operations {

@@ -1,5 +1,5 @@
-//! Streams of changes: a write that commits in one namespace is then written to those that have it
-//! as their source.
+//! Models change data capture (CDC): each committed write is forwarded to the namespaces that use
+//! its namespace as their source.
 
 use rustc_hash::FxHashMap;
 
@@ -16,36 +16,37 @@ use crate::priority;
 use crate::requests::Request;
 use crate::trial::streams::StreamLabel;
 
-/// Time after which a change that could not be written is sent again.
+/// Delay before retrying a change whose write failed.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// A committed write on its way to another namespace.
+/// A committed write in flight to a downstream namespace.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Change {
     pub(crate) request: Request,
     pub(crate) version: Version,
 }
 
-/// The changes on their way to all namespaces.
+/// The state of every change stream in a world.
 #[derive(Default)]
 pub(crate) struct ChangeStreams {
     in_flight: IdSlab<ChangeId, Change>,
-    /// The last change of each key to each namespace.
+    /// High-water marks per destination namespace and key.
     high_water_marks: FxHashMap<(NamespaceIx, KeyId), HighWaterMark>,
-    /// The random lag of the ordered stream into each namespace.
+    /// The random lag process for each ordered stream, keyed by destination namespace.
     lags: FxHashMap<NamespaceIx, (Lag, LagCycles)>,
 }
 
-/// The maxima over all changes of a key so far.
+/// The highest version and latest send time among a key's changes so far.
 #[derive(Clone, Copy, Debug)]
 struct HighWaterMark {
     version: Version,
-    /// When the last one is sent. An ordered stream does not send later changes earlier.
+    /// The latest send time. An ordered stream holds the key's subsequent changes until at least
+    /// this time.
     due: Time,
 }
 
 impl ChangeStreams {
-    /// Records a change of a key, and returns the maxima that include it.
+    /// Records a change and returns the key's updated high-water mark.
     fn record(
         &mut self,
         to: NamespaceIx,
@@ -62,14 +63,14 @@ impl ChangeStreams {
         *mark
     }
 
-    /// Whether the stream has had no newer change of the same key.
+    /// Returns `true` if the stream hasn't seen a newer version of this change's key.
     fn is_newest(&self, id: ChangeId) -> bool {
         let Change { request, version } = self.in_flight[id];
         let mark = self.high_water_marks.get(&(request.namespace, request.key));
         mark.is_some_and(|mark| mark.version == version)
     }
 
-    /// Sends a write that has committed in a namespace to those that have it as their source.
+    /// Schedules a committed write for delivery to each downstream namespace.
     pub(crate) fn send(&mut self, context: &mut Context, groups: &[ReplicaGroup], commit: &Commit) {
         let Commit {
             namespace: source,
@@ -105,7 +106,8 @@ impl ChangeStreams {
         }
     }
 
-    /// The lag of a change that enters an ordered stream at `at`. These times must not decrease.
+    /// Samples the lag for a change that enters an ordered stream at time `at`. For a given stream,
+    /// `at` must never decrease between calls.
     fn ordered_lag(
         &mut self,
         to: &ReplicaGroup,
@@ -130,8 +132,8 @@ impl ChangeStreams {
         self.in_flight[id]
     }
 
-    /// A change has been written. If that has failed, it is sent again later, unless the stream has
-    /// a newer change of the key by then.
+    /// Handles the result of writing a change downstream. Schedules a retry on failure, unless a
+    /// newer change has superseded this one or traffic has ended.
     pub(crate) fn complete(&mut self, context: &mut Context, id: ChangeId, result: ReadResponse) {
         let should_retry = result.failure.is_some()
             && self.is_newest(id)
@@ -147,7 +149,7 @@ impl ChangeStreams {
     }
 }
 
-/// The random stream of the change that brings a write to a replica group.
+/// Derives the RNG stream for the change that forwards `write` to replica group `to`.
 pub(crate) fn change_rng_stream(to: &ReplicaGroup, write: RngStream) -> RngStream {
     to.stream.substream(write.bits())
 }

@@ -1,5 +1,5 @@
-//! State that all subsystems use: the trial, the clock with its pending events, the active faults,
-//! the trace, and the number of events.
+//! Bundles the state that every subsystem needs: the trial, clock, event queue, active faults,
+//! tracer, and event count.
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 
@@ -11,24 +11,24 @@ use crate::message::{Endpoints, MessageTag};
 use crate::trace::{Payload, StepKind, TraceStep, Tracer};
 use crate::trial::{OpScope, Trial};
 
-/// The shared state of a trial.
+/// State shared by all subsystems in a world.
 pub(crate) struct Context<'a> {
     pub(crate) trial: &'a Trial<'a>,
-    /// Which operations of the trial this world simulates.
+    /// The subset of the trial's operations that this world simulates.
     pub(crate) scope: OpScope,
     pub(crate) pending: EventQueue<Event>,
-    /// `None` if the case has no faults.
+    /// Fault state, or `None` if the case has no faults.
     pub(crate) faults: Option<Box<Faults<'a>>>,
-    /// Records everything that happens to one key; `None` if no key is traced.
+    /// The tracer for a single key, or `None` if tracing is off.
     pub(crate) tracer: Option<Box<Tracer>>,
-    /// The sum over all operations of a hash of random stream, finish time and returned version.
-    /// Equal fingerprints mean equal responses.
+    /// An order-independent checksum for verifying that two runs produced the same responses. It
+    /// sums a hash of each operation's RNG stream, finish time, and returned version.
     pub(crate) fingerprint: u64,
-    /// Number of events so far.
+    /// Number of events counted as work so far.
     pub(crate) events: u64,
     pub(crate) budget: Budget,
-    /// The last instant at which an event with the priority of reads was handled. Writes come first
-    /// within an instant, so one that is handled at this time comes out of order.
+    /// The last time the event loop handled a read-priority event. Writes precede reads within an
+    /// instant, so any further write at this timestamp is out of order.
     pub(crate) reads_started_at: Time,
 }
 
@@ -52,7 +52,7 @@ impl<'a> Context<'a> {
         self.pending.now()
     }
 
-    /// The faults, if any is active now.
+    /// Returns the fault state, or `None` if no fault is currently active.
     #[inline]
     pub(crate) fn active_faults(&self) -> Option<&Faults<'a>> {
         self.faults
@@ -60,16 +60,17 @@ impl<'a> Context<'a> {
             .filter(|faults| !faults.active.is_empty())
     }
 
-    /// Schedules an event at a time.
+    /// Schedules `event` at an absolute time.
     #[inline(always)]
     pub(crate) fn schedule_at(&mut self, at: Time, priority: Priority, event: impl Into<Event>) {
-        // Counted here, where the kind of event is known at compile time.
+        // Count when scheduling, where inlining makes the event variant a compile-time constant.
         let event = event.into();
         self.events += u64::from(event.is_counted());
         self.pending.schedule_at(at, priority, event);
     }
 
-    /// Like [`Context::at`], but `rank` decides the order within the instant.
+    /// Schedules `event` like `schedule_at`, using `rank` to break ties between simultaneous
+    /// events.
     #[inline(always)]
     pub(crate) fn schedule_ranked(
         &mut self,
@@ -83,7 +84,7 @@ impl<'a> Context<'a> {
         self.pending.schedule_ranked(at, priority, rank, event);
     }
 
-    /// Schedules an event `delay` from now.
+    /// Schedules `event` to fire after `delay`.
     #[inline(always)]
     pub(crate) fn schedule_after(
         &mut self,
@@ -94,13 +95,14 @@ impl<'a> Context<'a> {
         self.schedule_at(self.now() + delay, priority, event);
     }
 
-    /// For how many events of the full traffic an event of a key counts that happens now.
+    /// Returns the current sampling weight for `key`: how many full-traffic events one simulated
+    /// event represents.
     #[inline]
     pub(crate) fn weight_now(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         self.trial.weight(namespace, key, self.now())
     }
 
-    /// Adds the response to an operation to the fingerprint.
+    /// Folds an operation's response into the fingerprint.
     #[inline]
     pub(crate) fn fingerprint_response(
         &mut self,
@@ -110,11 +112,11 @@ impl<'a> Context<'a> {
     ) {
         let label = at.label() ^ u64::from(version.number()).rotate_right(20);
         let hash = rng_stream.substream(label).bits();
-        // A sum does not depend on the order in which an execution finds the responses.
+        // Addition commutes, so the fingerprint doesn't depend on execution order.
         self.fingerprint = self.fingerprint.wrapping_add(hash);
     }
 
-    /// Records a step of a key if the key is traced. Calls `what` only in this case.
+    /// Records a trace step for `key`. Calls `make_step` only if the key is being traced.
     #[inline]
     pub(crate) fn record_step(
         &mut self,
@@ -132,7 +134,7 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Like [`Context::note`], for a step of a request that may be a probe.
+    /// Records a trace step for a request, unless the request is a probe.
     #[inline]
     pub(crate) fn record_request_step(
         &mut self,
@@ -144,7 +146,7 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Records a step that concerns all keys of a namespace, if one of them is traced.
+    /// Records a namespace-wide trace step if the traced key belongs to `namespace`.
     pub(crate) fn record_namespace_step(&mut self, namespace: NamespaceIx, kind: StepKind) {
         if let Some(tracer) = &mut self.tracer
             && tracer.traces_namespace(namespace)
@@ -156,8 +158,8 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Records that a message is sent. Without a delay, sender and receiver share a location and no
-    /// message is needed.
+    /// Records a message send in the trace. A `delay` of `None` means the sender and receiver are
+    /// colocated, so there is no message to record.
     #[inline]
     pub(crate) fn record_sent(
         &mut self,
@@ -180,7 +182,7 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Records that a fault drops a message.
+    /// Records in the trace that a fault dropped a message.
     #[cold]
     pub(crate) fn record_lost(&mut self, tag: MessageTag, Endpoints { from, to }: Endpoints) {
         self.record_request_step(tag, || StepKind::Lost {

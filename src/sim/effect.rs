@@ -1,7 +1,7 @@
-//! Effects: how one subsystem hands something to another.
+//! Lets subsystems communicate without mutating each other's state.
 //!
-//! A subsystem changes only its own state. For everything else it emits an effect, which the world
-//! routes at the same simulated instant, once the subsystem has returned.
+//! A subsystem that needs something from another emits an effect, which acts as a deferred call.
+//! Once the subsystem returns, the world dispatches the effect at the same simulated instant.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_model::cache::ReadResponse;
@@ -12,65 +12,65 @@ use crate::oracle::ResponseSource;
 use crate::request_record::{HistoryIx, WriteTags};
 use crate::requests::{CommittedWrite, Probe, Request, StartedWrite};
 
-/// Something for the world to route.
+/// A message between subsystems, dispatched by the world.
 #[derive(Debug)]
 pub(crate) enum Effect {
-    // Requests, on their way to the replicas.
+    // Requests heading toward the replicas.
     ReadCache(OpId),
     ReadReplicas(ReplicaRead),
     Write(OpId),
     Probe(Probe),
 
-    // Responses, on their way back.
+    // Responses heading back to the requester.
     FromReplicas(Requester, ReadResponse),
-    /// A replica attaches its position in the log to its response, for a session token.
+    /// A replica piggybacks its log position on a response, for use in a session token.
     AttachPosition(OpId, LogPosition),
-    /// A location has the result of an operation.
+    /// An operation's result is ready at the serving location.
     Respond(OpId, ReadResponse, ResponseSource),
-    /// A probe has returned a version, or has failed.
+    /// A probe finished with the given version, or `None` if it failed.
     Probed(Probe, Option<Version>),
 
-    // Work that a subsystem resumes after the consequences of its earlier effects.
-    /// A cache serves a hit, after sending the refresh that it triggered.
+    // Continuations, which run after the subsystem's earlier effects are fully processed.
+    /// A cache serves a hit after sending the refresh that the hit triggered.
     ServeHit(CacheId, Waiter, ReadResponse, ResponseSource),
-    /// A cache passes the result of its fetch on to a fetch of the cache in front.
+    /// A cache relays its fetch result to a waiting fetch from the tier in front of it.
     Relay(CacheId, FetchId, ReadResponse),
-    /// A flow requests the next key of its current step.
+    /// A flow requests the next key in its current step.
     RequestKey(FlowId, u16),
 
-    // News for whoever keeps track.
-    /// An entry has to make room for another, possibly of another namespace.
+    // Notifications.
+    /// An entry was evicted to make room for another, possibly from a different namespace.
     Evicted(CacheId, KeyId),
-    /// A cache may decide differently about a key from now on.
+    /// A cache entry changed in a way that may affect future lookups.
     EntryChanged(CacheId, KeyId),
     FetchDelivered(FetchDelivery),
-    /// A coordinator has given a write its version.
+    /// A coordinator assigned a version to a write.
     Issued(NamespaceIx, StartedWrite, Option<Box<WriteTags>>),
     Applied(NamespaceIx, AppliedVersion),
     Committed(Commit),
 }
 
-/// A read that no cache has served.
+/// A read that missed or bypassed the caches.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReplicaRead {
     pub(crate) requester: Requester,
     pub(crate) request: Request,
-    /// The location that counts it, or `None` if it is not measured.
+    /// The location whose metrics include this read, or `None` if the read isn't measured.
     pub(crate) measured_at: Option<LocationIx>,
-    /// The client read whose session token applies, if it has one.
+    /// The client read that supplies the session token, if any.
     pub(crate) on_behalf_of: Option<OpId>,
-    /// Where it goes instead of to the replicas that the policy would choose.
+    /// The target of a strong read, which overrides the policy's replica selection.
     pub(crate) strong: Option<StrongRead>,
 }
 
-/// The version that a fetch has delivered to the requests that waited for it. Until then, nobody knew
-/// whether they would be stale.
+/// The version that a cache fetch delivered to its waiters. Their staleness is unknown until the
+/// fetch completes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FetchDelivery {
     pub(crate) cache: CacheId,
     pub(crate) key: KeyId,
     pub(crate) version: Version,
-    /// The last time at which a request could reach the cache and get this version.
+    /// The latest time a request could have reached the cache and still received this version.
     pub(crate) until: Time,
 }
 
@@ -85,13 +85,14 @@ pub(crate) struct Commit {
     pub(crate) history: Option<HistoryIx>,
 }
 
-/// The effects that have not been routed yet.
+/// Effects awaiting dispatch.
 ///
-/// They come out in the order of nested function calls: an effect and all its consequences precede
-/// the effect that was emitted after it.
+/// Effects pop in depth-first order, like nested function calls. If a subsystem emits A and B, and
+/// handling A emits C, the order is A, C, B.
 #[derive(Default)]
 pub(crate) struct Effects {
-    /// The next effect is on top, except that those from `ordered` on are still in emission order.
+    /// `stack[..ordered_len]` is in pop order. Newer effects stay in emission order until the next
+    /// `pop` reverses them.
     stack: Vec<Effect>,
     ordered_len: usize,
 }

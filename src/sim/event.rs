@@ -1,4 +1,4 @@
-//! The events of a trial, and the ids that they carry. An id is an index into a slab or list.
+//! Simulation events and the IDs they carry. Each ID is an index into a slab or vector.
 
 use std::num::NonZeroU32;
 
@@ -9,15 +9,15 @@ use edgelag_model::replication::{Message, Participant};
 
 use crate::hold::{Hold, ReplicaOpId};
 
-/// The index of an operation in its slab.
+/// An operation's slab index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct OpId(pub(crate) u32);
 
-/// The index of a client in a closed loop.
+/// A closed-loop client's index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ClosedLoopId(pub(crate) u32);
 
-/// The index of a request record in its slab, plus 1.
+/// A request record's slab index, offset by 1 to make it nonzero.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct RequestId(NonZeroU32);
 
@@ -33,20 +33,22 @@ impl From<RequestId> for usize {
     }
 }
 
-/// An attempt with a timeout or hedged reads. Its request may be over, and the id be reused;
-/// `number` identifies the attempt.
+/// Identifies the attempt that a timeout or hedge timer belongs to.
+///
+/// The request may finish and its ID may be reused before the timer fires, so `number` acts as a
+/// generation counter.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct TimerId {
     pub(crate) request: RequestId,
     pub(crate) number: u32,
 }
 
-/// The index of a flow in progress in its slab.
+/// A running flow's slab index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct FlowId(pub(crate) u32);
 
-/// The index of a fetch in its slab, plus 1, so that an `Option` of it takes no more room in a cache
-/// entry.
+/// A fetch's slab index, offset by 1 so that `Option<FetchId>` takes no extra space in a cache
+/// entry (niche optimization).
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct FetchId(pub(crate) NonZeroU32);
 
@@ -62,18 +64,19 @@ impl From<FetchId> for usize {
     }
 }
 
-/// One cache of a namespace.
+/// Identifies one cache instance within a namespace.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CacheId {
     pub(crate) namespace: NamespaceIx,
     pub(crate) tier: Tier,
-    /// The location of a local or edge cache, or any location that an upper cache serves.
+    /// For a local or edge cache, the cache's own location. For an upper cache, any location it
+    /// serves.
     pub(crate) location: LocationIx,
     pub(crate) sub_cache: u16,
 }
 
 impl CacheId {
-    /// Where the cache is.
+    /// Returns the location that hosts this cache.
     #[inline]
     pub(crate) fn host(self, namespace: &Namespace) -> LocationIx {
         match (self.tier, &namespace.upper) {
@@ -83,19 +86,19 @@ impl CacheId {
     }
 }
 
-/// The index of a response on its way to a client.
+/// The slab index of an in-flight client response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ResponseId(u32);
 
-/// The index of a read at the replicas whose result was computed when it began.
+/// The slab index of a replica read whose result was computed up front.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ComputedReadId(u32);
 
-/// The index of a change on its way to another namespace.
+/// The slab index of a change in flight to a downstream namespace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ChangeId(pub(crate) u32);
 
-/// The index of a purge that waits to be sent, in the slab of its namespace.
+/// A pending purge's index in its namespace's slab.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct WaitingPurgeId(pub(crate) u32);
 
@@ -125,7 +128,7 @@ slab_indices!(
     WaitingPurgeId
 );
 
-/// Who waits for a response from the replicas.
+/// The originator of a replica op, which receives the response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Requester {
     Read(OpId),
@@ -135,76 +138,77 @@ pub(crate) enum Requester {
     Probe(ProbeId),
 }
 
-/// Who waits for a response from a cache.
+/// A request waiting on a cache response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Waiter {
     Read(OpId),
-    /// A fetch of the cache in front.
+    /// A fetch from the next tier closer to the client.
     Fetch(FetchId),
     Probe(ProbeId),
 }
 
-/// A read that a source of hot reads has drawn.
+/// Identifies a read sampled by a hot-read source.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct HotReadId {
-    /// The index of the source.
+    /// The hot-read source's index.
     pub(crate) source: u32,
-    /// The number of the draw.
+    /// The draw's sequence number.
     pub(crate) draw: u32,
 }
 
-/// The index of a job in service at a location.
+/// The index of a job that a server is processing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct JobId(pub(crate) u32);
 
-/// The index of a probe in progress.
+/// An in-flight probe's slab index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ProbeId(u32);
 
-/// The index of a probed write.
+/// The index of a write that probes will read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ProbedWriteId(pub(crate) u32);
 
-/// The index of a followed write in the slab of its namespace.
+/// A tracked write's index in its namespace's slab.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct TrackedWriteId {
     pub(crate) namespace: NamespaceIx,
     pub(crate) write: u32,
 }
 
-/// A change in the state of a replica.
+/// A step in replica failure, recovery, or leader election.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum MembershipChange {
     /// A replica goes down.
     Down(ReplicaIx),
-    /// Other nodes learn whether a replica is down.
+    /// The other nodes detect whether a replica is down.
     Detected(ReplicaIx),
-    /// A replica returns.
+    /// A replica comes back up.
     Up(ReplicaIx),
     /// A managed service restarts a failed replica on another machine.
     Restarts(ReplicaIx),
     /// The leader checks whether it can hand off to the preferred location.
     FailbackDue,
-    /// A replica's request for missed writes reaches the leader, or another replica if there is no
-    /// leader.
+    /// A replica's catch-up request reaches the leader, or a peer if there is no leader.
     RequestsMissed(ReplicaIx),
-    /// The lag of further writes that a replica has missed is over.
+    /// The replication lag elapses for a replica's next batch of missed writes.
     BatchDue(ReplicaIx),
-    /// A replica receives its missed writes.
+    /// A replica receives the writes it missed.
     ReceivesMissed(ReplicaIx),
-    /// The servers of a replica have stored its missed writes.
+    /// A replica's servers finish storing the writes it missed.
     StoredMissed(ReplicaIx),
-    /// The locations on both sides of failed links detect that these work again.
+    /// The locations at both ends of failed links detect that the links have recovered.
     LinksHealed,
-    /// A replica receives the votes of a majority in the election with this number.
+    /// `candidate` wins a majority in the given election.
     Elected { candidate: ReplicaIx, election: u16 },
-    /// A replica that lost its disk searches for a source to copy. `loss` counts its lost disks.
+    /// A replica that lost its disk looks for a peer to rebuild from. `loss` counts the replica's
+    /// disk losses so far.
     CopiesData { replica: ReplicaIx, loss: u16 },
-    /// A replica that lost its disk has copied the data of others. `loss` counts its lost disks.
+    /// A replica that lost its disk finishes rebuilding from its peers. `loss` counts the replica's
+    /// disk losses so far.
     DataCopied { replica: ReplicaIx, loss: u16 },
 }
 
-/// A point in the course of a fault.
+/// A stage in a fault's lifecycle.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FaultPhase {
     Starts,
@@ -212,67 +216,67 @@ pub(crate) enum FaultPhase {
     Ends,
 }
 
-/// An event of observers. It is handled after all other events of the same instant.
+/// An event for the observers, which run after all other events with the same timestamp.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ObserverEvent {
-    /// Probes read a committed write. `delay` is an index into the delays after a commit.
+    /// Probes read a committed write. `delay` indexes the list of post-commit probe delays.
     ProbeDue { write: ProbedWriteId, delay: u16 },
-    /// A followed write commits, if writes were simulated before reads.
+    /// A tracked write commits. This event is only used when writes are simulated ahead of reads.
     Track(TrackedWriteId),
-    /// Checks whether a location would serve a followed write. `reader` is an index into the
+    /// An observer checks whether a tracked write is visible at a location. `reader` indexes the
     /// observed locations.
     CheckVisibility { write: TrackedWriteId, reader: u16 },
-    /// Starts the hypothetical reads of a [`Question`](crate::Question).
+    /// The hypothetical reads for a `WhatIfQuery` start.
     StartWhatIf,
 }
 
-/// An event of the clients.
+/// An event handled by the client subsystem.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ClientEvent {
-    /// A request reaches the location that serves it.
+    /// A request reaches its serving location.
     AtLocation(OpId),
     /// A response reaches its client.
     Response(ResponseId),
-    /// The think time of a client in a closed loop ends.
+    /// A closed-loop client's think time ends.
     ThinkTimeOver(ClosedLoopId),
     /// A client retries a failed operation.
     Retry(OpId),
-    /// A client has thought, and sends the put of an update.
+    /// A read-modify-write update's think time ends, and the client sends the put.
     PutDue(OpId),
-    /// A flow takes its next step, or repeats one.
+    /// A flow starts its next step or repeats a step.
     StepDue(FlowId),
-    /// A client reads a hot key of a sample.
+    /// A client reads a hot key in a sampled trial.
     HotRead(HotReadId),
-    /// The entry of a hot key in a first-tier cache has changed in this instant.
+    /// A hot key's first-tier cache entry just changed.
     EntryChanged(CacheId, KeyId),
-    /// A client begins a write that a sample has drawn in advance, by its index.
+    /// A client starts the presampled write with this index.
     DrawnWrite(u32),
-    /// The timeout of an attempt expires.
+    /// An attempt times out.
     Timeout(TimerId),
     /// A client that is still waiting sends a hedged read.
     HedgeTimer(TimerId),
 }
 
-/// An event of a namespace's caches.
+/// An event handled by a namespace's cache tiers.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CacheEvent {
-    /// A cache sends a fetch that has waited for the previous one of its key.
+    /// A cache starts a fetch that was queued behind an earlier fetch for the same key.
     FetchStarts(FetchId),
     /// A fetch reaches the upper tier.
     AtUpperTier(FetchId),
     /// The upper tier's response arrives, or the fetch times out without one.
     FromUpperTier(FetchId),
-    /// The refresh timer of a key fires.
+    /// A key's refresh timer fires.
     Timer(CacheId, KeyId),
-    /// A logged write stores its value, by its index in the log.
+    /// A logged write updates a write-through cache. The payload is the write's log index.
     WriteThrough(u32),
-    /// A purge is sent, after waiting for its batch or as a repetition.
+    /// A batched or repeated purge is due to be sent.
     PurgeDue(WaitingPurgeId),
-    /// The purge for a written key arrives.
+    /// A purge for a written key reaches a cache group.
     Purge(CacheGroup, KeyId),
 }
 
-/// Something that happens at a scheduled time.
+/// A scheduled simulation event.
 #[derive(Debug)]
 pub(crate) enum Event {
     Client(ClientEvent),
@@ -287,32 +291,33 @@ pub(crate) enum Event {
     AtRequester(Hold),
     /// A request to the replicas times out.
     RequestTimeout(Hold),
-    /// The result of a computed read reaches its requester.
+    /// A precomputed read result reaches its requester.
     ComputedRead(ComputedReadId),
-    /// The replay lag of a write ends at a follower.
+    /// A write's replay lag elapses at a follower.
     ReplayDue(NamespaceIx, ReplicaIx),
-    /// Replicas recover or change their leader.
+    /// A replica group's availability or leadership changes.
     Membership(NamespaceIx, MembershipChange),
-    /// A change from another namespace is sent to the replicas.
+    /// A change stream sends a change to the downstream namespace's replicas.
     ChangeDue(ChangeId),
     /// A server finishes a job.
     ServiceDone(StationIx, JobId),
-    /// A fault begins, is detected, or ends. `occurrence` is an index into `Faults::occurrences`.
+    /// A fault starts, is detected, or ends. `occurrence` indexes `Faults::occurrences`.
     Fault {
         occurrence: u32,
         phase: FaultPhase,
     },
-    /// Connections transmit again after a link failure. `fault` is an index into `Case::faults`.
+    /// Connections resume after a link failure. `fault` indexes `Case::faults`.
     ConnectionsResume {
         fault: u16,
     },
 }
 
-// The event queue moves them around all the time.
+// Keep events small, since the event queue moves them constantly.
 const _: () = assert!(size_of::<Option<Event>>() == 24);
 
 impl Event {
-    /// Whether the event counts as work of the trial. The others carry no message, or are counted elsewhere.
+    /// Returns `true` if this event counts toward the trial's work. Excluded events either carry no
+    /// message or are counted elsewhere.
     #[inline]
     pub(crate) fn is_counted(&self) -> bool {
         match self {
@@ -334,7 +339,8 @@ impl Event {
             | Event::RequestTimeout(_)
             | Event::ComputedRead(_)
             | Event::ServiceDone(..) => true,
-            // Every thread repeats the faults, and the count must not depend on threads.
+            // Every thread simulates the same faults, so counting them would make the total depend
+            // on the thread count.
             Event::Fault { .. }
             | Event::Membership(..)
             | Event::Observer(_)

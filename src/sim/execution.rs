@@ -1,16 +1,16 @@
-//! The executions: two ways to simulate a trial, with the same results.
+//! Execution strategies: partitioned and sequential, which produce the same results.
 
 use serde::{Deserialize, Serialize};
 
 edgelag_base::named! {
-    /// A way to simulate a trial.
+    /// The strategy used to simulate a trial.
     #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
     pub enum Execution {
-        /// Splits a trial by location or by key where the parts are independent.
+        /// Splits the trial into independent partitions, by location or by key, when possible.
         #[default]
         Partitioned = "direct",
-        /// Simulates every message as an event, in order of time. The reference for the direct
-        /// execution.
+        /// Simulates every message as an event, in time order. This is the reference implementation
+        /// for partitioned execution.
         Sequential = "general",
     }
 }

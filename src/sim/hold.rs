@@ -1,10 +1,11 @@
-//! Holds keep an exchange alive while messages, timers or queues refer to it.
+//! Manual reference counting that keeps a replica op alive while messages, timers, or queues point
+//! to it.
 
-/// The index of an exchange in its slab. It is valid only while somebody has a [`Hold`] on it.
+/// A replica op's slab index, valid only while the op has at least one [`Hold`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ReplicaOpId(pub(crate) u32);
 
-/// A counted reference to an exchange. It cannot be copied, so it is released at most once.
+/// A counted reference to a replica op. The type is move-only, which rules out a double release.
 #[derive(Debug)]
 #[must_use = "the exchange stays alive until the hold is released"]
 pub(crate) struct Hold(ReplicaOpId);
@@ -16,7 +17,7 @@ impl Hold {
     }
 }
 
-/// The holds on one exchange.
+/// A replica op's reference count.
 #[derive(Debug, Default)]
 pub(crate) struct Holds(u32);
 

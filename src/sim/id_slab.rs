@@ -1,11 +1,11 @@
-//! A slab with its own id type, so that ids of different slabs cannot be confused.
+//! A slab with typed IDs, so that indexing the wrong slab is a compile error.
 
 use std::marker::PhantomData;
 use std::ops::{Index, IndexMut};
 
 use slab::Slab;
 
-/// Stores items under typed ids. Ids of removed items are reused.
+/// A slab of `T` indexed by `I`. Removing an item frees its ID for reuse.
 pub(crate) struct IdSlab<I, T> {
     items: Slab<T>,
     ids: PhantomData<I>,
@@ -17,8 +17,10 @@ impl<I: From<usize> + Into<usize>, T> IdSlab<I, T> {
         I::from(self.items.insert(item))
     }
 
+    /// Removes and returns an item.
+    ///
     /// # Panics
-    /// If no item has this id.
+    /// Panics if `id` is not in the slab.
     #[inline]
     pub(crate) fn remove(&mut self, id: I) -> T {
         self.items.remove(id.into())

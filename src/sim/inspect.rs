@@ -1,4 +1,4 @@
-//! Trials that expose internal state, for tests.
+//! Test hooks for controlling and inspecting a trial's internals.
 
 use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Version};
 use edgelag_model::case::Case;
@@ -16,22 +16,22 @@ use crate::world::World;
 
 pub use crate::runs::TracedTrial;
 
-/// Runs one trial whose reads cannot influence writes by the direct execution. Simulates the reads
-/// of all groups of locations either key by key or in order of time.
+/// Runs a trial partitioned by location, which requires that reads can't affect writes. Every
+/// location group simulates its reads key by key if `by_key` is set, and in time order otherwise.
 ///
 /// # Errors
-/// If the trial exceeds a limit.
+/// Fails if the trial exceeds a limit.
 pub fn run_by_location(case: &Case, trial: u32, by_key: bool) -> Result<TrialResult, TrialError> {
     let trial = Trial::new(case, trial, &|_| true);
     let max_reads_by_key = if by_key { f64::INFINITY } else { -1.0 };
     by_location::run(&trial, max_reads_by_key, 1, &|_| true)
 }
 
-/// Runs one trial as [`run_trial`](crate::run_trial) does on one thread, with this garbage
-/// collection.
+/// Runs a trial like single-threaded [`run_trial`](crate::run_trial), but with the given garbage
+/// collection mode.
 ///
 /// # Errors
-/// If the trial exceeds a limit.
+/// Fails if the trial exceeds a limit.
 pub fn run_with_garbage_collection(
     case: &Case,
     trial: u32,
@@ -43,10 +43,11 @@ pub fn run_with_garbage_collection(
     run_prepared(trial, execution, 1, &|_| true)
 }
 
-/// The number of commits that the first trial frees; `None` if it needs one of them later.
+/// Runs trial 0 and returns how many commits were garbage collected, or `None` if any was freed too
+/// early.
 ///
 /// # Errors
-/// If the trial exceeds a limit.
+/// Fails if the trial exceeds a limit.
 pub fn freed_commits(
     case: &Case,
     garbage_collection: GarbageCollection,
@@ -63,11 +64,11 @@ pub fn freed_commits(
     Ok((!world.needs_rerun()).then(|| ledgers.map(Ledger::freed).sum()))
 }
 
-/// Runs the traffic of one trial without a sample, but gives all keys this weight. Leaves out what
-/// needs no simulation of the traffic: stored bytes, polls of followers and isolated writes.
+/// Simulates an unsampled trial's traffic, forcing every key's weight to `weight`. Skips the
+/// metrics that are computed separately: stored bytes, follower polls, and isolated writes.
 ///
 /// # Errors
-/// If `on_progress` returns `false`, or if the trial exceeds a limit.
+/// Fails if `on_progress` returns `false` or the trial exceeds a limit.
 pub fn run_with_weight(
     case: &Case,
     trial: u32,
@@ -78,23 +79,23 @@ pub fn run_with_weight(
     trial.default_weight = weight;
     trial.garbage_collection = GarbageCollection::Never;
 
-    // Like a sampled trial, it runs in order of time.
+    // Use sequential execution, as a sampled trial would.
     Ok(run_sequential(&trial, on_progress)?.expect("nothing is freed"))
 }
 
-/// The versions of a key at the end of a trial.
+/// One key's replica state at the end of a trial.
 #[derive(Clone, Debug)]
 pub struct FinalVersions {
-    /// The version at each replica.
+    /// The latest version on each replica, excluding arbiters.
     pub per_replica: Vec<Version>,
-    /// Whether a newer version than that of the first replica has committed.
+    /// Whether a later commit supersedes the first replica's version.
     pub is_outdated: bool,
 }
 
-/// Runs one trial and returns the final versions of all keys of the first namespace.
+/// Runs a trial and returns the final versions of every key in the first namespace.
 ///
 /// # Errors
-/// If the trial exceeds a limit.
+/// Fails if the trial exceeds a limit.
 pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, TrialError> {
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = World::new(&trial, OpScope::Everything);
@@ -122,11 +123,11 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
     Ok(versions)
 }
 
-/// Runs one trial as [`record_trial`](crate::record_trial) does, and also records everything that
-/// happens to one key.
+/// Records a trial like [`record_trial`](crate::record_trial), and also traces every event for
+/// `key`.
 ///
 /// # Errors
-/// If the trial exceeds a limit.
+/// Fails if the trial exceeds a limit.
 pub fn trace_trial(
     case: &Case,
     trial: u32,

@@ -1,4 +1,11 @@
-//! Simulates one trial. Start with `world/`, which runs the event loop and connects the subsystems.
+//! The discrete-event simulator, which runs one trial of a case.
+//!
+//! - `run_trial` measures a trial and returns a `TrialResult`.
+//! - `record_trial` captures every operation in a `History`.
+//! - `trace_key` captures everything that happens to one key in a `KeyTrace`.
+//! - `live` provides a `LiveTrial`, which lets the caller inject operations and drive the clock.
+//!
+//! Start reading in `world/`, which runs the event loop and wires the subsystems together.
 
 #![expect(
     clippy::inline_always,

@@ -1,9 +1,9 @@
-//! A trial whose clients are partly outside the simulation: another program starts their operations
-//! one by one, and decides how far time moves.
+//! Lets an external program drive a trial by submitting operations and advancing the clock,
+//! alongside the simulated clients.
 //!
-//! Each operation, whether from outside or of a simulated client, is simulated like the row of a
-//! replayed trace, with the same random numbers. So a session can be recorded as traces, and their
-//! replay returns the same responses.
+//! Sessions support deterministic replay. Both external and simulated operations run as if they
+//! were trace rows and draw the same random numbers. Saving a session as traces and replaying them
+//! therefore reproduces its responses.
 
 use rustc_hash::FxHashSet;
 
@@ -22,51 +22,52 @@ use crate::trial::{OpScope, Trial};
 use crate::trial_error::TrialError;
 use crate::world::World;
 
-/// A trial in progress.
+/// A running trial whose clock the caller controls.
 pub struct LiveTrial<'a> {
     world: World<'a>,
-    /// Everything until this time has happened, including the events at this instant.
+    /// The current time. Events up to and including this instant have been processed.
     now: Time,
-    /// Number of operations so far, by population.
+    /// The number of operations started per client group.
     op_counts: Vec<u64>,
-    /// The operations that have not been taken, in order of time.
+    /// Operations buffered for `take_operations`, in time order.
     operations: Vec<(Time, ExternalOperation)>,
-    /// The keys that have been written from outside.
+    /// Keys written by external clients.
     written_keys: FxHashSet<(NamespaceIx, KeyId)>,
 }
 
-/// An operation that comes from outside the simulation, or from a simulated client.
+/// An operation in a live trial, issued by an external or simulated client.
 #[derive(Clone, Copy, Debug)]
 pub struct ExternalOperation {
-    /// Its clients; for those outside, see
-    /// [`ClientGroup::is_external`](edgelag_model::case::ClientGroup::is_external).
+    /// The issuing client group. See
+    /// [`ClientGroup::is_external`](edgelag_model::case::ClientGroup::is_external) for external
+    /// clients.
     pub client_group: ClientGroupIx,
-    /// The location at which it enters.
+    /// The location that receives the operation.
     pub location: LocationIx,
-    /// The key that it reads or writes.
+    /// The key to read or write.
     pub key: KeyId,
-    /// A read, a write or a delete.
+    /// Whether to read, write, or delete.
     pub kind: OpKind,
-    /// Time to live in caches, if the operation sets one.
+    /// The cache TTL, if the operation sets one.
     pub ttl: Option<Duration>,
-    /// Time after which the written value expires, if it does.
+    /// The written value's TTL, if any.
     pub expires: Option<Duration>,
 }
 
-/// What would answer a read.
+/// The component that would serve a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Holder {
-    /// A local cache at its location.
+    /// A local cache at the reader's location.
     LocalCache,
-    /// The edge cache of its location.
+    /// The edge cache at the reader's location.
     EdgeCache,
-    /// The upper cache that serves its location.
+    /// The upper-tier cache for the reader's location.
     UpperCache,
     /// The nearest replica.
     Replica,
 }
 
-/// Starts a trial, simulates it until time zero, and passes it to `session`.
+/// Creates a live trial, advances it to time zero, and calls `session` with it.
 pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(LiveTrial) -> T) -> T {
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = World::new(&trial, OpScope::Everything);
@@ -86,28 +87,29 @@ pub fn live<T>(case: &Case, trial: u32, session: impl FnOnce(LiveTrial) -> T) ->
 }
 
 impl LiveTrial<'_> {
-    /// The simulated time until which everything has happened.
+    /// Returns the current simulated time. All events up to this time have been processed.
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// The time of the next event, if any.
+    /// Returns when the next event is due, if there is one.
     pub fn next_event(&self) -> Option<Time> {
         self.peek_next().map(|(at, _)| at)
     }
 
-    /// The operations since the last call, with their times. Those of closed loops are not
-    /// included: a replay repeats them.
+    /// Drains the operations started since the last call, with their start times. Closed-loop
+    /// operations are omitted because a replay regenerates them.
     pub fn take_operations(&mut self) -> Vec<(Time, ExternalOperation)> {
         std::mem::take(&mut self.operations)
     }
 
-    /// Simulated clients no longer read a key, until it is written again.
+    /// Stops simulated clients from accessing `key` until an external client writes it again.
     pub fn forget(&mut self, namespace: NamespaceIx, key: KeyId) {
         self.written_keys.remove(&(namespace, key));
     }
 
-    /// Begins an operation one nanosecond from now. Returns its number, for [`LiveTrial::record`].
+    /// Starts an operation one nanosecond from now and returns an index to pass to
+    /// [`LiveTrial::record`].
     pub fn start(&mut self, operation: ExternalOperation) -> usize {
         let namespace =
             self.world.context.trial.case.client_groups[operation.client_group].namespace;
@@ -125,7 +127,8 @@ impl LiveTrial<'_> {
         index
     }
 
-    /// The arrival of an operation, with the random stream that its row would have in a trace.
+    /// Builds an operation's arrival, using the RNG stream it would get as its client group's next
+    /// trace row.
     fn next_arrival(&mut self, at: Time, operation: &ExternalOperation) -> NextArrival {
         let trial = self.world.context.trial;
         let client_group = operation.client_group;
@@ -150,7 +153,7 @@ impl LiveTrial<'_> {
         }
     }
 
-    /// Begins an operation, and notes it for [`LiveTrial::take_operations`].
+    /// Submits an operation to the simulation and buffers it for [`LiveTrial::take_operations`].
     fn submit(&mut self, next: NextArrival, operation: ExternalOperation) {
         self.operations.push((next.arrival.at, operation));
 
@@ -162,23 +165,24 @@ impl LiveTrial<'_> {
         self.world.route_effects();
     }
 
-    /// The operation with this number. It is in progress until it has an end.
+    /// Returns the history record for an operation index. The record has no end while the operation
+    /// is in flight.
     pub fn record(&self, operation: usize) -> &Record {
         &self.records()[operation]
     }
 
-    /// Moves time forward.
+    /// Advances the clock to `to`, processing all events due by then.
     ///
     /// # Errors
-    /// If too many requests wait for servers, or if timers fire more often on the way than they may
-    /// in a whole trial.
+    /// Fails if too many requests are queued for servers, or if this call alone exceeds the
+    /// per-trial timer limit.
     pub fn advance(&mut self, to: Time) -> Result<(), TrialError> {
         self.run_within_budget(|live| live.peek_next().is_some_and(|(at, _)| at <= to))?;
         self.now = self.now.max(to);
         self.world.stations.check_limit()
     }
 
-    /// The version of a key at the replica nearest to a location.
+    /// Returns the version of `key` on the replica nearest to `location`.
     pub fn nearest_version(
         &self,
         namespace: NamespaceIx,
@@ -195,8 +199,8 @@ impl LiveTrial<'_> {
         group.replicas.read(replica, key, self.now)
     }
 
-    /// What a read at a location would return now. Of several caches, the first one counts, and of
-    /// several routes an arbitrary one.
+    /// Returns the version that a read at `location` would see now, and the component that would
+    /// serve it. Checks only the first cache in each tier and one arbitrary replica route.
     pub fn peek_read(
         &self,
         namespace: NamespaceIx,
@@ -234,15 +238,15 @@ impl LiveTrial<'_> {
         recorder.expect("a live trial has a recorder").records()
     }
 
-    /// The time and priority of the next event or arrival.
+    /// Returns the time and priority of the next event or arrival.
     fn peek_next(&self) -> Option<(Time, Priority)> {
         let arrival = self.world.clients.arrivals.peek();
         let event = self.world.context.pending.peek();
         arrival.into_iter().chain(event).min()
     }
 
-    /// Handles events as long as a condition holds. A live trial has no end, so each call has the
-    /// budget of a whole trial.
+    /// Processes events while `condition` holds. Live trials run indefinitely, so each call gets a
+    /// fresh per-trial budget.
     fn run_within_budget(&mut self, condition: impl Fn(&Self) -> bool) -> Result<(), TrialError> {
         self.world.context.budget = Budget::default();
         while condition(self) && self.step() {
@@ -255,14 +259,14 @@ impl LiveTrial<'_> {
         Ok(())
     }
 
-    /// Handles events as long as the next one meets a condition.
+    /// Processes events while the next event's time and priority satisfy `condition`.
     fn run_while(&mut self, condition: impl Fn((Time, Priority)) -> bool) {
         while self.peek_next().is_some_and(&condition) {
             self.step();
         }
     }
 
-    /// Handles the next event or arrival. Returns `false` if neither remains.
+    /// Processes one event or arrival. Returns `false` if none are left.
     fn step(&mut self) -> bool {
         if let Some(arrival) = self.world.clients.arrivals.peek()
             && self
@@ -278,8 +282,8 @@ impl LiveTrial<'_> {
         self.world.step()
     }
 
-    /// Begins the next operation of a simulated client, unless its key has not been written from
-    /// outside: nobody knows that key yet, and its absence must not be cached.
+    /// Starts the next simulated operation, or drops it if no external client has written its key.
+    /// A real client couldn't know about that key yet, so it must not be negatively cached.
     fn start_simulated(&mut self) {
         let trial = self.world.context.trial;
         let candidate = self.world.clients.arrivals.pop(trial);

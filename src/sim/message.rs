@@ -1,27 +1,27 @@
-//! What identifies a message on the network: the request that causes it, and its two ends.
+//! Identifies a network message by its originating request and its endpoints.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream};
 
 use crate::trace::TraceId;
 
-/// The request to which a message belongs, and the key that it concerns.
+/// Associates a message with its request and key.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MessageTag {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
-    /// The random stream of the request, which also identifies it.
+    /// The request's RNG stream, which doubles as its ID.
     pub(crate) rng_stream: RngStream,
     pub(crate) is_probe: bool,
 }
 
 impl MessageTag {
-    /// The name of the request in a trace.
+    /// Returns the ID that the request has in traces.
     pub(crate) fn trace_id(self) -> TraceId {
         TraceId::new(self.rng_stream)
     }
 }
 
-/// The locations of the sender and the receiver of a message.
+/// A message's source and destination locations.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Endpoints {
     pub(crate) from: LocationIx,

@@ -1,4 +1,4 @@
-//! Checks reads against the commits, and counts what happens in a namespace.
+//! Checks reads for staleness and collects per-namespace metrics.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_model::cache::{ReadResponse, Tier};
@@ -16,18 +16,19 @@ use crate::requests::CheckedRead;
 use crate::trial::Trial;
 use crate::trial::value_sizes::ValueSizes;
 
-/// The measurements of one namespace. Every subsystem adds to them, and none acts on them.
+/// The metrics sink for one namespace. Every subsystem writes to it, but the metrics never feed
+/// back into the simulation.
 pub(crate) struct Meter<'a> {
     spec: &'a Namespace,
     sizes: &'a ValueSizes<'a>,
     pub(crate) counters: Segmented<NamespaceCounters>,
-    /// Speeds up searches in the commits, if writes were simulated before reads.
+    /// Speeds up commit history lookups when writes are simulated ahead of reads.
     commit_reader: Option<CommitReader>,
-    /// Whether a read has needed a freed commit, so that its verdict may be wrong.
+    /// Whether a read check needed a garbage-collected commit and may therefore be wrong.
     pub(crate) needs_freed_commit: bool,
-    /// For each location, whether its edge caches have a limited capacity. Empty if none has.
+    /// Whether each location's edge caches have a capacity limit. Empty if none do.
     bounded_edges: Vec<bool>,
-    /// Whether to count the bytes of responses, because egress has a price.
+    /// Whether to count response bytes, which only matter if egress is billed.
     counts_response_bytes: bool,
 }
 
@@ -46,14 +47,14 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Prepares for reads from the beginning of the trial, at other locations.
+    /// Rewinds to the start of the trial, ready for another location group's reads.
     pub(crate) fn rewind(&mut self) {
         if let Some(reader) = &mut self.commit_reader {
             reader.rewind();
         }
     }
 
-    /// See [`CommitReader::prefetch`].
+    /// Forwards to [`CommitReader::prefetch`], if there is a reader.
     #[inline]
     pub(crate) fn prefetch(&self, key: KeyId) -> u64 {
         self.commit_reader
@@ -61,7 +62,7 @@ impl<'a> Meter<'a> {
             .map_or(0, |reader| reader.prefetch(key))
     }
 
-    /// Counts what only the final state of the replicas reveals.
+    /// Counts lost writes and surviving updates, both of which depend on the final replica state.
     pub(crate) fn count_final_state(&mut self, trial: &Trial, group: &mut ReplicaGroup) {
         group.count_lost_writes(trial, &mut self.counters);
 
@@ -78,7 +79,8 @@ impl<'a> Meter<'a> {
         self.counters
     }
 
-    /// Checks a read of `key` that began at `invoked` and returns a version at `at`.
+    /// Checks a read against the commit history, given that it ran from `started_at` to `ended_at`
+    /// and returned `version`.
     #[inline(always)]
     pub(crate) fn check_read(
         &mut self,
@@ -106,7 +108,7 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Checks a read of `key`, or the read of an update, and counts it.
+    /// Checks a completed read (or an update's read phase) for staleness and updates the counters.
     #[inline(always)]
     pub(crate) fn count_read(
         &mut self,
@@ -125,7 +127,7 @@ impl<'a> Meter<'a> {
 
         if read.measured {
             self.count_response(group, key, read);
-            // Behind local caches, the edge caches count their own requests.
+            // With a local tier in front, edge caches count their own lookups.
             if self.spec.local.is_none() {
                 let is_hit = matches!(
                     read.source,
@@ -165,7 +167,7 @@ impl<'a> Meter<'a> {
         check
     }
 
-    /// Counts what a measured read has returned: its siblings and its bytes.
+    /// Counts the siblings and bytes returned by a measured read.
     #[inline(always)]
     fn count_response(&mut self, group: &ReplicaGroup, key: KeyId, read: &CheckedRead) {
         if matches!(group.commits.oracle, Oracle::Merged(_))
@@ -185,7 +187,7 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Counts a hit or a miss of a location's edge caches, if their capacity is limited.
+    /// Counts an edge cache hit or miss if the edge caches at `location` have a capacity limit.
     #[inline(always)]
     pub(crate) fn count_bounded_edge_lookup(
         &mut self,
@@ -207,8 +209,8 @@ impl<'a> Meter<'a> {
         });
     }
 
-    /// Counts the replicas' response to a measured read of a location. Failures and "not found"
-    /// have no bytes.
+    /// Counts an origin (replica) response to a measured read from `location`. Errors and "not
+    /// found" responses count as zero bytes.
     pub(crate) fn count_origin_response(
         &mut self,
         location: LocationIx,
@@ -241,7 +243,8 @@ impl<'a> Meter<'a> {
         });
     }
 
-    /// Counts the size of a billed write or delete.
+    /// Records size-based billing usage for a write or delete. Does nothing if the namespace has no
+    /// pricing.
     pub(crate) fn count_written_value(
         &mut self,
         key: KeyId,
@@ -267,7 +270,8 @@ impl<'a> Meter<'a> {
     }
 }
 
-/// For each location, whether its edge caches have a limited capacity. Empty if none has.
+/// Returns whether each location's edge caches have a capacity limit, or an empty vector if none
+/// do.
 fn bounded_edges(case: &Case, index: NamespaceIx) -> Vec<bool> {
     let namespace = &case.namespaces[index];
     if !namespace.has_limited_edge_caches() {
@@ -280,7 +284,7 @@ fn bounded_edges(case: &Case, index: NamespaceIx) -> Vec<bool> {
         .collect()
 }
 
-/// A tally with room for every location that has clients or observers of the namespace.
+/// Creates zeroed counters for every location where the namespace has clients or observers.
 fn empty_counters(trial: &Trial, index: NamespaceIx) -> Segmented<NamespaceCounters> {
     let case = trial.case;
     let spec = &case.namespaces[index];

@@ -1,5 +1,5 @@
-//! Decides whether a message arrives and how long it takes, from network delays and active faults.
-//! Senders are not notified of lost messages.
+//! Models message latency and loss under the active faults. Loss is silent: the sender is never
+//! notified.
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, RngStream, Time};
 use edgelag_model::faults::{FaultEffect, LinkImpairment, Occurrence};
@@ -13,20 +13,20 @@ use crate::message::Endpoints;
 use crate::priority;
 use crate::trial::streams::StreamLabel;
 
-/// The locations that a read passes if its coordinator sends it back to the requester, who asks
-/// another one.
+/// The path of a redirected read: from one coordinator back to the requester, then on to another
+/// coordinator.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Redirection {
-    /// The coordinator that sends the read back.
+    /// The coordinator that issues the redirect.
     pub(crate) old: LocationIx,
     pub(crate) requester: LocationIx,
-    /// The coordinator that is asked next.
+    /// The coordinator that the requester tries next.
     pub(crate) new: LocationIx,
 }
 
 impl Context<'_> {
-    /// The delay of a request or its response; `None` within one location, where no message is
-    /// needed.
+    /// Samples the one-way delay for a request or response. Returns `None` if both endpoints are
+    /// the same location and no fault adds latency.
     #[inline]
     pub(crate) fn message_delay(
         &self,
@@ -42,8 +42,8 @@ impl Context<'_> {
         }
     }
 
-    /// As [`Context::message_delay`], for the response of a coordinator. If its replica goes down,
-    /// it no longer resends the response.
+    /// Samples the delay for a coordinator's response, like [`Context::message_delay`]. Also drops
+    /// the response if the sending replica goes down before it can retransmit.
     #[inline]
     pub(crate) fn reply_delay(
         &self,
@@ -64,8 +64,8 @@ impl Context<'_> {
         self.message_delay(namespace, Leg::Response, ends, rng_stream)
     }
 
-    /// When the node of a namespace at a location goes down, if that happens while it keeps a
-    /// message from now until `leaves`.
+    /// Returns when the namespace's node at `location` next goes down, if that happens by
+    /// `departs_at`, while it is still buffering a message.
     pub(crate) fn first_outage(
         &self,
         namespace: NamespaceIx,
@@ -85,7 +85,7 @@ impl Context<'_> {
             .filter(|&outage| outage <= departs_at)
     }
 
-    /// Adds the effect of faults to `delay`. They can also delay a request within one location.
+    /// Adds fault-induced latency to `delay`. Faults can slow down even a same-location request.
     #[cold]
     fn delay_with_faults(
         &self,
@@ -103,8 +103,8 @@ impl Context<'_> {
         }
     }
 
-    /// As [`Context::message_delay`], for messages between clients and a location that is not their
-    /// own. Only faults of links affect them, not faults of the sites.
+    /// Samples the delay between a client and a remote location. Unlike [`Context::message_delay`],
+    /// this applies only link faults and ignores location faults.
     pub(crate) fn client_message_delay(
         &self,
         namespace: NamespaceIx,
@@ -122,7 +122,8 @@ impl Context<'_> {
         Ok(Some(delay))
     }
 
-    /// The delay of a redirected read, from the old coordinator to the new one.
+    /// Samples a redirect's total delay, from the old coordinator through the requester to the new
+    /// one.
     pub(crate) fn redirection_delay(
         &self,
         namespace: NamespaceIx,
@@ -144,8 +145,8 @@ impl Context<'_> {
         Ok(to_requester.unwrap_or_default() + to_coordinator.unwrap_or_default())
     }
 
-    /// Describes to the faults a message that is sent now, and would take `delay` without them.
-    /// `rng_stream` decides whether it is lost.
+    /// Builds the fault model's input for a message sent now. `delay` is the fault-free latency,
+    /// and `rng_stream` drives packet loss.
     pub(crate) fn transmission(
         &self,
         namespace: NamespaceIx,
@@ -163,8 +164,8 @@ impl Context<'_> {
         }
     }
 
-    /// Whether a location cannot serve clients of a namespace: the site or its edge caches are
-    /// down.
+    /// Returns whether `location` can't serve the namespace's clients because it or its edge caches
+    /// are down.
     #[inline]
     pub(crate) fn is_unavailable(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
         let Some(faults) = self.active_faults() else {
@@ -174,7 +175,7 @@ impl Context<'_> {
         faults.is_down(location) || (has_edge && faults.are_caches_down(location))
     }
 
-    /// Whether a fault delays or prevents cache hits at a location.
+    /// Returns whether a fault is slowing down or blocking cache hits at `location`.
     #[inline]
     pub(crate) fn is_impaired(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
         let Some(faults) = self.active_faults() else {
@@ -183,8 +184,8 @@ impl Context<'_> {
         faults.added_delay(location) > Duration::ZERO || self.is_unavailable(namespace, location)
     }
 
-    /// The upper cache that a location asks; `None` if there is none, or if it is known to be down
-    /// or unreachable.
+    /// Returns the upper cache that `location` should query, or `None` if it has none or the cache
+    /// is known to be down or unreachable.
     pub(crate) fn available_upper(
         &self,
         namespace: NamespaceIx,
@@ -199,7 +200,7 @@ impl Context<'_> {
         Some(upper)
     }
 
-    /// The location of the upper cache that serves a location.
+    /// Returns where the upper cache for `location` is hosted, regardless of faults.
     pub(crate) fn upper_location(
         &self,
         namespace: NamespaceIx,
@@ -209,7 +210,8 @@ impl Context<'_> {
         Some(upper.location_for(location))
     }
 
-    /// If a fault that ends now took a link down, its connections stay silent for a while.
+    /// Schedules reconnection if the fault that just ended was a link outage. Connections stay
+    /// stalled for a while after the link recovers.
     pub(crate) fn schedule_reconnection(&mut self, occurrence: Occurrence) {
         let case = self.trial.case;
         let fault = occurrence.fault;
@@ -232,14 +234,14 @@ impl Context<'_> {
         }
     }
 
-    /// Schedules the beginning, detection and end of each fault.
+    /// Schedules each fault's start, detection, and end events.
     pub(crate) fn schedule_faults(&mut self) {
         let Some(faults) = &self.faults else {
             return;
         };
 
-        // A fault that ends just as another one begins must end first, in any order of their
-        // tables.
+        // Sort so that a fault ends before a back-to-back fault starts, regardless of their order
+        // in the scenario.
         let mut occurrences: Vec<_> = (0..).zip(faults.occurrences.clone()).collect();
         occurrences.sort_by_key(|(_, occurrence)| occurrence.from);
 
@@ -250,7 +252,7 @@ impl Context<'_> {
                 (FaultPhase::Ends, occurrence.until),
             ];
             for (phase, at) in phases {
-                // A short fault is over before anybody notices it.
+                // Short faults end before they are detected.
                 if phase == FaultPhase::Detected && at >= occurrence.until {
                     continue;
                 }

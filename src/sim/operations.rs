@@ -1,4 +1,4 @@
-//! What caches and replicas may know about the operations that they serve.
+//! Gives caches and replicas read-only access to the client operations they serve.
 
 use edgelag_base::{Duration, Time, Version};
 use edgelag_model::cache::VersionName;
@@ -16,7 +16,7 @@ use crate::session::tokens::{RequiredState, TokenRequirement};
 use crate::session::users::Users;
 use crate::trial::Trial;
 
-/// A read-only view of the clients' operations in progress.
+/// A read-only view of in-flight client operations.
 #[derive(Clone, Copy)]
 pub(crate) struct Operations<'w> {
     pub(crate) trial: &'w Trial<'w>,
@@ -32,13 +32,15 @@ impl<'w> Operations<'w> {
         &self.in_flight[id]
     }
 
-    /// How many operations an operation stands for in a sampled trial, possibly none.
+    /// Returns the sampling weight: how many real operations `operation` represents, which may be
+    /// zero.
     ///
-    /// An operation keeps one weight from its first attempt to its end. Anything else, such as a
-    /// fetch, a commit or an eviction, has the weight of its key at the time it is counted.
+    /// The weight is fixed from the first attempt through completion. By contrast, fetches,
+    /// commits, evictions, and other events use their key's weight at the time they are counted.
     #[inline]
     pub(crate) fn weight(&self, operation: &Operation) -> u64 {
-        // Most trials have no weights, and the record is rarely in the CPU cache.
+        // Fast path: most trials are unweighted, and loading the record usually misses the CPU
+        // cache.
         if self.trial.sample.is_none() && self.trial.default_weight == 1 {
             return 1;
         }
@@ -49,7 +51,7 @@ impl<'w> Operations<'w> {
             * self.thinning(operation)
     }
 
-    /// How many reads of its own key an operation stands for.
+    /// Returns the thinning factor: how many reads of the same key `operation` represents.
     #[inline]
     pub(crate) fn thinning(&self, operation: &Operation) -> u64 {
         self.requests
@@ -57,7 +59,7 @@ impl<'w> Operations<'w> {
             .map_or(1, |record| record.thinning)
     }
 
-    /// A client's read that bypasses all caches.
+    /// Builds the replica read for a client read that bypasses all caches.
     #[inline]
     pub(crate) fn replica_read(&self, id: OpId) -> ReplicaRead {
         let read = self.get(id);
@@ -70,7 +72,8 @@ impl<'w> Operations<'w> {
         }
     }
 
-    /// The cache TTL that a read sets for the value it fetches. An update's TTL is for its put.
+    /// Returns the cache TTL that `read` requests for the fetched value. Updates yield `None`
+    /// because their TTL applies to the put.
     #[inline]
     pub(crate) fn fetch_ttl(&self, read: &Operation) -> Option<Duration> {
         let record = self.requests.for_operation(read)?;
@@ -81,7 +84,7 @@ impl<'w> Operations<'w> {
         }
     }
 
-    /// `None` if the write has no record.
+    /// Copies a write's metadata out of its request record, if it has one.
     pub(crate) fn write_tags(&self, write: &Operation) -> Option<WriteTags> {
         let record = self.requests.for_operation(write)?;
         Some(WriteTags {
@@ -92,14 +95,14 @@ impl<'w> Operations<'w> {
         })
     }
 
-    /// The version that a read of a flow names, if it does.
+    /// Returns the version that a flow's read requests by name (as in `app.3f9c.js`), if any.
     #[inline]
     pub(crate) fn named_version(&self, read: &Operation) -> Option<VersionName> {
         self.requests.for_operation(read)?.step?.named_version
     }
 
-    /// Where a read goes if it is the fallback of a step, or within `primary_after_write` of a
-    /// write.
+    /// Returns the routing override for a read that is a step's fallback or falls within the user's
+    /// `primary_after_write` window.
     #[inline]
     pub(crate) fn strong_read(&self, read: &Operation, now: Time) -> Option<StrongRead> {
         let record = self.requests.for_operation(read)?;
@@ -120,8 +123,8 @@ impl<'w> Operations<'w> {
                 .is_some()
     }
 
-    /// The oldest version that a read's session token allows. `None` if its user has no token, or
-    /// has not read or written the key before.
+    /// Returns the oldest version that satisfies the read's session token, or `None` if the user
+    /// has no token or has never read or written the key.
     #[inline]
     pub(crate) fn required_version(&self, read: &Operation) -> Option<Version> {
         if !self.has_token(read) {
@@ -131,11 +134,12 @@ impl<'w> Operations<'w> {
         let last_seen = self
             .users?
             .seen_version(self.user(read)?, read.namespace, read.key)?;
-        // Whoever has the value knows when it expires.
+        // Ignore expiry: any node that has the value knows when it expires.
         Some(Version::present(last_seen.number()))
     }
 
-    /// What a read's session token requires of a replica, which may follow a log.
+    /// Returns the state a replica must reach to satisfy the read's session token. This is a log
+    /// position if `has_log` is set and the token covers the log, and a key version otherwise.
     pub(crate) fn token_requirement(
         &self,
         read: &Operation,

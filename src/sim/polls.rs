@@ -1,5 +1,7 @@
-//! Counts the polls of followers. Only a poll that finds a write is simulated, as a message of this
-//! write, so their number is computed from the timers and the faults.
+//! Counts follower polls without simulating each one.
+//!
+//! The simulator skips empty polls and models the rest as messages of the writes they pick up. The
+//! poll count must therefore be derived from the poll timers and the fault schedule.
 
 use std::ops::Range;
 
@@ -9,14 +11,14 @@ use edgelag_model::faults::Occurrence;
 use crate::counters::TrialResult;
 use crate::trial::Trial;
 
-/// Adds the polls of the measured time to the counts of each namespace.
+/// Adds follower polls during the measurement window to each namespace's counters.
 pub(crate) fn count_follower_polls(trial: &Trial, result: &mut TrialResult) {
     for (position, namespace) in trial.case.namespaces.iter().enumerate() {
         let Some(timer) = namespace.policy.poll_timer() else {
             continue;
         };
 
-        // Without a primary, each replica asks all others.
+        // With no leader, each replica polls all of its peers.
         let leader = namespace.policy.initial_leader();
         let sources = match leader {
             Some(_) => 1,
@@ -47,7 +49,7 @@ pub(crate) fn count_follower_polls(trial: &Trial, result: &mut TrialResult) {
     }
 }
 
-/// Returns the measured periods in which a follower is up.
+/// Returns the intervals within the measurement window during which `follower` is up.
 fn uptimes(trial: &Trial, namespace: NamespaceIx, follower: ReplicaIx) -> Vec<Range<Time>> {
     let mut uptimes = Vec::new();
     let mut up_since = trial.case.warmup;
@@ -61,7 +63,7 @@ fn uptimes(trial: &Trial, namespace: NamespaceIx, follower: ReplicaIx) -> Vec<Ra
     uptimes
 }
 
-/// The periods in which a replica is down, sorted by start. They can overlap.
+/// Returns a replica's outages, sorted by start time. Outages may overlap.
 fn outages(trial: &Trial, namespace: NamespaceIx, replica: ReplicaIx) -> Vec<Occurrence> {
     let case = trial.case;
     let placement = &case.namespaces[namespace].placement.at;

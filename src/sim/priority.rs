@@ -1,29 +1,30 @@
-//! The order of events at the same instant. Effects of writes come before effects of reads, so that
-//! all writes of a trial can be simulated before its reads. Observers come last.
+//! Tie-breaking order for simultaneous events.
+//!
+//! Write effects run before read effects, which allows a trial to simulate all its writes ahead of
+//! its reads. Observers run last.
 
 use edgelag_base::ReplicaIx;
 
 use crate::event_queue::{EventRank, Priority};
 
-/// Messages and effects of writes, faults, and changes of membership.
+/// Write messages and their effects, faults, and membership changes.
 pub(crate) const WRITE: Priority = Priority(0);
-/// New writes.
+/// Newly issued writes.
 pub(crate) const WRITE_STARTS: Priority = Priority(1);
-/// Purges of caches. They come after write-throughs, whichever was sent first.
+/// Cache purges, which run after write-throughs regardless of send order.
 pub(crate) const PURGE: Priority = Priority(2);
-/// Requests of reads to the replicas, and responses from the replicas or the upper tier.
+/// Read requests to replicas, and responses from replicas or the upper tier.
 pub(crate) const READ_RESPONSE: Priority = Priority(3);
-/// Requests of reads to the upper tier, and responses from a location to its client.
+/// Read requests to the upper tier, and location-to-client responses.
 pub(crate) const READ_REQUEST: Priority = Priority(4);
-/// Reads that reach their location after an access delay.
+/// Reads arriving at their location after the access delay.
 pub(crate) const READ_ARRIVES: Priority = Priority(5);
-/// New reads and updates, and timers of clients.
+/// Newly issued reads and updates, and client timers.
 pub(crate) const READ_STARTS: Priority = Priority(6);
-/// Observers, after everything else.
+/// Observer events, which run last.
 pub(crate) const OBSERVER: Priority = Priority(7);
 
-/// The rank of the response to a read. Responses come in the order of the numbers of their
-/// requests.
+/// Returns the tie-breaking rank for a read response. Simultaneous responses run in request order.
 pub(crate) const fn response_rank(request: u32) -> EventRank {
     EventRank {
         number: request,
@@ -31,7 +32,8 @@ pub(crate) const fn response_rank(request: u32) -> EventRank {
     }
 }
 
-/// The rank of a voter's confirmation of the leader: after the response to the same request.
+/// Returns the tie-breaking rank for a voter's leadership confirmation, which runs after the same
+/// request's response.
 pub(crate) const fn confirmation_rank(request: u32, voter: ReplicaIx) -> EventRank {
     EventRank {
         number: request,
@@ -39,7 +41,7 @@ pub(crate) const fn confirmation_rank(request: u32, voter: ReplicaIx) -> EventRa
     }
 }
 
-/// The priority of an event that belongs to a client, or else to a probe.
+/// Returns `priority` for client events and `OBSERVER` for probe events.
 pub(crate) const fn unless_probe(priority: Priority, is_probe: bool) -> Priority {
     if is_probe { OBSERVER } else { priority }
 }

@@ -1,11 +1,11 @@
-//! What is known about a client's request from its first attempt to its last consequence.
+//! Per-request state that must survive retries or be shared with hedged RPCs.
 //!
-//! An [`Operation`] is one message on its way, and is copied freely. What must survive a retry, or
-//! is shared with hedged copies, stands in the request's [`RequestRecord`]. A request gets its
-//! record when it first needs one, so that plain operations cost nothing here.
+//! An [`Operation`] is a single in-flight message and gets copied freely, so shared state lives in
+//! a [`RequestRecord`] instead. Records are allocated lazily, so simple operations don't pay for
+//! one.
 //!
-//! A record lives until its client is done and every RPC has returned, including those that the
-//! client has stopped waiting for. Fetches and writes, which can last longer, copy what they need.
+//! A record is freed once the client has finished and every RPC has returned, including abandoned
+//! ones. Fetches and writes can outlive the record, so they copy the fields they need.
 
 use std::iter;
 use std::ops::{Index, IndexMut};
@@ -21,32 +21,32 @@ use crate::oracle::ClientId;
 use crate::requests::{Operation, RowTtls};
 use crate::trial::streams::StreamLabel;
 
-/// The records of all requests in progress that have one.
+/// Storage for the records of in-flight requests.
 #[derive(Default)]
 pub(crate) struct RequestRecords {
     records: Slab<RequestRecord>,
 }
 
 impl RequestRecords {
-    /// Creates the record of a request whose current RPC has this random stream.
+    /// Allocates a record whose current RPC is identified by `rng_stream`.
     pub(crate) fn create(&mut self, rng_stream: RngStream) -> RequestId {
         RequestId::from(self.records.insert(RequestRecord::new(rng_stream)))
     }
 
-    /// The id of an operation's record, which is created if the operation has none yet.
+    /// Returns the operation's record ID, allocating a record on first use.
     pub(crate) fn attach(&mut self, operation: &mut Operation) -> RequestId {
         *operation
             .request_id
             .get_or_insert_with(|| self.create(operation.rng_stream))
     }
 
-    /// The record of an operation; `None` if it has needed none so far.
+    /// Returns the operation's record, if one has been allocated.
     #[inline]
     pub(crate) fn for_operation(&self, operation: &Operation) -> Option<&RequestRecord> {
         Some(&self[operation.request_id?])
     }
 
-    /// The time from which the latency of an operation counts, over all its attempts.
+    /// Returns the start time for measuring the operation's end-to-end latency, including retries.
     #[inline]
     pub(crate) fn latency_start(&self, operation: &Operation) -> Time {
         let earlier = self
@@ -55,24 +55,25 @@ impl RequestRecords {
         earlier.map_or(operation.started_at, |earlier| earlier.latency_start)
     }
 
-    /// The record with an id that may be outdated, such as that of a timer. It may be gone, or
-    /// belong to a later request.
+    /// Looks up a possibly stale ID, such as one held by a timer. IDs are reused, so the record may
+    /// be missing or belong to a later request.
     pub(crate) fn get(&self, id: RequestId) -> Option<&RequestRecord> {
         self.records.get(id.into())
     }
 
-    /// The position of an operation's current attempt in the history; `None` if it is not recorded.
+    /// Returns the history index for the operation's current attempt, or `None` if the attempt
+    /// isn't recorded.
     pub(crate) fn history(&self, operation: &Operation) -> Option<HistoryIx> {
         self.for_operation(operation)?.current.history
     }
 
-    /// Records that the client has its final result.
+    /// Marks the client as done with the request, and frees the record if no RPC is in flight.
     pub(crate) fn finish(&mut self, id: RequestId) {
         self[id].is_finished = true;
         self.free_if_unused(id);
     }
 
-    /// Records that the response to an RPC with timers has reached the client.
+    /// Marks a timed RPC's response as received, and frees the record if it is no longer needed.
     pub(crate) fn end_rpc(&mut self, id: RequestId, rpc: RngStream) {
         self[id].rpc_mut(rpc).is_in_flight = false;
         self.free_if_unused(id);
@@ -105,28 +106,30 @@ impl IndexMut<RequestId> for RequestRecords {
     }
 }
 
-/// The state of a request, across its retries, its hedged copies, and the get and put of an update.
+/// State shared across a request's retries, hedged RPCs, and (for an update) get and put.
 #[derive(Debug)]
 pub(crate) struct RequestRecord {
-    /// Who sends it; `None` if the history does not record it.
+    /// The issuing user, or `None` if the request isn't recorded in the history.
     pub(crate) user: Option<ClientId>,
-    /// The client in a closed loop that continues when the request ends.
+    /// The closed-loop client to resume when the request completes.
     pub(crate) closed_loop: Option<ClosedLoopId>,
-    /// The step of a flow to which it belongs, until it has its own response or failure.
+    /// The flow step that issued the request. Cleared once the request gets its response or fails.
     pub(crate) step: Option<StepPart>,
-    /// The change of its flow. A write can get its version after the flow has given up.
+    /// The flow change that this write is part of. The write may be assigned a version even after
+    /// the flow gives up.
     pub(crate) change: Option<ChangePart>,
-    /// The times to live that it sets; [`Rpc::sets_ttls`] says where they apply.
+    /// The requested TTLs, which apply only to RPCs with [`Rpc::sets_ttls`].
     pub(crate) ttls: RowTtls,
-    /// For how many reads of its key it stands; 1 unless it is a thinned read of a hot key.
+    /// The number of same-key reads this request represents. Always 1 except for thinned hot-key
+    /// reads.
     pub(crate) thinning: u64,
-    /// `None` during the first attempt.
+    /// Retry state, or `None` on the first attempt.
     pub(crate) earlier_attempts: Option<EarlierAttempts>,
-    /// `None` unless the client waits for an attempt that has a timeout or may be hedged.
+    /// Set only while the client is waiting on an attempt that can time out or be hedged.
     pub(crate) timer: Option<AttemptTimer>,
-    /// The original RPC of the latest attempt.
+    /// The latest attempt's original (non-hedge) RPC.
     pub(crate) current: Rpc,
-    /// Hedged copies, and RPCs of earlier attempts that may still have effects.
+    /// Hedged RPCs, plus RPCs from earlier attempts that may still take effect.
     others: Vec<Rpc>,
     is_finished: bool,
 }
@@ -148,17 +151,17 @@ impl RequestRecord {
         }
     }
 
-    /// The RPC with this random stream.
+    /// Returns the RPC identified by `rng_stream`.
     ///
     /// # Panics
-    /// If the request has not sent it.
+    /// Panics if the record has no such RPC.
     pub(crate) fn rpc(&self, rng_stream: RngStream) -> &Rpc {
         self.rpcs()
             .find(|rpc| rpc.rng_stream == rng_stream)
             .expect("an RPC is kept as long as it can have effects")
     }
 
-    /// Like [`RequestRecord::rpc`].
+    /// Returns a mutable reference to an RPC. See [`RequestRecord::rpc`].
     pub(crate) fn rpc_mut(&mut self, rng_stream: RngStream) -> &mut Rpc {
         iter::once(&mut self.current)
             .chain(&mut self.others)
@@ -174,7 +177,8 @@ impl RequestRecord {
         self.rpcs().any(|rpc| rpc.is_in_flight)
     }
 
-    /// The request continues with another RPC: a retry, or the put of an update.
+    /// Makes `next` (a retry or an update's put) the current RPC, keeping only those earlier RPCs
+    /// that are still in flight.
     pub(crate) fn continue_with(&mut self, next: Rpc) {
         let previous = std::mem::replace(&mut self.current, next);
         self.others.retain(|rpc| rpc.is_in_flight);
@@ -191,12 +195,12 @@ impl RequestRecord {
         });
     }
 
-    /// The number of RPCs whose responses the client waits for.
+    /// Counts the RPCs that the client is still waiting on.
     pub(crate) fn count_awaited(&self) -> usize {
         self.rpcs().filter(|rpc| rpc.is_awaited).count()
     }
 
-    /// The client ignores the responses to all RPCs so far.
+    /// Abandons all RPCs sent so far, so that the client ignores their responses.
     pub(crate) fn stop_waiting(&mut self) {
         self.current.is_awaited = false;
         for rpc in &mut self.others {
@@ -205,22 +209,23 @@ impl RequestRecord {
     }
 }
 
-/// One message of a client to a location, and its response. Each has a random stream of its own,
-/// which identifies it within its request.
+/// One round trip between a client and a location. Within a request, each RPC is identified by its
+/// unique RNG stream.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Rpc {
     pub(crate) rng_stream: RngStream,
-    /// `None` if the request is not recorded, and for hedged copies.
+    /// The history index, or `None` for hedges and unrecorded requests.
     pub(crate) history: Option<HistoryIx>,
-    /// While another location serves it: the location that it went to first, which is down.
+    /// The original target location, set while the RPC is failed over because that location is
+    /// down.
     pub(crate) redirected_from: Option<LocationIx>,
-    /// Whether its response has yet to reach the client. Only tracked for requests with timers.
+    /// Whether the response is still outstanding. Tracked only for requests with timers.
     pub(crate) is_in_flight: bool,
-    /// Whether the client would accept its response. Only timers make a client stop waiting.
+    /// Whether the client would still accept the response. Only requests with timers abandon RPCs.
     pub(crate) is_awaited: bool,
-    /// Whether the TTLs of the request apply: not to hedged copies, and not after its success.
+    /// Whether the request's TTLs apply. False for hedges and after success.
     pub(crate) sets_ttls: bool,
-    /// The position in the log that a replica has sent with its response, for a session token.
+    /// The log position from the replica's response, used for session tokens.
     pub(crate) position: LogPosition,
 }
 
@@ -238,25 +243,27 @@ impl Rpc {
     }
 }
 
-/// The failed attempts of a request.
+/// A summary of a request's failed attempts.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct EarlierAttempts {
     pub(crate) count: u8,
-    /// The time from which the latency counts: the start of the first attempt, plus all think times
-    /// between gets and puts since.
+    /// The start time for latency measurement: the first attempt's start, shifted forward to
+    /// exclude think time between gets and puts.
     pub(crate) latency_start: Time,
 }
 
-/// The timeout and the hedging of one attempt.
+/// Timeout and hedging state for one attempt.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct AttemptTimer {
-    /// A copy of the operation as its client sent it, to hedge it or to let it fail.
+    /// A copy of the operation as sent, used to issue a hedge or report a failure.
     pub(crate) original: OpId,
-    /// Tells its events from those of attempts that have ended: timers are never canceled.
+    /// Timers are never canceled, so this generation number filters out events from finished
+    /// attempts.
     pub(crate) generation: u32,
 }
 
-/// What a write takes along from its record, because it can take effect after its client is gone.
+/// Metadata that a write copies from its request record, since the write can take effect after its
+/// client is gone.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct WriteTags {
     pub(crate) client_group: ClientGroupIx,
@@ -265,31 +272,31 @@ pub(crate) struct WriteTags {
     pub(crate) change: Option<ChangePart>,
 }
 
-/// The index of a record in the history of a trial.
+/// An index into a trial's operation history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct HistoryIx(pub(crate) u32);
 
-/// The position of a request in a step of a flow.
+/// Links a request to the flow step that issued it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct StepPart {
     pub(crate) flow: FlowId,
-    /// The position of its key among those of the step.
+    /// The key's index within the step.
     pub(crate) key_index: u16,
-    /// The random stream that all keys of the step share.
+    /// The RNG stream shared by all keys in the step.
     pub(crate) shared_stream: RngStream,
-    /// Where it goes, if it is the last resort of its step.
+    /// The routing override, if this request is the step's fallback read.
     pub(crate) fallback: Option<StrongRead>,
     pub(crate) named_version: Option<VersionName>,
 }
 
 impl StepPart {
-    /// The random stream of its first RPC.
+    /// Returns the RNG stream for the request's first RPC.
     pub(crate) fn first_rpc_stream(&self) -> RngStream {
         step_key_stream(self.shared_stream, self.key_index)
     }
 }
 
-/// The random stream of the `nth` key of a step.
+/// Derives a per-key RNG stream from a step's shared stream.
 pub(crate) fn step_key_stream(step: RngStream, key_index: u16) -> RngStream {
     if key_index == 0 {
         step
@@ -298,20 +305,20 @@ pub(crate) fn step_key_stream(step: RngStream, key_index: u16) -> RngStream {
     }
 }
 
-/// The position of a write in the change of its flow.
+/// Links a write to its flow's change (the set of writes that the flow makes).
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ChangePart {
     pub(crate) change: ChangeNumber,
-    /// The position of its key among those of its step.
+    /// The key's index within the step.
     pub(crate) key_index: u16,
 }
 
-/// Identifies the writes of one flow. A flow that begins later has a greater number.
+/// Identifies the set of writes made by one flow. Numbers increase in flow start order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub(crate) struct ChangeNumber(pub(crate) u64);
 
 impl ChangeNumber {
-    /// The values with which a trial begins. They all belong together.
+    /// The trial's initial values, which count as a single change.
     pub(crate) const INITIAL: ChangeNumber = ChangeNumber(0);
 
     pub(crate) fn next(self) -> ChangeNumber {

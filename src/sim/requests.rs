@@ -1,5 +1,4 @@
-//! Types that subsystems exchange: operations of clients, their responses, and requests to
-//! replicas.
+//! Messages passed between subsystems: client operations, responses, and replica requests.
 
 use rand::RngExt;
 
@@ -19,29 +18,29 @@ use crate::trace::{StepKind, TraceId};
 use crate::trial::sample::SampleWeightKey;
 use crate::trial::streams::StreamLabel;
 
-/// One RPC of a client, on its way to the response. All else about its
-/// request is in the [`RequestRecord`](crate::request_record::RequestRecord).
+/// A single in-flight client RPC. State that spans RPCs lives in the
+/// [`RequestRecord`](crate::request_record::RequestRecord).
 #[derive(Clone, Copy, Debug)]
 
 pub(crate) struct Operation {
     pub(crate) namespace: NamespaceIx,
     pub(crate) location: LocationIx,
     pub(crate) key: KeyId,
-    /// The sub-cache of the first tier that it uses.
+    /// The sub-cache to use in the first tier.
     pub(crate) sub_cache: u16,
-    /// Whether it reads or writes. An update reads first, then writes.
+    /// The current phase. An update reads first, then writes.
     pub(crate) phase: Phase,
     pub(crate) client: Client,
-    /// `None` as long as the request needs no record.
+    /// `None` until the request needs a record.
     pub(crate) request_id: Option<RequestId>,
     pub(crate) rng_stream: RngStream,
-    /// The start of the current attempt.
+    /// When the current attempt started.
     pub(crate) started_at: Time,
-    /// For the put of an update, the version that its get returned.
+    /// For an update's put, the version returned by the preceding get.
     pub(crate) base: Option<Version>,
 }
 
-/// An operation with its result, on the way back to its client.
+/// An operation and its result, in transit back to the client.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Response {
     pub(crate) operation: Operation,
@@ -58,12 +57,12 @@ impl Response {
         }
     }
 
-    /// Returns the version that a read found, or that an update's put was based on.
+    /// Returns the version that was read. For an update's put, this is the base version.
     pub(crate) fn version_read(&self) -> Version {
         self.operation.base.unwrap_or(self.result.version)
     }
 
-    /// The step that traces a successful read.
+    /// Builds the trace step for a successful read.
     pub(crate) fn trace_step(&self, check: ReadCheck) -> StepKind {
         let read = &self.operation;
         StepKind::ReadCompleted {
@@ -84,22 +83,22 @@ pub(crate) enum Phase {
     Writing,
 }
 
-/// The origin of an operation, and how it is counted.
+/// Identifies who issued an operation and how to count it in the metrics.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Client {
     pub(crate) group: ClientGroupIx,
     pub(crate) kind: OpKind,
-    /// Whether the operation began after the warm-up.
+    /// Whether the operation started after warmup.
     pub(crate) measured: bool,
 }
 
 impl Operation {
-    /// The request to the replicas, if no cache sends it.
+    /// Builds a request that goes straight to the replicas, bypassing the caches.
     pub(crate) fn request(&self) -> Request {
         Request::new(self.namespace, self.location, self.key, self.rng_stream)
     }
 
-    /// The priority of its messages between client and location.
+    /// Returns the event priority for messages between the client and its location.
     pub(crate) fn priority(&self) -> Priority {
         match self.phase {
             Phase::Reading => priority::READ_REQUEST,
@@ -108,7 +107,7 @@ impl Operation {
     }
 }
 
-/// Draws the sub-cache of a tier that is not the first, for a request with this random stream.
+/// Picks a random sub-cache for a request in `tier`, which must not be the first tier.
 #[inline]
 pub(crate) fn upstream_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: RngStream) -> u16 {
     let label = match tier {
@@ -116,7 +115,7 @@ pub(crate) fn upstream_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: 
         Tier::Local | Tier::Edge => StreamLabel::EdgeSub,
     };
 
-    // Most tiers have only one, which needs no generator.
+    // Skip creating an RNG in the common case of a single sub-cache.
     match namespace.tier(tier) {
         Some(rules) if rules.sub_caches > 1 => {
             let mut rng = label.stream(rng_stream).rng();
@@ -126,7 +125,8 @@ pub(crate) fn upstream_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: 
     }
 }
 
-/// The phase in which each attempt begins. An update reads first, unless the owner applies it.
+/// Returns the phase that each attempt starts in. Updates start with a read unless they run at the
+/// key's owner.
 pub(crate) fn first_phase(kind: OpKind, updates: &UpdatesSpec) -> Phase {
     match kind {
         OpKind::Read => Phase::Reading,
@@ -139,18 +139,19 @@ pub(crate) fn first_phase(kind: OpKind, updates: &UpdatesSpec) -> Phase {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Request {
     pub(crate) namespace: NamespaceIx,
-    /// The location that sends it.
+    /// The sender's location.
     pub(crate) from: LocationIx,
     pub(crate) key: KeyId,
     pub(crate) rng_stream: RngStream,
-    /// For how many reads of its key it stands; 1 unless it is a thinned read of a hot key.
+    /// The number of same-key reads this request represents. Always 1 except for thinned hot-key
+    /// reads.
     pub(crate) thinning: u32,
-    /// Whether it belongs to a [`Probe`].
+    /// Whether a [`Probe`] sent this request.
     pub(crate) is_probe: bool,
 }
 
 impl Request {
-    /// A request whose route depends on nothing that its user has done before.
+    /// Creates a request that is routed without regard to the user's earlier operations.
     #[inline]
     pub(crate) fn new(
         namespace: NamespaceIx,
@@ -168,7 +169,7 @@ impl Request {
         }
     }
 
-    /// The same request, standing for this many reads.
+    /// Sets how many reads this request represents, saturating at `u32::MAX`.
     #[inline]
     pub(crate) fn with_thinning(self, thinning: u64) -> Request {
         Request {
@@ -187,25 +188,25 @@ impl Request {
     }
 }
 
-/// An answered read, or the answered read of an update.
+/// A completed read (or an update's read phase), ready to be checked and counted.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CheckedRead {
     pub(crate) kind: OpKind,
     pub(crate) started_at: Time,
-    /// Start of the first attempt, from which the latency counts.
+    /// When the first attempt started. Latency is measured from here.
     pub(crate) latency_start: Time,
-    /// Whether the read began after the warm-up.
+    /// Whether the read started after warmup.
     pub(crate) measured: bool,
-    /// How many reads it stands for.
+    /// The number of real reads this one represents.
     pub(crate) weight: u64,
     pub(crate) read_response: ReadResponse,
-    /// How the response was obtained.
+    /// How the read was served, such as by a cache hit or a fetch.
     pub(crate) source: ResponseSource,
-    /// When the response was received.
+    /// When the response arrived.
     pub(crate) at: Time,
 }
 
-/// A committed write, with the data that determines its purges.
+/// The details of a committed write needed to generate its purges.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CommittedWrite {
     pub(crate) at: Time,
@@ -217,21 +218,22 @@ pub(crate) struct CommittedWrite {
 
 const _: () = assert!(size_of::<CommittedWrite>() == 24);
 
-/// A purge that is sent later than its write commits.
+/// A purge deferred until some time after its write commits.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct WaitingPurge {
     pub(crate) caches: CacheGroup,
     pub(crate) write: CommittedWrite,
-    /// The parent of the random streams of its message.
+    /// The parent RNG stream for the purge message's random draws.
     pub(crate) rng_stream: RngStream,
 }
 
-/// A value that is sent over the link of a location.
+/// A payload sent over a location's network link.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SentValue {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
-    /// Whether the message is a deletion or "not found". It then has no size.
+    /// Whether the payload is a tombstone or "not found" response, both of which count as zero
+    /// bytes.
     pub(crate) is_absent: bool,
     /// See [`Request::thinning`].
     pub(crate) thinning: u32,
@@ -248,7 +250,7 @@ impl SentValue {
     }
 }
 
-/// A write-through: an acknowledged write stores its value in a cache of the writer.
+/// An acknowledged write's value, to be stored in one of the writer's caches.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct WriteThrough {
     pub(crate) at: Time,
@@ -257,29 +259,27 @@ pub(crate) struct WriteThrough {
     pub(crate) read_response: ReadResponse,
 }
 
-/// The times to live that the row of a trace, or a client outside the simulation, sets for its
-/// operation.
+/// Per-operation TTLs set by a trace row or an external client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) struct RowTtls {
-    /// For caches.
+    /// How long caches may keep the value.
     pub(crate) cache: Option<Duration>,
-    /// For the written value.
+    /// How long until the written value expires.
     pub(crate) value: Option<Duration>,
 }
 
 /// The value that a client writes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NewValue {
-    /// The population of the writer.
+    /// The writer's client group.
     pub(crate) writer: ClientGroupIx,
-    /// Whether the write deletes the value.
     pub(crate) is_delete: bool,
     pub(crate) is_update: bool,
-    /// The version that an update has read; `None` if the owner applies it.
+    /// The version that an update read, or `None` if the update runs at the key's owner.
     pub(crate) base: Option<Version>,
 }
 
-/// A write that its coordinator has started.
+/// A write in progress at its coordinator.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct StartedWrite {
     pub(crate) key: KeyId,
@@ -287,14 +287,16 @@ pub(crate) struct StartedWrite {
     pub(crate) stream: RngStream,
     /// The location that sent the write to the coordinator.
     pub(crate) from: LocationIx,
-    /// Start of the client's operation. If the client had already timed out, the time at which the
+    /// When the client started the operation or, if the client had already timed out, when the
     /// coordinator started the write.
     pub(crate) started_at: Time,
 }
 
-/// An observer's read. It takes the same path as a client's read, but leaves no mark: it changes no
-/// cache or replica, uses no server, link or quota, and is neither counted nor traced. Its events
-/// come after all others of their instant.
+/// A side-effect-free read issued by an observer.
+///
+/// A probe follows the same path as a client read, but never modifies a cache or replica, consumes
+/// server, link, or quota capacity, or appears in counters or traces. Probe events run last at each
+/// instant.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Probe {
     pub(crate) namespace: NamespaceIx,
@@ -304,11 +306,11 @@ pub(crate) struct Probe {
     pub(crate) kind: ProbeKind,
 }
 
-/// What an observer wants to know from a probe.
+/// The reason an observer sent a probe.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ProbeKind {
-    /// Whether a write is visible. `delay` is an index into the delays after its commit.
+    /// Checks whether a write is visible. `delay` indexes the list of post-commit probe delays.
     Visibility { write: ProbedWriteId, delay: u16 },
-    /// The answer to the [`WhatIf`](crate::WhatIf).
+    /// Evaluates a [`WhatIfQuery`](crate::WhatIfQuery).
     WhatIf,
 }

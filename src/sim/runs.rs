@@ -1,4 +1,4 @@
-//! Runs one trial: for its measurements, its history, or a trace of one key.
+//! Entry points for running a single trial to get its metrics, operation history, or key trace.
 
 use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Time};
 use edgelag_model::case::Case;
@@ -16,11 +16,13 @@ use crate::trial_error::TrialError;
 use crate::world::World;
 use crate::{partitioned, polls};
 
-/// Runs one trial of a case. The direct execution uses up to `threads` threads of the pool if reads
-/// cannot influence writes, or keys one another; otherwise only the current thread is used.
+/// Runs one trial of a case.
+///
+/// Partitioned execution uses up to `threads` pool threads if reads can't affect writes or if keys
+/// are independent. Otherwise, the trial runs on the calling thread.
 ///
 /// # Errors
-/// If `on_progress` returns `false`, or if the trial exceeds a limit.
+/// Fails if `on_progress` returns `false` or the trial exceeds a limit.
 pub fn run_trial(
     case: &Case,
     trial: u32,
@@ -33,7 +35,7 @@ pub fn run_trial(
     run_prepared(trial, execution, threads, on_progress)
 }
 
-/// As [`run_trial`], with the garbage collection that the trial has.
+/// Runs an existing `Trial` like [`run_trial`], keeping its garbage collection mode.
 pub(crate) fn run_prepared(
     mut trial: Trial,
     execution: Execution,
@@ -63,13 +65,15 @@ fn run_traffic(
         return Ok(result);
     }
 
-    // An attempt that gives up has reported all progress.
+    // A version was freed too early, so rerun without garbage collection. The aborted run already
+    // reported full progress.
     trial.garbage_collection = GarbageCollection::Never;
     let rerun = run_sequential(trial, &|_| on_progress(0.0))?;
     Ok(rerun.expect("without garbage collection, a world never gives up"))
 }
 
-/// Returns `None` if a freed version was needed after all.
+/// Simulates a trial's traffic in time order. Returns `None` if garbage collection freed a version
+/// that was needed later.
 pub(crate) fn run_sequential(
     trial: &Trial,
     on_progress: &OnProgress,
@@ -77,7 +81,7 @@ pub(crate) fn run_sequential(
     World::new(trial, OpScope::Everything).run_to_end(on_progress)
 }
 
-/// Completes the measurements of the traffic with those that need no simulation of it.
+/// Finalizes `result` by adding the metrics that are computed outside the traffic simulation.
 fn finalize(
     trial: &Trial,
     result: &mut TrialResult,
@@ -92,16 +96,17 @@ fn finalize(
     Ok(())
 }
 
-/// Spreads what a sample has counted in the window of each period over the whole period.
+/// Spreads each sampling window's counts evenly over the period it represents.
 fn spread_window_counts(trial: &Trial, result: &mut TrialResult) {
     let Some(sample) = &trial.sample else {
         return;
     };
 
-    // The same slices must not get the remainders in all trials.
+    // Randomize which slices get the remainders, to avoid a systematic bias across trials.
     let draw = trial.rng_stream.named("remainders").bits();
 
-    // A split key has nearly all its weight in one period of a pair.
+    // Rare-write sampling puts nearly all of a split key's weight in one period of each pair, so
+    // spread over both.
     let chunk_size = if sample.plan.rare_writes.is_some() {
         2
     } else {
@@ -119,20 +124,19 @@ fn spread_window_counts(trial: &Trial, result: &mut TrialResult) {
     }
 }
 
-/// Runs one trial of a case by general execution, and records all operations of clients. The
-/// measurements are those of [`run_trial`].
+/// Runs a trial sequentially and records every client operation. The metrics match [`run_trial`].
 ///
 /// # Errors
-/// If the trial exceeds a limit.
+/// Fails if the trial exceeds a limit.
 pub fn record_trial(case: &Case, trial: u32) -> Result<(TrialResult, History), TrialError> {
     record_trial_while(case, trial, &|| true)
 }
 
-/// As [`record_trial`], but asks regularly whether the recording `is_wanted`. Once that has
-/// returned `false`, it must keep doing so.
+/// Records a trial like [`record_trial`], polling `should_continue` for cancellation. Once the
+/// callback returns `false`, it must always return `false`.
 ///
 /// # Errors
-/// If `is_wanted` returns `false`, or if the trial exceeds a limit.
+/// Fails if `should_continue` returns `false` or the trial exceeds a limit.
 pub fn record_trial_while(
     case: &Case,
     trial: u32,
@@ -142,7 +146,8 @@ pub fn record_trial_while(
     Ok((recording.result, recording.history))
 }
 
-/// The history of [`record_trial`] until a given time. Operations in progress have no end then.
+/// Records a trial's history like [`record_trial`], but stops at `until`. Operations still in
+/// flight have no end.
 pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = recording_world(&trial);
@@ -150,7 +155,7 @@ pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
     world.take_history()
 }
 
-/// A world that records all operations, and the flows that fail.
+/// Creates a world that records every operation and every failed flow.
 fn recording_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
     let mut world = World::new(trial, OpScope::Everything);
     world.clients.recorder = Some(Recorder::for_all_operations(trial.case));
@@ -158,14 +163,14 @@ fn recording_world<'a>(trial: &'a Trial<'a>) -> World<'a> {
     world
 }
 
-/// Runs one trial of a case until a question is answered. Like probes, the reads fill no cache and
-/// start no fetch that others could join, but they can join a fetch in progress.
+/// Runs a trial just long enough to evaluate a what-if query. The query's reads behave like probes:
+/// they can join an in-flight fetch, but never fill a cache or start a fetch that others can join.
 pub fn run_what_if(case: &Case, trial: u32, query: WhatIfQuery) -> Vec<HypotheticalRead> {
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = World::for_key(&trial, query.namespace, query.key);
     let reader_count = query.from.len();
 
-    // The observers of the case have no influence on the result.
+    // Disable the case's regular observers, which can't affect the result.
     world.observers = Some(Box::new(Observers::idle(&trial)));
     world.observe(|observers, _| observers.schedule_what_if(query));
 
@@ -181,21 +186,21 @@ pub fn run_what_if(case: &Case, trial: u32, query: WhatIfQuery) -> Vec<Hypotheti
         .map_or_else(Vec::new, |observers| observers.responses().to_vec())
 }
 
-/// Everything that happens to one key in a trial.
+/// A complete record of one key's activity during a trial.
 pub struct TracedKey {
     /// All operations on the key.
     pub history: History,
-    /// What messages, caches and replicas did with the key.
+    /// The network, cache, and replica events for the key.
     pub trace: KeyTrace,
-    /// The faults of the trial, sorted by start.
+    /// The trial's faults, sorted by start time.
     pub faults: Vec<FaultPeriod>,
 }
 
-/// Runs one trial by general execution, and records everything that happens to one key. Leaves out
-/// the reads of other keys if they cannot influence it, which is much faster.
+/// Runs a trial sequentially and traces every event for `key`. Skips reads of other keys when they
+/// can't affect it, which is much faster.
 ///
 /// # Errors
-/// If the trial exceeds a limit.
+/// Fails if the trial exceeds a limit.
 pub fn trace_key(
     case: &Case,
     trial: u32,
@@ -208,7 +213,7 @@ pub fn trace_key(
     Ok(TracedKey::new(world, namespace, key))
 }
 
-/// As [`trace_key`], but ends the trial at a given time. Operations in progress have no end then.
+/// Traces a key like [`trace_key`], but stops at `until`. Operations still in flight have no end.
 pub fn trace_key_until(
     case: &Case,
     trial: u32,
@@ -222,8 +227,8 @@ pub fn trace_key_until(
     TracedKey::new(world, namespace, key)
 }
 
-/// As [`trace_key_until`], but without the load of other keys: their reads are left out. This
-/// takes a small part of the time of a trial, but may differ from what the key encountered in it.
+/// Traces a key like [`trace_key_until`], but always skips reads of other keys. This is much faster
+/// than a full trial, but the missing load may change what happens to the key.
 pub fn trace_key_alone(
     case: &Case,
     trial: u32,
@@ -241,7 +246,7 @@ pub fn trace_key_alone(
     TracedKey::new(world, namespace, key)
 }
 
-/// Makes a world record everything that happens to one key.
+/// Enables history recording and attaches a tracer for `key`.
 fn with_tracer(mut world: World, namespace: NamespaceIx, key: KeyId) -> World {
     world.clients.recorder = Some(Recorder::for_all_operations(world.context.trial.case));
     world.context.tracer = Some(Box::new(Tracer::new(namespace, key)));
@@ -265,7 +270,7 @@ impl TracedKey {
     }
 }
 
-/// The steps that the world has recorded; none if it traces no key.
+/// Takes the trace out of `world`. The trace is empty if tracing is off.
 fn take_trace(world: &mut World) -> KeyTrace {
     let steps = match world.context.tracer.take() {
         Some(tracer) => tracer.into_steps(),
@@ -274,17 +279,17 @@ fn take_trace(world: &mut World) -> KeyTrace {
     KeyTrace { steps }
 }
 
-/// The results of a trial whose operations were recorded.
+/// A trial's metrics, operation history, and key trace.
 pub struct TracedTrial {
-    /// The same measurements as those of [`run_trial`].
+    /// The metrics, identical to what [`run_trial`] returns.
     pub result: TrialResult,
-    /// All operations of clients.
+    /// Every client operation.
     pub history: History,
-    /// Everything that happened to the traced key, if there was one.
+    /// The events for the traced key. Empty if no key was traced.
     pub trace: KeyTrace,
 }
 
-/// Runs one trial by general execution, and records all operations of clients.
+/// Runs a trial sequentially, recording every client operation and optionally tracing one key.
 pub(crate) fn run_recorded(
     case: &Case,
     trial: u32,
@@ -308,8 +313,7 @@ pub(crate) fn run_recorded(
     })
 }
 
-/// Adds up the sizes of all values that exist at the start of the trial, for namespaces with a
-/// price for storage.
+/// Records the total size of the initial values in each namespace that bills for storage.
 fn measure_storage(trial: &Trial, result: &mut TrialResult) {
     for (index, counters) in trial.case.namespace_indices().zip(&mut result.namespaces) {
         let namespace = &trial.case.namespaces[index];

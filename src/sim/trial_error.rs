@@ -1,4 +1,4 @@
-//! Errors that end a trial early.
+//! Errors that abort a trial.
 
 use std::fmt;
 
@@ -6,31 +6,30 @@ use thiserror::Error;
 
 use edgelag_base::Time;
 
-/// Why a trial ended early.
+/// The reason a trial was aborted.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum TrialError {
     /// The progress callback canceled the trial.
     #[error("the trial was canceled")]
     Canceled,
-    /// The trial has exceeded a limit.
+    /// The trial exceeded a resource limit.
     #[error("{0}")]
     Overrun(#[from] Box<Overrun>),
 }
 
-/// A trial was stopped, because it has exceeded a limit.
+/// The error returned when a trial exceeds a resource limit.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("trial {trial}{case} was stopped{excess}")]
 pub struct Overrun {
-    /// The number of the trial, from 0.
+    /// The zero-based trial number.
     pub trial: u32,
-    /// The text ` of the case LABEL`; empty without a sweep.
+    /// The message fragment ` of the case LABEL`, or empty if there is no sweep.
     pub(crate) case: String,
-    /// What it had too much of.
     pub(crate) excess: ExceededLimit,
 }
 
 impl Overrun {
-    /// Names what was loaded up to its capacity or beyond, if that is why the trial was stopped.
+    /// Describes the saturated resource, if the trial was aborted due to overload.
     pub fn overloaded_resource(&self) -> Option<String> {
         let ExceededLimit::Waiting { station, .. } = &self.excess else {
             return None;
@@ -39,41 +38,39 @@ impl Overrun {
     }
 }
 
-/// What a trial had too much of.
+/// The limit that a trial exceeded, with details for the error message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum ExceededLimit {
-    /// More requests waited for servers than `[limits] waiting` allows.
+    /// The number of queued requests exceeded `[limits] waiting`.
     Waiting {
-        /// The simulated time at which the limit was exceeded.
+        /// When the limit was exceeded, in simulated time.
         at: Time,
-        /// The limit.
         limit: u64,
         /// The name of the station with the longest queue.
         station: String,
     },
-    /// Repeating timers have fired more often than `[limits] timers` allows.
+    /// The number of periodic timer firings exceeded `[limits] timers`.
     Timers {
-        /// The simulated time at which this was noticed.
+        /// When the overrun was detected, in simulated time.
         at: Time,
-        /// The limit.
         limit: u64,
-        /// The namespace of the most frequent timer.
+        /// The namespace whose timer fired most often.
         namespace: String,
-        /// What that timer does, such as "deliver hints".
+        /// The timer's job, such as "deliver hints".
         purpose: &'static str,
-        /// The key of the namespace that sets its interval, if there is one.
+        /// The namespace setting that controls the timer's interval, if any.
         key: Option<&'static str>,
     },
-    /// Clients in closed loops have begun more operations than `[limits] operations` allows.
+    /// The number of closed-loop operations exceeded `[limits] operations`.
     ClosedLoops {
-        /// The simulated time at which this was noticed.
+        /// When the overrun was detected, in simulated time.
         at: Time,
-        /// The share of one trial of that limit.
+        /// The per-trial portion of the configured limit.
         limit: u64,
     },
 }
 
-/// Continues the sentence "trial 0 was stopped".
+/// Formats the rest of a message that starts with "trial 0 was stopped".
 impl fmt::Display for ExceededLimit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

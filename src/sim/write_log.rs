@@ -1,4 +1,4 @@
-//! Logs of the writes of a trial, for reads that are simulated after them.
+//! Records the effects of a trial's writes so that its reads can be simulated in a second pass.
 
 use std::sync::Arc;
 
@@ -12,23 +12,21 @@ use crate::requests::{CommittedWrite, WriteThrough};
 
 /// The effects of all writes in one namespace.
 pub(crate) struct NamespaceLog {
-    /// The commits of all keys.
     pub(crate) commit_history: Arc<CommitHistory>,
-    /// The versions that each replica held over time.
+    /// Each replica's version history.
     pub(crate) replicas: Arc<VersionHistory>,
     pub(crate) caches: CacheLog,
 }
 
-/// What writes did to the caches of a namespace.
+/// The write-throughs and purges sent to one namespace's caches.
 #[derive(Default)]
 pub(crate) struct CacheLog {
     pub(crate) write_throughs: Vec<WriteThrough>,
-    /// Committed writes that sent purges.
+    /// The commits that triggered purges.
     pub(crate) purges: Vec<CommittedWrite>,
 }
 
-/// An event that a logged write causes while reads are simulated: a write-through, a purge, or an
-/// observation.
+/// A write-through, purge, or observer event that a logged write triggers during the read pass.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ScheduledEvent {
     pub(crate) namespace: NamespaceIx,

@@ -1,4 +1,4 @@
-//! Counts of integers in buckets of bounded relative width.
+//! Log-linear histogram buckets, which cover a huge value range with bounded relative error.
 
 use std::fmt;
 use std::ops::Range;
@@ -7,48 +7,47 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use super::EvenSplit;
 
-/// The narrowest buckets are 2^9 = 512 wide. This width is called a unit.
+/// Log2 of the minimum bucket width. Bucket arithmetic works in units of 2^9 = 512.
 const UNIT_BITS: u32 = 9;
 
-/// Upper limit of a plausible number of values in a histogram: no trial stands for more operations.
+/// Sanity limit on a histogram's total count. No trial represents more operations than this.
 pub(crate) const MAX_COUNT: u128 = 1 << 52;
 
-/// A histogram lists its buckets until it has had this many additions. Then it gets an array of all
-/// buckets, which is faster, but takes up to 100 kB for times of seconds.
+/// Number of insertions after which a histogram switches from a sparse list to a dense array. The
+/// array is faster, but takes up to 100 kB once durations reach seconds.
 const MAX_SPARSE_INSERTIONS: u32 = 256;
 
-/// Relative width of the buckets.
+/// A histogram's precision, expressed as relative bucket width.
 ///
-/// The buckets are laid out as in an HDR histogram (Tene, HdrHistogram). An *octave* is the range
-/// from one power of two to the next. Each octave has the same number of buckets, so its buckets
-/// are twice as wide as the buckets of the octave before. No bucket is narrower than 512, so all
-/// small values lie in buckets of that width.
+/// The layout follows Tene's HdrHistogram. Every *octave* (the range between consecutive powers of
+/// two) has the same number of buckets, so the bucket width doubles with each octave. The width
+/// never drops below 512, so small values have a fixed absolute error instead.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Resolution {
-    /// Within 0.1% of the value.
+    /// Relative error of at most 0.1%.
     Fine,
-    /// Within 1% of the value; for data kept per location.
+    /// Relative error of at most 1%. Used for per-location data.
     Coarse,
 }
 
 impl Resolution {
-    /// The index of the bucket that contains a value.
+    /// Returns the index of the bucket containing `value`.
     #[inline]
     pub const fn bucket(self, value: u64) -> usize {
         let octave_bits = self.octave_bits();
         let units = value >> UNIT_BITS;
-        // In octave n, counted from 0, a bucket is 2^n units wide.
+        // Buckets in octave n (zero-based) are 2^n units wide.
         let octave = ((units >> octave_bits) | 1).ilog2();
 
         ((octave as usize) << octave_bits) + (units >> octave) as usize
     }
 
-    /// The least value in a bucket.
+    /// Returns the inclusive lower bound of `bucket`.
     pub const fn start(self, bucket: usize) -> u64 {
         if bucket == 0 { 0 } else { self.end(bucket - 1) }
     }
 
-    /// The exclusive end of a bucket, where the next one begins.
+    /// Returns the exclusive upper bound of `bucket`.
     pub(crate) const fn end(self, bucket: usize) -> u64 {
         let octave_bits = self.octave_bits();
         let octave = (bucket as u64 >> octave_bits).saturating_sub(1);
@@ -58,12 +57,12 @@ impl Resolution {
         end_in_units << UNIT_BITS
     }
 
-    /// The greatest value in the bucket of `value`. Cumulative counts up to this value are exact.
+    /// Rounds `value` up to the largest value in its bucket, where cumulative counts are exact.
     pub const fn bucket_max(self, value: u64) -> u64 {
         self.end(self.bucket(value)) - 1
     }
 
-    /// The binary logarithm of the number of buckets in an octave.
+    /// Returns log2 of the number of buckets per octave.
     const fn octave_bits(self) -> u32 {
         match self {
             Resolution::Fine => 10,
@@ -71,29 +70,29 @@ impl Resolution {
         }
     }
 
-    /// The number of buckets up to the end of the octave that contains `bucket`.
+    /// Returns the array length needed to hold `bucket`, rounded up to a whole octave.
     const fn dense_len(self, bucket: usize) -> usize {
         (bucket + 1).next_multiple_of(1 << self.octave_bits())
     }
 }
 
-/// The number of values per bucket.
+/// Per-bucket counts, stored as either a sparse list or a dense array.
 ///
-/// Many histograms hold few values, or were read from a file and only get asked. They list their
-/// non-empty buckets, and the others have an array. Nothing outside shows which it is.
+/// Many histograms hold only a few values, or are loaded from disk and never modified. These stay
+/// sparse to save memory. The representation is invisible to callers.
 #[derive(Clone, Deserialize)]
 #[serde(from = "SparseRepr")]
 pub(crate) struct Buckets {
     resolution: Resolution,
-    /// How often values were added to `listed`.
+    /// Number of insertions into `listed` so far.
     additions: u32,
-    /// Empty, or covers the buckets in use up to the end of an octave.
+    /// Dense counts, padded to a whole octave. Empty in sparse mode.
     counts: Vec<u64>,
-    /// While `counts` is empty: the indices of the non-empty buckets, ascending, with their counts.
+    /// Sparse `(index, count)` pairs for non-empty buckets, sorted by index. Empty in dense mode.
     listed: Vec<(usize, u64)>,
 }
 
-/// The form in which [`Buckets`] are stored and printed.
+/// The serialized and `Debug` representation of [`Buckets`].
 #[derive(Debug, Serialize, Deserialize)]
 struct SparseRepr {
     resolution: Resolution,
@@ -121,17 +120,17 @@ impl fmt::Debug for Buckets {
     }
 }
 
-/// The range of one bucket, and the number of values in it.
+/// A bucket's value range and count.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct BucketCount {
-    /// The least value that the bucket can hold.
+    /// Inclusive lower bound.
     pub(crate) first: u64,
-    /// The greatest value that the bucket can hold.
+    /// Inclusive upper bound.
     pub(crate) last: u64,
     pub(crate) count: u64,
 }
 
-/// The values in one bucket of a histogram, represented by a single value.
+/// A histogram bucket, summarized as a representative value and a count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CountedValue {
     pub value: u64,
@@ -182,7 +181,7 @@ impl Buckets {
         }
     }
 
-    /// Makes the array cover a bucket, and moves the listed buckets into it.
+    /// Grows the dense array to include `bucket`, and moves any sparse entries into it.
     fn grow_array(&mut self, bucket: usize) {
         let listed = std::mem::take(&mut self.listed);
         let highest = listed.last().map_or(bucket, |&(last, _)| last.max(bucket));
@@ -194,8 +193,8 @@ impl Buckets {
         }
     }
 
-    /// Checks data that was read from a file. The buckets must have this resolution, must end with
-    /// the octave of `highest` at the latest, and must have plausible counts.
+    /// Validates deserialized buckets. They must use `resolution`, be sorted, have plausible
+    /// counts, and not extend past the octave containing `highest`.
     pub(crate) fn is_valid_for(&self, resolution: Resolution, highest: u64) -> bool {
         let max_len = resolution.dense_len(resolution.bucket(highest));
         let total: u128 = self.counts().map(|(_, count)| u128::from(count)).sum();
@@ -208,7 +207,8 @@ impl Buckets {
             && total <= MAX_COUNT
     }
 
-    /// A portion of the values, which are dealt in ascending order.
+    /// Returns the values that `portion` receives when they are assigned round-robin in ascending
+    /// order.
     pub(crate) fn portion(&self, portion: EvenSplit) -> Buckets {
         let mut buckets = Buckets::new(self.resolution);
         let mut count_below = 0;
@@ -234,7 +234,7 @@ impl Buckets {
         self.resolution
     }
 
-    /// The indices of the non-empty buckets in ascending order, with their counts.
+    /// Iterates over the non-empty buckets as `(index, count)` pairs, in ascending order.
     pub(crate) fn counts(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
         self.counts
             .iter()
@@ -255,7 +255,7 @@ impl Buckets {
         self.count_in(0..usize::MAX)
     }
 
-    /// The number of values in the buckets with these indices.
+    /// Sums the counts over a range of bucket indices.
     pub(crate) fn count_in(&self, buckets: Range<usize>) -> u64 {
         if !self.counts.is_empty() {
             let clamp = |index: usize| index.min(self.counts.len());
@@ -269,12 +269,12 @@ impl Buckets {
         listed.iter().map(|&(_, count)| count).sum()
     }
 
-    /// The number of values in the bucket that contains `threshold` and in all lower buckets.
+    /// Returns the cumulative count through the bucket containing `threshold`.
     pub(crate) fn count_up_to(&self, threshold: u64) -> u64 {
         self.count_in(0..self.resolution.bucket(threshold) + 1)
     }
 
-    /// [`Buckets::count_up_to`] for each of the ascending `thresholds`, in one pass.
+    /// Computes [`Buckets::count_up_to`] for all `thresholds` in one pass. They must be sorted.
     pub(crate) fn count_up_to_each(&self, thresholds: &[u64]) -> Vec<u64> {
         debug_assert!(thresholds.is_sorted());
 
@@ -290,10 +290,10 @@ impl Buckets {
         totals
     }
 
-    /// The bucket that contains the value of this rank, counted from 1; `None` if there are fewer
-    /// values.
+    /// Returns the bucket holding the `rank`-th smallest value (one-based), or `None` if `rank`
+    /// exceeds the count.
     pub(crate) fn at_rank(&self, rank: u64) -> Option<BucketCount> {
-        /// Sums of this many buckets use vector instructions.
+        /// Chunk size for the coarse scan, large enough for the sum to vectorize.
         const LONG_STRIDE: usize = 32;
 
         let rank = rank.max(1);
@@ -323,7 +323,7 @@ impl Buckets {
         Some(self.bucket(bucket, self.counts[bucket]))
     }
 
-    /// The non-empty buckets in ascending order.
+    /// Iterates over the non-empty buckets in ascending order.
     pub(crate) fn non_empty(&self) -> impl Iterator<Item = BucketCount> + '_ {
         self.counts()
             .map(|(index, count)| self.bucket(index, count))
@@ -337,7 +337,6 @@ impl Buckets {
         }
     }
 
-    /// The memory of the counts in bytes.
     #[cfg(test)]
     pub(crate) fn heap_bytes(&self) -> usize {
         size_of_val(&self.counts[..]) + size_of_val(&self.listed[..])

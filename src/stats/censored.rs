@@ -1,21 +1,25 @@
-//! Quantiles of censored durations: some had not ended when observation stopped.
+//! Quantile estimation for right-censored durations.
+//!
+//! If a trial ends 50 s into an outage, the downtime is only known to exceed 50 s. Dropping that
+//! observation or recording it as 50 s would bias quantiles low, so this module uses the
+//! Kaplan-Meier estimator.
 
 use std::sync::Arc;
 
 use super::sampling_distributions::beta_cdf;
 use super::{CONFIDENCE, IntervalEstimate, TrialEstimate, TrialVariation};
 
-/// A duration whose end may not have been observed.
+/// A duration that may be right-censored.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum CensoredDuration {
-    /// Ended after this many seconds.
+    /// The full duration, in seconds.
     Complete(f64),
-    /// Not ended after this many seconds, when observation stopped.
+    /// A lower bound, in seconds. Observation stopped before the duration ended.
     Censored(f64),
 }
 
 impl CensoredDuration {
-    /// The observed duration in seconds.
+    /// Returns the observed time, whether or not it was censored.
     pub(crate) fn seconds(self) -> f64 {
         match self {
             CensoredDuration::Complete(seconds) | CensoredDuration::Censored(seconds) => seconds,
@@ -27,10 +31,11 @@ impl CensoredDuration {
     }
 }
 
-/// Estimates the quantiles at `shares` from the durations of all trials, in seconds.
+/// Estimates the quantile at each of `levels`, in seconds, by pooling the durations from all
+/// trials.
 ///
-/// A quantile is infinite if too few durations are known to have ended. The result is empty if
-/// there are no durations.
+/// A quantile is infinite if too few durations completed to reach its level. Returns an empty
+/// vector if there are no durations.
 pub fn censored_quantiles(trials: &[Vec<CensoredDuration>], levels: &[f64]) -> Vec<TrialEstimate> {
     let durations = trials.concat();
     if durations.is_empty() {
@@ -63,13 +68,13 @@ pub fn censored_quantiles(trials: &[Vec<CensoredDuration>], levels: &[f64]) -> V
     estimates
 }
 
-/// One step of the estimated distribution, valid from `seconds` to the next step.
+/// A step in the estimated CDF, which holds from `seconds` until the next step.
 #[derive(Clone, Copy, PartialEq, Debug)]
 struct KaplanMeierStep {
     seconds: f64,
-    /// The estimated share of the durations that have ended by then.
+    /// Estimated fraction of durations that end within `seconds`.
     ended: f64,
-    /// The share of the durations that are not censored by then.
+    /// Fraction of observations not yet censored at `seconds`.
     uncensored: f64,
 }
 
@@ -81,11 +86,11 @@ impl KaplanMeierStep {
     };
 }
 
-/// Estimates the distribution function, with one step for each duration (Kaplan and Meier,
-/// Nonparametric estimation from incomplete observations, JASA 53, 1958).
+/// Estimates the CDF as one step per observation (Kaplan and Meier, Nonparametric estimation from
+/// incomplete observations, JASA 53, 1958).
 fn kaplan_meier(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
-    // If a censored and a complete duration have the same length, the censored duration comes
-    // second: it was still running when the other ended.
+    // Break ties by sorting censored durations last, since they were still at risk when the
+    // complete ones ended.
     let mut durations = durations.to_vec();
     durations.sort_by(|a, b| {
         let by_length = a.seconds().total_cmp(&b.seconds());
@@ -108,20 +113,21 @@ fn kaplan_meier(durations: &[CensoredDuration]) -> Vec<KaplanMeierStep> {
     steps
 }
 
-/// A quantile of censored durations, with the data for its interval at any confidence.
+/// A Kaplan-Meier quantile. Retains the CDF so that intervals can be computed at any confidence
+/// level.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct CensoredQuantile {
-    /// Which quantile it is: 0.5 for the median.
+    /// Quantile level, such as 0.5 for the median.
     q: f64,
-    /// Trials with at least one observation. They are the independent units: durations within a
-    /// trial may depend on each other.
+    /// Number of non-empty trials. This serves as the sample size, because durations within a trial
+    /// may be correlated.
     trials: f64,
     steps: Arc<[KaplanMeierStep]>,
 }
 
 impl CensoredQuantile {
     fn value(&self) -> f64 {
-        /// The ended share is a sum of fractions, so it may fall short of an exact share.
+        /// Absorbs accumulated rounding error, which can leave the CDF just short of `q`.
         const TOLERANCE: f64 = 1e-9;
 
         self.first_time(|step| step.ended >= self.q - TOLERANCE)
@@ -131,15 +137,15 @@ impl CensoredQuantile {
         self.interval_for_trials(self.trials, confidence)
     }
 
-    /// The confidence interval that this number of similar trials would give.
+    /// Returns the confidence interval for a sample of `trials` similar trials.
     ///
-    /// At each time, the share of ended durations has exact binomial confidence limits. The
-    /// interval begins when the upper limit reaches the share of the quantile, or at the last
-    /// observed time if it never does. The interval ends when the lower limit reaches that share.
+    /// Inverts the CDF's pointwise exact binomial (Clopper-Pearson) limits. The interval starts
+    /// where the upper limit reaches `q`, or at the last observation if it never does, and ends
+    /// where the lower limit reaches `q`.
     pub(crate) fn interval_for_trials(&self, trials: f64, confidence: f64) -> (f64, f64) {
         let tail = (1.0 - confidence) / 2.0;
 
-        // While significantly too few have ended, the quantile is at the next step or later.
+        // As long as the CDF is significantly below `q`, the quantile can't precede the next step.
         let mut earliest = KaplanMeierStep::INITIAL;
         for &next in self.steps.iter() {
             if !self.upper_limit_is_below(earliest, trials, tail) {
@@ -152,13 +158,13 @@ impl CensoredQuantile {
         (earliest.seconds, latest)
     }
 
-    /// The time of the first step that meets a condition; infinite if none does.
+    /// Returns the time of the first step that satisfies `predicate`, or infinity if none does.
     fn first_time(&self, predicate: impl Fn(KaplanMeierStep) -> bool) -> f64 {
         let first = self.steps.iter().find(|&&step| predicate(step));
         first.map_or(f64::INFINITY, |step| step.seconds)
     }
 
-    /// Whether the upper limit of the ended share is below the share of the quantile.
+    /// Returns whether the CDF's upper confidence limit at `step` is below `q`.
     fn upper_limit_is_below(&self, step: KaplanMeierStep, trials: f64, tail: f64) -> bool {
         let observed = trials * step.uncensored;
         let ended = observed * step.ended;
@@ -167,7 +173,7 @@ impl CensoredQuantile {
         survivors > 0.0 && beta_cdf(ended + 1.0, survivors, self.q) > 1.0 - tail
     }
 
-    /// Whether the lower limit of the ended share reaches the share of the quantile.
+    /// Returns whether the CDF's lower confidence limit at `step` is at least `q`.
     fn lower_limit_reaches(&self, step: KaplanMeierStep, trials: f64, tail: f64) -> bool {
         let observed = trials * step.uncensored;
         let ended = observed * step.ended;
@@ -185,7 +191,7 @@ mod tests {
     use super::*;
     use edgelag_base::{Rng, RngStream};
 
-    /// Estimates a quantile from one duration for each trial.
+    /// Estimates the `q`-quantile, treating each duration as a separate trial.
     fn estimate_quantile(
         durations: impl IntoIterator<Item = CensoredDuration>,
         q: f64,
@@ -197,8 +203,8 @@ mod tests {
         censored_quantiles(&trials, &[q])[0].estimate
     }
 
-    /// By hand: the median of ten durations from 1 to 10 s is 5 s. Its 95% interval goes from the
-    /// second to the ninth (any table of order statistics: 97.9%).
+    /// The durations 1 to 10 s have a median of 5 s. Standard tables give the second and ninth
+    /// order statistics as the 95% interval (actual coverage 97.9%).
     #[test]
     fn uncensored_interval_matches_order_statistics() {
         let median = estimate_quantile((1..=10).map(|seconds| Complete(seconds.into())), 0.5);
@@ -207,9 +213,9 @@ mod tests {
         assert_eq!(median.interval, Some((2.0, 9.0)));
     }
 
-    /// The example of Kaplan and Meier's paper: deaths at 0.8, 3.1, 5.4 and 9.2 months, losses at
-    /// 1.0, 2.7, 7.0 and 12.1. By hand, survival is 7/8, 7/8 · 4/5 = 0.7, 0.7 · 3/4 = 0.525 and
-    /// 0.525 / 2 = 0.2625.
+    /// Uses the data from Kaplan and Meier's paper: deaths at 0.8, 3.1, 5.4, and 9.2 months, and
+    /// losses at 1.0, 2.7, 7.0, and 12.1. Survival works out to 7/8, 7/8 · 4/5 = 0.7, 0.7 · 3/4 =
+    /// 0.525, and 0.525 / 2 = 0.2625.
     #[test]
     fn matches_published_example() {
         let months = [
@@ -233,8 +239,8 @@ mod tests {
         }
     }
 
-    /// Ten durations that had not ended after 50 s: the median is longer, with a confidence of
-    /// 1 − 0.5^10 = 99.9%. Four durations are not enough.
+    /// Ten observations censored at 50 s put the median above 50 s with 1 − 0.5^10 = 99.9%
+    /// confidence. Four observations are too few to bound it.
     #[test]
     fn fully_censored_median_is_infinite() {
         let ten_trials = estimate_quantile([Censored(50.0); 10], 0.5);
@@ -245,7 +251,7 @@ mod tests {
         assert_eq!(four_trials.interval, Some((0.0, f64::INFINITY)));
     }
 
-    /// An exponential duration with a mean of 10 s, observed for 3 to 40 s.
+    /// Draws an exponential duration with mean 10 s, censored at a random time between 3 and 40 s.
     fn draw_duration(rng: &mut Rng) -> CensoredDuration {
         let duration = -10.0 * (1.0 - rng.random::<f64>()).ln();
         let cutoff = rng.random_range(3.0..40.0);
@@ -257,8 +263,8 @@ mod tests {
         }
     }
 
-    /// The intervals of the median (6.93 s) and of the ninth decile (23.0 s) of [`draw_duration`]
-    /// contain these values in at least 95% of 2,000 runs, less three standard errors.
+    /// [`draw_duration`] has a true median of 6.93 s and a true p90 of 23.0 s. Coverage over 2,000
+    /// runs must be at least 95% minus three standard errors.
     #[test]
     fn intervals_cover_true_quantile() {
         const RUNS: u64 = 2_000;

@@ -1,14 +1,14 @@
-//! Finds where the rate in a noisy time series changes.
+//! Change-point detection for noisy event rates.
 //!
-//! Comparing each bin with a limit doesn't work: short bins cross it by chance, and long bins blur
-//! the edges. Both methods here accumulate evidence across bins instead.
+//! A per-bin threshold doesn't work: short bins cause false alarms, and long bins blur the
+//! transition. Both methods here accumulate evidence across bins instead.
 
 use std::iter::Sum;
 use std::ops::{Add, Range, Sub};
 
 use edgelag_base::math::ln;
 
-/// A number of events, and the exposure (requests or seconds) in which they occurred.
+/// An event count and the exposure (requests or seconds) it was measured over.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
 pub struct Counts {
     pub events: f64,
@@ -16,7 +16,7 @@ pub struct Counts {
 }
 
 impl Counts {
-    /// Returns the events per unit of exposure, or 0 without any exposure.
+    /// Returns events per unit of exposure, or 0 if the exposure is zero.
     pub fn rate(self) -> f64 {
         if self.exposure > 0.0 {
             self.events / self.exposure
@@ -89,7 +89,7 @@ pub fn constant_runs(bins: &[Counts]) -> Vec<Range<usize>> {
 
 /// Returns the number of bins before the most likely change, if that change is significant.
 fn best_split(bins: &[Counts]) -> Option<usize> {
-    /// The log-likelihood ratio that a split needs. A constant rate rarely reaches it anywhere.
+    /// Minimum log-likelihood ratio for a split. Noise alone rarely reaches it at any split point.
     const MIN_EVIDENCE: f64 = 7.0;
 
     let total: Counts = bins.iter().copied().sum();
@@ -112,19 +112,20 @@ fn best_split(bins: &[Counts]) -> Option<usize> {
     split
 }
 
-/// A signal's normal rate, and how much it varies by chance.
+/// A signal's normal rate and noise level.
 #[derive(Clone, Copy, Debug)]
 pub struct Baseline {
     total: Counts,
-    /// The variance of the event count per unit of exposure.
+    /// Event count variance per unit of exposure.
     dispersion: f64,
 }
 
 impl Baseline {
-    /// Estimates a baseline from independent batches. The variance is at least that of a Poisson
-    /// process whose events each count `weight` times.
+    /// Estimates a baseline from independent batches. The variance is floored at the Poisson
+    /// variance for events that each count `weight` times.
     pub fn new(batches: &[Counts], weight: f64) -> Baseline {
-        /// The rule of three: a baseline without events doesn't prove a rate of zero.
+        /// Pseudocount from the rule of three: observing no events doesn't prove that the rate is
+        /// zero.
         const UNSEEN_EVENTS: f64 = 3.0;
 
         let total: Counts = batches.iter().copied().sum();
@@ -178,14 +179,16 @@ mod tests {
             .collect()
     }
 
-    /// A rate of 30 in 100 has a standard deviation of 4.6, so only the steps are significant.
+    /// At a 30% rate, a bin of 100 has a standard deviation of 4.6, so the spread from 26 to 35 is
+    /// just noise.
     #[test]
     fn splits_on_steps_but_not_noise() {
         let bins = per_hundred(&[100.0, 100.0, 26.0, 35.0, 31.0, 28.0, 0.0, 1.0]);
         assert_eq!(constant_runs(&bins), [0..2, 2..6, 6..8]);
     }
 
-    /// The difference of two Poisson counts with a mean of 47 + 3 has a variance of 100.
+    /// Each Poisson count has variance 50 (47 events plus the pseudocount of 3), so their
+    /// difference has variance 100.
     #[test]
     fn standard_error_includes_baseline_error() {
         let baseline = Baseline::new(&per_hundred(&[23.5, 23.5]), 1.0);

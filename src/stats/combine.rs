@@ -1,19 +1,20 @@
-//! Estimates that follow from other estimates of the same trials.
+//! Sums and weighted averages of estimates that come from the same trials.
 
 use super::{CONFIDENCE, TrialEstimate};
 
 impl TrialEstimate {
-    /// The share of two kinds of operations together, from the share of each. The value is exact;
-    /// the deviations assume that all trials have the same mix of the two kinds.
+    /// Pools the fractions for two operation types, weighting each by its operation count. The
+    /// point estimate is exact, but the deviations assume that every trial has the same operation
+    /// mix.
     #[must_use]
     pub fn pooled_with(self, other: &TrialEstimate) -> TrialEstimate {
         let total = self.estimate.n as f64 + other.estimate.n as f64;
         let weight = other.estimate.n as f64 / total;
-        // This form keeps a share that both have, such as exactly 1, free of rounding errors.
+        // Interpolating avoids rounding error when both fractions are equal, so 1 stays exactly 1.
         let mut pooled = self.combine(other, |a, b| a + weight * (b - a));
 
         if let Some(sample_size) = &mut pooled.variation.effective_sample_size {
-            // The same faults may strike both kinds, so their chances cannot simply be added.
+            // One fault can hit both operation types, so their sample sizes aren't additive.
             *sample_size = other
                 .variation
                 .effective_sample_size
@@ -26,8 +27,8 @@ impl TrialEstimate {
         pooled.with_updated_interval()
     }
 
-    /// The sum of two means over the same trials, such as two rates. The deviations are added trial
-    /// by trial, so the interval accounts for their correlation.
+    /// Adds two means, such as rates, measured over the same trials. Deviations are summed per
+    /// trial, so the interval accounts for correlation between the means.
     #[must_use]
     pub fn plus(self, other: &TrialEstimate) -> TrialEstimate {
         let is_lower_bound = self.estimate.is_lower_bound() || other.estimate.is_lower_bound();
@@ -38,7 +39,8 @@ impl TrialEstimate {
         sum
     }
 
-    /// Applies a linear function to both values, and to the deviations of each trial.
+    /// Combines two estimates by applying `linear` to their values and to each pair of per-trial
+    /// deviations.
     fn combine(mut self, other: &TrialEstimate, linear: impl Fn(f64, f64) -> f64) -> Self {
         let deviations = &mut self.variation.deviations;
         if deviations.len() != other.variation.deviations.len() {
@@ -75,8 +77,7 @@ impl TrialEstimate {
 mod tests {
     use crate::{estimate_fraction, estimate_ratio};
 
-    /// By hand: 10 of 100 and 20 of 100 writes, and 30 of 50 and 10 of 50 updates, are 40 of 150
-    /// and 30 of 150 operations.
+    /// Pooling writes (10/100, 20/100) with updates (30/50, 10/50) gives 40/150 and 30/150.
     #[test]
     fn pooled_fraction_matches_combined_counts() {
         let writes = estimate_fraction(&[(10_u64, 100), (20, 100)], 200).unwrap();
@@ -88,7 +89,8 @@ mod tests {
         assert!((pooled.variation.deviations[0] - all.variation.deviations[0]).abs() < 1e-12);
     }
 
-    /// By hand: 1 + 3 and 3 + 1 are both 4, so the sum does not vary although its parts do.
+    /// Both trials sum to 4 (1 + 3 and 3 + 1), so the sum has zero variance even though its terms
+    /// vary.
     #[test]
     fn opposite_deviations_cancel_in_sum() {
         let rising = estimate_ratio(&[(1.0, 1), (3.0, 1)]).unwrap();

@@ -1,26 +1,26 @@
-//! Estimates of ratios, means and shares over independent trials, with confidence intervals.
+//! Turns per-trial totals into ratios, means, and fractions with confidence intervals.
 
 use serde::Serialize;
 
 use super::{CONFIDENCE, InterimAnalyses, TrialVariation};
 
-/// A value over all trials with its 95% confidence interval.
+/// A point estimate across all trials, with its 95% confidence interval.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize)]
 pub struct IntervalEstimate {
-    /// The point estimate, in the unit of the data.
+    /// The point estimate, in the same unit as the data.
     pub value: f64,
-    /// The lower and the upper end of the interval; `None` if the trials do not allow one.
+    /// The `(low, high)` confidence limits, or `None` if the data can't support an interval.
     pub interval: Option<(f64, f64)>,
-    /// The number of trials on which the estimate rests.
+    /// Number of trials in the sample.
     pub trials: u32,
-    /// The number of operations, writes or other items in all these trials, at most `u64::MAX`. In
-    /// a weighted sample, it is the number that the sample stands for, and so no measure of
-    /// evidence.
+    /// Total number of items (such as operations or writes) across trials, saturating at
+    /// `u64::MAX`. For a weighted sample, this is the scaled-up count, so don't treat it as a
+    /// sample size.
     pub n: u64,
 }
 
 impl IntervalEstimate {
-    /// An estimate for which no interval is known, such as a maximum.
+    /// Creates a bare point estimate, for statistics such as a maximum.
     pub const fn without_interval(value: f64, trials: usize, n: u64) -> IntervalEstimate {
         IntervalEstimate {
             value,
@@ -30,8 +30,8 @@ impl IntervalEstimate {
         }
     }
 
-    /// The same value as a lower bound: the trials ended before they could show how much greater
-    /// the true value is. Its interval reaches from the value to infinity.
+    /// Marks the value as a lower bound by setting the interval to `(value, ∞)`. Use this when the
+    /// trials ended too early to observe the full value.
     #[must_use]
     pub const fn into_lower_bound(self) -> IntervalEstimate {
         IntervalEstimate {
@@ -40,12 +40,12 @@ impl IntervalEstimate {
         }
     }
 
-    /// Whether the true value is only known to be at least the value.
+    /// Returns whether the estimate is only a lower bound on the true value.
     pub fn is_lower_bound(&self) -> bool {
         self.interval == Some((self.value, f64::INFINITY))
     }
 
-    /// Converts to a unit that is `size` times as large: 1e9 turns nanoseconds into seconds.
+    /// Converts units by dividing by `divisor`. For example, 1e9 converts nanoseconds to seconds.
     #[must_use]
     pub fn in_unit(self, divisor: f64) -> IntervalEstimate {
         IntervalEstimate {
@@ -58,18 +58,18 @@ impl IntervalEstimate {
     }
 }
 
-/// An estimate with its variation per trial, as needed to compare it with another estimate of the
-/// same trials.
+/// An estimate that retains its per-trial variation, which allows paired comparisons with other
+/// estimates from the same trials.
 #[derive(Clone, PartialEq, Debug)]
 pub struct TrialEstimate {
-    /// What reports show.
+    /// The value and interval shown in reports.
     pub estimate: IntervalEstimate,
-    /// The data from which the interval of the estimate is computed.
+    /// The inputs for computing the confidence interval.
     pub variation: TrialVariation,
 }
 
 impl TrialEstimate {
-    /// An estimate without a value per trial. Its differences from others have no interval.
+    /// Wraps an estimate that has no per-trial data, and so can't be paired trial by trial.
     pub fn without_variation(estimate: IntervalEstimate) -> TrialEstimate {
         TrialEstimate {
             estimate,
@@ -77,7 +77,7 @@ impl TrialEstimate {
         }
     }
 
-    /// Marks the value as known by derivation, which shrinks its interval to a point.
+    /// Marks the value as analytically known, collapsing its interval to a point.
     #[must_use]
     pub fn into_exact(mut self) -> TrialEstimate {
         self.variation = TrialVariation {
@@ -89,15 +89,16 @@ impl TrialEstimate {
         self
     }
 
-    /// Widens the interval, because the estimate is looked at in each of several interim analyses.
-    /// The intervals of differences from this estimate become wider, too.
+    /// Widens the interval to correct for repeated testing across `analyses`. Differences computed
+    /// from this estimate inherit the correction.
     #[must_use]
     pub fn with_interim_interval(mut self, analyses: InterimAnalyses) -> TrialEstimate {
         if analyses == InterimAnalyses::ONE {
             return self;
         }
 
-        // The interval of an observed maximum ends at a bound, and owes nothing to chance.
+        // An observed maximum's interval is a hard bound rather than sampling error, so it needs no
+        // correction.
         let is_hard_bound = self.variation.censored.is_none()
             && (self.estimate.is_lower_bound() || self.variation.deviations.is_empty());
         self.variation.analyses = analyses;
@@ -107,8 +108,8 @@ impl TrialEstimate {
         self
     }
 
-    /// For a share that is caused by random events, of which this effective number was expected.
-    /// Its interval is at least as wide as that number implies.
+    /// Sets the effective number of random events expected to drive this fraction. That count puts
+    /// a floor on the interval width.
     #[must_use]
     pub fn with_expected_events(mut self, events: f64) -> TrialEstimate {
         self.variation.expected_events = Some(events);
@@ -116,7 +117,7 @@ impl TrialEstimate {
         self
     }
 
-    /// For a share of a weighted sample, which has this effective number of operations.
+    /// Sets the effective operation count for a fraction estimated from a weighted sample.
     #[must_use]
     pub fn with_effective_count(mut self, operations: u64) -> TrialEstimate {
         self.variation.effective_count = Some(operations);
@@ -124,8 +125,8 @@ impl TrialEstimate {
         self
     }
 
-    /// For a rate of a weighted sample, to which one typical event adds this much. The interval
-    /// allows for such events, even if the trials had only lighter ones, or none.
+    /// Sets how much one typical event adds to a rate estimated from a weighted sample. The
+    /// interval then allows for such events even if the trials saw only low-weight events, or none.
     #[must_use]
     pub fn with_event_weight(mut self, weight: f64) -> TrialEstimate {
         self.variation.event_weight = weight;
@@ -133,8 +134,8 @@ impl TrialEstimate {
         self
     }
 
-    /// Raises the upper end of a mean's interval by `tail`, in the mean's unit, to cover large values
-    /// that were too rare for the trials to draw.
+    /// Extends a mean's upper confidence limit by `tail` (in the mean's unit) to cover large values
+    /// too rare to show up in the trials.
     #[must_use]
     pub fn with_unseen_tail(mut self, tail: f64) -> TrialEstimate {
         self.variation.unseen_tail = tail;
@@ -142,7 +143,8 @@ impl TrialEstimate {
         self
     }
 
-    /// Widens the interval to include a value that an equally plausible model gives.
+    /// Accounts for model error by widening the interval to include `value`, the result of an
+    /// equally plausible model.
     #[must_use]
     pub fn covering(mut self, value: f64) -> TrialEstimate {
         self.variation.model_range = Some(self.variation.with_model_error((value, value)));
@@ -153,7 +155,8 @@ impl TrialEstimate {
         self
     }
 
-    /// Converts to a unit that is `size` times as large. Not for shares and censored durations.
+    /// Converts units by dividing by `divisor`. Must not be called on fractions or censored
+    /// durations.
     #[must_use]
     pub fn in_unit(mut self, divisor: f64) -> TrialEstimate {
         debug_assert!(
@@ -178,19 +181,17 @@ impl TrialEstimate {
         self
     }
 
-    /// Derives the interval again, after the value or the variation has changed.
+    /// Recomputes the interval. Call this after changing the value or the variation.
     fn update_interval(&mut self) {
         self.estimate.interval = self.variation.interval(self.estimate.value, CONFIDENCE);
     }
 }
 
-/// Estimates the ratio of two sums, r = Σ y / Σ n, from a pair (y, n) for each trial; `None` if
-/// Σ n = 0.
+/// Estimates the ratio r = Σ y / Σ n from one `(y, n)` pair per trial. Returns `None` if Σ n = 0.
 ///
-/// The interval is Student's, from the residuals y − r·n per trial (Law, Simulation Modeling and
-/// Analysis, 5th ed., §9.4: the ratio estimator). If each trial has the same n, this is the mean of
-/// the trials' ratios with the classical interval. Its upper end is higher if the trials are
-/// skewed.
+/// This is the ratio estimator, with a t-interval on the per-trial residuals y − r·n (Law,
+/// Simulation Modeling and Analysis, 5th ed., §9.4). When n is constant, it reduces to the textbook
+/// interval for the mean per-trial ratio. Right-skewed data raises the upper limit.
 pub fn estimate_ratio(trials: &[(f64, u64)]) -> Option<TrialEstimate> {
     let mut ratio = point_ratio(trials)?;
     ratio.variation.empty_trials = trials.iter().filter(|&&trial| trial == (0.0, 0)).count();
@@ -198,7 +199,8 @@ pub fn estimate_ratio(trials: &[(f64, u64)]) -> Option<TrialEstimate> {
     Some(ratio)
 }
 
-/// Returns the ratio and its deviations, but no interval yet, for an n of up to 128 bits.
+/// Computes the ratio and its per-trial deviations, leaving the interval unset. Accepts
+/// denominators of up to 128 bits.
 fn point_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<TrialEstimate> {
     let total_y: f64 = trials.iter().map(|&(y, _)| y).sum();
     let total_n: u128 = trials.iter().map(|&(_, n)| n.into()).sum();
@@ -229,23 +231,23 @@ fn point_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<TrialEstimat
     })
 }
 
-/// [`estimate_ratio`] without the variation per trial.
+/// Calls [`estimate_ratio`] and discards the per-trial variation.
 pub fn ratio_with_interval(trials: &[(f64, u64)]) -> Option<IntervalEstimate> {
     estimate_ratio(trials).map(|result| result.estimate)
 }
 
-/// Estimates the mean of one value for each trial; `None` if there are none.
+/// Estimates a mean from one value per trial. Returns `None` if `values` is empty.
 #[cfg(test)]
 pub(crate) fn estimate_mean(values: &[f64]) -> Option<TrialEstimate> {
     let trials: Vec<(f64, u64)> = values.iter().map(|&value| (value, 1)).collect();
     estimate_ratio(&trials)
 }
 
-/// Estimates a share between 0 and 1 from a pair (hits, n) for each trial; `None` if Σ n = 0.
+/// Estimates a fraction in `0..=1` from one `(hits, n)` pair per trial. Returns `None` if Σ n = 0.
 ///
-/// `chances` is the number of independent opportunities for a hit, over all trials. If the share is
-/// 0, its interval is not 0 ± 0: it reaches up to the highest rate at which that many chances could
-/// plausibly all miss. A share of 1 is treated likewise.
+/// `effective_sample_size` counts the independent opportunities for a hit across all trials. It
+/// keeps the interval from collapsing when there are no hits: the upper limit becomes the highest
+/// rate at which every opportunity could plausibly miss. A fraction of 1 is handled symmetrically.
 pub fn estimate_fraction<N: Copy + Into<u128>>(
     trials: &[(N, N)],
     effective_sample_size: u64,
@@ -262,7 +264,7 @@ pub fn estimate_fraction<N: Copy + Into<u128>>(
     Some(fraction)
 }
 
-/// [`estimate_fraction`] without the variation per trial.
+/// Calls [`estimate_fraction`] and discards the per-trial variation.
 pub fn fraction_with_interval(
     trials: &[(u64, u64)],
     effective_sample_size: u64,
@@ -278,8 +280,7 @@ mod tests {
 
     use super::*;
 
-    /// Mean and half-width of 3.1, 2.9, 3.4, 3.0, 2.7 with t(4, 0.975) = 2.776445:
-    /// 3.02 ± 0.3213968.
+    /// With t(4, 0.975) = 2.776445, the sample 3.1, 2.9, 3.4, 3.0, 2.7 gives 3.02 ± 0.3213968.
     #[test]
     fn equal_trials_give_textbook_t_interval() {
         let estimate =
@@ -294,8 +295,9 @@ mod tests {
         );
     }
 
-    /// Bursts have a power law: of 1,000 trials, 100 / k² have one with 5 k events, up to k = 20.
-    /// Student's interval alone ends below their mean in 12% of the runs, instead of 2.5%.
+    /// Burst sizes follow a power law: a trial has 5k events with probability 0.1 / k², for k up
+    /// to 20. A plain t-interval falls below the true mean in 12% of runs instead of the nominal
+    /// 2.5%.
     #[test]
     fn intervals_allow_for_unseen_bursts() {
         const RUNS: u32 = 2_000;
@@ -342,7 +344,8 @@ mod tests {
         assert_eq!(ratio_with_interval(&[(3.0, 10)]).unwrap().interval, None);
     }
 
-    /// No event in any trial gives the Poisson bound of 3.69 events, each with its weight.
+    /// With zero events observed, the upper limit is the Poisson bound of 3.69 times the event
+    /// weight.
     #[test]
     fn rate_allows_for_unseen_heavy_events() {
         let rate = estimate_mean(&[0.0; 8]).unwrap().with_event_weight(2.0);

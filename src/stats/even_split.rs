@@ -1,19 +1,19 @@
-//! Divides counts into equal portions, without losing any of them.
+//! Splits integer counts evenly without dropping the remainder.
 
-/// One of several portions into which counted things are dealt like cards, in turn.
+/// One portion of a round-robin split.
 ///
-/// The portions of a count add up to it, and differ by at most 1. A greater count never has a
-/// smaller portion, so a part stays within its whole.
+/// Portions sum to the original count and differ by at most 1. The split is also monotonic: if hits
+/// ≤ total before splitting, the same holds in every portion.
 #[derive(Clone, Copy, Debug)]
 pub struct EvenSplit {
-    /// How many portions get a thing before this one does.
+    /// This portion's zero-based position in the round-robin order.
     turn: u64,
-    /// The number of portions.
     portion_count: u64,
 }
 
 impl EvenSplit {
-    /// All of `count` portions. The one at the position `first`, modulo `count`, is dealt to first.
+    /// Iterates over the portions of a `count`-way split. Round-robin assignment starts at index
+    /// `first % count`.
     pub fn all(count: usize, first: u64) -> impl Iterator<Item = EvenSplit> {
         let portion_count = count as u64;
         (0..portion_count).map(move |position| EvenSplit {
@@ -22,18 +22,19 @@ impl EvenSplit {
         })
     }
 
-    /// This portion of a count.
+    /// Returns how many of `count` items this portion receives.
     pub fn split_count(self, count: u64) -> u64 {
         count / self.portion_count + u64::from(self.turn < count % self.portion_count)
     }
 
-    /// This portion of an amount, such as a time in nanoseconds.
+    /// Returns this portion of a 128-bit `amount`, such as a duration in nanoseconds.
     pub fn split_amount(self, amount: u128) -> u128 {
         let portion_count = u128::from(self.portion_count);
         amount / portion_count + u128::from(u128::from(self.turn) < amount % portion_count)
     }
 
-    /// This portion of the `sum` of `count` values. The values in each portion have the same mean.
+    /// Returns this portion of `sum`, a total over `count` values. Every portion keeps the original
+    /// mean, up to rounding.
     pub fn split_sum(self, sum: u128, count: u64) -> u128 {
         let Some(mean) = sum.checked_div(u128::from(count)) else {
             return self.split_amount(sum);
@@ -46,7 +47,8 @@ impl EvenSplit {
 mod tests {
     use super::*;
 
-    /// By hand: 11 things in four portions, from the third one on.
+    /// Splitting 11 four ways leaves a remainder of 3, which is handed out starting at index 6 % 4
+    /// = 2.
     #[test]
     fn remainder_is_assigned_round_robin() {
         let portions: Vec<u64> = EvenSplit::all(4, 6)

@@ -1,4 +1,5 @@
-//! A histogram of integers, with quantiles of bounded relative error.
+//! Integer histograms that estimate quantiles with bounded relative error, without storing every
+//! value.
 
 use std::cell::Cell;
 use std::ops::Range;
@@ -8,16 +9,16 @@ use serde::{Deserialize, Serialize};
 use super::EvenSplit;
 use super::buckets::{BucketCount, Buckets, CountedValue, Resolution};
 
-/// Greater values are recorded as this value: 2^62 ns, the longest span of simulated time.
+/// Recorded values saturate at 2^62 ns, the longest possible simulated duration.
 const MAX_VALUE: u64 = 1 << 62;
 
-/// A histogram of nanoseconds or other integers, with exact count, sum, minimum and maximum. Values
-/// below 512 share a bucket.
+/// A histogram of integers, typically nanoseconds. The count, sum, minimum, and maximum are exact.
+/// All values below 512 fall into one bucket.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Histogram {
     buckets: Buckets,
     sum: u128,
-    /// Greater than `max` while the histogram is empty, so that recording needs no special case.
+    /// Starts out above `max`, so recording the first value needs no special case.
     min: u64,
     max: u64,
 }
@@ -29,7 +30,7 @@ impl Default for Histogram {
 }
 
 impl Histogram {
-    /// An empty histogram. It allocates nothing before its first value.
+    /// Creates an empty histogram without allocating.
     pub fn new(resolution: Resolution) -> Histogram {
         Histogram {
             buckets: Buckets::new(resolution),
@@ -39,13 +40,13 @@ impl Histogram {
         }
     }
 
-    /// Counts `value` once.
+    /// Records one occurrence of `value`.
     #[inline]
     pub fn record(&mut self, value: u64) {
         self.record_times(value, 1);
     }
 
-    /// Counts `value` several times.
+    /// Records `times` occurrences of `value`.
     #[inline]
     pub fn record_times(&mut self, value: u64, times: u64) {
         if times == 0 {
@@ -60,7 +61,7 @@ impl Histogram {
 
     #[inline]
     fn update_extremes(&mut self, value: u64) {
-        // Branches are faster than unconditional writes, because new extremes are rare.
+        // A new minimum or maximum is rare, so branching beats an unconditional store.
         if value < self.min {
             self.min = value;
         }
@@ -69,11 +70,10 @@ impl Histogram {
         }
     }
 
-    /// Adds all values of another histogram.
+    /// Merges `other` into this histogram.
     ///
     /// # Panics
-    ///
-    /// If the resolutions differ; see [`Histogram::is_valid_for`].
+    /// Panics if the resolutions differ. See [`Histogram::is_valid_for`].
     pub fn merge(&mut self, other: &Histogram) {
         self.buckets.merge(&other.buckets);
         self.sum += other.sum;
@@ -81,8 +81,8 @@ impl Histogram {
         self.max = self.max.max(other.max);
     }
 
-    /// A portion of the values, with the same distribution as far as their number allows. Unless it
-    /// is empty, it has the minimum and the maximum of the whole.
+    /// Returns one portion of an even split, preserving the distribution as closely as integer
+    /// counts allow. A non-empty portion inherits this histogram's minimum and maximum.
     #[must_use]
     pub fn portion(&self, portion: EvenSplit) -> Histogram {
         let count = self.count();
@@ -97,8 +97,8 @@ impl Histogram {
         }
     }
 
-    /// Whether the histogram has this resolution and consistent contents, so that it can be merged.
-    /// A histogram that was read from a file may fail this check.
+    /// Returns whether the histogram uses `resolution` and is internally consistent. Check this
+    /// before merging a deserialized histogram.
     pub fn is_valid_for(&self, resolution: Resolution) -> bool {
         self.buckets.is_valid_for(resolution, MAX_VALUE)
             && (self.has_extremes() || self.count() == 0)
@@ -108,32 +108,30 @@ impl Histogram {
         self.min <= self.max
     }
 
-    /// The number of values. This adds up all buckets.
+    /// Returns the number of recorded values. Takes time linear in the number of buckets.
     pub fn count(&self) -> u64 {
         self.buckets.count()
     }
 
-    /// The exact sum of the values.
+    /// Returns the exact sum of all recorded values.
     pub fn sum(&self) -> u128 {
         self.sum
     }
 
-    /// The exact maximum; `None` if empty.
+    /// Returns the exact maximum, or `None` if the histogram is empty.
     pub fn max(&self) -> Option<u64> {
         self.has_extremes().then_some(self.max)
     }
 
-    /// The exact minimum; `None` if empty.
+    /// Returns the exact minimum, or `None` if the histogram is empty.
     pub fn min(&self) -> Option<u64> {
         self.has_extremes().then_some(self.min)
     }
 
-    /// The least value that at least `share` of the values do not exceed; `None` if the histogram
-    /// is empty.
+    /// Returns the nearest-rank `q`-quantile, or `None` if the histogram is empty.
     ///
-    /// The result is the middle of that value's bucket, clamped to the exact minimum and maximum.
-    /// In the first bucket, which holds the values below 512, it is always the minimum. So for the
-    /// values 0, 500, 500 and 500 every quantile is 0, although the maximum is 500.
+    /// The result is a bucket midpoint, clamped to the exact minimum and maximum. The first bucket
+    /// (values below 512) always reports the minimum, so every quantile of 0, 500, 500, 500 is 0.
     pub fn quantile(&self, q: f64) -> Option<u64> {
         let rank = quantile_rank(q, self.count());
         let bucket = self.buckets.at_rank(rank)?;
@@ -141,20 +139,20 @@ impl Histogram {
         Some(self.midpoint(bucket))
     }
 
-    /// The number of values at or below `threshold`.
+    /// Counts the values at or below `threshold`.
     ///
-    /// The whole bucket that contains `threshold` is counted. So the result is exact only if
-    /// `threshold` is the greatest value of its bucket; see [`Resolution::bucket_max`].
+    /// The count includes the entire bucket containing `threshold`. For an exact result, round
+    /// `threshold` up with [`Resolution::bucket_max`].
     pub fn count_up_to(&self, threshold: u64) -> u64 {
         self.buckets.count_up_to(threshold)
     }
 
-    /// [`Histogram::count_up_to`] for each of the ascending `thresholds`, in one pass.
+    /// Computes [`Histogram::count_up_to`] for all `thresholds` in one pass. They must be sorted.
     pub fn count_up_to_each(&self, thresholds: &[u64]) -> Vec<u64> {
         self.buckets.count_up_to_each(thresholds)
     }
 
-    /// The non-empty buckets in ascending order, each represented by its middle.
+    /// Iterates over the midpoint and count of each non-empty bucket, in ascending order.
     pub fn buckets(&self) -> impl Iterator<Item = CountedValue> + '_ {
         self.buckets.non_empty().map(|bucket| CountedValue {
             value: self.midpoint(bucket),
@@ -162,8 +160,8 @@ impl Histogram {
         })
     }
 
-    /// The middle of a bucket, within the exact extremes. The first bucket counts as the minimum,
-    /// because its values are usually exactly 0.
+    /// Returns the bucket's midpoint, clamped to the recorded range. The first bucket maps to the
+    /// minimum instead, because it usually holds exact zeros.
     fn midpoint(&self, bucket: BucketCount) -> u64 {
         if bucket.first == 0 {
             return self.min;
@@ -175,35 +173,36 @@ impl Histogram {
         self.buckets.resolution()
     }
 
-    /// The non-empty buckets in ascending order, as pairs of [`Resolution::bucket`] and count.
+    /// Iterates over the non-empty buckets as ascending `(index, count)` pairs. Indices match
+    /// [`Resolution::bucket`].
     pub(crate) fn counts(&self) -> impl Iterator<Item = (usize, u64)> + '_ {
         self.buckets.counts()
     }
 
-    /// The number of values in the buckets with these indices.
+    /// Sums the counts over a range of bucket indices.
     pub(crate) fn count_in(&self, buckets: Range<usize>) -> u64 {
         self.buckets.count_in(buckets)
     }
 }
 
-/// The rank of a quantile among `count` values, counted from 1.
+/// Returns the one-based rank of the `q`-quantile among `count` values.
 fn quantile_rank(q: f64, count: u64) -> u64 {
     ((q * count as f64).ceil() as u64).max(1)
 }
 
-/// A histogram that is asked for the same quantile over and over while it grows.
+/// A histogram optimized for repeatedly querying one quantile as values arrive.
 ///
-/// Each search resumes at the bucket where the previous one ended. A new value rarely moves the
-/// quantile to another bucket, so this takes amortized constant time.
+/// Each query resumes from the bucket where the last one stopped. A new value rarely moves the
+/// quantile to another bucket, so queries take amortized constant time.
 #[derive(Debug)]
 pub struct RunningQuantile {
     histogram: Histogram,
     count: u64,
-    /// Affects only the speed of a search, never its result.
+    /// Search hint left by the last query. It never affects the result.
     cursor: Cell<Cursor>,
 }
 
-/// A bucket index, and the number of values in all lower buckets.
+/// A bucket index and the cumulative count below that bucket.
 #[derive(Clone, Copy, Debug, Default)]
 struct Cursor {
     bucket: usize,
@@ -211,7 +210,7 @@ struct Cursor {
 }
 
 impl RunningQuantile {
-    /// An empty histogram.
+    /// Creates an empty histogram.
     pub fn new(resolution: Resolution) -> RunningQuantile {
         RunningQuantile {
             histogram: Histogram::new(resolution),
@@ -220,7 +219,7 @@ impl RunningQuantile {
         }
     }
 
-    /// Counts `value` several times.
+    /// Records `times` occurrences of `value`.
     #[inline]
     pub fn record_times(&mut self, value: u64, times: u64) {
         self.histogram.record_times(value, times);
@@ -232,7 +231,7 @@ impl RunningQuantile {
         }
     }
 
-    /// The same value as [`Histogram::quantile`].
+    /// Returns the `q`-quantile, exactly as [`Histogram::quantile`] would.
     pub fn quantile(&self, q: f64) -> Option<u64> {
         let rank = quantile_rank(q, self.count);
         if rank > self.count {
@@ -288,7 +287,8 @@ mod tests {
         }
     }
 
-    /// The values jump between magnitudes, so the quantile moves both ways across empty buckets.
+    /// The values span many orders of magnitude, forcing the cursor across empty buckets in both
+    /// directions.
     #[test]
     fn running_quantile_matches_histogram() {
         for q in [0.0, 0.01, 0.5, 0.99, 1.0] {
@@ -306,7 +306,7 @@ mod tests {
         }
     }
 
-    /// The thresholds include some above the maximum, and several in one bucket.
+    /// Covers thresholds that share a bucket and a threshold above the maximum.
     #[test]
     fn batched_cumulative_counts_match_single_queries() {
         let histogram =
@@ -317,7 +317,7 @@ mod tests {
         assert_eq!(histogram.count_up_to_each(&values), expected);
     }
 
-    /// A histogram that was read lists its buckets; the original has an array from 257 values on.
+    /// A deserialized histogram starts out sparse, while the original turns dense at 257 values.
     #[test]
     fn sparse_and_dense_storage_agree() {
         for count in [0, 1, 256, 257, 3_000] {

@@ -1,32 +1,35 @@
-//! Intervals that stay valid under interim analyses, while trials are still being added.
+//! Corrects confidence intervals for repeated testing.
+//!
+//! Every look at the results is another opportunity for a wrong verdict. To keep 95% confidence
+//! across five looks, each one uses a 99% interval.
 
-/// The number of interim analyses of an estimate, each with more trials, until the verdict is
-/// final.
+/// The number of times an estimate is tested as trials accumulate toward a final verdict.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct InterimAnalyses {
-    /// The number of analyses minus one, so that the derived default is a single analysis.
+    /// Number of analyses beyond the first, so that `Default` yields a single analysis.
     extra: u32,
 }
 
 impl InterimAnalyses {
-    /// A single analysis, without adjustment.
+    /// A single analysis, which needs no correction.
     pub const ONE: InterimAnalyses = InterimAnalyses { extra: 0 };
 
-    /// Creates a plan with `count` analyses, at least one.
+    /// Creates a plan with `count` analyses. Treats 0 as 1.
     pub fn new(count: u32) -> InterimAnalyses {
         InterimAnalyses {
             extra: count.saturating_sub(1),
         }
     }
 
-    /// The number of analyses, including the final one.
+    /// Returns the number of analyses, including the final one.
     pub fn count(self) -> u32 {
         self.extra + 1
     }
 
-    /// The confidence that each interval needs for all of them together to have `confidence`. The
-    /// allowed error is divided evenly (Bonferroni's inequality; Jennison and Turnbull, Group
-    /// Sequential Methods, 2000, §2). This holds for any dependence between the analyses.
+    /// Returns the per-analysis confidence level needed for an overall level of `confidence`.
+    ///
+    /// Uses the Bonferroni correction, which splits the error rate evenly and holds however the
+    /// analyses are correlated (Jennison and Turnbull, Group Sequential Methods, 2000, §2).
     pub(crate) fn adjust(self, confidence: f64) -> f64 {
         1.0 - (1.0 - confidence) / f64::from(self.count())
     }

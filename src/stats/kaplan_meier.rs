@@ -1,38 +1,43 @@
-//! The distribution of many durations, of which some had not ended when their trial did.
+//! Estimates a distribution from large samples of right-censored durations.
 //!
-//! Such a *censored* duration is like those that lasted longer, so it passes its weight on to them
-//! in equal parts. This gives the estimate of Kaplan and Meier (Efron, The two sample problem with
-//! censored data, Fifth Berkeley Symposium, 1967). The result is one ordinary histogram for each
-//! trial, so means, percentiles and their intervals are computed like all others.
+//! A duration is *censored* if its trial ends first. The redistribute-to-the-right algorithm
+//! spreads its weight evenly over all longer observations: if 20 durations outlast it, each then
+//! counts 1.05 times. This yields the Kaplan-Meier estimate (Efron, The two sample problem with
+//! censored data, Fifth Berkeley Symposium, 1967).
+//!
+//! The output is one ordinary histogram per trial, so means, percentiles, and intervals need no
+//! special handling.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Histogram, Resolution, SparseHistogram};
 
-/// A censored duration passes its weight on only if this many lasted longer. Otherwise a single
-/// duration that happened to end just before its trial did could stand for all that outlived it.
+/// Minimum number of longer observations needed to redistribute a censored duration. Without this
+/// floor, one duration that completed just before its trial ended could absorb all the censored
+/// weight.
 const MIN_AT_RISK: f64 = 10.0;
 
-/// The durations of one trial, in nanoseconds.
+/// One trial's complete and censored durations, in nanoseconds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct CensoredSample {
-    /// Those that ended within the trial.
+    /// Durations that completed during the trial.
     pub ended: SparseHistogram,
-    /// For the others, how long they had lasted at its end.
+    /// Elapsed times for durations still in progress when the trial ended.
     pub censored: SparseHistogram,
 }
 
-/// The durations of several trials, after the censored ones have passed on their weight.
+/// A duration distribution pooled across trials, with censored weight redistributed to longer
+/// durations.
 #[derive(Clone, Debug)]
 pub struct KaplanMeier {
     trials: usize,
-    /// In ascending order, each counted as often as its weight says. Those that are still censored
-    /// are *hidden*: too few others outlasted them, so only a lower bound is known.
+    /// Reweighted groups, sorted by duration. A group that is still censored is *unresolved*: too
+    /// few observations outlasted it, so its duration is only a lower bound.
     groups: Vec<DurationGroup>,
 }
 
-/// Durations of one trial that count as equal. They are ordered by length, the censored ones
-/// second: they were still running when the others ended.
+/// Tied durations from one trial. Groups sort by duration, and censored groups come last in a tie
+/// because they were still at risk when the others ended.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct DurationGroup {
     nanos: u64,
@@ -42,15 +47,15 @@ struct DurationGroup {
 }
 
 impl KaplanMeier {
-    /// Redistributes over all trials together. A typical duration was counted `copies` times, at
-    /// least once.
+    /// Pools `trials` and redistributes their censored weight. `sampling_weight` is the number of
+    /// times a typical duration was recorded, and must be at least 1.
     pub fn new(trials: &[&CensoredSample], sampling_weight: f64) -> KaplanMeier {
         let raw_groups = sorted_groups(trials);
         let mut at_risk: u64 = raw_groups.iter().map(|group| group.count).sum();
 
         let mut groups = Vec::with_capacity(raw_groups.len());
         let mut weight = 1.0;
-        // Histograms count whole values, so the fraction that is left goes to the next group.
+        // Histogram counts are integers, so carry each group's rounding error into the next.
         let mut remainder = 0.0;
         for group in raw_groups {
             at_risk -= group.count;
@@ -71,18 +76,20 @@ impl KaplanMeier {
         }
     }
 
-    /// Whether the length of some durations cannot be estimated, because too few lasted longer.
+    /// Returns whether any censored durations are unresolved, meaning that too few observations
+    /// outlasted them to estimate their length.
     pub fn has_unresolved(&self) -> bool {
         self.groups.iter().any(|group| group.is_censored)
     }
 
-    /// The lengths that occur, in ascending order; of hidden durations, the part that was seen.
+    /// Iterates over the durations in ascending order, in nanoseconds. Durations that remain
+    /// censored yield their lower bound.
     pub fn durations(&self) -> impl Iterator<Item = u64> + '_ {
         self.groups.iter().map(|group| group.nanos)
     }
 
-    /// For each trial, the number of durations that are known to end within `nanos`, and the number
-    /// of all. It is exact if `nanos` is the end of a bucket of [`Resolution::Fine`].
+    /// Returns `(ended, total)` counts per trial, where `ended` counts the durations known to be at
+    /// most `nanos`. The counts are exact if `nanos` is the top of a [`Resolution::Fine`] bucket.
     pub fn ended_within(&self, nanos: u64) -> Vec<(u64, u64)> {
         let mut counts = vec![(0, 0); self.trials];
         for group in &self.groups {
@@ -95,7 +102,8 @@ impl KaplanMeier {
         counts
     }
 
-    /// Lets the hidden durations end after `nanos`, or when they were last seen if that is later.
+    /// Completes each duration that remains censored by imputing `nanos` or its censoring time,
+    /// whichever is greater.
     #[must_use]
     pub fn impute_unresolved(mut self, nanos: u64) -> KaplanMeier {
         for group in &mut self.groups {
@@ -109,7 +117,8 @@ impl KaplanMeier {
         self
     }
 
-    /// One histogram for each trial. Hidden durations count with the part that was seen.
+    /// Builds one histogram per trial. Durations that remain censored are recorded at their lower
+    /// bound.
     pub fn histograms(&self, resolution: Resolution) -> Vec<Histogram> {
         let mut trials = vec![Histogram::new(resolution); self.trials];
         for group in &self.groups {
@@ -142,7 +151,7 @@ mod tests {
 
     const SECOND: u64 = 1_000_000_000;
 
-    /// Each of the durations, in seconds, occurs 40 times.
+    /// Builds a sample with 40 copies of each duration, given in seconds.
     fn sample(ended: &[u64], censored: &[u64]) -> CensoredSample {
         let mut sample = CensoredSample::default();
         for seconds in ended {
@@ -154,8 +163,9 @@ mod tests {
         sample
     }
 
-    /// The example of Kaplan and Meier's paper (JASA 53, 1958), times ten. Survival is 7/8, 0.7,
-    /// 0.525 and 0.2625, so 40, 96, 152 and 236 of 320 have ended, and 84 are hidden.
+    /// Uses Kaplan and Meier's example (JASA 53, 1958) with durations scaled by ten. Survival of
+    /// 7/8, 0.7, 0.525, and 0.2625 means that 40, 96, 152, and 236 of 320 durations have ended,
+    /// leaving 84 unresolved.
     #[test]
     fn redistribution_matches_published_example() {
         let sample = sample(&[8, 31, 54, 92], &[10, 27, 70, 121]);

@@ -1,8 +1,14 @@
-//! Estimates and confidence intervals from independent trials.
+//! Turns results from independent trials into estimates with confidence intervals.
 //!
-//! The trial is the independent unit: operations within a trial share caches, queues and faults,
-//! so every interval comes from the variation between trials. Intervals are pairs of their lower
-//! and upper end.
+//! Operations within a trial are correlated through shared caches, queues, and faults, so every
+//! interval is based on between-trial variation. Intervals are `(lower, upper)` pairs.
+//!
+//! - `IntervalEstimate` is a value with its 95% confidence interval.
+//! - `TrialEstimate` adds the per-trial variation needed for paired comparisons.
+//! - `Histogram` records durations for quantile estimation.
+//! - `KaplanMeier` handles right-censored durations.
+//!
+//! Start reading at `estimate_ratio` in `estimate.rs`.
 
 mod buckets;
 mod censored;

@@ -1,4 +1,4 @@
-//! Differences between two estimates from the same trials (common random numbers).
+//! Paired comparisons, which cancel the noise that two cases share through common random numbers.
 
 use edgelag_base::math::hypot;
 
@@ -11,33 +11,31 @@ use super::{CONFIDENCE, InterimAnalyses, TrialEstimate, TrialVariation};
 pub struct Difference {
     /// The second estimate minus the first.
     pub value: f64,
-    /// The 95% interval; `None` if the trials do not allow one.
+    /// The 95% confidence interval, or `None` if the data can't support one.
     pub interval: Option<(f64, f64)>,
 }
 
-/// How the outcomes of single operations compare in two variants.
+/// Whether two variants produced the same outcome for every operation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcomes {
-    /// Every operation had the same outcome in both variants in every trial.
+    /// The variants agreed on every operation in every trial.
     Identical,
-    /// They differ, or it is not known.
+    /// The variants disagreed, or aren't known to agree.
     MayDiffer,
 }
 
-/// The difference `b` − `a`, where the n-th trial of both has the same random draws.
+/// Estimates `b` − `a`, assuming that corresponding trials used the same random numbers.
 ///
-/// To first order, the error of each estimate is the mean of its trials' deviations. The error of
-/// the difference is therefore the mean of the paired differences of deviations, with Student's
-/// interval (Law, Simulation Modeling and Analysis, 5th ed., §10.2.1, the paired-t interval). This
-/// holds for ratios of sums, means and quantiles; variation common to both cancels.
+/// Uses a paired t-interval on the per-trial deviations, so shared noise cancels (Law, Simulation
+/// Modeling and Analysis, 5th ed., §10.2.1). This works for ratios, means, and quantiles alike,
+/// because each estimate's error is, to first order, the mean of its deviations.
 ///
-/// If an observed share is 0 or 1, the true share may be as far away as the bound for events that
-/// never occurred. That distance and the half-width are combined as the root of the sum of squares
-/// (Newcombe, Interval estimation for the difference between independent proportions, Statistics in
-/// Medicine 17, 1998, method 10). If the `outcomes` are identical, events that neither variant has
-/// seen do not count as a difference.
+/// An observed fraction of 0 or 1 can still be off by as much as the zero-event bound, so that
+/// bound is added to the half-width in quadrature (Newcombe, Interval estimation for the difference
+/// between independent proportions, Statistics in Medicine 17, 1998, method 10). The bound is
+/// omitted if both the `outcomes` and the estimates are identical.
 pub fn difference(a: &TrialEstimate, b: &TrialEstimate, outcomes: Outcomes) -> Difference {
-    // Two infinite quantiles are equal, but subtracting them gives no number.
+    // Treat two infinite quantiles as equal. Subtracting them would give NaN.
     let value = if a.estimate.value == b.estimate.value {
         0.0
     } else {
@@ -68,7 +66,7 @@ fn difference_interval(
         return Some((value - half_width, value + half_width));
     }
 
-    // The difference is lowest if the true `a` lies above its estimate, and the true `b` below.
+    // The lower limit corresponds to underestimating `a` and overestimating `b`.
     let margins_a = a.variation.zero_event_margins(a.estimate.value, confidence);
     let margins_b = b.variation.zero_event_margins(b.estimate.value, confidence);
     let below = hypot(hypot(half_width, margins_a.above), margins_b.below);
@@ -77,10 +75,10 @@ fn difference_interval(
     Some((value - below, value + above))
 }
 
-/// The half-width of Student's interval for the difference; `None` below two trials.
+/// Returns the paired t-interval's half-width, or `None` if either side has fewer than two trials.
 ///
-/// If one estimate has m trials and the other only the first n, their difference is the mean of n
-/// pairs x − (n / m) y, less the independent sum of the remaining y divided by m.
+/// Trial counts may differ. If x has n trials and y has m > n, the difference is the mean of the n
+/// paired terms x − (n / m) y, minus an independent term: the sum of the unpaired y, divided by m.
 fn paired_half_width(a: &TrialVariation, b: &TrialVariation, confidence: f64) -> Option<f64> {
     let (fewer, more) = if a.deviations.len() <= b.deviations.len() {
         (&a.deviations, &b.deviations)
@@ -100,8 +98,8 @@ fn paired_half_width(a: &TrialVariation, b: &TrialVariation, confidence: f64) ->
     Some(t * hypot(standard_error(&pairs), unpaired_error))
 }
 
-/// Returns the range of differences that two separate intervals allow. This conservative interval
-/// serves estimates that have no per-trial values to pair, such as downtime.
+/// Bounds the difference using interval arithmetic. This is the conservative fallback for estimates
+/// with no per-trial values to pair, such as downtime.
 fn unpaired_interval(a: &TrialEstimate, b: &TrialEstimate) -> Option<(f64, f64)> {
     let (a_low, a_high) = a.estimate.interval?;
     let (b_low, b_high) = b.estimate.interval?;
@@ -123,7 +121,7 @@ mod tests {
         estimate_mean(values).unwrap()
     }
 
-    /// No event in 20 chances over two trials.
+    /// Returns an estimate with zero hits in 20 samples across two trials.
     fn never() -> TrialEstimate {
         estimate_fraction(&[(0_u64, 10), (0, 10)], 20).unwrap()
     }
@@ -137,8 +135,8 @@ mod tests {
         );
     }
 
-    /// By hand: differences 1, 2, 3, 2, 2 have mean 2 and standard deviation √(2/4) = 0.70711; with
-    /// t(4, 0.975) = 2.776445 the half-width is 2.776445 · 0.70711 / √5 = 0.878.
+    /// The differences 1, 2, 3, 2, 2 have mean 2 and standard deviation √(2/4) = 0.70711. With t(4,
+    /// 0.975) = 2.776445, the half-width is 2.776445 · 0.70711 / √5 = 0.878.
     #[test]
     fn equal_trials_give_textbook_paired_interval() {
         let a = mean(&[10.0, 20.0, 30.0, 40.0, 50.0]);
@@ -163,9 +161,9 @@ mod tests {
         assert_eq!(difference(&never(), &never(), Identical), no_difference);
     }
 
-    /// 1 − 0.05^(1/20) = 0.1391: two events that did not occur in 20 chances may differ in rate by
-    /// that much. One that never occurred and one that always occurred may differ by
-    /// √2 · 0.1391 = 0.1967 less than 1.
+    /// The zero-event bound for 20 samples is 1 − 0.05^(1/20) = 0.1391, so two observed rates of 0
+    /// can differ by that much. For observed rates of 0 and 1, the true difference can fall short
+    /// of 1 by √2 · 0.1391 = 0.1967.
     #[test]
     fn zero_event_rates_may_still_differ() {
         let (low, high) = difference(&never(), &never(), MayDiffer).interval.unwrap();
@@ -178,7 +176,7 @@ mod tests {
         assert_eq!(high, 1.0);
     }
 
-    /// The median of one duration for each trial.
+    /// Estimates the median, treating each duration as a separate trial.
     fn median(durations: impl IntoIterator<Item = CensoredDuration>) -> TrialEstimate {
         let trials: Vec<_> = durations
             .into_iter()
@@ -187,8 +185,8 @@ mod tests {
         censored_quantiles(&trials, &[0.5]).remove(0)
     }
 
-    /// Ten recoveries within 10 s are faster than ten without recovery in 50 s, by at least
-    /// 50 − 9 s.
+    /// Ten recoveries within 10 s put one median at 9 s or less. Ten censored trials put the other
+    /// at 50 s or more, so the gap is at least 41 s.
     #[test]
     fn observed_recovery_beats_censored_recovery() {
         let fast_median =
@@ -213,7 +211,7 @@ mod tests {
         assert_eq!(single.interval, None);
     }
 
-    /// Both cases share most of their noise, but one has four times the trials of the other.
+    /// The two cases share most of their noise, but one runs 10 trials and the other runs 40.
     #[test]
     fn coverage_holds_for_unequal_trial_counts() {
         let mut rng = RngStream::for_trial(1, 0).rng();
@@ -230,15 +228,16 @@ mod tests {
         assert!((1_870..1_970).contains(&covered), "{covered}");
     }
 
-    /// A standard normal value (Box and Muller).
+    /// Draws a standard normal variate using the Box-Muller transform.
     fn normal(rng: &mut impl RngExt) -> f64 {
         let radius = (-2.0 * (1.0 - rng.random::<f64>()).ln()).sqrt();
         let angle = std::f64::consts::TAU * rng.random::<f64>();
         radius * angle.cos()
     }
 
-    /// Two ratios of sums over 20 trials with varying n, y = n (truth + common + separate). The
-    /// truths are 3 and 3.2, the standard deviations 1 (common) and 0.3 (separate).
+    /// Simulates two ratio estimates over 20 trials of varying size n, with y = n (true ratio +
+    /// shared noise + independent noise). The true ratios are 3 and 3.2. The noise terms have
+    /// standard deviations of 1 and 0.3, respectively.
     fn draw_variants(run: u64) -> (TrialEstimate, TrialEstimate) {
         let mut rng = RngStream::for_trial(run, 0).rng();
         let mut a = Vec::new();
@@ -256,9 +255,9 @@ mod tests {
         2.0 * t_half_width(&estimate.variation.deviations, CONFIDENCE).unwrap()
     }
 
-    /// The true difference of [`draw_variants`] is 0.2. Between 93.5 and 96.5% of 4,000 intervals
-    /// must contain it (five standard deviations of the binomial are 1.7 points). Paired intervals
-    /// are √(2 · 0.3² / (2 · (1 + 0.3²))) = 0.29 times as wide as those of independent variants.
+    /// [`draw_variants`] has a true difference of 0.2. Coverage over 4,000 runs must be 93.5% to
+    /// 96.5% (five binomial standard deviations is 1.7 points). Pairing should shrink the interval
+    /// to √(2 · 0.3² / (2 · (1 + 0.3²))) = 0.29 of its unpaired width.
     #[test]
     fn pairing_narrows_intervals_and_keeps_coverage() {
         const RUNS: u64 = 4_000;

@@ -1,40 +1,41 @@
-//! The distribution of the values of all trials together.
+//! Pools per-trial histograms for quantile lookups, while tracking each trial's contribution.
 
 use super::Histogram;
 
-/// The values of all trials in one cumulative distribution.
+/// The empirical CDF across all trials.
 pub(crate) struct PooledDistribution<'a> {
     pub(crate) trials: Vec<WeightedTrial<'a>>,
-    /// The non-empty buckets in ascending order; at least one.
+    /// Occupied buckets in ascending order. There is always at least one.
     buckets: Vec<PooledBucket>,
 }
 
-/// The values of one trial, with their part in a [`PooledDistribution`].
+/// One trial's histogram and its weight in a [`PooledDistribution`].
 pub(crate) struct WeightedTrial<'a> {
     histogram: &'a Histogram,
     pub(crate) count: u64,
-    /// Its share of the distribution. The weights of all trials add up to 1.
+    /// This trial's fraction of all pooled values. Weights sum to 1 across trials.
     pub(crate) weight: f64,
 }
 
-/// A bucket of a [`PooledDistribution`]. Its values count as evenly spread from `low` to `high`.
+/// A [`PooledDistribution`] bucket, whose values are assumed to be uniform between `low` and
+/// `high`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PooledBucket {
-    /// Its position in each histogram.
+    /// Bucket index in the underlying histograms.
     index: usize,
     pub(crate) low: f64,
     pub(crate) high: f64,
-    /// The share of the distribution in all earlier buckets.
+    /// Total probability mass in lower buckets.
     mass_below: f64,
-    /// The share of the distribution in this bucket.
+    /// Probability mass in this bucket.
     pub(crate) mass: f64,
 }
 
-/// Where a quantile lies.
+/// A quantile's bucket and its offset within that bucket.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct QuantilePosition {
     pub(crate) bucket: PooledBucket,
-    /// The part of the bucket up to the quantile, from 0 to 1.
+    /// Offset into the bucket, from 0 at `low` to 1 at `high`.
     fraction: f64,
 }
 
@@ -45,7 +46,7 @@ impl QuantilePosition {
 }
 
 impl<'a> PooledDistribution<'a> {
-    /// Pools histograms of the same resolution; `None` if they have no values.
+    /// Pools `histograms`, which must share a resolution. Returns `None` if they are all empty.
     pub(crate) fn new(histograms: &[&'a Histogram]) -> Option<Self> {
         let trials = weighted_trials(histograms);
         let buckets = pool_buckets(&trials)?;
@@ -55,16 +56,17 @@ impl<'a> PooledDistribution<'a> {
         Some(PooledDistribution { trials, buckets })
     }
 
-    /// The number of values in all trials.
+    /// Returns the total number of values across trials.
     pub(crate) fn count(&self) -> u64 {
         self.trials.iter().map(|trial| trial.count).sum()
     }
 
-    /// Finds the least value that at least `share` of the distribution does not exceed. It lies in
-    /// a bucket with values, never between two. Shares beyond 0 and 1 give the extremes.
+    /// Finds the `q`-quantile, the smallest value at which the CDF reaches `q`. The result always
+    /// falls in an occupied bucket, never in a gap. Levels outside `0..=1` clamp to the minimum or
+    /// maximum.
     pub(crate) fn locate(&self, q: f64) -> QuantilePosition {
-        /// Shares are sums of fractions, so those of a bucket may fall short of an exact share.
-        /// The quantile would then jump to the next bucket, which can be far away.
+        /// Absorbs rounding error in the cumulative mass. Falling just short of `q` would push the
+        /// quantile into the next occupied bucket, which may be far away.
         const TOLERANCE: f64 = 1e-12;
 
         let index = self
@@ -78,12 +80,13 @@ impl<'a> PooledDistribution<'a> {
 }
 
 impl WeightedTrial<'_> {
-    /// The share of the distribution that one of its values has; 0 if it has none.
+    /// Returns the pooled probability mass of a single value, or 0 if this trial is empty.
     pub(crate) fn mass_per_value(&self) -> f64 {
         self.weight / self.count.max(1) as f64
     }
 
-    /// The share of the distribution that its values up to each of the ascending `positions` have.
+    /// Returns this trial's contribution to the pooled CDF at each of `positions`, which must be
+    /// sorted.
     pub(crate) fn masses_up_to(&self, positions: &[QuantilePosition]) -> Vec<f64> {
         let mut masses = Vec::with_capacity(positions.len());
         let mut count_below = 0;
@@ -119,7 +122,8 @@ fn weighted_trials<'a>(histograms: &[&'a Histogram]) -> Vec<WeightedTrial<'a>> {
     trials
 }
 
-/// The non-empty buckets of all trials, narrowed to the exact extremes; `None` without values.
+/// Merges the trials' non-empty buckets and clamps their bounds to the exact minimum and maximum.
+/// Returns `None` if every trial is empty.
 fn pool_buckets(trials: &[WeightedTrial]) -> Option<Vec<PooledBucket>> {
     let histograms = trials.iter().map(|trial| trial.histogram);
     let min = histograms.clone().filter_map(Histogram::min).min()?;
@@ -130,7 +134,7 @@ fn pool_buckets(trials: &[WeightedTrial]) -> Option<Vec<PooledBucket>> {
     for trial in trials {
         let weight = trial.mass_per_value();
         for (index, count) in trial.histogram.counts() {
-            // Only a forged histogram has values above its maximum.
+            // The index is in range unless a corrupt histogram holds values above its own maximum.
             if let Some(mass) = masses.get_mut(index) {
                 *mass += weight * count as f64;
             }
@@ -144,7 +148,7 @@ fn pool_buckets(trials: &[WeightedTrial]) -> Option<Vec<PooledBucket>> {
             continue;
         }
 
-        // The first bucket counts as the minimum, because its values are usually exactly 0.
+        // The first bucket usually holds exact zeros, so collapse it to the minimum.
         let last = if index == 0 {
             min
         } else {

@@ -1,28 +1,31 @@
-//! The confidence interval of a pooled quantile, at any confidence.
+//! Confidence intervals for pooled quantiles that can be widened after the histograms are dropped.
 
 use super::CONFIDENCE;
 use super::pooled::PooledDistribution;
 use super::sampling_distributions::student_t;
 
-/// The margins for which ends are kept, as multiples of the margin at 95%.
+/// Multiples of the 95% margin at which confidence limits are precomputed.
 const MARGIN_FACTORS: [f64; 10] = [1.0, 1.2, 1.35, 1.5, 1.7, 2.0, 2.5, 4.0, 8.0, f64::INFINITY];
 
-/// Woodruff's interval of a quantile (Confidence intervals for medians and other position measures,
-/// JASA 47, 1952): the share of the values up to the quantile is known within a margin, and the
-/// quantiles at both ends of that margin enclose the true value.
+/// A Woodruff confidence interval for a quantile (Confidence intervals for medians and other
+/// position measures, JASA 47, 1952).
 ///
-/// Interim analyses need a higher confidence. The distribution is too large to keep for each
-/// estimate, so the ends for a few wider margins are kept instead.
+/// The method maps the CDF's margin of error back to values. If the CDF at the p90 is known to
+/// ±0.02, the interval runs from the p88 to the p92.
+///
+/// Interim analyses need higher confidence levels. The distribution is too large to store per
+/// estimate, so this type precomputes limits for a few wider margins.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct QuantileInterval {
-    /// The effective number of trials, for Student's t.
+    /// Effective trial count, which sets the degrees of freedom for Student's t.
     trials: usize,
-    /// The lower and the upper end for each of [`MARGIN_FACTORS`].
+    /// The `(low, high)` limits for each entry in `MARGIN_FACTORS`.
     limits: [(f64, f64); MARGIN_FACTORS.len()],
 }
 
 impl QuantileInterval {
-    /// The interval of the quantile at `share`, which `trials` know within `margin` at 95%.
+    /// Builds the interval for the `q`-quantile. `margin` is the CDF's 95% margin of error, and
+    /// `trials` is the effective trial count.
     pub(crate) fn new(
         distribution: &PooledDistribution,
         q: f64,
@@ -35,10 +38,11 @@ impl QuantileInterval {
         }
     }
 
-    /// The ends at a confidence of 95% or more. Above 95%, they are rounded outwards to the next
-    /// that are kept.
+    /// Returns the limits at `confidence`, which must be at least 95%. Higher levels round outward
+    /// to the next precomputed interval.
     pub(crate) fn limits_at(&self, confidence: f64) -> Option<(f64, f64)> {
-        /// A confidence that was adjusted for a single analysis is 95% only up to rounding.
+        /// Absorbs rounding error, since adjusting 95% for a single analysis may not return exactly
+        /// 95%.
         const TOLERANCE: f64 = 1e-9;
 
         let min_factor = student_t(self.trials, confidence)? / student_t(self.trials, CONFIDENCE)?;
@@ -48,7 +52,7 @@ impl QuantileInterval {
         Some(self.limits[index])
     }
 
-    /// Converts to a unit that is `size` times as large.
+    /// Converts units by dividing every limit by `divisor`.
     pub(crate) fn convert_to_unit(&mut self, divisor: f64) {
         for (low, high) in &mut self.limits {
             *low /= divisor;
@@ -57,10 +61,11 @@ impl QuantileInterval {
     }
 }
 
-/// The quantiles at `share` − `margin` and `share` + `margin`.
+/// Returns the quantiles at `q` − `margin` and `q` + `margin`.
 ///
-/// If the bucket of an end holds more values than lie between the ends, interpolation would invent
-/// the precision: all of them may be equal, anywhere in the bucket. The end is then the bucket's.
+/// A limit snaps outward to its bucket's edge if that bucket holds more mass than the whole
+/// interval. Interpolating would give false precision, because the bucket could hold one repeated
+/// value anywhere in its range.
 fn find_limits(distribution: &PooledDistribution, q: f64, margin: f64) -> (f64, f64) {
     let lower = distribution.locate(q - margin);
     let upper = distribution.locate(q + margin);

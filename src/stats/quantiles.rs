@@ -1,4 +1,4 @@
-//! Quantiles of the values of all trials together, with their confidence intervals.
+//! Estimates pooled quantiles, with confidence intervals based on between-trial variation.
 
 use std::iter::zip;
 
@@ -8,25 +8,26 @@ use super::{
     CONFIDENCE, Histogram, IntervalEstimate, QuantileInterval, TrialEstimate, TrialVariation,
 };
 
-/// An interval needs this many values on each side of the quantile, in all trials together. With
-/// fewer, their number per trial is too far from a normal distribution.
+/// Minimum number of pooled values on each side of a quantile to report an interval. Below this,
+/// the normal approximation for per-trial counts breaks down.
 const MIN_TAIL_VALUES: f64 = 10.0;
 
-/// An interval needs the equivalent of this many independent values on each side of the quantile.
-/// With fewer, more than 2.5% of all runs see no value beyond the true quantile: e^−3.69 = 0.025.
+/// Minimum effective sample size on each side of a quantile to report an interval. Below this, over
+/// 2.5% of runs see nothing beyond the true quantile (e^−3.69 = 0.025).
 const MIN_INDEPENDENT_TAIL_VALUES: f64 = 3.69;
 
-/// The variance that rounding to whole values adds to a count (Sheppard's correction). Without it,
-/// two trials that happen to have equal counts would know the quantile exactly.
+/// Quantization variance of an integer count (Sheppard's correction). Without it, two trials whose
+/// counts happen to match would give a zero margin of error.
 const ROUNDING_VARIANCE: f64 = 1.0 / 12.0;
 
-/// The quantiles of the values of all trials together, at ascending `shares` from 0 to 1. The
-/// result is empty if there are no values. All histograms must have the same resolution.
+/// Estimates the pooled quantile at each of `levels`, which must be sorted and in `0..=1`. All
+/// histograms must share a resolution. Returns an empty vector if they hold no values.
 ///
-/// Each quantile is a value that occurs, up to that resolution. It has a `QuantileInterval`,
-/// unless too few values lie beyond it, or nearly all of these come from one or two trials.
+/// Each estimate is an observed value, to within that resolution. The interval is omitted if the
+/// tail has too few values, or if nearly all of them come from one or two trials.
 ///
-/// A typical value was counted `weight` times. Such copies are no further evidence.
+/// `weight` is the number of times a typical value was recorded. These copies don't add to the
+/// sample size.
 pub fn weighted_quantiles(
     trials: &[&Histogram],
     weight: f64,
@@ -46,7 +47,8 @@ pub fn weighted_quantiles(
 
     let mut estimates = Vec::with_capacity(levels.len());
     for (index, (&q, position)) in zip(levels, positions).enumerate() {
-        // How much more each trial has up to the quantile than its weight lets expect.
+        // A trial's residual is its actual mass below the quantile minus the mass its weight
+        // predicts.
         let residuals: Vec<f64> = zip(&distribution.trials, &masses_by_trial)
             .map(|(trial, masses)| masses[index] - q * trial.weight)
             .collect();
@@ -70,9 +72,10 @@ pub fn weighted_quantiles(
     estimates
 }
 
-/// Bounds a high quantile from below by the highest quantile that has an interval.
+/// Returns a lower bound for a tail quantile, taken from the highest lower level that has an
+/// interval.
 ///
-/// Fifty values can't locate the p99. But if half of them exceed 15 s, so does the p99.
+/// Fifty values are too few to estimate the p99. But if half of them exceed 15 s, so does the p99.
 fn lower_bound(distribution: &PooledDistribution, weight: f64, q: f64) -> Option<f64> {
     const LEVELS: [f64; 7] = [0.999, 0.99, 0.98, 0.95, 0.9, 0.75, 0.5];
 
@@ -92,14 +95,15 @@ fn lower_bound(distribution: &PooledDistribution, weight: f64, q: f64) -> Option
     })
 }
 
-/// The variation of the quantile at `share`; empty if the trials allow no interval.
+/// Computes the `q`-quantile's interval and per-trial deviations. Returns an empty `TrialVariation`
+/// if the data can't support an interval.
 fn variation(
     distribution: &PooledDistribution,
     weight: f64,
     q: f64,
     residuals: &[f64],
 ) -> TrialVariation {
-    /// 1 − 0.9 is slightly less than a tenth.
+    /// Absorbs rounding error: in floating point, 1 − 0.9 is just under 0.1.
     const TOLERANCE: f64 = 1e-6;
 
     let trials = effective_trials(&distribution.trials);
@@ -111,8 +115,9 @@ fn variation(
         return TrialVariation::default();
     }
 
-    // A count of n independent values has a relative variance of 1/n. If the tail comes from
-    // few trials, further trials may lie beyond all of them.
+    // A count of n independent values has relative variance 1/n, so inverting that gives the tail's
+    // effective sample size. If only a few trials supply the tail, new trials could be more extreme
+    // than any of them.
     let variance = cdf_variance(&distribution.trials, weight, residuals);
     let independent_tail_values = tail * tail / variance;
     if independent_tail_values < MIN_INDEPENDENT_TAIL_VALUES {
@@ -128,17 +133,19 @@ fn variation(
     }
 }
 
-/// The number of equal trials that are worth as much as these (Kish, Survey Sampling, 1965). It is
-/// 1 if one trial has nearly all values.
+/// Returns the effective number of equally weighted trials (Kish, Survey Sampling, 1965). The
+/// result is 1 if a single trial holds nearly all the values.
 fn effective_trials(trials: &[WeightedTrial]) -> usize {
     let sum_of_squares: f64 = trials.iter().map(|trial| trial.weight * trial.weight).sum();
     (1.0 / sum_of_squares).round() as usize
 }
 
-/// The variance of the share of the values up to a fixed value, with trials as independent units.
+/// Estimates the cluster-robust variance of the CDF at a fixed value, treating each trial as a
+/// cluster.
 ///
-/// A heavy trial pulls the quantile toward itself, which shrinks its residual. The divisor undoes
-/// this (Bell and McCaffrey, Survey Methodology 28, 2002); for n equal trials it is (n − 1) / n.
+/// A high-weight trial pulls the quantile toward itself and shrinks its own residual. Dividing by 1
+/// − `trial.weight` corrects for this leverage (Bell and McCaffrey, Survey Methodology 28, 2002).
+/// For n equal trials, the divisor is (n − 1) / n.
 fn cdf_variance(trials: &[WeightedTrial], weight: f64, residuals: &[f64]) -> f64 {
     let mut variance = 0.0;
     for (trial, residual) in zip(trials, residuals) {
@@ -149,10 +156,10 @@ fn cdf_variance(trials: &[WeightedTrial], weight: f64, residuals: &[f64]) -> f64
     variance
 }
 
-/// Converts the residuals of shares to [`TrialVariation::deviations`] of the quantile.
+/// Converts CDF residuals to [`TrialVariation::deviations`] by linearizing the quantile function.
 ///
-/// The slope is that of the steeper side of the interval. Beside a gap, a difference from another
-/// quantile then has an interval that is as wide as the gap.
+/// Uses the slope on the interval's steeper side. That way, when the quantile borders a gap in the
+/// distribution, paired differences get an interval as wide as the gap.
 fn deviations(
     distribution: &PooledDistribution,
     q: f64,
@@ -164,7 +171,8 @@ fn deviations(
     let above = distribution.locate(q + margin).value() - value;
     let slope = below.max(above) / margin;
 
-    // A trial with more values up to the quantile has a lower quantile of its own.
+    // Flip the sign: more mass below the pooled quantile means that the trial's own quantile is
+    // lower.
     let scale = -slope * residuals.len() as f64;
     residuals.iter().map(|residual| scale * residual).collect()
 }
@@ -187,12 +195,12 @@ mod tests {
         histogram
     }
 
-    /// One value for each millisecond of a range.
+    /// Builds a histogram with one value per millisecond in `millis`.
     fn uniform_millis(millis: std::ops::Range<u64>) -> Histogram {
         build_histogram(millis.map(|millis| millis * MILLI))
     }
 
-    /// `near` values of 10 ms and `far` values of 200 ms.
+    /// Builds a histogram with `near` values at 10 ms and `far` values at 200 ms.
     fn bimodal(near: u64, far: u64) -> Histogram {
         let mut histogram = Histogram::new(Resolution::Fine);
         histogram.record_times(10 * MILLI, near);
@@ -200,7 +208,7 @@ mod tests {
         histogram
     }
 
-    /// The quantile in milliseconds.
+    /// Estimates the `q`-quantile in milliseconds.
     fn quantile(trials: &[Histogram], q: f64) -> TrialEstimate {
         let trials: Vec<&Histogram> = trials.iter().collect();
         let nanos = weighted_quantiles(&trials, 1.0, &[q]).remove(0);
@@ -219,9 +227,9 @@ mod tests {
         );
     }
 
-    /// Ten trials of values 10 µs apart around one second, each shifted by a further 500 µs. The
-    /// shifts have a standard deviation of 1.514 ms, so the half-width of the median is
-    /// 2.262 · 1.514 ms / √10 = 1.083 ms.
+    /// Each of ten trials has values 10 µs apart near 1 s, offset 500 µs from the previous trial.
+    /// The offsets have a standard deviation of 1.514 ms, so the median's half-width is 2.262 ·
+    /// 1.514 ms / √10 = 1.083 ms.
     #[test]
     fn interval_reflects_trial_offsets() {
         let mut trials = Vec::new();
@@ -238,8 +246,7 @@ mod tests {
         assert!((last_deviation - 2.25).abs() < 0.05, "{last_deviation}");
     }
 
-    /// By hand: 3,000 values up to 3 s, and 1,000 from there to 4 s. A tenth of all values is above
-    /// 3.6 s.
+    /// Pooling 3,000 values below 3 s with 1,000 values between 3 and 4 s puts the p90 at 3.6 s.
     #[test]
     fn values_are_weighted_equally() {
         let trials = [
@@ -251,8 +258,8 @@ mod tests {
         assert_close(quantile(&trials, 0.9).estimate.value, 3600.0);
     }
 
-    /// Half of the values are near in the long run. Each run's median is near or far by chance, so
-    /// its interval must have both, and two runs must not differ significantly.
+    /// The two modes are equally likely, so a run's median can land on either. Its interval must
+    /// span both modes, and two runs must not differ significantly.
     #[test]
     fn bimodal_median_is_observed_value_and_interval_spans_gap() {
         let more_near = [510, 490, 520, 485, 505].map(|near| bimodal(near, 1000 - near));
@@ -271,8 +278,8 @@ mod tests {
         assert!(low < 0.0, "{low}");
     }
 
-    /// A histogram does not know where in its bucket a repeated value lies, however many trials
-    /// there are. It knows if all values are equal.
+    /// No number of trials can locate a repeated value within its bucket. The exception is when all
+    /// values are equal, since the minimum and maximum are exact.
     #[test]
     fn interval_contains_repeated_value() {
         let mut trial = bimodal(100, 100);
@@ -292,7 +299,7 @@ mod tests {
     fn interval_requires_enough_independent_values() {
         let typical_trial = uniform_millis(0..100);
 
-        // Ten values lie beyond the p90 of one trial, and beyond the p99 of ten.
+        // Getting ten tail values takes one trial for the p90, and ten trials for the p99.
         assert_eq!(interval(&vec![typical_trial.clone(); 1], 0.9), None);
         assert_eq!(interval(&vec![typical_trial.clone(); 9], 0.99), None);
         assert!(interval(&vec![typical_trial.clone(); 10], 0.99).is_some());
@@ -309,8 +316,8 @@ mod tests {
         assert_eq!(interval(&tail_in_one_trial, 0.99), None);
     }
 
-    /// Five analyses need a confidence of 99%. With five trials, that is 4.604 / 2.776 = 1.66
-    /// times the margin, and in a uniform distribution as many times the width.
+    /// Five analyses raise the confidence level to 99%. With five trials, the margin grows by a
+    /// factor of 4.604 / 2.776 = 1.66, and for uniform data so does the interval width.
     #[test]
     fn interim_analyses_widen_interval() {
         let trials = [0, 10, 20, 30, 40].map(|first| uniform_millis(first..first + 1000));
@@ -323,8 +330,8 @@ mod tests {
         assert!((1.62..1.75).contains(&widening), "{widening}");
     }
 
-    /// The share of the intervals that contain the p90 of exponential values with a mean of 1 ms,
-    /// which is ln 10 ms. Each trial has a number of values from the range.
+    /// Measures interval coverage for the p90 of an exponential distribution with mean 1 ms (true
+    /// value: ln 10 ms). Each trial's size is drawn from `sizes`.
     fn coverage(trials: u32, sizes: std::ops::Range<u32>) -> f64 {
         const RUNS: u64 = 2_000;
 

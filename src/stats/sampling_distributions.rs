@@ -1,4 +1,4 @@
-//! The distributions of estimates: beta, Student's t and normal.
+//! Beta, Student's t, and normal distribution functions for computing confidence intervals.
 
 use std::sync::OnceLock;
 
@@ -7,10 +7,11 @@ use statrs::function::beta::beta_reg;
 
 use super::CONFIDENCE;
 
-/// P(X ≤ x) for a beta distribution with the parameters `a` and `b`, both above 0.
+/// Returns P(X ≤ `x`) for X ~ Beta(`a`, `b`). Both parameters must be positive.
 pub(crate) fn beta_cdf(a: f64, b: f64, x: f64) -> f64 {
-    /// If both parameters are larger, statrs stops converging near the mean, and the normal
-    /// approximation is within 0.001. Only forecasts of the required trials get this far.
+    /// Cutoff for the normal approximation. Once both parameters exceed it, statrs fails to
+    /// converge near the mean, while the approximation is accurate to 0.001. Only trial count
+    /// forecasts reach this range.
     const MAX_EXACT: f64 = 1e5;
 
     if a.min(b) <= MAX_EXACT {
@@ -21,10 +22,11 @@ pub(crate) fn beta_cdf(a: f64, b: f64, x: f64) -> f64 {
     Normal::standard().cdf((x - mean) / variance.sqrt())
 }
 
-/// The two-sided quantile of Student's t for a mean over `trials`; `None` below two trials.
+/// Returns the two-sided critical t-value for a mean over `trials`, or `None` with fewer than two
+/// trials.
 pub(crate) fn student_t(trials: usize, confidence: f64) -> Option<f64> {
-    /// The quantiles at 95%, by number of trials. Computing one is slow, and a run has tens of
-    /// thousands of estimates over the same number of trials.
+    /// Memoized 95% critical values, indexed by trial count. They are slow to compute, and a run
+    /// needs the same one for tens of thousands of estimates.
     static CACHE: [OnceLock<f64>; 256] = [const { OnceLock::new() }; 256];
 
     if trials < 2 {
@@ -40,9 +42,10 @@ pub(crate) fn student_t(trials: usize, confidence: f64) -> Option<f64> {
     Some(student_t_quantile(degrees_of_freedom, confidence))
 }
 
-/// The t with P(−t < T < t) = `confidence`, for Student's distribution.
+/// Solves P(−t < T < t) = `confidence` for t, where T follows Student's t-distribution.
 fn student_t_quantile(degrees_of_freedom: f64, confidence: f64) -> f64 {
-    /// Beyond this, statrs loses accuracy: it is off by 0.3% at a million degrees of freedom.
+    /// Cutoff for the series expansion. Above it, statrs loses accuracy, with a 0.3% error at a
+    /// million degrees of freedom.
     const MAX_EXACT: f64 = 1_000.0;
 
     let q = f64::midpoint(confidence, 1.0);
@@ -60,7 +63,7 @@ fn student_t_quantile(degrees_of_freedom: f64, confidence: f64) -> f64 {
     z + g1 / degrees_of_freedom + g2 / degrees_of_freedom.powi(2) + g3 / degrees_of_freedom.powi(3)
 }
 
-/// The z with P(Z < z) = `share`, for the normal distribution with mean 0 and standard deviation 1.
+/// Returns the `q`-quantile of the standard normal distribution.
 pub(crate) fn normal_quantile(q: f64) -> f64 {
     Normal::standard().inverse_cdf(q)
 }
@@ -78,9 +81,9 @@ mod tests {
         );
     }
 
-    /// P(X ≤ x) is x^a for b = 1 and 1 − (1 − x)^b for a = 1. For whole numbers it is a binomial
-    /// tail: 11/16 of the results of four fair coins have at least two heads. The last value is the
-    /// tail from 3,000 on of 10,000 trials with probability 0.3, summed with 40 digits.
+    /// The CDF is x^a when b = 1, and 1 − (1 − x)^b when a = 1. Integer parameters give a binomial
+    /// tail: four fair coins show at least two heads with probability 11/16. The large case is P(X
+    /// ≥ 3,000) for Binomial(10,000, 0.3), summed at 40-digit precision.
     #[test]
     fn beta_cdf_matches_closed_forms() {
         assert_close(beta_cdf(2.5, 1.0, 0.3), 0.3f64.powf(2.5));
@@ -103,8 +106,8 @@ mod tests {
         }
     }
 
-    /// With one degree of freedom t = tan(π c / 2), with two t = c √(2 / (1 − c²)). The others are
-    /// from numerical integration of the density with 40 digits.
+    /// The closed forms are t = tan(π c / 2) for one degree of freedom and t = c √(2 / (1 − c²))
+    /// for two. The other values come from integrating the density at 40-digit precision.
     #[test]
     fn student_t_quantiles_match_closed_forms() {
         for confidence in [0.5, 0.95, 0.9999] {
@@ -119,8 +122,8 @@ mod tests {
         assert_close(student_t_quantile(99_999.0, 0.95), 1.959_987_707_771_844_4);
     }
 
-    /// 1.959964 and 3.090232 of any table, here with the digits of mpmath 1.3,
-    /// `sqrt(2) * erfinv(2 * p - 1)`.
+    /// Standard tables give 1.959964 and 3.090232. The extra digits come from
+    /// `sqrt(2) * erfinv(2 * p - 1)` in mpmath 1.3.
     #[test]
     fn normal_quantiles_match_tables() {
         assert_close(normal_quantile(0.975), 1.959_963_984_540_053_8);

@@ -1,4 +1,4 @@
-//! A histogram for few values.
+//! A memory-efficient histogram for small samples.
 
 use std::collections::BTreeMap;
 
@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::Resolution;
 use super::buckets::{CountedValue, MAX_COUNT};
 
-/// A histogram of nanoseconds with the buckets of [`Resolution::Fine`] that stores only those with
-/// values. Recording is slower than in a [`Histogram`](super::Histogram), but each of hundreds of
-/// locations can have one.
+/// A nanosecond histogram at [`Resolution::Fine`] that stores only non-empty buckets. It records
+/// more slowly than [`Histogram`](super::Histogram), but is small enough to keep one for each of
+/// hundreds of locations.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SparseHistogram {
     buckets: BTreeMap<usize, Bucket>,
@@ -23,7 +23,7 @@ struct Bucket {
 }
 
 impl SparseHistogram {
-    /// Counts `value` several times.
+    /// Records `times` occurrences of `value`.
     pub fn record_times(&mut self, value: u64, times: u64) {
         if times == 0 {
             return;
@@ -37,7 +37,7 @@ impl SparseHistogram {
         self.max = self.max.max(value);
     }
 
-    /// Adds all values of another histogram.
+    /// Merges `other` into this histogram.
     pub fn merge(&mut self, other: &SparseHistogram) {
         for (&index, other) in &other.buckets {
             let bucket = self.buckets.entry(index).or_default();
@@ -48,17 +48,17 @@ impl SparseHistogram {
         self.max = self.max.max(other.max);
     }
 
-    /// The number of values.
+    /// Returns the number of recorded values.
     pub fn count(&self) -> u64 {
         self.buckets.values().map(|bucket| bucket.count).sum()
     }
 
-    /// The exact maximum; 0 if empty.
+    /// Returns the exact maximum, or 0 if the histogram is empty.
     pub fn max(&self) -> u64 {
         self.max
     }
 
-    /// The buckets in ascending order, each represented by the mean of its values.
+    /// Iterates over each bucket's mean and count, in ascending order.
     pub fn buckets(&self) -> impl Iterator<Item = CountedValue> + '_ {
         self.buckets.values().map(|bucket| {
             let mean = bucket.sum / u128::from(bucket.count);
@@ -69,7 +69,8 @@ impl SparseHistogram {
         })
     }
 
-    /// Whether the counts are possible. A histogram that was read from a file may fail this check.
+    /// Returns whether every bucket count is nonzero and the total is plausible. Use this to
+    /// validate a deserialized histogram.
     pub fn is_valid(&self) -> bool {
         let counts = || self.buckets.values().map(|bucket| u128::from(bucket.count));
         counts().all(|count| count > 0) && counts().sum::<u128>() <= MAX_COUNT

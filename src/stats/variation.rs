@@ -1,4 +1,8 @@
-//! The variation between trials, and the confidence intervals that follow from it.
+//! Derives confidence intervals from between-trial variation.
+//!
+//! A plain t-interval is too narrow for skewed data and rare events, so this module corrects for
+//! both. For example, zero stale reads in 1,000 independent samples gives an upper limit of 0.3%
+//! rather than 0 ± 0.
 
 use statrs::function::beta::inv_beta_reg;
 
@@ -7,44 +11,45 @@ use edgelag_base::math::pow;
 use super::sampling_distributions::{normal_quantile, student_t};
 use super::{CONFIDENCE, CensoredQuantile, InterimAnalyses, QuantileInterval};
 
-/// With fewer events, their number is far from normal.
+/// Minimum event count for the normal approximation to hold.
 const MIN_NORMAL_EVENTS: f64 = 10.0;
 
-/// The variation of trials around an estimate. It determines the interval at any confidence.
+/// An estimate's between-trial variation, with everything needed to compute its interval at any
+/// confidence level.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct TrialVariation {
-    /// First-order contribution of each trial to the estimate's error, in trial order. For a plain
-    /// mean, it is the value of the trial minus the mean. The deviations add up to 0, and their
-    /// standard error is the standard error of the estimate. Empty if the estimate does not consist
-    /// of one value per trial.
+    /// Each trial's first-order contribution to the estimation error, in trial order. For a plain
+    /// mean, this is the trial's value minus the mean. Deviations sum to 0 and have the same
+    /// standard error as the estimate. Empty if the estimate has no per-trial values.
     pub deviations: Vec<f64>,
-    /// How often the trials were analyzed before the run ended.
+    /// Number of interim analyses that the interval corrects for.
     pub analyses: InterimAnalyses,
-    /// For shares between 0 and 1: the number of independent chances.
+    /// Number of independent opportunities for the event to occur. Set only for fractions.
     pub effective_sample_size: Option<u64>,
-    /// For shares that random events cause: the effective number of those events that was expected.
+    /// Effective number of events expected. Set only for fractions driven by random events.
     pub(crate) expected_events: Option<f64>,
-    /// For shares of a weighted sample: the effective number of its operations.
+    /// Effective operation count. Set only for fractions from a weighted sample.
     pub(crate) effective_count: Option<u64>,
-    /// For rates of a weighted sample: what one more typical event would add; otherwise 0.
+    /// Amount that one typical event adds to a rate from a weighted sample, or 0 if not applicable.
     pub(crate) event_weight: f64,
-    /// For means: how much rare, large values may add, although no trial drew one.
+    /// Allowance in a mean's upper limit for large values too rare for any trial to draw.
     pub(crate) unseen_tail: f64,
-    /// The lowest and highest value that the error of an approximate model allows.
+    /// Range of values consistent with the model's approximation error.
     pub(crate) model_range: Option<(f64, f64)>,
-    /// For means: the trials without any value. Their deviation of 0 is no sign of agreement.
+    /// Number of trials that contributed no values to a mean. Their zero deviations must not count
+    /// as evidence of low variance.
     pub(crate) empty_trials: usize,
-    /// For quantiles of histograms: their interval, which is not symmetric.
+    /// Precomputed asymmetric interval. Set only for histogram quantiles.
     pub(crate) quantile: Option<Box<QuantileInterval>>,
-    /// For quantiles of censored durations: the durations.
+    /// Kaplan-Meier curve and quantile level. Set only for quantiles of censored durations.
     pub(crate) censored: Option<CensoredQuantile>,
-    /// For a quantile that has too few values for an interval: a one-sided confidence bound.
+    /// One-sided confidence bound for a quantile with too little data for a full interval.
     pub lower_bound: Option<f64>,
-    /// Whether the value is known by derivation, so that it has no sampling error.
+    /// Whether the value is known analytically, and so has no sampling error.
     pub is_exact: bool,
 }
 
-/// How far the true value may lie from an estimate.
+/// Margins of error below and above an estimate.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Margins {
     pub(crate) below: f64,
@@ -52,8 +57,8 @@ pub(crate) struct Margins {
 }
 
 impl TrialVariation {
-    /// The standard error of the estimate; `None` if it is unknown, or if all trials gave the same
-    /// value.
+    /// Returns the estimate's standard error, or `None` if it is unknown or all trials agree
+    /// exactly.
     pub fn standard_error(&self) -> Option<f64> {
         if self.deviations.len() < 2 {
             return None;
@@ -62,8 +67,8 @@ impl TrialVariation {
         (error > 0.0).then_some(error)
     }
 
-    /// The confidence interval around `value`; `None` if the trials do not allow one. No measured
-    /// quantity is negative, so the interval is cut off at 0.
+    /// Returns the confidence interval around `value`, or `None` if the data can't support one.
+    /// Metrics are never negative, so the lower limit is clamped to 0.
     pub(crate) fn interval(&self, value: f64, confidence: f64) -> Option<(f64, f64)> {
         self.sampling_interval(value, confidence)
             .map(|interval| self.with_model_error(interval))
@@ -101,21 +106,22 @@ impl TrialVariation {
         ))
     }
 
-    /// By how much more the highest trial raises the estimate than the lowest one lowers it.
+    /// Measures skew as the highest trial's upward pull on the estimate minus the lowest trial's
+    /// downward pull.
     fn asymmetry(&self) -> f64 {
         let highest = self.deviations.iter().copied().fold(0.0, f64::max);
         let lowest = self.deviations.iter().copied().fold(0.0, f64::min);
         (highest + lowest) / self.deviations.len() as f64
     }
 
-    /// The upper bound of a mean to which a few trials contribute most, such as those with a long
-    /// stall. A run with too few of them has a low mean and also a low variance, so Student's
-    /// interval misses the true value.
+    /// Returns an upper confidence limit for a mean dominated by a few outlier trials, such as
+    /// trials with a long stall.
     ///
-    /// This bound allows for one more such trial (Fay and Feuer, Confidence intervals for directly
-    /// standardized rates: a method based on the gamma distribution, Statistics in Medicine 16,
-    /// 1997). Its weight is the `asymmetry`, so trials that are not skewed upward get no wider
-    /// interval.
+    /// A run that draws too few outliers underestimates both the mean and the variance, so the
+    /// t-interval misses the true value. This limit allows for one extra outlier of weight
+    /// `asymmetry`, and has no effect unless the data is right-skewed (Fay and Feuer, Confidence
+    /// intervals for directly standardized rates: a method based on the gamma distribution,
+    /// Statistics in Medicine 16, 1997).
     fn skewed_bound(&self, value: f64, asymmetry: f64, confidence: f64) -> f64 {
         if asymmetry <= 0.0 {
             return value;
@@ -127,14 +133,14 @@ impl TrialVariation {
         mean * gamma_quantile(mean * mean / variance, z)
     }
 
-    /// Half-width of Student's interval, adjusted for interim analyses; `None` unless two trials
-    /// have values.
+    /// Returns the t-interval's half-width, corrected for interim analyses, or `None` with fewer
+    /// than two non-empty trials.
     pub(crate) fn half_width(&self, confidence: f64) -> Option<f64> {
         let trials = self.deviations.len();
         let non_empty_trials = trials.saturating_sub(self.empty_trials);
         let t = student_t(non_empty_trials, self.analyses.adjust(confidence))?;
 
-        // Bessel's correction has to count the same trials as the degrees of freedom.
+        // Exclude empty trials from Bessel's correction, to match the degrees of freedom.
         let bessel = |count: usize| count as f64 / (count - 1) as f64;
         Some(
             t * standard_error(&self.deviations)
@@ -142,16 +148,19 @@ impl TrialVariation {
         )
     }
 
-    /// Whether the variation between trials says too little about an event with this share: it has
-    /// never occurred, or in less than a few typical operations of a weighted sample. Its light
-    /// operations can show the event steadily, while all the heavy ones miss it.
+    /// Returns whether an event observed at rate `fraction` is too rare to trust the between-trial
+    /// variance.
+    ///
+    /// That is the case if the event never occurred, or if a weighted sample has only a few
+    /// effective occurrences. Low-weight operations can show a steady rate while every high-weight
+    /// operation misses the event.
     pub(crate) fn is_scarce(&self, fraction: f64) -> bool {
         let has_few_events = |operations: u64| fraction * (operations as f64) < MIN_NORMAL_EVENTS;
         fraction == 0.0 || self.effective_count.is_some_and(has_few_events)
     }
 
-    /// How far the true share may lie from `value` if the event or its opposite
-    /// [is scarce](TrialVariation::is_scarce). Other estimates have no such margins.
+    /// Returns extra margins of error for the fraction `value` when the event or its complement [is
+    /// scarce](TrialVariation::is_scarce). The margins are zero for all other estimates.
     pub(crate) fn zero_event_margins(&self, value: f64, confidence: f64) -> Margins {
         let mut margins = Margins::default();
         let Some(sample_size) = self.effective_sample_size else {
@@ -168,14 +177,13 @@ impl TrialVariation {
         margins
     }
 
-    /// Student's interval with corrections for skew, and for rare or nearly certain events.
+    /// Returns a fraction's t-interval, corrected for skew and for rates near 0 or 1.
     ///
-    /// If Student's interval extends beyond 0 or 1, few events occurred, and their number varies
-    /// more than a normal distribution allows. The interval then also contains all shares up to the
-    /// exact binomial bound, where the observed number is the share of the chances (Korn and
-    /// Graubard, Confidence intervals for proportions with small expected number of positive counts
-    /// estimated from survey data, Survey Methodology 24, 1998). At 0 this is the bound for events
-    /// that never occurred.
+    /// A t-interval that crosses 0 or 1 signals too few events for the normal approximation. The
+    /// interval is then extended to the exact binomial bound for `fraction` · `sample_size` events
+    /// (Korn and Graubard, Confidence intervals for proportions with small expected number of
+    /// positive counts estimated from survey data, Survey Methodology 24, 1998). With no events,
+    /// this reduces to the zero-event bound.
     fn fraction_interval(
         &self,
         fraction: f64,
@@ -207,9 +215,9 @@ impl TrialVariation {
             low = low.min(1.0 - rare_event_bound(1.0 - fraction, sample_size, confidence));
         }
         if let Some(events) = self.expected_events {
-            // The trials cannot show the variance of events that none of them had. The estimate is
-            // about the true value times a gamma variable with mean 1, but a share near 1 hardly
-            // varies.
+            // Between-trial variance misses events that no trial drew. Model the estimate as the
+            // true value times a unit-mean gamma variable, whose variance vanishes as the fraction
+            // approaches 1.
             let shape = events / ((1.0 - fraction) * (1.0 - fraction));
             let (low_factor, high_factor) = gamma_range(shape, confidence);
             low = low.min(fraction / high_factor);
@@ -219,14 +227,14 @@ impl TrialVariation {
     }
 }
 
-/// Half-width of Student's interval of a mean over trials, from their deviations; `None` below two
-/// trials.
+/// Returns the t-interval half-width for a mean with these per-trial `deviations`, or `None` with
+/// fewer than two trials.
 pub(crate) fn t_half_width(deviations: &[f64], confidence: f64) -> Option<f64> {
     let t = student_t(deviations.len(), confidence)?;
     Some(t * standard_error(deviations))
 }
 
-/// The standard error of a mean over at least two trials, from their deviations.
+/// Computes a mean's standard error from its per-trial `deviations`. Requires at least two trials.
 pub(crate) fn standard_error(deviations: &[f64]) -> f64 {
     let trials = deviations.len() as f64;
     let sum_of_squares: f64 = deviations
@@ -238,15 +246,17 @@ pub(crate) fn standard_error(deviations: &[f64]) -> f64 {
     (variance / trials).sqrt()
 }
 
-/// The upper bound of the rate of an event that never occurred in independent chances: the p with
-/// (1 − p)^`chances` = 1 − `confidence`.
+/// Returns the upper confidence limit on an event's probability p after zero occurrences in
+/// `sample_size` independent samples. Solves (1 − p)^`sample_size` = 1 − `confidence`.
 pub(crate) fn zero_event_bound(sample_size: f64, confidence: f64) -> f64 {
     1.0 - pow(1.0 - confidence, 1.0 / sample_size.max(1.0))
 }
 
-/// The upper bound of the rate of an event that occurred in a share of independent chances.
+/// Returns the upper confidence limit on an event's probability, given that it occurred in
+/// `fraction` of `sample_size` independent samples.
 fn rare_event_bound(fraction: f64, sample_size: u64, confidence: f64) -> f64 {
-    /// With more chances the exact bound is slow, and the approximation is within 0.4%.
+    /// Cutoff for the Poisson approximation. Above it, the exact bound is slow and the
+    /// approximation is accurate to 0.4%.
     const MAX_EXACT_SAMPLE_SIZE: f64 = 10_000.0;
 
     let sample_size = sample_size as f64;
@@ -258,31 +268,32 @@ fn rare_event_bound(fraction: f64, sample_size: u64, confidence: f64) -> f64 {
     }
 }
 
-/// The upper bound of the mean of a Poisson count.
+/// Approximates the upper confidence limit on a Poisson mean, given an observed count of `events`.
 fn poisson_bound(events: f64, confidence: f64) -> f64 {
     let shape = events + 1.0;
     shape * gamma_quantile(shape, normal_quantile(confidence))
 }
 
-/// The central range of a gamma variable with mean 1.
+/// Returns the equal-tailed `confidence` interval of a unit-mean gamma distribution.
 fn gamma_range(shape: f64, confidence: f64) -> (f64, f64) {
     let z = normal_quantile(f64::midpoint(confidence, 1.0));
     let low = gamma_quantile(shape, -z);
-    // With hardly any events, the approximation breaks down, and nothing is known.
+    // The approximation breaks down when almost no events are expected, so leave the range
+    // unbounded.
     if low <= 0.0 {
         return (0.0, f64::INFINITY);
     }
     (low, gamma_quantile(shape, z))
 }
 
-/// The quantile of a gamma variable with mean 1 that corresponds to the normal quantile `z`. Its
+/// Approximates the unit-mean gamma quantile at z-score `z`, using the fact that a gamma variable's
 /// cube root is nearly normal (Wilson and Hilferty, The distribution of chi-square, PNAS 17, 1931).
 fn gamma_quantile(shape: f64, z: f64) -> f64 {
     (1.0 - 1.0 / (9.0 * shape) + z / (3.0 * shape.sqrt())).powi(3)
 }
 
-/// The exact upper bound of a binomial rate (Clopper and Pearson): a quantile of a beta
-/// distribution.
+/// Returns the exact (Clopper-Pearson) upper limit on a binomial proportion, computed as a beta
+/// quantile.
 fn binomial_bound(fraction: f64, sample_size: f64, confidence: f64) -> f64 {
     let events = fraction.max(0.0) * sample_size;
     if events < sample_size {
@@ -292,10 +303,11 @@ fn binomial_bound(fraction: f64, sample_size: f64, confidence: f64) -> f64 {
     }
 }
 
-/// Returns the 95% margin of error of a statistic, given its value with each batch of trials left
-/// out in turn (Efron and Tibshirani, An Introduction to the Bootstrap, chapter 11).
+/// Returns a statistic's 95% jackknife margin of error. Each replicate is the statistic recomputed
+/// with one batch of trials left out (Efron and Tibshirani, An Introduction to the Bootstrap,
+/// chapter 11).
 ///
-/// Returns `None` with fewer than two batches.
+/// Returns `None` with fewer than two replicates.
 pub fn jackknife_margin(replicates: &[f64], analyses: InterimAnalyses) -> Option<f64> {
     let count = replicates.len() as f64;
     let mean = replicates.iter().sum::<f64>() / count;
@@ -310,14 +322,14 @@ pub fn jackknife_margin(replicates: &[f64], analyses: InterimAnalyses) -> Option
 mod tests {
     use super::*;
 
-    /// 1 − 0.05^(1/10^6) = 2.9957e-6, the rule of three.
+    /// The bound is 1 − 0.05^(1/10^6) = 2.9957e-6, or about 3/n.
     #[test]
     fn zero_event_bound_matches_rule_of_three() {
         assert!((zero_event_bound(1e6, 0.95) - 2.9957e-6).abs() < 1e-10);
     }
 
-    /// One event in 10 chances: the 95% upper bound p solves (1 − p)^10 + 10 p (1 − p)^9 = 0.05,
-    /// which gives 0.39416 (any table of Clopper and Pearson's limits).
+    /// For one event in 10 samples, the 95% upper limit solves (1 − p)^10 + 10 p (1 − p)^9 = 0.05.
+    /// Clopper-Pearson tables give p = 0.39416.
     #[test]
     fn small_samples_use_exact_binomial_bound() {
         let p = rare_event_bound(0.1, 10, 0.95);
@@ -325,8 +337,8 @@ mod tests {
         assert!(((1.0 - p).powi(10) + 10.0 * p * (1.0 - p).powi(9) - 0.05).abs() < 1e-6);
     }
 
-    /// One event: 4.7439 is the upper limit of its Poisson count (any table of Garwood's limits).
-    /// For large counts the bound is 1.645 standard deviations, and computing it stays fast.
+    /// Garwood's Poisson tables give an upper limit of 4.7439 for one event. For large counts, the
+    /// limit is 1.645 standard deviations above the count, and must still be fast to compute.
     #[test]
     fn large_samples_use_poisson_bound() {
         let one_event_limit = rare_event_bound(1e-9, 1_000_000_000, 0.95) * 1e9;

@@ -1,7 +1,12 @@
-//! `edgelag play`: the game, the lessons and the playground.
+//! Implements `edgelag play`, which teaches stale reads in the browser with a game, lessons, and a
+//! scenario playground.
 //!
-//! `pages` builds and serves what the browser shows. [`playground`] handles the requests of those
-//! pages, natively or as WebAssembly, with the help of [`recording`] and [`theory`].
+//! `pages` builds and serves the HTML, as configured by `PlayArgs`. [`playground`] is the backend,
+//! and runs natively or as WebAssembly. It offers a `Library` of examples and `Lesson`s.
+//! [`recording`] captures one key's events as a `Recording` for animation, and [`theory`] computes
+//! analytical results to compare with the simulation.
+//!
+//! Start reading at `playground::handle_request`.
 
 #[cfg(feature = "pages")]
 mod pages;

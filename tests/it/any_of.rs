@@ -1,11 +1,11 @@
-//! `any_of` in a fault: the result holds whichever location is lost.
+//! Tests `any_of` faults, where a result must hold no matter which location fails.
 
 use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::TestDir;
 
-/// The users of each location keep 3, 2 and 1 servers busy. Those of a lost replica turn to the nearest
-/// one, so the worst load is 3 + 2, if `a` or `b` is lost. Only `a` accepts writes.
+/// Three regions whose clients keep 3, 2, and 1 servers busy. Clients fail over to the nearest
+/// replica, so losing `a` or `b` gives the worst-case load of 3 + 2. Only `a` accepts writes.
 const REGIONS: &str = r#"trials = 4
 locations.own = { a = {}, b = {}, c = {} }
 network.rtt.between = { a = { b = "10ms", c = "50ms" }, b.c = "40ms" }
@@ -50,7 +50,8 @@ fn search_plans_for_worst_location() {
     assert_eq!(results["solved"][0]["value"], 8.0);
 }
 
-/// No threshold asks about the writes, which fail with only one of the three losses.
+/// Writes fail in only one of the three outages. The summary must report that even though no
+/// threshold covers writes.
 #[test]
 fn summary_shows_worst_value_per_metric() {
     for options in ["", "--require read.p99<1s", "--vary concurrency=10,20"] {
@@ -79,7 +80,7 @@ fn objective_considers_only_cases_that_survive_every_outage() {
     );
 }
 
-/// The values of a row come from different losses, so nothing may blame one of them.
+/// A summary row mixes values from different outages, so it must not single out one location.
 #[test]
 fn summary_names_all_locations_or_none() {
     let variants = "[variant.small]\n[variant.large]\nconcurrency = 20\n";

@@ -1,4 +1,4 @@
-//! What `run` and `why` say about caches.
+//! Tests how `run` and `why` report cache behavior.
 
 use indoc::indoc;
 
@@ -31,7 +31,7 @@ fn why_reports_store_error() {
     );
 }
 
-/// Nobody knows of the errors beforehand, wherever the store is.
+/// A cache can't know about store errors in advance, whether the store is local or remote.
 #[test]
 #[ignore = "slow"]
 fn why_reports_failed_refresh_of_expired_entry() {

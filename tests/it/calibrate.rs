@@ -1,4 +1,5 @@
-//! From measurements to a scenario, and back to the measured times.
+//! Round-trip tests for `calibrate`: a scenario built from measurements must reproduce the measured
+//! latencies.
 
 mod command;
 
@@ -13,7 +14,8 @@ use edgelag_test_support::measured_times::{
 
 use crate::edgelag::TestDir;
 
-/// The distribution function of the distribution, from the textbook formulas of its parts.
+/// Evaluates the reference distribution's CDF, using the textbook formulas for its two lognormal
+/// modes and Pareto tail.
 fn reference_cdf(millis: f64) -> f64 {
     let mut probability = 0.0;
     for hump in MODES {
@@ -26,7 +28,7 @@ fn reference_cdf(millis: f64) -> f64 {
     probability
 }
 
-/// A quantile of the distribution in ms, by bisection.
+/// Finds the reference distribution's `q` quantile by bisection, in milliseconds.
 fn reference_quantile(q: f64) -> f64 {
     let mut low = 0.0;
     let mut high = 1e6;
@@ -41,8 +43,8 @@ fn reference_quantile(q: f64) -> f64 {
     low
 }
 
-/// The quantiles of the distribution in the middle of `count` equal shares, in nanoseconds and in a
-/// random order. Unlike [`samples`], they have exactly the tail of the distribution.
+/// Returns the midpoint quantiles of `count` equal-probability strata, shuffled and in nanoseconds.
+/// Unlike [`samples`], this has no sampling noise in the tail.
 fn stratified_samples(count: u32) -> Vec<u64> {
     let mut samples: Vec<u64> = (0..count)
         .map(|index| reference_quantile((f64::from(index) + 0.5) / f64::from(count)))
@@ -52,7 +54,7 @@ fn stratified_samples(count: u32) -> Vec<u64> {
     samples
 }
 
-/// A store in Frankfurt, which needs only what was measured.
+/// A single replica in Frankfurt whose latency comes entirely from `measured.toml`.
 const STORE: &str = r#"
 extends = "measured.toml"
 trials = 4
@@ -69,8 +71,8 @@ arrivals.poisson = "250/s"
 mix = { read = 1 }
 "#;
 
-/// Calibrates with a file and runs a scenario that extends the result. Returns percentiles of its
-/// reads in ms.
+/// Calibrates from the measurements in `text`, then runs `scenario`, which extends the result. The
+/// returned closure maps a statistic such as `"p99"` to the read latency in milliseconds.
 fn calibrate_and_run(file: &str, text: &str, scenario: &str) -> impl Fn(&str) -> f64 + use<> {
     let dir = TestDir::empty().file(file, text).file("s.toml", scenario);
     let output = dir
@@ -94,9 +96,9 @@ created measured.toml; use it in a scenario: extends = "measured.toml"
     }
 }
 
-/// A million simulated reads have the quantiles of the distribution up to p99, whether the store or
-/// the network needs the time. Beyond, 100,000 samples differ from the distribution by chance, so
-/// p99.9 is that of the samples.
+/// A million simulated reads must match the reference distribution up to p99, whether the latency
+/// comes from the store or the network. The 100,000 input samples are too noisy beyond that, so
+/// p99.9 is checked against their empirical quantile.
 #[test]
 #[ignore = "slow"]
 fn bimodal_distribution_survives_round_trip() {
@@ -130,8 +132,8 @@ fn bimodal_distribution_survives_round_trip() {
     }
 }
 
-/// Sorted latencies in seconds of one trial of a queue with two servers and 58 requests a second.
-/// Each request takes the server that is free first, and needs the time of any sample.
+/// Simulates one trial of a FIFO M/G/2 queue at 58 requests/s, drawing service times from
+/// `samples`. Returns latencies in seconds, in arrival order.
 fn simulate_two_server_queue(samples: &[u64], trial: u32) -> Vec<f64> {
     let mut rng = RngStream::for_trial(6, trial).rng();
     let mut now = 0.0;
@@ -147,11 +149,11 @@ fn simulate_two_server_queue(samples: &[u64], trial: u32) -> Vec<f64> {
     latencies
 }
 
-/// Near the limit of a store, waits depend on the whole distribution. Expected are those of a plain
-/// simulation of the queue, over as many trials of the same length.
+/// Near saturation, queueing delay depends on the entire service time distribution. Expected values
+/// come from a standalone queue simulation with the same trial count and duration.
 ///
-/// The few longest samples decide the p99. So the samples are not left to chance, and each side
-/// pools 60 trials.
+/// A few extreme samples dominate p99, so the test uses stratified sampling and pools 60 trials on
+/// each side.
 #[test]
 #[ignore = "slow"]
 fn latency_near_saturation_matches_reference_queue() {

@@ -1,6 +1,6 @@
-//! Capacity plans at production rates, with default settings.
+//! Tests capacity planning at production request rates with default settings.
 //!
-//! Each scenario file derives its expected result in a comment.
+//! See the comment in each scenario file for how its expected result is derived.
 
 use serde_json::Value;
 
@@ -30,7 +30,7 @@ fn check_error(scenario: &str) -> String {
         .stderr()
 }
 
-/// The load keeps 24 servers busy.
+/// A 40-server store whose offered load keeps 24 servers busy.
 const STORE: &str = "namespace.kv = { keys = 100_000, replicas = ['IAD'], machines = 10, concurrency = 4, service = '2ms' }
     client.app = { at = 'IAD', reads = '12000/s', timeout = '1s' }";
 
@@ -78,7 +78,8 @@ fn caches_absorb_some_peak_load() {
     assert!((value(&results, "origin_requests") / fetches - 1.0).abs() < 0.02);
 }
 
-/// The peak brings 1.8 times the capacity. Its backlog drains at 40%, which takes twice as long.
+/// The one-hour peak offers 180% of capacity. The 40% headroom afterward takes two more hours to
+/// drain the backlog.
 #[test]
 #[ignore = "slow"]
 fn overload_leaves_backlog_at_any_scale() {
@@ -124,7 +125,7 @@ fn hot_key_loads_one_machine() {
     }
 }
 
-/// The crowd adds 600 reads/s to a machine with 1,200 of its 2,000.
+/// The flash crowd adds 600 reads/s to a machine that already serves 1,200 and can handle 2,000.
 #[test]
 #[ignore = "slow"]
 fn flash_crowd_loads_one_machine() {
@@ -147,7 +148,8 @@ fn full_utilization_counts_as_overload() {
     assert_eq!(results["thresholds"][0]["reason"], "overloaded");
 }
 
-/// A sample can't reproduce this queue, because clients hedge.
+/// Builds an overload scenario with hedged requests, which prevent sampling from modeling the
+/// queue.
 fn hedged_peak() -> String {
     STORE.replace("timeout", "hedge.after = '10ms', timeout")
         + "\npeak.sale = { for = '1h', factor = 3 }\nsample = 20_000\ntrials = 4"
@@ -181,7 +183,8 @@ fn search_stops_once_capacity_has_no_effect() {
     assert!(dir.json("out/run.json")["cases"].as_array().unwrap().len() <= 10);
 }
 
-/// At the daily peak, the surviving replica gets 3/s × 2 / 1.2 × 1 s of work for 10 servers.
+/// At the daily peak, each incident leaves the busiest replica with 3/s × 2 / 1.2 × 1 s = 5 of its
+/// 10 servers busy.
 #[test]
 #[ignore = "slow"]
 fn incident_defaults_to_daily_peak() {
@@ -205,7 +208,7 @@ fn incident_defaults_to_daily_peak() {
     }
 }
 
-/// Requests fail only during the one second of detection.
+/// Requests fail only for the 1 s it takes to detect the outage.
 #[test]
 fn clients_fail_over_to_region_without_clients() {
     for cache in ["", ", cache.edge = { ttl = '10s', purge = {} }"] {
@@ -276,8 +279,8 @@ fn mild_daily_overload_does_not_pass() {
     assert_ne!(status(&results), "pass");
 }
 
-/// The machines run at 50% at the daily peak, and at 30% six hours earlier. That's when another
-/// fault triples the service time, so a peak hurts most then.
+/// Utilization is 50% at the daily peak and 30% six hours earlier. A scheduled fault triples the
+/// service time at that earlier hour, making it the worst time for the sale.
 #[test]
 #[ignore = "slow"]
 fn worst_time_accounts_for_scheduled_faults() {
@@ -310,7 +313,7 @@ fn unrelated_namespace_does_not_shift_busiest_hour() {
     );
 }
 
-/// A short queue caps the p99, so the first added machines seem to change nothing.
+/// The short queue caps p99 latency, so the first few extra machines appear to have no effect.
 #[test]
 fn search_crosses_plateau() {
     let scenario = "namespace.kv = { keys = 100_000, replicas = ['IAD'], concurrency = 1, service = '10ms', queue = 1 }
@@ -322,7 +325,8 @@ fn search_crosses_plateau() {
     assert_eq!(results["solved"][0]["status"], "pass");
 }
 
-/// A sample writes rarely changed keys far more often than clients do. The machines run at 10%.
+/// Sampling inflates the write rate of rarely written keys. Actual utilization is 10%, so the extra
+/// writes must not build a queue.
 #[test]
 #[ignore = "slow"]
 fn oversampled_writes_add_no_load() {
@@ -349,7 +353,8 @@ fn sampling_noise_is_not_saturation() {
     assert_covers(metric(&results, "utilization"), 46.0 / 56.0);
 }
 
-/// A few waiting requests among 270 machines once counted as a backlog that never drained.
+/// Regression test: a few queued requests across 270 machines were mistaken for a backlog that
+/// never drained.
 #[test]
 #[ignore = "slow"]
 fn large_idle_cluster_recovers() {
@@ -379,7 +384,8 @@ fn large_idle_cluster_recovers() {
     assert!(value(&run(scenario, "--show recovery"), "recovery") < 30.0);
 }
 
-/// A sample simulates all traffic right after a cold start, so each of those waits counts as one.
+/// Sampling keeps every request right after a cold start, so each of those queue waits has a weight
+/// of 1.
 #[test]
 #[ignore = "slow"]
 fn short_cold_start_waits_have_confidence_interval() {

@@ -1,4 +1,4 @@
-//! The command line: exit codes, streams and the results folder.
+//! Tests the CLI's exit codes, standard streams, and results directory.
 
 mod namespaces;
 mod new_scenario;
@@ -23,7 +23,7 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::TestDir;
 
-/// Results go to standard output and messages to standard error, for every command.
+/// Every command writes results to stdout and reserves stderr for diagnostics.
 #[test]
 #[ignore = "slow"]
 fn successful_commands_print_results_only() {
@@ -53,7 +53,6 @@ fn successful_commands_print_results_only() {
     }
 }
 
-/// Usage on standard error, exit code 2.
 #[test]
 fn no_arguments_prints_usage_to_stderr() {
     let dir = TestDir::empty();
@@ -135,7 +134,7 @@ fn invalid_arguments_have_exit_code_2() {
     );
 }
 
-/// A path may contain bytes that are not UTF-8. Elsewhere such bytes are an error, not a
+/// Invalid UTF-8 is allowed in paths. In any other argument, it must produce an error rather than a
 /// panic.
 #[cfg(target_os = "linux")]
 #[test]
@@ -165,7 +164,7 @@ error: cannot read the scenario �.toml: No such file or directory (os error 2)
     dir.edgelag("").arg(non_utf8).run().exits(2);
 }
 
-/// Control characters are shown as escapes.
+/// Guards against terminal escape injection through echoed arguments.
 #[test]
 fn control_characters_in_arguments_are_escaped() {
     let dir = TestDir::with_small();
@@ -185,7 +184,7 @@ fn control_characters_in_arguments_are_escaped() {
     }
 }
 
-/// A full disk behind standard output is reported as an error.
+/// Redirecting stdout to `/dev/full` simulates a full disk.
 #[cfg(target_os = "linux")]
 #[test]
 fn stdout_write_error_fails_command() {
@@ -213,7 +212,7 @@ fn stdout_write_error_fails_command() {
     );
 }
 
-/// A reader that closes the pipe early, such as `head`, is not an error.
+/// Readers such as `head` routinely close the pipe early.
 #[test]
 fn broken_pipe_is_ignored() {
     let dir = TestDir::with_small();
@@ -231,7 +230,7 @@ fn broken_pipe_is_ignored() {
     }
 }
 
-/// Files are complete even if all standard streams are closed.
+/// A run must write all its result files even with stdin, stdout, and stderr closed.
 #[test]
 fn closed_streams_do_not_affect_files() {
     let dir = TestDir::with_small();
@@ -249,7 +248,8 @@ fn closed_streams_do_not_affect_files() {
     assert_complete(&dir, "results/small");
 }
 
-/// A complete results folder: exactly the files that its manifest lists.
+/// Asserts that the results directory `out` contains exactly its manifest and the files listed
+/// there. Returns the manifest.
 #[track_caller]
 fn assert_complete(dir: &TestDir, out: &str) -> Value {
     let manifest = dir.json(&format!("{out}/run.json"));
@@ -263,7 +263,8 @@ fn assert_complete(dir: &TestDir, out: &str) -> Value {
     manifest
 }
 
-/// Several cases and namespaces, so that threads run trials of different cases concurrently.
+/// A scenario with several cases and namespaces, so that trials from different cases run
+/// concurrently.
 const BUSY: &str = r#"seed = 3
 trials = 3
 warmup = "1s"
@@ -295,8 +296,8 @@ mix = { read = 0.8, write = 0.2 }
 "namespace.kv.cache.edge.ttl" = ["1s", "3s"]
 "#;
 
-/// Results do not depend on the machine: not on threads, and not on the language, time zone or
-/// other environment variables.
+/// Results must be byte-identical across thread counts, locales, time zones, and other environment
+/// settings.
 #[test]
 fn results_do_not_depend_on_threads_or_environment() {
     let dir = TestDir::empty().file("busy.toml", BUSY);
@@ -328,7 +329,7 @@ fn results_do_not_depend_on_threads_or_environment() {
     assert_same(&dir.results("many"), &baseline);
 }
 
-/// The program has no library that could find the fonts of its system, and still writes the titles.
+/// Chart titles must render even though the binary links no font discovery library.
 #[test]
 fn png_charts_are_valid_and_need_no_system_fonts() {
     const WIDTH: usize = 3 * 472;
@@ -391,7 +392,7 @@ fn results_depend_on_seed() {
     assert_ne!(baseline, summary_with(&dir, max_seed));
 }
 
-/// `check` prints the seed. A run records it in the command that repeats it.
+/// `check` prints the seed, and `run` includes it in the report's reproduction command.
 #[test]
 fn seed_is_printed_or_recorded() {
     let dir = TestDir::with_small();
@@ -416,7 +417,7 @@ fn seed_is_printed_or_recorded() {
     );
 }
 
-/// If the stream is a pipe, messages have color only on request.
+/// Piped diagnostics are uncolored unless the user forces color.
 #[test]
 fn color_respects_flag_and_environment() {
     let dir = TestDir::with_small();
@@ -461,7 +462,7 @@ fn json_output_contains_only_json() {
     assert!(schema["properties"]["duration"].is_object());
 }
 
-/// The first steps in the help text.
+/// Follows the getting-started steps from the help text.
 #[test]
 fn new_scenario_checks_and_runs() {
     let dir = TestDir::empty();
@@ -568,14 +569,14 @@ fn all_included_scenarios_pass_check() {
             .is_some_and(|extension| extension == "toml")
         {
             let output = dir.edgelag("check").arg(&path).run().exits(0);
-            // Benchmarks need a single trial. The warning about missing intervals is expected.
+            // Benchmarks run a single trial, so they warn about missing confidence intervals.
             let expected = if output.stdout().contains("\n1 trial ") {
                 "warning: one trial gives no confidence intervals; set `trials` to 2 or more\n"
             } else {
                 ""
             };
             if path.ends_with("retry-storm.toml") {
-                // Its overload is the point.
+                // This scenario is overloaded on purpose.
                 assert!(
                     output
                         .stderr()
@@ -601,7 +602,8 @@ fn scenarios_dir() -> std::path::PathBuf {
     root().join("scenarios")
 }
 
-/// The first command of the README is interactive: it takes less than a second.
+/// The README's first command should finish in under a second. The CPU limit here catches only
+/// large regressions.
 #[test]
 fn quickstart_is_fast() {
     let dir = TestDir::empty();
@@ -612,7 +614,6 @@ fn quickstart_is_fast() {
         .exits(0);
 }
 
-/// `edgelag list metrics` shows every metric with its meaning.
 #[test]
 fn list_metrics_describes_every_metric() {
     let listing = TestDir::empty()
@@ -631,7 +632,7 @@ fn list_metrics_describes_every_metric() {
     }
 }
 
-/// By hand: two locations send 20 operations/s each, for 22 s in each of four trials.
+/// The expected count is 2 locations × 20 operations/s × 22 s × 4 trials = 3,520.
 #[test]
 fn check_prints_offered_load_and_operation_count() {
     TestDir::with_small()

@@ -1,5 +1,5 @@
-//! Comparisons of scenarios and variants: common random numbers, reported differences, and invalid
-//! comparisons.
+//! Tests scenario and variant comparisons: common random numbers, reported differences, and invalid
+//! input.
 
 mod mistakes;
 mod one_summary;
@@ -22,12 +22,12 @@ use crate::edgelag::{TableRow, TestDir};
 const HEADER: &str = "namespace,location,op,metric,stat,unit,a,b,value_a,value_b,difference,\
                       ci_lo,ci_hi,verdict,phase";
 
-/// The small scenario with variants.
+/// Appends `extra_toml` to the small scenario.
 fn small_with(extra_toml: &str) -> String {
     format!("{SMALL}{extra_toml}")
 }
 
-/// A partial and a strict quorum without caches.
+/// Two uncached variants: a partial quorum and a strict quorum.
 const QUORUMS: &str = r#"
 [variant.weak]
 "namespace.kv.cache" = {}
@@ -37,7 +37,7 @@ const QUORUMS: &str = r#"
 "namespace.kv.replication" = { quorum = { r = 2, w = 2 } }
 "#;
 
-/// The rows of `comparison.csv` in a results folder.
+/// Reads `comparison.csv` from `results_dir`, asserting that it has the expected header.
 #[track_caller]
 fn read_comparison(dir: &TestDir, results_dir: &str) -> Vec<TableRow> {
     let name = format!("{results_dir}/comparison.csv");
@@ -45,12 +45,11 @@ fn read_comparison(dir: &TestDir, results_dir: &str) -> Vec<TableRow> {
     dir.table(&name)
 }
 
-/// Whether a row is about this metric of the reads at all locations.
+/// Returns whether `row` reports `metric` for reads across all locations.
 fn is_global_read_row(row: &TableRow, metric: &str) -> bool {
     row["location"] == "*" && row["op"] == "read" && row["metric"] == metric
 }
 
-/// Identical variants have a difference of exactly 0.
 #[test]
 fn identical_variants_differ_by_exactly_zero() {
     let twins = small_with("[variant.a]\n[variant.b]\n");
@@ -87,10 +86,10 @@ fn identical_variants_differ_by_exactly_zero() {
     }
 }
 
-/// The operations of a trial.
+/// Operation counts for one trial.
 #[derive(Debug, Default, PartialEq)]
 struct Arrivals {
-    /// Of each kind at each location that has clients, in the order of the case.
+    /// One count per client location and operation kind, in the case's location order.
     by_location: Vec<u64>,
     reads_by_time: Vec<u64>,
     writes_by_time: Vec<u64>,
@@ -109,7 +108,8 @@ fn arrivals(counters: &NamespaceCounters) -> Arrivals {
     arrivals
 }
 
-/// The small scenario with variants, on a network with random delays.
+/// Loads the small scenario plus `variants` with the `backbone` network profile, which has random
+/// delays.
 fn load_on_backbone(variants: &str) -> Scenario {
     lab::load_with(
         &small_with(variants),
@@ -117,8 +117,8 @@ fn load_on_backbone(variants: &str) -> Scenario {
     )
 }
 
-/// Common random numbers: variants differ only in how they handle the same operations. Here the
-/// variants share only two locations.
+/// Common random numbers give every variant the same operations, even though these variants have
+/// only two locations in common.
 #[test]
 fn variants_share_arrivals() {
     let scenario = load_on_backbone(indoc! {r#"
@@ -150,7 +150,7 @@ fn variants_share_arrivals() {
     }
 }
 
-/// The sum of the latencies of all writes, for each trial.
+/// Returns the total write latency per trial.
 fn write_latency_sums(case_trials: &CaseTrials) -> Vec<u128> {
     case_trials
         .trials
@@ -159,7 +159,8 @@ fn write_latency_sums(case_trials: &CaseTrials) -> Vec<u128> {
         .collect()
 }
 
-/// Writes do not pass caches, so over the same links they take the same time with and without one.
+/// Writes bypass the cache, so removing it can't change write latency if both variants draw the
+/// same link delays.
 #[test]
 fn variants_share_link_delays() {
     let scenario = load_on_backbone(indoc! {r#"
@@ -176,7 +177,7 @@ fn variants_share_link_delays() {
     );
 }
 
-/// The row of a comparison in JSON that is about the reads of all locations.
+/// Finds the JSON comparison row that reports `metric` and `stat` for reads across all locations.
 #[track_caller]
 fn global_read_row<'a>(rows: &'a [Value], metric: &str, stat: &str) -> &'a Value {
     rows.iter()
@@ -235,7 +236,7 @@ fn verdicts_appear_in_text_tables_and_json() {
         "they are the same operations"
     );
 
-    // The values match the summary.
+    // `comparison.csv` must agree with `summary.csv`.
     let summary = dir.table("results/q/summary.csv");
     let comparison_row = table
         .iter()
@@ -298,7 +299,7 @@ fn comparison_is_independent_of_thread_count() {
     assert_eq!(one.len(), two.len());
 }
 
-/// The text under `key` in each entry of a list.
+/// Collects the string field `key` from each object in a JSON array.
 fn string_fields<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
     let entries = list.as_array().unwrap();
     entries
@@ -307,7 +308,7 @@ fn string_fields<'a>(list: &'a Value, key: &str) -> Vec<&'a str> {
         .collect()
 }
 
-/// The rest of each row that begins with `start`.
+/// Returns the rows that start with `prefix`, with the prefix stripped.
 fn rows_with_prefix(prefix: &str, table: &str) -> Vec<String> {
     table
         .lines()
@@ -316,7 +317,8 @@ fn rows_with_prefix(prefix: &str, table: &str) -> Vec<String> {
         .collect()
 }
 
-/// Each variant can be rerun alone with the settings in `run.json`.
+/// `run.json` stores each variant's resolved scenario, which must reproduce that variant's results
+/// when run on its own.
 #[test]
 fn manifest_reproduces_each_variant() {
     let text = small_with(indoc! {r#"
@@ -355,7 +357,8 @@ fn manifest_reproduces_each_variant() {
     assert_eq!(variant_rows, standalone_rows);
 }
 
-/// A folder with `small.toml` and `other.toml`, which differ in seed, trials and TTL.
+/// Creates a directory with `small.toml` and `other.toml`, which differ in seed, trial count, and
+/// TTL.
 fn two_files() -> TestDir {
     let other = SMALL
         .replace("seed = 7\ntrials = 4\n", "seed = 8\ntrials = 9\n")
@@ -363,7 +366,6 @@ fn two_files() -> TestDir {
     TestDir::with_small().file("other.toml", other)
 }
 
-/// The seed is that of the first file.
 #[test]
 fn all_files_use_seed_from_first_file() {
     let dir = two_files();
@@ -434,8 +436,8 @@ fn compares_files_at_common_locations() {
     assert_eq!(locations, ["*", "FRA", "SIN"]);
 }
 
-/// Every read takes exactly one round trip, so each difference is significant. Only one of more
-/// than 5% is worth a line.
+/// Every read takes one constant round trip, so any difference is statistically significant. The
+/// summary should still mention only differences above 5%.
 #[test]
 fn summary_omits_small_differences() {
     let text = indoc! {r#"
@@ -465,8 +467,8 @@ fn summary_omits_small_differences() {
     }
 }
 
-/// Property: a setting of a swept key, or of a table that contains it, gives the cases of the
-/// scenario without that axis.
+/// Overriding a swept key, or a table that contains it, must yield the same cases as if that sweep
+/// axis didn't exist.
 #[test]
 fn override_replaces_sweep_axis() {
     let seeds = small_with("[sweep]\nseed = [3, 4]\n");
@@ -530,7 +532,7 @@ error: `namespace.kv.cache.edge.ttl` is both set and varied
 "#]]);
 }
 
-/// Compares namespaces of the same name and lists the others as not compared.
+/// A comparison matches namespaces by name and lists any unmatched ones in a note.
 #[test]
 fn reports_unmatched_namespaces() {
     let second = indoc! {r#"
@@ -553,7 +555,6 @@ note: not compared, because the other variant has no namespace of that name: `lo
     assert!(rows.iter().all(|row| row["namespace"] == "kv"));
 }
 
-/// `run` and `check` accept variants too.
 #[test]
 fn run_and_check_treat_variants_as_cases() {
     let dir = TestDir::empty().file("q.toml", small_with(QUORUMS));
@@ -570,7 +571,7 @@ fn run_and_check_treat_variants_as_cases() {
     assert!(stdout.contains("2 cases"), "{stdout}");
     assert!(stdout.ends_with("  weak\n  strict\n"), "{stdout}");
 
-    // A setting may apply to a single variant.
+    // `--set` can target a single variant.
     dir.edgelag(
         "run q.toml -o out --set \
              variant.weak.\"namespace.kv.replication\"={quorum={r=2,w=2}}",
@@ -581,7 +582,6 @@ fn run_and_check_treat_variants_as_cases() {
     assert!(rows.iter().all(|row| row["verdict"] == "identical"));
 }
 
-/// The library gives the same result without files.
 #[test]
 fn library_compares_in_memory_scenarios() {
     let no_files = |_: &str| Err("there are no files here".to_owned());
@@ -606,7 +606,6 @@ fn library_compares_in_memory_scenarios() {
     assert_eq!(comparison.rows.last().unwrap().b.case, "c");
 }
 
-/// `--set` has the last word, also over the edits of variants.
 #[test]
 fn overrides_take_precedence_over_variants() {
     let ttl = "namespace.kv.cache.edge.ttl";

@@ -1,4 +1,4 @@
-//! Costs in the output of the program, `edgelag list prices`, and errors in prices.
+//! Tests cost reporting, `edgelag list prices`, and diagnostics for invalid prices.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -11,7 +11,7 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 use crate::edgelag::TestDir;
 
-/// Comparisons include costs, and names are escaped.
+/// Also checks that the charts and the report escape HTML in namespace names.
 #[test]
 fn costs_are_reported_and_compared() {
     let priced = LISTED.replace(
@@ -96,7 +96,7 @@ error: unknown price list `worker-kv-paid`
     );
 }
 
-/// The error messages for prices in the namespace of the small scenario.
+/// Adds an invalid `price` table to the small scenario and returns the errors from `edgelag check`.
 fn price_errors(price: &str) -> String {
     let priced = SMALL.replace("cache.edge", &format!("price = {{ {price} }}\ncache.edge"));
     let dir = TestDir::empty().file("s.toml", priced);

@@ -1,4 +1,4 @@
-//! Replication policies that a program defines with the library.
+//! Tests user-defined replication policies registered through the library API.
 
 #[allow(
     dead_code,
@@ -20,7 +20,8 @@ use edgelag_sim::{Execution, run_trial};
 
 use crate::edgelag::TestDir;
 
-/// Asks all replicas and waits for the first `r`. Replica n gets a write after n times `lag`.
+/// A quorum policy that queries every replica and waits for the first `r` responses. Writes to
+/// replica `n` are delayed by `n * lag`.
 #[derive(Debug)]
 struct Quorum {
     r: u16,
@@ -42,7 +43,7 @@ impl ReplicationPolicy for Quorum {
     }
 }
 
-/// Reads from one random replica that is up.
+/// A policy that reads from a random live replica.
 #[derive(Debug)]
 struct RandomLiveReplica;
 
@@ -93,7 +94,7 @@ fn stale_rate(results: &Results) -> f64 {
     stale.estimate().unwrap().value
 }
 
-/// Each message takes 10 ms.
+/// Runs `policy` on a network with a constant one-way delay of 10 ms.
 fn run_with_constant_delays(policy: impl ReplicationPolicy + 'static) -> Results {
     let text = scenario(r#"network.rtt.constant = "20ms""#, CUSTOM_REPLICATION);
     let results =
@@ -103,8 +104,8 @@ fn run_with_constant_delays(policy: impl ReplicationPolicy + 'static) -> Results
     results
 }
 
-/// By hand: a write goes to the head, over two links to the tail, and back: four messages. The tail
-/// has all committed writes.
+/// A write takes four 10 ms hops: one to the head, two down the chain, and one back to the client.
+/// Reads go to the tail, which has every committed write.
 #[test]
 fn example_chain_is_never_stale() {
     let results = run_with_constant_delays(example::Chain);
@@ -113,7 +114,7 @@ fn example_chain_is_never_stale() {
     assert_eq!(stale_rate(&results), 0.0);
 }
 
-/// By hand: the last replica gets a write 2 × 100 ms late.
+/// A write waits for the last replica, which adds 2 × 100 ms of lag to the 20 ms round trip.
 #[test]
 fn write_latency_includes_lag() {
     let policy = Quorum {
@@ -127,7 +128,7 @@ fn write_latency_includes_lag() {
     assert_eq!(stale_rate(&results), 0.0);
 }
 
-/// The times and versions of all responses in the first trial.
+/// Runs the first trial and returns a hash of every response's time and version.
 fn fingerprint(text: &str, policy: &Arc<dyn ReplicationPolicy>, execution: Execution) -> u64 {
     let policies = CustomPolicies::from([("own".to_owned(), Arc::clone(policy))]);
     let no_files = |_: &str| Err(String::new());

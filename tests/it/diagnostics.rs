@@ -1,4 +1,4 @@
-//! Exact error messages of the program for invalid scenarios, and warnings in its results.
+//! Snapshot tests for scenario errors and warnings, plus a check that warnings reach the results.
 
 mod faults;
 mod files;
@@ -17,20 +17,20 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like, 
 
 use crate::edgelag::{CommandOutput, TestDir};
 
-/// The output of `edgelag check s.toml` for an invalid scenario.
+/// Runs `edgelag check` on `text` and asserts that it exits with code 2 and an empty stdout.
 #[track_caller]
 fn check_invalid(text: impl AsRef<[u8]>) -> CommandOutput {
     let dir = TestDir::empty().file("s.toml", text);
     dir.edgelag("check s.toml").run().exits(2).no_stdout()
 }
 
-/// Asserts the whole message for an invalid scenario.
+/// Asserts that `edgelag check` rejects `text` with exactly the `expected` message.
 #[track_caller]
 fn assert_error(text: &str, expected: impl IntoData) {
     check_invalid(text).stderr_eq(expected);
 }
 
-/// The small scenario with text replacements.
+/// Applies `(from, to)` replacements to the small scenario. Panics if a pattern doesn't match.
 #[track_caller]
 fn edit_small(replacements: &[(&str, &str)]) -> String {
     let mut text = SMALL.to_owned();
@@ -193,7 +193,7 @@ error: isolated writes need clients that write, but no client writes to this nam
 "#]],
     );
 
-    // Zero isolated writes are always valid.
+    // A count of zero is always valid.
     let none = edit_small(&[("w = 2 }", "w = 2 }\nvisibility.isolated_writes = 0")]);
     TestDir::empty()
         .file("s.toml", none)
@@ -256,7 +256,7 @@ error: `20` has no unit
     );
 }
 
-/// Errors that are found after parsing are also reported together.
+/// Validation, like parsing, keeps going after the first error.
 #[test]
 fn semantic_errors_are_reported_together() {
     assert_error(
@@ -415,7 +415,7 @@ fn malformed_settings() {
 
     messages.assert_eq(stored("diagnostics/malformed_settings"));
 
-    // Valid paths are much shorter.
+    // This path nests far deeper than any valid key.
     let deep = format!("{}b=1", "a.".repeat(10_000));
     dir.edgelag("check small.toml")
         .set(&deep)
@@ -442,7 +442,8 @@ fn memory_limit_exceeded() {
         .run()
         .exits(2);
 
-    // Whether a trial ends before the limit is reached depends on the threads.
+    // Thread scheduling decides whether a trial finishes before the run hits the limit, hence the
+    // wildcards.
     assert_text_like(
         run.stderr(),
         str![[r#"
@@ -454,7 +455,7 @@ interrupted[..]
     );
 }
 
-/// A reader who gets only the results must see the warnings, too.
+/// Results get shared without the run's stderr, so they must carry the warnings too.
 #[test]
 fn results_include_warnings() {
     let dir = TestDir::empty().file("s.toml", SMALL);

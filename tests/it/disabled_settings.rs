@@ -1,4 +1,4 @@
-//! The value `"off"` counts as a missing key, wherever it stands.
+//! Tests that setting any scenario key to `"off"` is equivalent to omitting it.
 
 use indoc::indoc;
 use toml::Table;
@@ -8,7 +8,7 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::TestDir;
 
-/// Optional tables of many kinds.
+/// A scenario that uses a wide variety of optional tables.
 const TABLES: &str = r#"
     seed = 7
     duration = "60s"
@@ -57,13 +57,13 @@ const PLAIN: &str = indoc! {"
     client.u = { at = 'SIN', namespace = 'kv', arrivals.poisson = '3/s' }
 "};
 
-/// The tables that make several cases, each with valid entries.
+/// The tables that expand a scenario into multiple cases, as (name, valid entries) pairs.
 const MULTI_CASE_TABLES: [(&str, &str); 2] = [
     ("sweep", "seed = [1, 2]"),
     ("variant", "a = {}, b.namespace.kv.keys.count = 2"),
 ];
 
-/// The paths of all keys, at any depth.
+/// Recursively collects the path to every key in `table`.
 fn key_paths(table: &Table) -> Vec<Vec<String>> {
     let mut paths = Vec::new();
     for (key, value) in table {
@@ -83,7 +83,8 @@ fn table_at<'t>(mut table: &'t mut Table, path: &[String]) -> &'t mut Table {
     table
 }
 
-/// The resolved case without source spans; `None` if the scenario is invalid.
+/// Returns the `Debug` output for the resolved cases with source spans stripped, or `None` if the
+/// scenario is invalid.
 fn dump_cases(scenario: &Table) -> Option<String> {
     let loaded = try_load(&scenario.to_string(), "").ok()?;
     let text = format!("{:?}", loaded.cases);
@@ -93,7 +94,6 @@ fn dump_cases(scenario: &Table) -> Option<String> {
     Some(parts.collect())
 }
 
-/// A scenario with any key "off" is the scenario without this key.
 #[test]
 fn off_equals_missing_key() {
     let scenario: Table = TABLES.parse().unwrap();
@@ -139,7 +139,8 @@ fn only_existing_settings_can_be_disabled() {
     messages.assert_eq(stored("switched_off/only_what_exists_can_be_switched_off"));
 }
 
-/// Whether a scenario that extends `base` has one case, without faults, peaks and sites.
+/// Returns whether extending `base` with `overrides` yields a single case with no faults, peaks, or
+/// stations.
 fn is_plain(base: &str, overrides: &str) -> bool {
     let scenario = load_with_file(&format!("extends = 'base.toml'\n{overrides}"), base);
     let [case] = &scenario.cases[..] else {
@@ -148,7 +149,7 @@ fn is_plain(base: &str, overrides: &str) -> bool {
     case.faults.is_empty() && case.peaks.is_empty() && case.stations.is_empty()
 }
 
-/// A scenario that empties a collection of its base equals the base without that collection.
+/// Overriding an inherited table with `{}` or `"off"` drops all of its entries.
 #[test]
 fn empty_collection_clears_inherited_entries() {
     let others = [
@@ -170,7 +171,8 @@ fn empty_collection_clears_inherited_entries() {
     }
 }
 
-/// `"off"` needs no base: in a file, in a setting, and on one side of a comparison.
+/// `"off"` works without `extends`, whether it appears in a file, in `--set`, or on one side of a
+/// comparison.
 #[test]
 fn multi_case_tables_can_be_off_without_base() {
     for (key, entries) in MULTI_CASE_TABLES {

@@ -1,5 +1,5 @@
-//! The README, the guide and ARCHITECTURE.md: every link leads somewhere, and the guide lists every
-//! page.
+//! Catches broken links, outdated paths, and unlisted pages in the README, the guide, and
+//! `ARCHITECTURE.md`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use edgelag_test_support::repository::root;
 
-/// All Markdown pages for readers.
+/// Returns the paths of all reader-facing Markdown pages.
 fn pages() -> Vec<PathBuf> {
     let mut pages = ["README.md", "ARCHITECTURE.md", "results/README.md"]
         .map(|name| root().join(name))
@@ -27,7 +27,7 @@ fn pages() -> Vec<PathBuf> {
     pages
 }
 
-/// The text without fenced code blocks.
+/// Strips fenced code blocks from Markdown.
 fn prose(text: &str) -> String {
     let mut in_code_block = false;
     let mut lines = Vec::new();
@@ -41,7 +41,7 @@ fn prose(text: &str) -> String {
     lines.join("\n")
 }
 
-/// The targets of `[text](target)` and `![text](target)`, and the sources of pictures in HTML.
+/// Extracts the targets of Markdown links and images, and of HTML `src` and `srcset` attributes.
 fn links(text: &str) -> Vec<String> {
     let mut links = Vec::new();
     for (start, end) in [("](", ')'), (" src=\"", '"'), (" srcset=\"", '"')] {
@@ -57,7 +57,7 @@ fn links(text: &str) -> Vec<String> {
     links
 }
 
-/// The anchors of a page's headings, as GitHub and mdBook make them.
+/// Returns the heading anchors that GitHub and mdBook generate for a page.
 fn anchors(text: &str) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
     for heading in text.lines().filter(|line| line.starts_with('#')) {
@@ -68,7 +68,8 @@ fn anchors(text: &str) -> BTreeSet<String> {
     anchors
 }
 
-/// Whether the file of a relative link exists, and has its anchor.
+/// Returns whether a relative `link` on `page` points to an existing file and, if it has a
+/// fragment, an existing heading.
 fn link_resolves(page: &Path, link: &str) -> bool {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
     let target = match file {
@@ -115,7 +116,8 @@ fn guide_lists_every_page() {
     assert!(unlisted.is_empty(), "{unlisted:?}");
 }
 
-/// Files and folders that ARCHITECTURE.md names, relative to the folders that it describes.
+/// A path in `ARCHITECTURE.md` may be relative to any of the directories that the document
+/// describes.
 #[test]
 fn architecture_paths_exist() {
     let text = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
@@ -141,7 +143,8 @@ fn architecture_paths_exist() {
     assert!(missing.is_empty(), "{missing:?}");
 }
 
-/// The guide names the tests that support its claims. These must stay where it says.
+/// The guide cites test files as evidence for its claims, so moving a test must not break a
+/// citation.
 #[test]
 fn cited_tests_exist() {
     let mut missing = Vec::new();
@@ -163,7 +166,8 @@ fn cited_tests_exist() {
     assert!(missing.is_empty(), "\n{}", missing.join("\n"));
 }
 
-/// A number in a sentence would go out of date unnoticed. Those in blocks are generated.
+/// Handwritten results would silently go out of date. Code blocks are exempt because their numbers
+/// are generated.
 #[test]
 fn readme_prose_has_no_results() {
     let text = fs::read_to_string(root().join("README.md")).unwrap();

@@ -1,4 +1,4 @@
-//! Runs the built command in a temporary folder.
+//! Test harness for running the `edgelag` binary in a temporary directory.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -18,25 +18,25 @@ use edgelag_test_support::cards;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, assert_text, assert_text_like};
 
-/// The default limit of [`Edgelag::cpu_limit`]. The longest command of a test takes half a minute.
+/// The default for [`Edgelag::cpu_limit`]. The slowest command in the test suite takes about 30 s.
 const CPU_SECONDS: u32 = 600;
-/// Commands that wait for something use no CPU time. They are killed after this time.
+/// Wall-clock timeout for killing a blocked process, which would never reach the CPU limit.
 const HANG_TIMEOUT: Duration = Duration::from_mins(20);
 
-/// The cells of a row of a CSV file, by the names of their columns.
+/// A CSV row, keyed by column name.
 pub(crate) type TableRow = BTreeMap<String, String>;
 
-/// A temporary folder, removed at the end of the test. `EDGELAG_KEEP=1` keeps it for inspection.
+/// A temporary directory that is deleted on drop. Set `EDGELAG_KEEP=1` to keep it for debugging.
 #[derive(Debug)]
 pub(crate) struct TestDir {
     directory: TempDir,
 }
 
 impl TestDir {
-    /// An empty folder.
     #[expect(clippy::disallowed_methods, reason = "the user decides")]
     pub(crate) fn empty() -> TestDir {
-        // Every test creates a folder before it starts a process.
+        // One-time signal setup goes here because every test creates a directory before it spawns a
+        // process.
         static SIGNALS: Once = Once::new();
         SIGNALS.call_once(keep_children_from_ignoring_signals);
 
@@ -48,12 +48,12 @@ impl TestDir {
         TestDir { directory }
     }
 
-    /// A folder with `small.toml`.
+    /// Creates a directory that contains the small scenario as `small.toml`.
     pub(crate) fn with_small() -> TestDir {
         TestDir::empty().file("small.toml", SMALL)
     }
 
-    /// Adds a file, and the workloads of the cards if it refers to one.
+    /// Writes a file. If `text` mentions `cards/`, also links in the preset card workloads.
     pub(crate) fn file(self, name: &str, text: impl AsRef<[u8]>) -> TestDir {
         fs::write(self.join(name), &text).expect("the temporary folder can be written");
 
@@ -64,7 +64,7 @@ impl TestDir {
         self
     }
 
-    /// Makes the workloads of the preset cards available as `cards/NAME.toml`.
+    /// Symlinks the preset card workloads into the directory as `cards/NAME.toml`.
     pub(crate) fn with_cards(self) -> TestDir {
         let link = self.join(cards::DIR_NAME);
         if !link.exists() {
@@ -73,30 +73,30 @@ impl TestDir {
         self
     }
 
-    /// Adds a named pipe.
+    /// Creates a named pipe (FIFO).
     pub(crate) fn make_pipe(&self, name: &str) {
         let status = Command::new("mkfifo").arg(self.join(name)).status();
         assert!(status.expect("mkfifo is there").success());
     }
 
-    /// The path of a file in the folder.
+    /// Resolves `name` relative to this directory.
     pub(crate) fn join(&self, name: &str) -> PathBuf {
         self.directory.path().join(name)
     }
 
-    /// The text of a file in the folder.
+    /// Reads a file as UTF-8.
     #[track_caller]
     pub(crate) fn text(&self, name: &str) -> String {
         String::from_utf8(self.bytes(name)).expect("results are UTF-8")
     }
 
-    /// The content of a JSON file in the folder.
+    /// Reads and parses a JSON file.
     #[track_caller]
     pub(crate) fn json(&self, name: &str) -> serde_json::Value {
         serde_json::from_slice(&self.bytes(name)).expect("it is JSON")
     }
 
-    /// The rows of a CSV file in the folder.
+    /// Reads and parses a CSV file that has a header row.
     #[track_caller]
     pub(crate) fn table(&self, name: &str) -> Vec<TableRow> {
         let bytes = self.bytes(name);
@@ -104,13 +104,13 @@ impl TestDir {
         rows.expect("it is CSV")
     }
 
-    /// The bytes of a file in the folder.
+    /// Reads a file as raw bytes.
     #[track_caller]
     pub(crate) fn bytes(&self, name: &str) -> Vec<u8> {
         fs::read(self.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
     }
 
-    /// The sorted names in a subfolder, including hidden ones.
+    /// Lists the subdirectory `name` in sorted order, including dotfiles.
     #[track_caller]
     pub(crate) fn file_names(&self, name: &str) -> Vec<String> {
         let entries =
@@ -122,7 +122,7 @@ impl TestDir {
         names
     }
 
-    /// Names and bytes of all files of a results folder.
+    /// Reads every file in the results directory `name` into sorted `(file name, contents)` pairs.
     #[track_caller]
     pub(crate) fn results(&self, name: &str) -> Vec<(String, Vec<u8>)> {
         self.file_names(name)
@@ -131,7 +131,7 @@ impl TestDir {
             .collect()
     }
 
-    /// The command in this folder with arguments separated by blanks.
+    /// Builds an `edgelag` command that runs in this directory. Splits `args` on whitespace.
     pub(crate) fn edgelag(&self, args: &str) -> Edgelag {
         let mut command = Command::new("sh");
         let script = r#"ulimit -t "$CPU_SECONDS"; exec "$0" "$@""#;
@@ -155,7 +155,7 @@ impl TestDir {
     }
 }
 
-/// A command before it is started.
+/// A builder for one `edgelag` invocation.
 #[derive(Debug)]
 pub(crate) struct Edgelag {
     command: Command,
@@ -163,18 +163,17 @@ pub(crate) struct Edgelag {
 }
 
 impl Edgelag {
-    /// Adds an argument, which may contain any characters.
+    /// Appends one argument verbatim, without splitting on whitespace.
     pub(crate) fn arg(mut self, arg: impl AsRef<std::ffi::OsStr>) -> Edgelag {
         self.command.arg(arg);
         self
     }
 
-    /// Adds `--set` with an assignment, which may contain blanks.
+    /// Appends `--set <assignment>`. The assignment may contain spaces.
     pub(crate) fn set(self, assignment: &str) -> Edgelag {
         self.arg("--set").arg(assignment)
     }
 
-    /// Sets the working folder.
     pub(crate) fn current_dir(mut self, dir: &std::path::Path) -> Edgelag {
         self.command.current_dir(dir);
         self
@@ -186,55 +185,57 @@ impl Edgelag {
         self
     }
 
-    /// Kills the command after this CPU time. Unlike time on a clock, it hardly depends on other
-    /// programs. Tests allow at least twenty times what the command needs.
+    /// Kills the process once it has used `seconds` of CPU time.
+    ///
+    /// Unlike wall-clock time, CPU time barely depends on machine load. Allow at least 20 times
+    /// what the command needs.
     pub(crate) fn cpu_limit(self, seconds: u32) -> Edgelag {
         self.env("CPU_SECONDS", &seconds.to_string())
     }
 
-    /// Sets standard input.
+    /// Pipes `bytes` to the process's stdin.
     pub(crate) fn stdin(mut self, bytes: &[u8]) -> Edgelag {
         self.command.stdin(Stdio::piped());
         self.stdin = bytes.to_vec();
         self
     }
 
-    /// Redirects standard output.
+    /// Redirects stdout instead of capturing it.
     pub(crate) fn stdout_to(mut self, stream: impl Into<Stdio>) -> Edgelag {
         self.command.stdout(stream);
         self
     }
 
-    /// Redirects standard error.
+    /// Redirects stderr instead of capturing it.
     pub(crate) fn stderr_to(mut self, stream: impl Into<Stdio>) -> Edgelag {
         self.command.stderr(stream);
         self
     }
 
-    /// Starts the command.
+    /// Spawns the process and writes its stdin, without waiting for it to exit.
     pub(crate) fn spawn(mut self) -> Child {
         let mut child = self.command.spawn().expect("the command was built");
         if let Some(mut input) = child.stdin.take() {
-            // The command may end before it reads its input.
+            // Ignore a broken pipe: the child may exit without reading stdin.
             let _ = input.write_all(&self.stdin);
         }
         child
     }
 
-    /// Runs the command until it ends.
+    /// Runs the command to completion.
     pub(crate) fn run(self) -> CommandOutput {
         CommandOutput::new(self.spawn())
     }
 }
 
-/// The result of a command.
+/// A finished process's exit status and captured output, with chainable assertions.
 #[derive(Debug)]
 pub(crate) struct CommandOutput {
     output: Output,
 }
 
 impl CommandOutput {
-    /// Waits until a command ends.
+    /// Waits for `child` to exit. A watchdog thread kills it after `HANG_TIMEOUT`.
     pub(crate) fn new(child: Child) -> CommandOutput {
         let pid = child.id();
         let (done_tx, done_rx) = mpsc::channel::<()>();
@@ -248,28 +249,27 @@ impl CommandOutput {
         CommandOutput { output }
     }
 
-    /// Standard output.
     pub(crate) fn stdout(&self) -> String {
         String::from_utf8(self.output.stdout.clone()).expect("it prints UTF-8")
     }
 
-    /// Standard output as JSON.
+    /// Parses stdout as JSON.
     #[track_caller]
     pub(crate) fn json(&self) -> serde_json::Value {
         serde_json::from_slice(&self.output.stdout).expect("it prints JSON")
     }
 
-    /// Standard output with each sentence on one line: further lines of a sentence are indented.
+    /// Returns stdout with indented continuation lines joined, so that tests can match a wrapped
+    /// sentence.
     pub(crate) fn unwrapped_stdout(&self) -> String {
         self.stdout().replace("\n  ", " ")
     }
 
-    /// Standard error.
     pub(crate) fn stderr(&self) -> String {
         String::from_utf8(self.output.stderr.clone()).expect("it says UTF-8")
     }
 
-    /// The exit code; 128 + the signal number after a signal.
+    /// Returns the exit code, or 128 plus the signal number if a signal killed the process.
     pub(crate) fn code(&self) -> i32 {
         use std::os::unix::process::ExitStatusExt;
         let status = self.output.status;
@@ -278,7 +278,7 @@ impl CommandOutput {
             .unwrap_or_else(|| 128 + status.signal().unwrap_or(0))
     }
 
-    /// Asserts the exit code and prints all output if it differs.
+    /// Asserts that the process exited with `code`. The failure message includes stdout and stderr.
     #[track_caller]
     pub(crate) fn exits(self, code: i32) -> CommandOutput {
         assert_eq!(
@@ -291,28 +291,29 @@ impl CommandOutput {
         self
     }
 
-    /// Asserts that all of standard output is the snapshot.
+    /// Asserts that stdout matches the snapshot exactly.
     #[track_caller]
     pub(crate) fn stdout_eq(self, expected: impl IntoData) -> CommandOutput {
         assert_text(self.stdout(), expected);
         self
     }
 
-    /// Asserts that all of standard error is the snapshot.
+    /// Asserts that stderr matches the snapshot exactly.
     #[track_caller]
     pub(crate) fn stderr_eq(self, expected: impl IntoData) -> CommandOutput {
         assert_text(self.stderr(), expected);
         self
     }
 
-    /// As [`CommandOutput::stderr_eq`], with the wildcards of [`assert_text_like`].
+    /// Asserts that stderr matches a snapshot that may contain wildcards. See [`assert_text_like`]
+    /// for the syntax.
     #[track_caller]
     pub(crate) fn stderr_like(self, expected: impl IntoData) -> CommandOutput {
         assert_text_like(self.stderr(), expected);
         self
     }
 
-    /// Adds standard error to the snapshot of a table of cases.
+    /// Appends stderr under `heading` to a table-driven test's transcript.
     pub(crate) fn add_stderr_to(
         self,
         messages: &mut Transcript,
@@ -322,14 +323,14 @@ impl CommandOutput {
         self
     }
 
-    /// Asserts that standard output is empty.
+    /// Asserts that stdout is empty.
     #[track_caller]
     pub(crate) fn no_stdout(self) -> CommandOutput {
         assert_eq!(self.stdout(), "");
         self
     }
 
-    /// Asserts that standard error is empty.
+    /// Asserts that stderr is empty.
     #[track_caller]
     pub(crate) fn no_stderr(self) -> CommandOutput {
         assert_eq!(self.stderr(), "");
@@ -337,8 +338,10 @@ impl CommandOutput {
     }
 }
 
-/// `nohup` and background jobs ignore some signals, and child processes would inherit that.
-/// Handlers are not inherited, so each ignored signal gets one that has no effect.
+/// Installs a no-op handler for each termination signal that this process ignores.
+///
+/// Under `nohup` or in a background job, some signals are set to `SIG_IGN`, which child processes
+/// inherit. A handled signal reverts to its default action on `exec`.
 fn keep_children_from_ignoring_signals() {
     for signal in [
         signals::SIGHUP,
@@ -351,7 +354,7 @@ fn keep_children_from_ignoring_signals() {
         signals::SIGVTALRM,
         signals::SIGXCPU,
     ] {
-        // Only a shell that ignores the signal survives this.
+        // Probe with a shell that signals itself. It survives only if the signal is ignored.
         let script = format!("ulimit -c 0; kill -{signal} $$");
         let status = Command::new("sh").args(["-c", &script]).status();
         if status.expect("there is a shell").success() {
@@ -372,8 +375,9 @@ pub(crate) fn signal(pid: u32, signal: &str) {
     );
 }
 
-/// Interrupts a command by a signal. If it was too early for this message, tries again and waits
-/// twice as long.
+/// Spawns a command, sends it a signal, and asserts that stderr contains `message`.
+///
+/// Retries with exponential backoff if the signal arrives too early to produce the message.
 #[track_caller]
 pub(crate) fn run_and_interrupt(
     command: impl Fn() -> Edgelag,
@@ -395,7 +399,8 @@ pub(crate) fn run_and_interrupt(
     }
 }
 
-/// Waits until a condition is true. The limit of five minutes only prevents that a test never ends.
+/// Polls until `condition` is true. Panics after about five minutes so that a broken test can't
+/// hang forever.
 #[track_caller]
 pub(crate) fn wait_until(description: &str, mut condition: impl FnMut() -> bool) {
     for _ in 0..60_000 {

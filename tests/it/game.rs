@@ -1,4 +1,5 @@
-//! The page of "Catch the old value" as a file. `tests/browser/game/` plays it in a browser.
+//! Tests exporting the "Catch the old value" game as an HTML file. See `tests/browser/game/` for
+//! the in-browser tests.
 
 mod engine;
 mod stored;

@@ -1,10 +1,12 @@
-//! The published results. On Linux on x86-64, the program must reproduce them exactly.
+//! Golden tests: on x86-64 Linux, the binary must reproduce the published results exactly.
 //!
-//! `results/published/` has what people read: the summary, `summary.csv`, and the charts that the
-//! docs show. `goldens/` beside this file has a fingerprint of every other file of each run.
+//! `results/published/` holds the files that people read: the text summary, `summary.csv`, and the
+//! charts used in the docs. The remaining output files are checked against hashes in
+//! `tests/it/goldens/`.
 //!
-//! To move them, run `SNAPSHOTS=overwrite cargo test --test it goldens:: -- --include-ignored` and
-//! `docs/update.py`, commit that alone, and explain the cause in the commit message.
+//! To update the goldens, run `SNAPSHOTS=overwrite cargo test --test it goldens:: --
+//! --include-ignored`, then `docs/update.py`. Put the update in its own commit and explain why the
+//! results changed.
 
 use std::fs;
 use std::path::Path;
@@ -18,7 +20,7 @@ use edgelag_test_support::repository::{assert_generated, root};
 use crate::edgelag::{CommandOutput, TestDir};
 use crate::summaries::{assert_summaries_match, stored_summary};
 
-/// Runs a scenario of `scenarios/`, and writes its results to `out` in the folder.
+/// Runs `scenarios/<scenario>.toml` and writes the results to `out/` under `dir`.
 #[track_caller]
 fn run(scenario: &str, options: &str, dir: &TestDir) -> CommandOutput {
     dir.edgelag(&format!("run scenarios/{scenario}.toml {options} --out"))
@@ -28,8 +30,8 @@ fn run(scenario: &str, options: &str, dir: &TestDir) -> CommandOutput {
         .exits(0)
 }
 
-/// Runs a published scenario, and compares each of its files with the published file or its
-/// fingerprint.
+/// Runs a published scenario and checks its output files against their golden copies or
+/// fingerprints.
 #[track_caller]
 fn assert_reproduced(scenario: &str) {
     let dir = TestDir::empty();
@@ -44,13 +46,13 @@ fn assert_reproduced(scenario: &str) {
 
     let mut fingerprints = String::new();
     for name in dir.file_names("out") {
-        // The page contains its script and style, which change without any result.
+        // The report inlines its JavaScript and CSS, so it can change even when the results don't.
         if name == "report.html" {
             continue;
         }
 
         let mut text = dir.text(&format!("out/{name}"));
-        // The manifest ends with the checksums of the other files, also with that of the page.
+        // Strip the manifest's trailing checksums, since they cover the report too.
         if let Some((start, _)) = text.rsplit_once(",\n  \"sha256\": {") {
             text = format!("{start}\n}}\n");
         }
@@ -73,13 +75,14 @@ fn assert_reproduced(scenario: &str) {
     assert_summaries_match(&dir, &output);
 }
 
-/// The first 16 digits of what `sha256sum` prints.
+/// Returns the first 16 hex digits of the SHA-256 hash, as printed by `sha256sum`.
 fn fingerprint(text: &str) -> String {
     let hash = Sha256::digest(text);
     hash[..8].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// JSON and Markdown have the published summary. A run prints one format, so each needs a run.
+/// Asserts that the JSON and Markdown outputs contain the published summary. Runs the scenario
+/// twice, because a run prints only one format.
 #[track_caller]
 fn assert_formats_match_summary(scenario: &str) {
     let published = root().join(format!("results/published/{scenario}/summary.txt"));
@@ -96,7 +99,7 @@ fn assert_formats_match_summary(scenario: &str) {
 
     let dir = TestDir::empty();
     let markdown = run(scenario, "--format markdown", &dir).stdout();
-    // What was simulated is a second list.
+    // The summary is the first list. The second one describes the simulated setup.
     let first_list: Vec<String> = markdown
         .lines()
         .skip_while(|line| !line.starts_with("- "))
@@ -106,7 +109,7 @@ fn assert_formats_match_summary(scenario: &str) {
     assert_eq!(first_list, summary);
 }
 
-/// The two shortest published comparisons.
+/// Covers only the two fastest published comparisons.
 #[test]
 #[ignore = "slow"]
 fn json_and_markdown_match_published_summary() {
@@ -114,7 +117,7 @@ fn json_and_markdown_match_published_summary() {
     assert_formats_match_summary("trace-replay");
 }
 
-/// All other published scenarios with several cases.
+/// Covers the remaining published scenarios that have multiple cases.
 #[test]
 #[ignore = "slow"]
 fn before_release_json_and_markdown_match_all_published_summaries() {
@@ -156,7 +159,7 @@ fn other_published_scenarios() {
     }
 }
 
-/// The guide shows the exact verdict and table of a comparison.
+/// The guide quotes this comparison's verdict and table verbatim.
 #[test]
 #[ignore = "slow"]
 fn guide_shows_current_verdicts() {

@@ -1,4 +1,4 @@
-//! The command `edgelag history export`, and errors in session settings.
+//! Tests `edgelag history export` and diagnostics for invalid session settings.
 
 use snapbox::str;
 
@@ -7,7 +7,7 @@ use edgelag_test_support::snapshot::{Transcript, assert_text_like, stored};
 
 use crate::edgelag::TestDir;
 
-/// The small scenario with `more` in its table of clients.
+/// Creates a directory whose `small.toml` has `client_settings` appended to its client table.
 fn small_dir_with(client_settings: &str) -> TestDir {
     TestDir::empty().file("small.toml", format!("{SMALL}{client_settings}\n"))
 }
@@ -47,8 +47,7 @@ fn exports_to_stdout_or_file() {
     assert_ne!(other, stdout);
 }
 
-/// Without sessions each operation is its own client. An update is two operations of the same
-/// client.
+/// An update counts as one operation here, so its read and its write share a client ID.
 #[test]
 fn sessionless_operations_each_get_own_client() {
     const OP: usize = 1;

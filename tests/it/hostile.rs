@@ -1,5 +1,5 @@
-//! Untrusted results and shares: commands neither read nor write outside the folder, and never
-//! hang.
+//! Results directories and shards may come from an attacker. These tests check that no command
+//! hangs on them, or reads or writes outside the directory.
 
 mod damaged;
 mod forged;
@@ -16,17 +16,17 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::TestDir;
 
-/// A file outside the folder that must not change.
+/// Contents of the victim file, which sits outside the results directory and must never change.
 const SECRET: &str = "mine, and secret\n";
 
-/// The results of a run, next to a file of the user.
+/// Creates a directory with a run's results in `out/` and the victim file `mine.txt` next to it.
 fn dir_with_results() -> TestDir {
     let dir = TestDir::with_small().file("mine.txt", SECRET);
     dir.edgelag("run small.toml -q -o out").run().exits(0);
     dir
 }
 
-/// The names of temporary and final files that commands write.
+/// Files that commands create in a results directory, including temporary ones.
 const OUTPUT_FILES: [&str; 7] = [
     ".edgelag.lock",
     ".report.html.tmp",
@@ -37,7 +37,8 @@ const OUTPUT_FILES: [&str; 7] = [
     "why.csv",
 ];
 
-/// The sender controls the content of `run.json`. Following a link would write it to any place.
+/// The attacker controls the contents of `run.json`, so following a symlink would allow an
+/// arbitrary file write.
 #[test]
 fn commands_never_write_through_symlinks() {
     let dir = dir_with_results();
@@ -49,7 +50,8 @@ fn commands_never_write_through_symlinks() {
             let _ = fs::remove_file(&path);
             symlink("../mine.txt", &path).unwrap();
 
-            // A link is no result of edgelag, so only `--force` gets as far as writing.
+            // edgelag doesn't recognize a symlink as its own output, so the test needs `--force` to
+            // reach the write path.
             let output = dir.edgelag(command).arg("--force").run();
             assert_eq!(
                 dir.text("mine.txt"),
@@ -72,7 +74,7 @@ fn commands_never_write_through_symlinks() {
     assert!(names.iter().all(|name| !name.starts_with('.')), "{names:?}");
 }
 
-/// A hard link to a file outside is equivalent to a symbolic link.
+/// A hard link to an outside file enables the same attack as a symlink.
 #[test]
 fn rejects_hard_linked_lock_file() {
     let dir = dir_with_results();
@@ -111,7 +113,8 @@ error: reading out: it is a symbolic link; links are not followed
     assert_eq!(dir.text("mine.txt"), SECRET);
 }
 
-/// The page is drawn from data, so neither markup nor the name of a file brings anything into it.
+/// The report renders charts from data, so a forged manifest can neither inject markup nor include
+/// a file by name.
 #[test]
 fn manifest_cannot_inject_markup() {
     const FORGED: &str = "</text></svg><svg x='>' onload='forged()'><script>forged()</script>";
@@ -147,7 +150,7 @@ fn manifest_cannot_inject_markup() {
     }
 }
 
-/// Devices may never end, and a link may lead anywhere.
+/// A symlink can point anywhere, including at a device like `/dev/zero` that never reaches EOF.
 #[test]
 #[ignore = "slow"]
 fn rejects_symlinked_or_oversized_manifest() {
@@ -177,7 +180,8 @@ fn rejects_symlinked_or_oversized_manifest() {
     ));
 }
 
-/// The manifest and the lock file may themselves be pipes.
+/// An attacker can replace the manifest, lock file, or trial store with a FIFO to make a command
+/// block.
 #[test]
 #[ignore = "slow"]
 fn rejects_named_pipes() {
@@ -204,11 +208,12 @@ fn rejects_named_pipes() {
     messages.assert_eq(stored("hostile/pipes_in_the_place_of_files_are_refused"));
 }
 
-/// A rerun removes files of earlier results. A forged manifest must not extend this to other files.
+/// A rerun deletes the previous run's files. Listing an unrelated file in the manifest must not get
+/// it deleted too.
 #[test]
 fn forged_manifest_cannot_delete_other_files() {
     let dir = dir_with_results();
-    // A copy of a result has a known checksum.
+    // Copy a result file so that the forged entry can reuse its checksum.
     let thesis = dir.text("out/summary.csv");
     fs::write(dir.join("out/thesis.tex"), &thesis).unwrap();
     let mut manifest = dir.json("out/run.json");
@@ -222,8 +227,8 @@ fn forged_manifest_cannot_delete_other_files() {
     assert_eq!(dir.text("out/thesis.tex"), thesis);
 }
 
-/// An untrusted scenario may extend any file of the user. Its content must not appear in the
-/// output.
+/// An untrusted scenario can point `extends` at any of the user's files, so errors must not leak
+/// the file's contents.
 #[test]
 fn error_messages_do_not_quote_extended_files() {
     let dir = TestDir::empty()
@@ -247,7 +252,8 @@ error: `secret` is not a scenario file
     assert!(!output.stderr().contains("token"), "{}", output.stderr());
 }
 
-/// The same holds for a file that it replays as a trace.
+/// An untrusted scenario can point `trace.file` at a private file, so errors must not leak the
+/// file's contents.
 #[test]
 fn error_messages_do_not_quote_trace_files() {
     let scenario = indoc! {r#"
@@ -289,7 +295,7 @@ fn error_messages_do_not_quote_trace_files() {
     messages.assert_eq(stored("hostile/error_messages_do_not_quote_other_files"));
 }
 
-/// Text from a folder is escaped before it is printed.
+/// Guards against terminal escape sequence injection.
 #[test]
 fn escapes_manifest_text() {
     let dir = dir_with_results();

@@ -1,6 +1,6 @@
-//! Checks that each metric has one meaning, which doesn't depend on the trial length.
+//! Checks that each metric means the same thing everywhere, regardless of trial length.
 //!
-//! Every expected value is derived by hand, in the test's comment.
+//! The test comments derive the expected values by hand.
 
 mod combinations;
 mod properties;
@@ -67,7 +67,7 @@ impl Run {
         );
     }
 
-    /// Returns the summary line that contains `words`.
+    /// Returns the first summary line that contains `needle`.
     #[track_caller]
     fn line(&self, needle: &str) -> &str {
         let line = self.summary.lines.iter().find(|line| line.contains(needle));
@@ -98,7 +98,7 @@ fn cold_start_counts_as_incident() {
     run.assert_within("", "utilization", 1.0..=1.1);
 }
 
-/// The window is 100 ms of lag plus about 48 ms from Washington to Frankfurt.
+/// The staleness window is 100 ms of replication lag plus about 48 ms from Washington to Frankfurt.
 #[test]
 fn down_replica_does_not_count_as_stale() {
     for options in ["", "--set fault.region.start=30s"] {
@@ -112,8 +112,8 @@ fn down_replica_does_not_count_as_stale() {
     }
 }
 
-/// The preset promotes a standby after 30 s. The old primary then returns with old data, and its
-/// catch-up runs in spare capacity.
+/// The preset promotes a standby after 30 s. The old primary later rejoins with stale data and
+/// catches up using spare capacity.
 #[test]
 fn failover_summary_reports_downtime() {
     let run = Run::named("failover-summary", "--trials 10");
@@ -127,8 +127,8 @@ fn failover_summary_reports_downtime() {
     );
 }
 
-/// 2,000 writes per second fail for 30 s. Those in the last 200 ms of lag and 28 ms of flight are
-/// lost.
+/// At 2,000 writes/s, a 30 s outage fails about 60,000 writes. Async replication also loses the
+/// last 228 ms of writes (200 ms of lag plus 28 ms in flight).
 #[test]
 #[ignore = "slow"]
 fn failover_comparison_reports_downtime_and_lost_writes() {
@@ -145,7 +145,8 @@ fn failover_comparison_reports_downtime_and_lost_writes() {
     assert!((370.0..=530.0).contains(&lost), "{lost}");
 }
 
-/// One fetch reaches the server 30 ms into the 50 ms burst, and keeps it busy for the rest.
+/// The coalesced fetch reaches the server 30 ms into the 50 ms burst and keeps it busy for the
+/// remaining 40%.
 #[test]
 fn comparison_reports_peak_utilization() {
     let run = Run::named(
@@ -155,7 +156,7 @@ fn comparison_reports_peak_utilization() {
     run.assert_within("coalesce=true", "utilization", 0.37..=0.41);
 }
 
-/// Each key is read 0.06 times per TTL, so 0.06 / 1.06 = 5.7% of the reads hit. The others time
+/// Each key gets 0.06 reads per TTL, so the hit ratio is 0.06 / 1.06 = 5.7%. All other reads time
 /// out.
 #[test]
 fn failed_reads_are_cache_misses() {
@@ -163,7 +164,8 @@ fn failed_reads_are_cache_misses() {
     run.assert_within("", "hit_ratio", 0.054..=0.06);
 }
 
-/// At 3x, each replica gets 303 requests per second of 20 ms each, which is 6.06 servers out of 4.
+/// At 3x traffic, each replica gets 303 requests/s with a 20 ms service time. That load needs 6.06
+/// servers, and the replica has 4.
 #[test]
 fn overloaded_case_fails_sweep_and_reports_demand() {
     let run = Run::named("junit-omits-failing-cases", "");
@@ -184,7 +186,8 @@ fn overloaded_case_fails_sweep_and_reports_demand() {
     assert!(junit.contains(r#"tests="2" failures="1""#), "{junit}");
 }
 
-/// R + W > N rules out stale reads, so any that the cache serves are a significant difference.
+/// R + W > N makes the stale rate exactly zero, so any stale read in the cached variant is a
+/// significant difference.
 #[test]
 fn never_is_exact_zero_in_every_file() {
     let run = Run::named("never-has-an-interval", "");
@@ -211,7 +214,8 @@ fn incidents_do_not_change_cost() {
     }
 }
 
-/// The leader moves 30 or 60 ms away in every trial. That's slower, but it's a recovery.
+/// In every trial, the new leader is 30 or 60 ms away. Latency goes up, but the system still counts
+/// as recovered.
 #[test]
 fn disjoint_intervals_show_clear_difference() {
     let run = Run::named(
@@ -229,14 +233,14 @@ fn sloppy_quorum_is_not_labeled_strict() {
     assert!(setup(&run.summary, "System").starts_with("sloppy quorum"));
 }
 
-/// A change waits up to 5 s for its batch, plus a few resends that are 1 s apart.
+/// A change waits up to 5 s for its batch, plus a few retransmissions at 1 s intervals.
 #[test]
 fn undelivered_change_has_bounded_staleness() {
     let run = Run::named("staleness-of-53400-days", "");
     run.assert_within("", "staleness.max", 5.0..=20.0);
 }
 
-/// The entry expires after a TTL of 5 minutes.
+/// The expected 300 s is the cache entry's 5-minute TTL.
 #[test]
 fn terminal_and_chart_format_durations_identically() {
     let dir = TestDir::empty().file("s.toml", scenario("two-formatters"));
@@ -251,7 +255,8 @@ fn terminal_and_chart_format_durations_identically() {
     assert!(chart.contains("300 s"), "{chart}");
 }
 
-/// With a TTL of 60 s at two caches, 1 − (1/4)² = 94% of the windows exceed 15 s.
+/// With two caches and a 60 s TTL, 1 − (15/60)² = 94% of staleness windows exceed the 15 s
+/// threshold.
 #[test]
 fn small_sample_can_fail_percentile_threshold() {
     let run = Run::named("unmarked-violation", "");
@@ -262,7 +267,8 @@ fn small_sample_can_fail_percentile_threshold() {
     );
 }
 
-/// At a commit, the entry's remaining lifetime is uniform from 0 to 60 s.
+/// When a write commits, the cache entry's remaining TTL is uniform between 0 and 60 s, so p99 is
+/// just under 60 s.
 #[test]
 fn t_visibility_is_measured_behind_cache() {
     let run = Run::named(
@@ -273,8 +279,9 @@ fn t_visibility_is_measured_behind_cache() {
     assert_eq!(run.exit_code, 0);
 }
 
-/// Five attempts per read are three times the capacity, so the storm sustains itself. Without
-/// retries, the fault leaves a backlog of 2,667 reads, which drains at 400 per second in 6.7 s.
+/// Five attempts per read push the load to three times capacity, so the storm sustains itself (a
+/// metastable failure). Without retries, the fault leaves a backlog of 2,667 reads, which drains in
+/// 6.7 s at 400/s.
 #[test]
 fn retry_storm_never_recovers() {
     let run = Run::new(
@@ -287,7 +294,7 @@ fn retry_storm_never_recovers() {
         cell(&run.summary, "four-retries", "Recovery"),
         "no end seen"
     );
-    // The queue drains in 6.7 s, and the interval allows for the width of a bin.
+    // The queue drains in 6.7 s. The confidence interval also accounts for the bin width.
     let recovery = run.metric("no-retries", "recovery");
     assert!(
         recovery["ci_lo"].as_f64() < Some(7.0)
@@ -298,8 +305,8 @@ fn retry_storm_never_recovers() {
     assert_eq!(run.exit_code, 0);
 }
 
-/// Normally 6 of 7 reads hit. The entries then expire evenly over 10 min, so in a 2-minute outage
-/// 1 − 6/7 × 0.9 = 23% of the reads fail.
+/// The steady-state hit ratio is 6/7. Entries expire uniformly over 10 minutes, so on average 90%
+/// remain during the 2-minute outage, and 1 − 6/7 × 0.9 = 23% of reads fail.
 #[test]
 fn outage_behind_cache_counts_as_downtime() {
     let scenario = "
@@ -316,8 +323,8 @@ fn outage_behind_cache_counts_as_downtime() {
     assert!((21.0..=25.0).contains(&percent), "{percent}");
 }
 
-/// The rate is 1/s on average, and one hour has twice the traffic of the other 23: 48/25 per
-/// second.
+/// The mean rate is 1/s, and the busiest hour has twice the traffic of any other, so its rate is 2
+/// × 24/25 = 1.92/s.
 #[test]
 fn busiest_hour_is_reported_as_phase() {
     let mut hours = [1; 24];

@@ -1,4 +1,4 @@
-//! Runs a scenario, and checks the metrics in its JSON output.
+//! Helpers for running a scenario and asserting on the metrics in its JSON output.
 
 use serde_json::Value;
 
@@ -20,7 +20,8 @@ pub(crate) fn metric<'a>(results: &'a Value, name: &str) -> &'a Value {
         .unwrap_or_else(|| panic!("no `{name}` in {results}"))
 }
 
-/// Returns the confidence interval at twice its width, which chance practically never exceeds.
+/// Returns the metric's confidence interval at double width, so that sampling noise almost never
+/// fails a test.
 pub(crate) fn wide_interval(entry: &Value) -> std::ops::RangeInclusive<f64> {
     let [value, low, high] = ["value", "ci_lo", "ci_hi"]
         .map(|field| entry[field].as_f64().unwrap_or_else(|| panic!("{entry}")));

@@ -1,5 +1,5 @@
-//! The three moments of each lesson, which the teacher tells beside the map, happen in its first
-//! trial.
+//! Lessons narrate three timestamped moments next to the map. These tests check that the narrated
+//! events really occur in the lesson's first trial.
 
 use serde_json::{Value, json};
 
@@ -10,7 +10,7 @@ use edgelag_test_support::lab::load;
 use crate::edgelag::TestDir;
 use crate::playground::native_response;
 
-/// The times with which the moments of a lesson begin.
+/// Returns the timestamp that starts each narrated moment, such as `8.619 s`.
 fn moment_times(lesson: &Lesson) -> Vec<&str> {
     let paragraphs = lesson.moments.as_ref().expect("it has a map").split("\n\n");
     paragraphs
@@ -18,7 +18,7 @@ fn moment_times(lesson: &Lesson) -> Vec<&str> {
         .collect()
 }
 
-/// An operation in the history of a trial. Times are rounded to milliseconds.
+/// One row of an exported trial history, with times rounded to the nearest millisecond.
 struct Operation {
     client: String,
     kind: String,
@@ -67,7 +67,7 @@ impl History {
     }
 }
 
-/// A fan sees a seat as sold and then as free, before the sale is confirmed.
+/// While a sale is still in flight, a fan sees the seat as sold, reloads, and sees it as available.
 #[test]
 fn lesson_4_shows_non_monotonic_read() {
     assert_eq!(moment_times(lesson(4)), ["8.619 s", "8.636 s", "8.646 s"]);
@@ -83,7 +83,7 @@ fn lesson_4_shows_non_monotonic_read() {
     assert_eq!(second.version, Some(sold_version - 1));
 }
 
-/// Two fans read the same version, and the write of the second is not the next one.
+/// Two fans read the same version, and another write commits before the second fan's does.
 #[test]
 fn lesson_9_shows_lost_update() {
     assert_eq!(moment_times(lesson(9)), ["1.652 s", "1.795 s", "2.095 s"]);
@@ -98,7 +98,6 @@ fn lesson_9_shows_lost_update() {
     assert_eq!(like.version, Some(read_version + 2));
 }
 
-/// The lessons that show a stale read.
 const STALE_READ_LESSONS: [usize; 7] = [1, 2, 5, 7, 8, 11, 13];
 
 #[test]
@@ -113,7 +112,7 @@ fn moments_match_why_narrative() {
         let trial = RecordedTrial::find(&scenario, &query).unwrap();
         let steps = Narrative::new(trial.case, &trial.examples()[0]).steps;
 
-        // The end of the partition in lesson 11 is a setting.
+        // Skip 150 s, when lesson 11's partition heals. That time comes from the scenario.
         for moment in moment_times(lesson)
             .into_iter()
             .filter(|time| *time != "150 s")
@@ -126,7 +125,8 @@ fn moments_match_why_narrative() {
     }
 }
 
-/// The chart of the read that the map features; `None` if it is not stale, or there is no map.
+/// Renders the SVG diagram for the map's featured read. Returns `None` if the read isn't stale or
+/// the lesson has no map.
 fn diagram(lesson: &Lesson) -> Option<String> {
     lesson.moments.as_ref()?;
 
@@ -161,7 +161,7 @@ fn map_explains_featured_stale_reads() {
     assert!(tiers.contains("Marseille at 815.735 s"));
 }
 
-/// The lesson with this number, from 1.
+/// Looks up a lesson by its 1-based number.
 fn lesson(number: usize) -> &'static Lesson {
     &lessons()[number - 1]
 }

@@ -1,4 +1,4 @@
-//! The library, used as its users do: through what `edgelag` exports at its root.
+//! Tests the public API as a downstream crate would, using the exports at the `edgelag` crate root.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -36,7 +36,8 @@ fn results(options: &Options) -> Results {
     run(SCENARIO, options).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// `edgelag COMMAND small.toml` writes and prints exactly what the library returns.
+/// Asserts that the library and `edgelag run` produce byte-identical JSON and result files for the
+/// scenario `text`.
 fn assert_matches_cli(text: &str) {
     let dir = TestDir::empty().file("small.toml", text);
     let args = "run small.toml --seed 3 --set namespace.settings.cache.edge.ttl=2s --format json \
@@ -140,7 +141,8 @@ fn fault(name: &str, at: &str) -> String {
     "#}
 }
 
-/// Finds the estimate in the list of all, without a query.
+/// Finds the global read p99 for `phase` by scanning all estimates, as a cross-check on the query
+/// API.
 fn scan_read_p99(results: &Results, phase: &str) -> Estimate {
     results
         .estimates()
@@ -149,13 +151,13 @@ fn scan_read_p99(results: &Results, phase: &str) -> Estimate {
         .unwrap()
 }
 
-/// The expected estimates are the rows of `summary.csv` with that phase.
+/// A phase query must return the estimate that `summary.csv` lists for that phase.
 #[test]
 fn query_selects_phase() {
     let one_fault = format!("{SCENARIO}{}", fault("first", "40s"));
     let two_faults = format!("{one_fault}{}", fault("second", "70s"));
 
-    // The second fault begins after the duration of the scenario itself.
+    // Extend the 60 s scenario to cover the second fault.
     let options = Options::new().duration("90s");
     for (text, incident, column) in [
         (&one_fault, "first", "during"),
@@ -286,7 +288,7 @@ error: cannot read `rtt.csv`: no such file is provided
     run(&text, &Options::new().read_files(|_| Ok(matrix.into()))).unwrap();
 }
 
-/// Users keep results, and run scenarios on threads of their own.
+/// Callers need to hold on to results and run scenarios on their own threads.
 #[test]
 fn public_types_are_send_and_sync() {
     fn assert_send_sync<T: Send + Sync + 'static>() {}

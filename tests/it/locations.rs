@@ -1,5 +1,4 @@
-//! Cities: their names in scenarios, their populations as weights, and the list of built-in
-//! locations.
+//! Tests city name resolution, population weighting, and `edgelag list locations`.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +10,11 @@ use edgelag_test_support::snapshot::assert_text;
 
 use crate::edgelag::TestDir;
 
-/// The edges of the small scenario.
+/// The small scenario's `edges` line, for tests to replace.
 const EDGES: &str = r#"edges = ["FRA", "SIN"]"#;
 
-/// The locations of the clients of the small scenario with these settings, and the rate of each.
+/// Loads the small scenario with `settings` applied, and returns the client locations and their
+/// rates in operations per second.
 fn locations_and_rates(settings: &[&str]) -> (Vec<String>, Vec<f64>) {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     let case = load_with(SMALL, &settings).cases.remove(0);
@@ -28,8 +28,8 @@ fn locations_and_rates(settings: &[&str]) -> (Vec<String>, Vec<f64>) {
     (locations, rates)
 }
 
-/// A city, the code of a metropolitan area and another airport stand for their locations, wherever
-/// a scenario names one.
+/// City names, metro area codes, and secondary airport codes work anywhere a scenario expects a
+/// location.
 #[test]
 fn resolves_location_aliases() {
     let (locations, rates) = locations_and_rates(&[
@@ -44,8 +44,8 @@ fn resolves_location_aliases() {
     assert_eq!(rates, [10.0, 20.0, 10.0]);
 }
 
-/// Of 20 operations per second, 15 go to Japan. There they are split in proportion to the 37,393
-/// and 19,165 thousand people that the UN gives for Tokyo and Osaka in 2020.
+/// Japan gets 30 of the 40 operations per second and splits them by population. The UN's 2020
+/// estimates are 37,393,000 for Tokyo and 19,165,000 for Osaka.
 #[test]
 fn country_weight_splits_by_population() {
     let (locations, rates) =
@@ -57,7 +57,8 @@ fn country_weight_splits_by_population() {
     assert!((rates[4] - 10.0).abs() < 1e-9);
 }
 
-/// The summary repeats the scenario's names, and the results do not depend on them.
+/// The summary echoes the user's location names, but the choice of alias must not affect the
+/// results.
 #[test]
 fn aliases_change_only_summary_names() {
     let run = |replicas: &str| {
@@ -78,8 +79,8 @@ fn aliases_change_only_summary_names() {
     }
 }
 
-/// The five largest agglomerations of the world according to the UN: Tokyo, Delhi, Shanghai, São
-/// Paulo, Mexico City.
+/// According to the UN, the five largest urban areas are Tokyo, Delhi, Shanghai, São Paulo, and
+/// Mexico City.
 #[test]
 fn top_selects_largest_cities() {
     let (locations, _) = locations_and_rates(&["locations.edges = { top = 5 }"]);
@@ -119,7 +120,7 @@ error: unknown key `tops`
     );
 }
 
-/// The output of `list locations`.
+/// Runs `edgelag list locations <filter>` and returns its stdout.
 fn list_locations(filter: &str) -> String {
     TestDir::empty()
         .edgelag(&format!("list locations {filter}"))
@@ -128,7 +129,7 @@ fn list_locations(filter: &str) -> String {
         .stdout()
 }
 
-/// The first cell of each row of [`list_locations`].
+/// Returns the location codes (the first column) that `edgelag list locations <filter>` prints.
 fn listed_codes(filter: &str) -> Vec<String> {
     list_locations(filter)
         .lines()
@@ -138,7 +139,7 @@ fn listed_codes(filter: &str) -> Vec<String> {
         .collect()
 }
 
-/// A filter that equals a cell selects only those rows; otherwise a part of a cell suffices.
+/// The filter prefers exact cell matches and falls back to substring matching.
 #[test]
 fn lists_and_filters_locations() {
     assert_eq!(listed_codes("").len(), 344 + 108);
@@ -207,8 +208,8 @@ fn traces_accept_cities() {
     );
 }
 
-/// In five of ten locations, operations take 62 ms or less, and in the others 118 ms or more. The
-/// means of the trials' medians were 103 ms for reads and 60 ms for writes.
+/// Latency is bimodal: at most 62 ms in five locations and at least 118 ms in the other five.
+/// Averaging the per-trial medians used to give 103 ms for reads and 60 ms for writes.
 #[test]
 #[ignore = "slow"]
 fn global_median_matches_some_location() {
@@ -245,7 +246,7 @@ fn global_median_matches_some_location() {
 
     assert_eq!(medians.len(), 4);
     for (key, mut by_location) in medians {
-        // The latencies within one location differ by a few milliseconds of service time.
+        // Allow some slack, because service time varies by a few milliseconds within a location.
         let overall = by_location.remove("*").unwrap();
         let matches_location = by_location
             .values()

@@ -1,11 +1,11 @@
-//! The integration tests: one binary with a module per topic.
+//! Integration tests, built as a single binary with one module per topic.
 //!
-//! - `cargo test` runs the quick tests, which need only Rust.
-//! - A test that is slow, or needs another program, is `#[ignore]`d with that reason, and fails if
-//!   the program is missing. `.ci/run` installs the programs and runs these tests.
-//! - The longest tests begin with `before_release_`. Only `tools/before-release.sh` runs them.
+//! - `cargo test` runs the fast tests, which need only a Rust toolchain.
+//! - Tests that are slow or need an external tool are marked `#[ignore]` with the reason. A missing
+//!   tool fails the test. `.ci/run` installs the tools and runs these tests.
+//! - The slowest tests have a `before_release_` prefix and run only from `tools/before-release.sh`.
 //!
-//! `SNAPSHOTS=overwrite` renews snapshots and generated files instead of comparing them.
+//! Set `SNAPSHOTS=overwrite` to update snapshots and generated files instead of checking them.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 #![allow(
@@ -13,87 +13,87 @@
     reason = "snapbox writes its snapshots so"
 )]
 
-/// Runs the command in a temporary folder.
+/// Harness for running the binary in a temporary directory.
 mod edgelag;
 
-/// Faults that strike each location in turn.
+/// Faults that are injected at each candidate location in turn.
 mod any_of;
-/// What `run` and `why` say about caches.
+/// Cache reporting in `run` and `why`.
 mod cache;
-/// Measurements as a part of a scenario.
+/// Calibrating a scenario from real measurements.
 mod calibrate;
 mod capacity;
-/// Exit codes, streams and the results folder, tested with the built program.
+/// End-to-end tests for exit codes, standard streams, and the results directory.
 mod command;
-/// Comparisons of variants.
+/// Variant comparisons.
 mod compare;
-/// Monthly costs.
+/// Monthly cost estimates.
 mod cost;
-/// Policies that a program defines.
+/// User-defined replication policies.
 mod custom_policy;
-/// Error messages.
+/// Scenario errors and warnings.
 mod diagnostics;
-/// The value `"off"`.
+/// Disabling a setting with `"off"`.
 mod disabled_settings;
-/// Links and pages of the documentation.
+/// Documentation link and page checks.
 mod docs;
-/// Steps that follow one another.
+/// Scripted user journeys.
 mod flows;
-/// The game's page, and the results stored in it.
+/// The game page and its embedded results.
 mod game;
-/// The published results and the README's output.
+/// Golden tests for the published results and README output.
 mod goldens;
-/// The command `history export`.
+/// The `history export` command.
 mod histories;
-/// Untrusted folders and files.
+/// Untrusted directories and files.
 mod hostile;
 mod incidents;
 mod json_results;
-/// The lessons of the playground.
+/// Playground lessons.
 mod lessons;
-/// The public interface of the library.
+/// The library's public API.
 mod library;
-/// Cities in scenarios and results.
+/// City names in scenarios and results.
 mod locations;
-/// Settings and commands that are rejected if replicas merge writes.
+/// Settings and commands that are incompatible with write merging.
 mod merging;
-/// The playground's server.
+/// The playground server.
 mod playground;
-/// Runs and cards of presets.
+/// Preset runs and their published cards.
 mod presets;
-/// Measurements of the staleness of a real store.
+/// Measuring staleness against a real store.
 mod probe;
-/// The guide's reference, generated from the program.
+/// The guide's generated reference pages.
 mod reference;
-/// Replayed traces.
+/// Trace replay.
 mod replay;
-/// The report page and its charts.
+/// The HTML report and its charts.
 mod report;
-/// Weighted samples of large traffic.
+/// Weighted sampling for high-traffic scenarios.
 mod sampling;
-/// `serve`: Workers and wrangler on the simulated store.
+/// The `serve` command, which exposes the simulated store to Workers and Wrangler.
 mod serve;
-/// Runs that end when their estimates are precise enough.
+/// Automatic run sizing, which stops once the estimates are precise enough.
 mod sizing;
-/// Searches for the value of a setting.
+/// Solving for a setting with `--minimize` and `--maximize`.
 mod solve;
-/// Causes, stories and fixes of stale reads in replicated stores.
+/// Stale reads in replicated stores: causes, narratives, and suggested fixes.
 mod stores;
-/// The summary that a command prints first.
+/// The summary at the top of a command's output.
 mod summaries;
-/// Sweeps: stored trials, shares and resuming.
+/// Sweep checkpointing, sharding, and resumption.
 mod sweep;
-/// Output for people and for CI services.
+/// Terminal and CI output.
 mod terminal;
-/// Scenarios that could keep a command busy for too long.
+/// Scenarios that risk excessive run time.
 mod termination;
-/// Thresholds, their checks, and the search.
+/// Threshold checks and search.
 mod thresholds;
-/// Rules for the source tree.
+/// Source tree lints.
 mod tidy;
-/// The values of single trials.
+/// Per-trial values in `trials.csv`.
 mod trials;
-/// Predictions beside measurements.
+/// Validating predictions against measurements.
 mod validate;
-/// `why`: explanations of stale reads.
+/// The `why` command, which explains stale reads.
 mod why;

@@ -1,11 +1,13 @@
-//! Settings and commands that are rejected if replicas merge writes.
+//! Checks that edgelag rejects settings and commands that can't work when replicas merge concurrent
+//! writes.
 
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::TestDir;
 
-/// The small scenario with replicas that all accept and merge writes.
+/// Builds the small scenario with the given conflict rule, replication policy, and operation mix.
+/// `extra_settings` replaces the edge cache.
 fn merging_scenario(rule: &str, replication: &str, extra_settings: &str, mix: &str) -> String {
     let text = SMALL.replace("replication.quorum = { r = 1, w = 2 }", replication);
     let text = text.replace(
@@ -23,7 +25,7 @@ fn rejects_settings_incompatible_with_merging() {
     let primary = r#"replication.primary-backup = { primary = "FRA", bounds = { versions = 3 } }"#;
     let quorum =
         |extra_settings: &str| format!("replication.quorum = {{ r = 1, w = 2{extra_settings} }}");
-    // Replicas would take old values back and delete them again without end.
+    // With expiring tombstones, replicas would resurrect and re-delete old values forever.
     let tombstones = r#"replication.gossip = { every = "1s", tombstones = "1s" }"#;
     let deletes = "mix = { read = 0.9, delete = 0.1 }";
     let tokens = format!("sessions.users = 5\n{MIX}\n[namespace.kv.token]\nwhen_behind = \"wait\"");
@@ -59,7 +61,6 @@ fn rejects_settings_incompatible_with_merging() {
     messages.assert_eq(stored("merging/contradictions"));
 }
 
-/// Histories need a total order of versions.
 #[test]
 fn history_export_requires_totally_ordered_versions() {
     let dir = TestDir::empty().file("s.toml", merging_scenario("set", MULTI_PRIMARY, "", MIX));

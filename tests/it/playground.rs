@@ -1,4 +1,4 @@
-//! The server of the playground stops requests that are abandoned or too large.
+//! Tests that the playground server cancels abandoned and oversized requests.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -11,7 +11,7 @@ use edgelag_test_support::scenario_text::SMALL;
 
 use crate::edgelag::TestDir;
 
-/// 200 million operations in a trial, whose record would take dozens of gigabytes.
+/// A scenario with 200 million operations per trial. Recording one would take tens of gigabytes.
 const LARGE: &str = r#"duration = "20h"
 trials = 2
 sample = "off"
@@ -32,7 +32,7 @@ impl Server {
         Server::new(process, dir)
     }
 
-    /// Waits until the process has printed its address.
+    /// Wraps a server process, blocking until it prints its listen address.
     fn new(mut process: Child, dir: TestDir) -> Server {
         let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
         let line = lines.next().unwrap().unwrap();
@@ -43,7 +43,7 @@ impl Server {
         }
     }
 
-    /// Sends a request. It is abandoned if the connection is dropped.
+    /// Sends a request without waiting for the response. Dropping the stream abandons the request.
     fn send(&self, request: &Value) -> TcpStream {
         let body = request.to_string();
         let mut stream = TcpStream::connect(&self.address).unwrap();
@@ -68,7 +68,7 @@ impl Server {
         serde_json::from_str(body).unwrap()
     }
 
-    /// The ids of the processes that the server has started.
+    /// Returns the PIDs of the server's child processes.
     #[cfg(target_os = "linux")]
     fn engine_pids(&self) -> Vec<String> {
         let parent = format!("\nPPid:\t{}\n", self.process.id());
@@ -90,7 +90,7 @@ impl Drop for Server {
     }
 }
 
-/// The kinds of requests that simulate a scenario.
+/// Builds one request of each kind that runs a simulation.
 fn simulation_requests(text: &str) -> [Value; 3] {
     [
         json!({ "request": "record", "name": "x", "text": text }),
@@ -102,7 +102,8 @@ fn simulation_requests(text: &str) -> [Value; 3] {
     ]
 }
 
-/// The server has four engines, so the last check is answered only if one has stopped.
+/// The server runs at most four engines, so `check` gets a response only if an abandoned request
+/// frees one.
 #[cfg(target_os = "linux")]
 #[test]
 fn abandoned_requests_are_canceled() {
@@ -141,7 +142,7 @@ fn engines_exit_when_server_is_killed() {
 fn server_survives_binary_replacement() {
     use std::process::{Command, Stdio};
 
-    // A link is cheaper than a copy, but has to be on the same file system.
+    // A hard link is cheaper than a copy, but it can't cross file systems.
     let install_dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     let binary = install_dir.path().join("edgelag");
     std::fs::hard_link(env!("CARGO_BIN_EXE_edgelag"), &binary).unwrap();
@@ -171,7 +172,7 @@ fn recording_stops_at_memory_limit() {
     }
 }
 
-/// The response of the native engine.
+/// Runs `request` in process on the native engine and returns the response.
 pub(crate) fn native_response(request: &Value) -> Value {
     let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
     serde_json::from_slice(&response).expect("answers are JSON")

@@ -1,4 +1,4 @@
-//! Presets in runs of the program, and their published cards.
+//! End-to-end tests for presets and their published cards.
 
 mod cards;
 mod settings;
@@ -7,7 +7,7 @@ use edgelag_test_support::fixtures::workloads::PREFERENCES;
 
 use crate::edgelag::TestDir;
 
-/// The system that cannot store the data would be the fastest one.
+/// Vercel would rank fastest, but the data set exceeds its size limit.
 #[test]
 fn system_over_limit_is_not_ranked() {
     let dir = TestDir::empty().file("app.toml", PREFERENCES);
@@ -28,8 +28,9 @@ fn system_over_limit_is_not_ranked() {
     );
 }
 
-/// A jurisdiction moves only the stores (developers.cloudflare.com/kv/reference/data-location). So
-/// caches still answer most reads. These are the commands in the head of the preset.
+/// A jurisdiction relocates only the backing stores, so most reads should still hit a cache
+/// (developers.cloudflare.com/kv/reference/data-location). The commands come from the preset's
+/// header comment.
 #[test]
 #[ignore = "slow"]
 fn jurisdiction_keeps_caches() {

@@ -1,4 +1,5 @@
-//! Checked histories of operations, and `edgelag probe`, which measures them at a store.
+//! Tests for `edgelag probe`, which records an operation history from a live store, and for the
+//! analysis of such histories.
 
 use snapbox::str;
 
@@ -13,11 +14,12 @@ use crate::edgelag::{CommandOutput, Edgelag, TestDir, run_and_interrupt, signal,
 
 const COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 
-/// Twenty keys, each read every second; a read takes 0.125 s. By hand: version 1 commits at 2.5 s.
-/// The read at 4 s is the last one without it, the one at 5 s the first one with it. So it becomes
-/// visible between 4 − 2.5 = 1.5 s and 5.125 − 2.5 = 2.625 s after its commit. Stale are the reads
-/// at 3 and 4 s, and the one at 8 s, which misses version 2. Nobody reads version 2, but its last
-/// read begins only 0.5 s after its commit.
+/// Each of 20 keys is read once per second, and a read takes 0.125 s. Version 1 commits at 2.5 s.
+/// The read at 4 s misses it and the read at 5 s sees it, so the time to visibility is between 4 −
+/// 2.5 = 1.5 s and 5.125 − 2.5 = 2.625 s.
+///
+/// The reads at 3 s, 4 s, and 8 s are stale. The last misses version 2, which is right-censored: no
+/// successful read starts more than 0.5 s after its commit.
 #[test]
 fn consecutive_reads_bracket_time_to_visibility() {
     let mut csv = COLUMNS.to_owned();
@@ -39,7 +41,7 @@ fn consecutive_reads_bracket_time_to_visibility() {
     assert_eq!(sin.time_to_visibility(0.5), (1.5, 2.625));
 }
 
-/// The checker compares each read with all writes.
+/// The expected stale rate comes from comparing every read against every write.
 #[test]
 fn exported_history_stale_rate_matches_brute_force() {
     let case = load(SMALL).cases.remove(0);
@@ -77,11 +79,11 @@ fn exported_history_stale_rate_matches_brute_force() {
     }
 }
 
-/// Nanoseconds until a write to the store below is visible.
+/// Time to visibility in `lagging_store`, in nanoseconds.
 const LAG: i64 = 60_000_000;
 
-/// A store whose reads lag behind: writes append the time and the value to a file. Reads print the
-/// last value that is old enough, and its key.
+/// Creates a fake store with a fixed lag. `put` appends a timestamped value to a file, and `get`
+/// prints the key and the latest value that is at least `LAG` old.
 fn lagging_store() -> TestDir {
     let put = "echo $(date +%s%N) $2 >> $1";
     let get = format!(
@@ -90,7 +92,7 @@ fn lagging_store() -> TestDir {
     TestDir::empty().file("put", put).file("get", get)
 }
 
-/// The command `probe` for the scripts `put` and `get` of a folder.
+/// Builds an `edgelag probe` command that uses the `put` and `get` scripts in `dir`.
 fn probe_command(dir: &TestDir, options: &str) -> Edgelag {
     dir.edgelag(&format!("probe {options}"))
         .arg("--put")
@@ -99,7 +101,7 @@ fn probe_command(dir: &TestDir, options: &str) -> Edgelag {
         .arg("SIN=sh get '{key}'")
 }
 
-/// A successful operation of a probe. Times are in nanoseconds.
+/// A successful probe operation, with timestamps in nanoseconds.
 struct ProbeOp {
     start: i64,
     end: i64,
@@ -118,8 +120,8 @@ fn successful_ops(dir: &TestDir, op: &str) -> Vec<ProbeOp> {
         .collect()
 }
 
-/// Whatever the load of the machine: a read that begins later than the lag after a write has it,
-/// and a read that ends earlier does not.
+/// These bounds hold under any machine load: a read must see a write that ended at least `LAG`
+/// before the read started, and can't see one that started less than `LAG` before the read ended.
 #[test]
 fn measures_known_lag() {
     let dir = lagging_store();
@@ -167,8 +169,7 @@ fn measures_known_lag() {
     );
 }
 
-/// Each read takes 0.3 s or more, and one is due every 0.05 s. So the second begins before the
-/// first has ended.
+/// Reads are scheduled every 50 ms but take at least 300 ms, so the probe has to overlap them.
 #[test]
 #[ignore = "slow"]
 fn slow_reads_run_concurrently() {
@@ -229,7 +230,8 @@ fn interrupted_probe_saves_history() {
     assert!(dir.text("probe.csv").contains("SIN,read,"));
 }
 
-/// A store that is the file `value`, with scripts `put` and `get` in place of its usual commands.
+/// Creates a fake store from custom `put` and `get` scripts. By convention, they keep their data in
+/// a file named `value`.
 fn store_with(put: &str, get: &str) -> TestDir {
     TestDir::empty().file("put", put).file("get", get)
 }
@@ -237,11 +239,11 @@ fn store_with(put: &str, get: &str) -> TestDir {
 const PUT: &str = "echo $2 > new; mv new value";
 const GET: &str = "cat value";
 
-/// Two seconds, with some tens of commands.
+/// Options for a two-second probe that runs a few dozen commands.
 const SHORT_PROBE: &str = "--writes 10 --write-every 200ms --read-every 100ms";
 
-/// The operations of `probe.csv`, without unanswered reads. The checker reads checked exports, so
-/// each row gets empty verdicts.
+/// Parses `probe.csv`, skipping reads that got no response. The parser expects read check columns,
+/// so each row is padded with empty ones.
 fn probe_history(dir: &TestDir) -> Vec<Op> {
     let probe_csv = dir.text("probe.csv");
     let mut rows = probe_csv.lines();
@@ -252,8 +254,8 @@ fn probe_history(dir: &TestDir) -> Vec<Op> {
     parse(csv.as_bytes())
 }
 
-/// The first store loses the key at the first measured write. The second one loses it for a single
-/// read, which nearly always comes before that write.
+/// The first store loses the key once the measured writes start. The second loses it for just one
+/// read, which almost always precedes the first measured write.
 #[test]
 #[ignore = "slow"]
 fn lost_value_reads_as_empty_and_violates_linearizability() {
@@ -275,7 +277,7 @@ fn lost_value_reads_as_empty_and_violates_linearizability() {
     }
 }
 
-/// The history of a store that is one file is linearizable, even if some reads fail.
+/// A single-file store is linearizable, and a failed read must not make it look otherwise.
 #[test]
 #[ignore = "slow"]
 fn failed_read_counts_as_failure_not_empty() {
@@ -292,7 +294,7 @@ fn failed_read_counts_as_failure_not_empty() {
     assert!(is_linearizable(&probe_history(&dir)));
 }
 
-/// The store is always fresh, whether it prints its newest version last or first.
+/// `get` prints every version, in ascending or descending order. Neither order should look stale.
 #[test]
 #[ignore = "slow"]
 fn uses_newest_version_in_output() {
@@ -306,7 +308,7 @@ fn uses_newest_version_in_output() {
     }
 }
 
-/// Each command works only for the first value.
+/// In each case, either `put` or `get` handles the initial value and fails from then on.
 #[test]
 #[ignore = "slow"]
 fn probe_without_measurements_fails() {
@@ -328,10 +330,12 @@ fn probe_without_measurements_fails() {
     }
 }
 
-/// Leaves a process that records its id. It inherits standard output.
+/// A shell snippet that starts a background `sleep` and records its PID. The process inherits
+/// stdout.
 const START_SLEEPER: &str = "sleep 600 2>/dev/null & echo $! >> sleepers";
 
-/// Waits until all processes of [`START_SLEEPER`] have ended. By themselves, they take longer.
+/// Waits for every [`START_SLEEPER`] process to exit. They sleep past the timeout, so this panics
+/// unless something kills them.
 #[track_caller]
 fn assert_sleepers_killed(dir: &TestDir) {
     let pids = dir.text("sleepers");
@@ -345,7 +349,8 @@ fn assert_sleepers_killed(dir: &TestDir) {
     }
 }
 
-/// One command waits for its child until the limit; the other one succeeds and leaves it.
+/// The first command blocks on its child until `--limit` expires. The second succeeds and orphans
+/// its child.
 #[test]
 #[ignore = "slow"]
 fn kills_child_processes() {
@@ -360,8 +365,8 @@ fn kills_child_processes() {
     }
 }
 
-/// The sleeper is in a process group of its own. The command waits for it until the limit, leaves
-/// it with the output open, or leaves it as a daemon.
+/// The sleeper escapes into its own process group. The command then blocks on it until `--limit`
+/// expires, orphans it with stdout still open, or daemonizes it.
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]
@@ -384,7 +389,7 @@ fn kills_children_outside_process_group() {
     }
 }
 
-/// The limit is longer than a test may take.
+/// `--limit` exceeds the test timeout, so only the signal can stop the hung command.
 #[test]
 #[ignore = "slow"]
 fn signal_kills_hung_commands_and_saves_history() {
@@ -431,7 +436,7 @@ fn signal_interrupts_wait_for_initial_value() {
 
 const LATE_READS: &str = "reads were late or not sent";
 
-/// A suspended probe is like one that gets no CPU time: for at least 2 of 4 s.
+/// Simulates CPU starvation by suspending the probe for at least half of its 4 s run.
 #[test]
 #[ignore = "slow"]
 fn warns_when_cpu_starvation_delays_reads() {
@@ -447,7 +452,7 @@ fn warns_when_cpu_starvation_delays_reads() {
     assert!(message.contains(LATE_READS), "{message}");
 }
 
-/// Eight readers that each take 1 s cannot read 50 times a second.
+/// At 1 s per read, the probe's eight readers can't sustain 50 reads/s.
 #[test]
 #[ignore = "slow"]
 fn warns_when_slow_reads_miss_schedule() {
@@ -476,7 +481,7 @@ fn reports_broken_commands() {
     ];
 
     let probes = cases.map(|(put, get)| {
-        // A folder for each, because they run at the same time.
+        // The probes run concurrently, so each needs its own directory.
         let dir = lagging_store();
         let probe = dir
             .edgelag("probe --limit 1s --put")

@@ -1,18 +1,17 @@
-//! The reference of the guide, made from the program.
+//! Generates the guide's reference pages from the code so that they can't drift out of date.
 
-/// Pages about exit codes, files and metrics.
+/// Generates the exit code, file, and metric pages.
 mod pages;
-/// The page about presets.
 mod presets;
-/// The page about scenario keys.
+/// Generates the scenario key reference.
 mod scenario;
-/// The answers to the lessons.
+/// Generates the answer key for the lessons.
 mod teachers_key;
 
 use edgelag_test_support::repository::assert_generated;
 
-/// `SNAPSHOTS=overwrite` writes the files. The page about scenarios is made from the committed
-/// schema, so it follows only in a second run.
+/// Set `SNAPSHOTS=overwrite` to regenerate the pages. The scenario page is built from the
+/// checked-in schema, so a schema change takes two runs to reach it.
 #[test]
 fn generated_files_are_up_to_date() {
     let files = [
@@ -28,7 +27,8 @@ fn generated_files_are_up_to_date() {
     }
 }
 
-/// The pages are made from the stored schemas, so these are renewed on their own.
+/// The checked-in schemas are inputs to the reference pages, so they are regenerated in a separate
+/// test.
 #[test]
 fn schemas_are_up_to_date() {
     let files = [

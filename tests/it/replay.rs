@@ -1,4 +1,4 @@
-//! Replayed traces in the messages, manifests and shares of the program.
+//! End-to-end tests for trace replay, covering diagnostics, manifests, and sharding.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -25,7 +25,8 @@ const MALFORMED_TRACE: &str = indoc! {"
     8,FRA,set,a,8
 "};
 
-/// Invalid rows are reported together with their line numbers. If skipped, they are counted.
+/// The error lists each invalid row by line number. With `--skip-bad-rows`, the run counts them
+/// instead.
 #[test]
 fn invalid_rows_are_reported_or_skipped() {
     let dir = TestDir::empty()
@@ -88,7 +89,7 @@ warning: clients `users` replay 3 of the 9 rows of `t.csv`: 6 cannot be replayed
     );
 }
 
-/// A pipe cannot be read twice and may block.
+/// Special files such as pipes can block and can't be reread.
 #[cfg(unix)]
 #[test]
 fn trace_must_be_regular_file() {
@@ -106,7 +107,8 @@ error: cannot read `/dev/null`: it is not a regular file
 "#]]);
 }
 
-/// All trials replay the same rows. Other clients would arrive at random times.
+/// Every trial replays the same rows, so the confidence intervals need a caveat. Adding a client
+/// group with random arrivals removes it.
 #[test]
 fn pure_replay_adds_interval_caveat() {
     let replay = SMALL.replace(
@@ -147,8 +149,8 @@ fn pure_replay_adds_interval_caveat() {
     }
 }
 
-/// With a trace of more than 64 MiB, shares give the results of the whole sweep, as long as the
-/// trace file is unchanged and in the same place.
+/// A trace over 64 MiB isn't embedded in the shards. Merging them still matches an unsharded sweep,
+/// provided the trace file hasn't changed or moved.
 #[test]
 #[ignore = "slow"]
 fn large_traces_work_with_shards() {
@@ -208,10 +210,12 @@ error: cannot read t.csv: No such file or directory (os error 2)
     );
 }
 
-/// By hand: each second has a write and nine reads in Singapore. A write in Singapore commits after
-/// 10 ms and reaches the backup there after 270 ms. In whole seconds, no read begins in this
-/// period; if they are spread, those after 100 and 200 ms do. A write in Frankfurt commits at once
-/// and reaches the backup after 260 ms. In whole seconds, all reads begin in this period.
+/// Each second has one write and nine Singapore reads, all with the same timestamp. Spreading puts
+/// them 100 ms apart.
+///
+/// A Singapore write commits at 10 ms and reaches the Singapore backup at 270 ms, so no unspread
+/// read is stale. A Frankfurt write commits immediately and arrives at 260 ms, so all nine are.
+/// With spreading, the reads at 100 ms and 200 ms are stale in both cases.
 #[test]
 fn whole_second_timestamps_are_spread() {
     let text = indoc! {r#"
@@ -277,7 +281,8 @@ fn whole_second_timestamps_are_spread() {
     }
 }
 
-/// Spread over their second, most reads would come after the lag.
+/// If these rows were spread across each second, most reads would start after the backup had caught
+/// up.
 #[test]
 fn fractional_timestamps_are_not_spread() {
     let text = indoc! {r#"
@@ -302,7 +307,7 @@ fn fractional_timestamps_are_not_spread() {
     assert_eq!(stale_reads(&first_history(&scenario.cases[0])), 9 * 200);
 }
 
-/// Zero means no TTL.
+/// A row with a TTL of zero counts as having no TTL.
 #[test]
 fn manifest_counts_rows_with_ttl() {
     let dir = TestDir::empty()

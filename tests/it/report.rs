@@ -1,4 +1,4 @@
-//! The report page and its charts. `tests/browser/report/` tests the page in a browser.
+//! Tests for the HTML report and its charts. See `tests/browser/report/` for the in-browser tests.
 
 pub(crate) mod page;
 mod visuals;

@@ -1,4 +1,5 @@
-//! `edgelag serve`: a store for Workers that returns stale values when the simulation does.
+//! Tests for `edgelag serve`, which exposes a simulated store, stale reads included, to Cloudflare
+//! Workers.
 
 mod analysis;
 mod attacks;
@@ -15,8 +16,7 @@ mod workerd;
 use indoc::indoc;
 use server::{MANUAL, Server, json};
 
-/// One replica, in Paris. A message between the locations takes 50 ms, and edge caches keep values
-/// for a minute.
+/// A scenario with a single replica in Paris, 50 ms one-way latency, and a 60 s edge cache TTL.
 pub(crate) const SCENARIO: &str = r#"
 duration = "10min"
 network.rtt.constant = "100ms"
@@ -34,14 +34,13 @@ namespace = "kv"
 arrivals.poisson = "1/s"
 "#;
 
-/// [`SCENARIO`] with a further line in the table of its namespace.
+/// Returns [`SCENARIO`] with `line` added to its namespace table.
 fn with_namespace_line(line: &str) -> String {
     SCENARIO.replace("keys.count", &format!("{line}\nkeys.count"))
 }
 
-/// By hand: Tokyo fetches the value in 100 ms and keeps it for 60 s from then on. So it returns the
-/// old value until 60 s after the fetch, while Paris, where nobody has read before, returns the new
-/// one.
+/// Tokyo takes 100 ms to fetch the old value and then serves it from cache for 60 s. Paris has
+/// nothing cached, so it sees the new value immediately.
 #[test]
 fn write_becomes_visible_when_remote_entry_expires() {
     let server = Server::start(MANUAL);
@@ -73,8 +72,7 @@ fn write_becomes_visible_when_remote_entry_expires() {
     assert_eq!(server.get("NRT", "user123").as_str().unwrap(), "dark");
 }
 
-/// While the store answers with errors, a read that no cache answers gets one, and a put has no
-/// effect.
+/// During a `store-errors` fault, cache misses fail, and puts fail without taking effect.
 #[test]
 fn store_errors_return_500() {
     let fault = indoc! {"
@@ -97,8 +95,7 @@ fn store_errors_return_500() {
     assert_eq!(server.get("NRT", "user123").as_str().unwrap(), "light");
 }
 
-/// A missing key is cached like a value: after the put, Tokyo still answers 404 for the rest of the
-/// minute.
+/// Negative caching keeps Tokyo returning 404 after the put, until the 60 s TTL expires.
 #[test]
 fn not_found_is_cached() {
     let server = Server::start(MANUAL);
@@ -111,8 +108,8 @@ fn not_found_is_cached() {
     assert_eq!(server.get("NRT", "new").status_code, 200);
 }
 
-/// Simulated clients read all 100 keys in each location, one per second. They do not ask for keys
-/// before these are put; otherwise half of the new keys would be "not found" in Tokyo.
+/// Simulated clients in each location send 1 read/s across 100 keys. If they read keys that hadn't
+/// been written yet, negative caching would hide half of the new keys in Tokyo.
 #[test]
 fn simulated_clients_skip_unwritten_keys() {
     let server = Server::start("--clock manual");
@@ -123,9 +120,8 @@ fn simulated_clients_skip_unwritten_keys() {
     }
 }
 
-/// The log checks each read against the definitions: `behind` counts the newer versions that had
-/// committed when the read began, and `overdue` is the time since the first of them had. The two
-/// puts are 10 s apart, and the read 20 s later.
+/// `behind` is the number of newer versions committed before the read started, and `overdue` is the
+/// time since the earliest of those commits. The read misses puts from 30 s and 20 s earlier.
 #[test]
 fn log_includes_read_checks() {
     let server = Server::start(MANUAL);
@@ -165,7 +161,7 @@ fn manual_session_log() -> Vec<u8> {
     server.call("GET", "/edgelag/log").into_bytes()
 }
 
-/// With a manual clock, nothing depends on real time: two sessions return the same bytes.
+/// A manual clock removes all dependence on wall-clock time, so the logs must match byte for byte.
 #[test]
 fn manual_clock_sessions_are_deterministic() {
     let log = manual_session_log();
@@ -176,8 +172,7 @@ fn manual_clock_sessions_are_deterministic() {
     );
 }
 
-/// With a clock at ten times real time, the 100 ms of a fetch take 10 ms, or longer on a busy
-/// machine.
+/// At 10× speed, each 100 ms fetch takes 10 ms of wall-clock time, or more on a loaded machine.
 #[test]
 fn responses_are_delayed_by_simulated_latency() {
     let server = Server::start("--clock 10x --no-traffic");

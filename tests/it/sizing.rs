@@ -1,4 +1,4 @@
-//! Runs that choose their own warm-up, duration and trials.
+//! Tests for automatic selection of a run's warm-up, duration, and trial count.
 
 mod short_runs;
 
@@ -6,8 +6,8 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::{TestDir, run_and_interrupt};
 
-/// One key behind a TTL of 4 s, with λ = 2 reads/s and μ = 0.1 writes/s. The share of stale reads
-/// is λ(T − (1 − exp(−μT))/μ)/(1 + λT) = 15.63% (closed form A1).
+/// A single key with a TTL of T = 4 s, λ = 2 reads/s, and μ = 0.1 writes/s. Closed form A1 gives a
+/// stale rate of λ(T − (1 − exp(−μT))/μ)/(1 + λT) = 15.63%.
 const TTL: &str = r#"network.rtt.constant = "0s"
 [namespace.kv]
 keys = 1
@@ -19,7 +19,8 @@ reads = "2/s"
 writes = "0.1/s"
 "#;
 
-/// No affordable run decides it.
+/// A command whose threshold equals the true stale rate, so it stays inconclusive on any practical
+/// budget.
 const CLOSE_CALL: &str = "run s.toml --require stale_rate<15.63% --effort 0.05";
 
 fn ttl_dir() -> TestDir {
@@ -41,15 +42,16 @@ fn clear_verdict_takes_one_round() {
     }
 }
 
-/// With a TTL of a day, nearly every read is stale. Caches that had just been filled would hide
-/// that.
+/// A 24 h TTL makes almost every read stale in steady state. Measuring freshly filled caches would
+/// miss that.
 #[test]
 fn short_duration_keeps_full_warmup() {
     let command = "run s.toml --set ttl=24h --duration 10s --require stale_rate<90%";
     ttl_dir().edgelag(command).run().exits(1);
 }
 
-/// Each of these takes minutes to show its effect. A store that had just started would pass.
+/// Each setting takes minutes to reach steady state. Without enough warm-up, its threshold would
+/// wrongly pass.
 #[test]
 #[ignore = "slow"]
 fn warmup_covers_slow_settings() {
@@ -81,7 +83,8 @@ fn warmup_covers_slow_settings() {
     }
 }
 
-/// Of 2,000 keys, each written every 1,000 s, 1 − exp(−0.3) = 26% have a change under way.
+/// Each of the 2,000 keys is written every 1,000 s on average. With a 300 s lag, 1 − exp(−0.3) =
+/// 26% of them have a change in flight.
 #[test]
 fn warmup_covers_change_stream_lag() {
     let dir = TestDir::empty().file(
@@ -95,8 +98,8 @@ fn warmup_covers_change_stream_lag() {
     dir.edgelag(command).run().exits(1);
 }
 
-/// A fifth of the reads miss, which loads the server to 88%. Empty caches would ask five times as
-/// much.
+/// The steady-state miss ratio of 20% puts the server at 88% utilization. Cold caches would send it
+/// five times that load.
 #[test]
 fn cache_warmup_leaves_no_backlog() {
     let dir = TestDir::empty().file(
@@ -110,7 +113,7 @@ fn cache_warmup_leaves_no_backlog() {
         .exits(0);
 }
 
-/// The servers can do 400 reads a second, and the link 1,000.
+/// The servers saturate at 400 reads/s, and the link saturates at 1,000 reads/s.
 #[test]
 #[ignore = "slow"]
 fn distinguishes_overload_from_transient_backlog() {
@@ -176,7 +179,7 @@ fn interrupted_run_resumes_with_same_results() {
     assert!(dir.results("out") == results);
 }
 
-/// One server can do 100 reads a second. The last case is stopped before its trials end.
+/// The server saturates at 100 reads/s. The 900 reads/s case is aborted before its trials finish.
 #[test]
 fn overloaded_case_is_reported_as_failed() {
     let dir = TestDir::empty().file(
@@ -219,8 +222,9 @@ fn rejects_invalid_plans() {
     messages.assert_eq(stored("sizing/plans_that_cannot_work_are_refused"));
 }
 
-/// Little's law: N clients with a round trip of T send N / T requests a second, unless the servers
-/// allow less. Three replicas with 8 servers each are never overloaded by clients who wait.
+/// By Little's law, N closed-loop clients with response time T send N / T requests/s, up to the
+/// capacity of the 3 × 8 servers. Closed-loop clients throttle themselves, so saturation never
+/// counts as overload.
 #[test]
 fn closed_loop_reaches_steady_state_throughput() {
     for (clients, round_trip, throughput) in [
@@ -247,8 +251,8 @@ fn closed_loop_reaches_steady_state_throughput() {
     }
 }
 
-/// By hand: one client fetches 20 keys in 4 s. It then has 16 s of hits at 1,000/s until they
-/// expire.
+/// The client spends 4 s fetching the 20 keys, then gets 1,000 hits/s for the 16 s until they
+/// expire. That averages 800 reads/s.
 #[test]
 fn closed_loop_is_measured_with_warm_cache() {
     let scenario = "require = ['throughput > 700/s', 'throughput < 900/s']

@@ -1,4 +1,5 @@
-//! `--minimize` and `--maximize` of a setting. `benches/audit/solve.py` has random questions.
+//! Tests for solving for a setting with `--minimize` and `--maximize`. See `benches/audit/solve.py`
+//! for randomized tests.
 
 use indoc::indoc;
 
@@ -7,8 +8,8 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::{CommandOutput, TestDir, run_and_interrupt};
 
-/// One key behind a TTL, with 2 reads/s and 0.1 writes/s. With a TTL of 4 s, 15.63% of reads are
-/// stale (closed form A1). Without delays, no value is stale for longer than the TTL.
+/// A single cached key with 2 reads/s and 0.1 writes/s. Closed form A1 gives a 15.63% stale rate
+/// for a 4 s TTL. Network latency is zero, so the TTL bounds staleness.
 const TTL: &str = r#"network.rtt.constant = "0s"
 [namespace.kv]
 keys = 1
@@ -20,7 +21,7 @@ reads = "2/s"
 writes = "0.1/s"
 "#;
 
-/// The load keeps 6 servers busy.
+/// A scenario whose offered load is 6 servers (600 reads/s × 10 ms).
 const QUEUE: &str = r#"require = ["utilization < 70%"]
 network.rtt.constant = "0s"
 [namespace.kv]
@@ -38,7 +39,7 @@ fn run(scenario: &str, options: &str) -> CommandOutput {
     dir.edgelag(&format!("run s.toml {options}")).run()
 }
 
-/// The solved value of each series.
+/// Runs the search and returns the solution for each series.
 fn solve(scenario: &str, options: &str) -> Vec<f64> {
     let results = run(scenario, &format!("{options} --format json"))
         .exits(0)
@@ -49,7 +50,7 @@ fn solve(scenario: &str, options: &str) -> Vec<f64> {
         .collect()
 }
 
-/// The lines between the word "Summary" and the table.
+/// Extracts the text between the "Summary" heading and the table as a single line.
 fn summary(output: &CommandOutput) -> String {
     let text = output.stdout();
     let lines = text.lines().skip(3).take_while(|line| !line.is_empty());
@@ -77,7 +78,7 @@ fn min_concurrency_is_exact() {
     );
 }
 
-/// Each server carries 70 reads/s.
+/// At the 70% utilization limit, each server handles 70 reads/s.
 #[test]
 #[ignore = "slow"]
 fn solves_each_sweep_point() {
@@ -91,7 +92,8 @@ fn solves_each_sweep_point() {
     }
 }
 
-/// The load keeps 12 slow or 6 fast servers busy. Divided by 70%, that is 17.1 and 8.6.
+/// The offered load is 12 slow servers or 6 fast ones. Staying under 70% utilization takes 17.1 or
+/// 8.6, rounded up.
 #[test]
 fn solves_each_variant() {
     let variants = "[variant.slow]\nservice = '20ms'\n[variant.fast]\n";
@@ -102,7 +104,7 @@ fn solves_each_variant() {
     assert_eq!(solutions, [18.0, 9.0]);
 }
 
-/// A write reaches FRA after the lag of 2 s and half a round trip: 2.05 s.
+/// A write takes 2.05 s to reach FRA: 2 s of replication lag plus half an RTT.
 #[test]
 fn min_wait_excludes_negative_cache_ttl() {
     let upload = r#"require = ["flow_failures < 1%"]
@@ -159,7 +161,8 @@ fn search_reports_when_all_or_no_values_pass() {
     );
 }
 
-/// By hand: 6 busy servers are 67% of 9, and a backup that lags by 3 s has each write after 3 s.
+/// An offered load of 6 puts 9 servers at 67% utilization. A backup with 3 s of lag requires a 3 s
+/// wait.
 #[test]
 #[ignore = "slow"]
 fn counts_and_durations_need_no_initial_guess() {
@@ -229,8 +232,8 @@ fn interrupted_search_resumes_with_same_results() {
     assert!(dir.results("whole") == dir.results("resumed"));
 }
 
-/// Each location has a region of its own, so only that placement has no read that leaves its
-/// location.
+/// AWS has a region in each client location. Choosing those three is the only way to keep every
+/// read local.
 #[test]
 #[ignore = "slow"]
 fn finds_best_placement_among_provider_regions() {
@@ -253,7 +256,7 @@ fn finds_best_placement_among_provider_regions() {
     }
 }
 
-/// Without `concurrency`, no traffic level has a utilization.
+/// The scenario doesn't set `concurrency`, so utilization is undefined at every traffic level.
 #[test]
 fn rejects_uncheckable_threshold_before_search() {
     let error = run(TTL, "--require utilization<80% --maximize traffic")

@@ -1,4 +1,4 @@
-//! Which reads are stale, and the causes and stories that edgelag gives.
+//! Tests that edgelag detects stale reads, attributes them to the right cause, and explains them.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ use edgelag_test_support::lab::{
 use crate::edgelag::TestDir;
 use crate::why::fixes::Fixes;
 
-/// The output of a command for a scenario, on one line.
+/// Runs `command` on the scenario in `text` and returns stdout collapsed to a single line.
 #[track_caller]
 fn run_command(text: &str, command: &str, options: &str) -> String {
     let dir = TestDir::empty().file("s.toml", text);
@@ -41,7 +41,8 @@ fn cause_count(counters: &NamespaceCounters, cause: Cause) -> u64 {
     counters.all.causes[cause as usize]
 }
 
-/// A strict quorum of three nodes, each of which writes once a second to one of ten keys.
+/// Builds a three-node strict quorum scenario with clock offset `error` on n1. Each node sends 1
+/// write/s across ten keys.
 fn clock_skew_scenario(error: &str) -> String {
     formatdoc! {"
         trials = 20
@@ -69,11 +70,14 @@ fn clock_skew_scenario(error: &str) -> String {
     "}
 }
 
-/// If the clock of n1 is 2 s ahead, a write of the two other nodes is discarded if n1 has written
-/// its key in the last 2 s: 2/3 (1 − e^−0.2) = 12.1%. If it is 3 s behind, a write of n1 is
-/// discarded if another node has done so in 3 s: 1/3 (1 − e^−0.6) = 15.0%. As many read-backs miss
-/// their write. The first seconds have fewer predecessors, and another write may come within the
-/// 10 ms: together less than 0.001. Of 36,000 writes, four standard errors are 8% of the share.
+/// With n1's clock 2 s ahead, last-writer-wins discards another node's write if n1 wrote the key in
+/// the previous 2 s: 2/3 (1 − e^−0.2) = 12.1% of writes. With the clock 3 s behind, it discards
+/// n1's write if another node wrote the key in the previous 3 s: 1/3 (1 − e^−0.6) = 15.0%.
+/// Read-backs miss at the same rate.
+///
+/// The 0.001 bias allowance covers early writes, which have fewer predecessors, and writes that
+/// land in the 10 ms before a read-back. The 8% relative tolerance is four standard errors at
+/// 36,000 writes.
 #[test]
 #[ignore = "slow"]
 fn clock_skew_write_loss_matches_closed_form() {
@@ -101,12 +105,14 @@ fn clock_skew_write_loss_matches_closed_form() {
 #[test]
 fn summary_leads_with_writes_lost_to_clock_skew() {
     let summary = run_command(&clock_skew_scenario("ahead = '2s'"), "run", "--trials 5");
-    // That's 12% of the 1,800 writes in a trial, and the losses go on until its end.
+    // Each trial loses 12% of its 1,800 writes. The count is a lower bound because losses continue
+    // until the trial ends.
     assert_contains(&summary, "Summary ≥220 acknowledged writes are lost");
     assert_contains(&summary, "clock skew");
 }
 
-/// With right clocks and round trips of 200 ms, many writes overlap, and one of them wins.
+/// With a 200 ms RTT and negligible clock skew, many writes overlap. Losing to a concurrent write
+/// isn't data loss.
 #[test]
 fn concurrent_writes_are_not_lost() {
     let text = clock_skew_scenario("ahead = '20ms'")
@@ -119,7 +125,8 @@ fn concurrent_writes_are_not_lost() {
     assert_eq!(stale_reads(counters), 0);
 }
 
-/// The writes of an exported history that began after one with a later time stamp had committed.
+/// Returns the writes that started after another write with a higher timestamp had already
+/// committed.
 fn superseded_writes(writes: &[&HistoryRow]) -> Vec<HistoryRow> {
     let mut superseded = Vec::new();
     for &write in writes {
@@ -133,8 +140,9 @@ fn superseded_writes(writes: &[&HistoryRow]) -> Vec<HistoryRow> {
     superseded
 }
 
-/// Counts in the exported history, by the definitions. A read is surely stale if a write began
-/// after the commit of its version, and had committed when the read began.
+/// Recomputes lost writes and stale reads from the exported history by brute force. A read is
+/// definitely stale if some write started after the returned version committed, and committed
+/// before the read started.
 #[test]
 #[ignore = "slow"]
 fn lost_writes_match_exported_history() {
@@ -153,7 +161,7 @@ fn lost_writes_match_exported_history() {
             ))
             .with("warmup = '0s', start = 'cold'");
 
-        // Every write in the history must be measured.
+        // Disable the cooldown so that the counters cover every write in the history.
         let mut case = sample.case().clone();
         case.namespaces[0].cooldown = edgelag_base::Duration::ZERO;
         let (result, history) = record_trial(&case, 0).expect("nothing waits");
@@ -200,7 +208,8 @@ fn lost_writes_match_exported_history() {
     );
 }
 
-/// All nodes have each write after 1 ms, so a hybrid clock has seen nearly every stamp.
+/// Writes reach every node within 1 ms, so a hybrid logical clock has almost always seen the latest
+/// timestamp.
 #[test]
 fn hybrid_clock_fixes_clock_skew() {
     let fixes = Fixes::with_options(
@@ -236,8 +245,9 @@ fn snapshot_read_scenario(age: &str, rtt: &str) -> String {
     "}
 }
 
-/// A key gets 0.05 writes a second, so 1 − e^−0.5 = 39.3% of the reads of 10 s ago are stale. None
-/// is stale because of its replica: even one that is further behind waits for that state.
+/// At 0.05 writes/s per key, a read from a 10 s old snapshot is stale with probability 1 − e^−0.5 =
+/// 39.3%. Replication lag is never the cause, because a lagging replica waits until it has caught
+/// up to the snapshot.
 #[test]
 fn snapshot_reads_are_distinct_cause() {
     let results = run(&snapshot_read_scenario("10s", "10ms"));
@@ -271,7 +281,7 @@ fn disabling_snapshot_reads_fixes_staleness() {
     assert!(fixes.ratio_to_baseline("no historical reads", "stale_rate") == 0.0);
 }
 
-/// Changes take up to 2 s, and an older one that arrives later replaces a newer one.
+/// An unordered change stream with up to 2 s of lag, where a late change overwrites a newer value.
 const OVERWRITING: &str = indoc! {"
     trials = 3
     warmup = '20s'
@@ -301,8 +311,8 @@ const OVERWRITING: &str = indoc! {"
     arrivals.poisson = '50/s'
 "};
 
-/// Every change has arrived 2 s after its commit. So a read that is overdue for longer has hit an
-/// overwritten value, and none does if versions are compared.
+/// Every change arrives within 2 s of its commit, so only an out-of-order overwrite can make a read
+/// staler than that. Comparing versions (`overwrites = false`) prevents such overwrites.
 #[test]
 fn out_of_order_overwrite_is_distinct_cause() {
     for (overwrites, expect_overwrites) in
@@ -325,8 +335,8 @@ fn out_of_order_overwrite_is_distinct_cause() {
     }
 }
 
-/// Changes arrive in the order of their commits, so none replaces a newer one. That holds although
-/// the wrong clock of `a` gives many of them an earlier time stamp than their predecessors.
+/// Clock skew at `a` puts many timestamps out of order. The changes still arrive in commit order,
+/// so none counts as overwriting a newer one.
 #[test]
 fn in_order_change_with_older_timestamp_is_not_overwrite() {
     let text = indoc! {"
@@ -383,7 +393,8 @@ fn version_check_fixes_out_of_order_overwrites() {
     fixes.assert_best("compare versions");
 }
 
-/// Backups lag by 2 s. The primary p fails at 30 s, and s takes its place at 40 s.
+/// Builds a scenario with 2 s of replication lag, where primary `p` fails at 30 s and backup `s` is
+/// promoted at 40 s.
 fn failover_scenario(replicas: &str) -> String {
     formatdoc! {"
         trials = 2
@@ -410,7 +421,7 @@ fn failover_scenario(replicas: &str) -> String {
     "}
 }
 
-/// The writes of the last 2 s before the outage are only at p, which drops them at the promotion.
+/// Writes from the 2 s before the outage never reach a backup, and `p` discards them on failover.
 #[test]
 #[ignore = "slow"]
 fn why_explains_write_lost_in_failover() {
@@ -426,8 +437,8 @@ fn why_explains_write_lost_in_failover() {
     }
 }
 
-/// A write that a backup has acknowledged survives the promotion of the only backup. With two
-/// backups and equal lags, both have it. But more writes fail, so the fix isn't called best.
+/// Waiting for one backup's ack is enough to survive failover, even with two backups, because their
+/// lags are equal. The fix also makes more writes fail, so it isn't ranked best.
 #[test]
 #[ignore = "slow"]
 fn waiting_for_backup_fixes_lost_writes() {
@@ -439,7 +450,7 @@ fn waiting_for_backup_fixes_lost_writes() {
     }
 }
 
-/// Users at a backup read their writes back after 100 ms.
+/// Builds a scenario where clients at the backup's location read back each write after 100 ms.
 fn read_back_scenario(policy: &str) -> String {
     formatdoc! {"
         duration = '60s'
@@ -460,7 +471,8 @@ fn read_back_scenario(policy: &str) -> String {
     "}
 }
 
-/// Each of them makes a read-back find its write. The time at the primary exceeds the lag of 0.8 s.
+/// Each fix restores read-your-writes. The "after a write" fix pins reads to the primary for longer
+/// than the 0.8 s lag.
 #[test]
 fn evaluates_all_read_your_writes_fixes() {
     let fixes = Fixes::with_options(&read_back_scenario("lag = '800ms'"), "--trials 4");
@@ -478,7 +490,7 @@ fn evaluates_all_read_your_writes_fixes() {
     }
 }
 
-/// The backup acknowledges a write on receipt, and applies it 0.8 s later.
+/// The backup acks each write as soon as it arrives but doesn't apply it for another 0.8 s.
 #[test]
 fn why_explains_replay_lag() {
     let policy = "mode = 'synchronous', fan_out = 'log', replay_lag = '800ms', \
@@ -493,8 +505,8 @@ fn why_explains_replay_lag() {
     assert!(fixes.value("wait until all replicas have applied", "stale_rate") == 0.0);
 }
 
-/// The primary p is cut off from 20 to 60 s, and replaced after 10 s. It loses all that it accepts
-/// in these 40 s, or in 1 s if it is fenced by then.
+/// Primary `p` is partitioned from 20 s to 60 s, and a backup takes over 10 s in. Every write that
+/// `p` accepts in those 40 s is lost. Fencing shrinks that window to 1 s.
 #[test]
 #[ignore = "slow"]
 fn fencing_fixes_split_brain() {
@@ -527,7 +539,8 @@ fn fencing_fixes_split_brain() {
     }));
 }
 
-/// The rows of a history. Writes end with the response to their client or with their commit.
+/// Exports `history` and parses it back into rows. `write_end` selects whether a write ends at its
+/// client response or at its commit.
 fn exported_rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<HistoryRow> {
     let mut bytes = Vec::new();
     write_history(

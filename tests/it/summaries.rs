@@ -1,4 +1,4 @@
-//! The summaries of scenarios that once led readers to a wrong conclusion.
+//! Regression tests for run summaries that misled readers.
 
 mod examples;
 mod properties;
@@ -12,13 +12,13 @@ use edgelag_test_support::scenario_text::SMALL;
 
 use crate::edgelag::{CommandOutput, TestDir};
 
-/// The summary that `run.json` stores in the results folder `out`.
+/// Loads the summary from `out/run.json`.
 pub(crate) fn stored_summary(dir: &TestDir) -> RunSummary {
     let mut manifest = dir.json("out/run.json");
     serde_json::from_value(manifest["summary"].take()).expect("a run has a summary")
 }
 
-/// The terminal and the page show the summary of `run.json`.
+/// Asserts that the terminal output and the HTML report both match the summary in `run.json`.
 #[track_caller]
 pub(crate) fn assert_summaries_match(dir: &TestDir, output: &CommandOutput) {
     let summary = stored_summary(dir);
@@ -40,7 +40,7 @@ pub(crate) fn assert_summaries_match(dir: &TestDir, output: &CommandOutput) {
     }
 }
 
-/// Runs a scenario, and returns its summary.
+/// Runs `scenario`, checks its exit code, and returns its summary.
 #[track_caller]
 pub(crate) fn run_summary(scenario: &str, options: &str, exit_code: i32) -> RunSummary {
     let dir = TestDir::empty().file("s.toml", scenario);
@@ -53,7 +53,7 @@ pub(crate) fn run_summary(scenario: &str, options: &str, exit_code: i32) -> RunS
     stored_summary(&dir)
 }
 
-/// The number that follows `before` in a sentence.
+/// Parses the number right after the first occurrence of `prefix` in `sentence`.
 #[track_caller]
 pub(crate) fn number_after(sentence: &str, prefix: &str) -> f64 {
     let Some((_, rest)) = sentence.split_once(prefix) else {
@@ -63,7 +63,7 @@ pub(crate) fn number_after(sentence: &str, prefix: &str) -> f64 {
     digits.and_then(|line| line.parse().ok()).expect(sentence)
 }
 
-/// The text of a cell, by the name of its row and the start of its heading.
+/// Returns the cell text for `row` in the first column whose heading starts with `heading`.
 #[track_caller]
 pub(crate) fn cell<'s>(summary: &'s RunSummary, row: &str, heading: &str) -> &'s str {
     let text = summary.tables.iter().find_map(|table| {
@@ -76,7 +76,7 @@ pub(crate) fn cell<'s>(summary: &'s RunSummary, row: &str, heading: &str) -> &'s
     text.unwrap_or_else(|| panic!("no `{row}` under `{heading}`:\n{}", summary.to_text(&[])))
 }
 
-/// The first line of the setup that has this label.
+/// Returns the first setup line labeled `label`, or an empty string if there is none.
 #[track_caller]
 pub(crate) fn setup<'s>(summary: &'s RunSummary, label: &str) -> &'s str {
     let mut facts = summary.setup.iter();
@@ -85,8 +85,8 @@ pub(crate) fn setup<'s>(summary: &'s RunSummary, label: &str) -> &'s str {
         .map_or("", |line| &line.text)
 }
 
-/// By hand: a change waits for three timers of 30 s, so at most 90 s. It waits 45 s on average, and
-/// each key changes every 600 s, so about 7% of the reads are stale.
+/// A change passes through three 30 s timers, which takes 45 s on average and 90 s at most. Each
+/// key changes every 600 s, so about 7% of reads are stale.
 #[test]
 fn summary_focuses_on_namespace_with_reads() {
     let summary = run_summary(include_str!("summaries/registry.toml"), "--trials 5", 0);
@@ -97,7 +97,7 @@ fn summary_focuses_on_namespace_with_reads() {
     assert!((45.0..=90.1).contains(&max_staleness), "{first}");
 }
 
-/// The maximum of Workers KV is about its TTL of 60 s. CockroachDB is never stale.
+/// Workers KV's max staleness is roughly its 60 s TTL, while CockroachDB never serves a stale read.
 #[test]
 #[ignore = "slow"]
 fn nonzero_max_staleness_does_not_tie_with_best() {
@@ -118,8 +118,8 @@ fn nonzero_max_staleness_does_not_tie_with_best() {
     );
 }
 
-/// Workers KV needs about 60 s, which is nearly the whole run, so few of its writes can be followed
-/// to their end. DynamoDB lags by about a second.
+/// Workers KV writes take about 60 s to propagate. That's almost the whole run, so most are
+/// right-censored. DynamoDB lags by only about 1 s.
 #[test]
 #[ignore = "slow"]
 fn slowest_system_fails_threshold_in_short_run() {
@@ -149,7 +149,7 @@ fn unexercised_guarantee_does_not_pass() {
     assert!(error.contains("can't check"), "{error}");
 }
 
-/// The greatest p99 of reads in the first table, in milliseconds.
+/// Returns the highest p99 read latency in the first table, in milliseconds.
 fn max_read_p99(summary: &RunSummary) -> f64 {
     let table = &summary.tables[0];
     let p99 = table
@@ -166,7 +166,8 @@ fn max_read_p99(summary: &RunSummary) -> f64 {
     slowest
 }
 
-/// Reads from Tokyo cross an ocean only with Cassandra. In the same regions they do with neither.
+/// Only Cassandra's placement sends Tokyo reads overseas. Once `--regions` gives both systems the
+/// same placement, neither does.
 #[test]
 #[ignore = "slow"]
 fn setup_flags_differing_replica_locations() {
@@ -179,7 +180,7 @@ fn setup_flags_differing_replica_locations() {
     assert!(max_read_p99(&summary) < 30.0, "{summary:#?}");
 }
 
-/// Workers KV accepts no TTL below 30 s, and with that TTL values stay old for about 30 s.
+/// Workers KV has a minimum TTL of 30 s, which leaves values stale for about that long.
 #[test]
 #[ignore = "slow"]
 fn forbidden_setting_never_passes() {
@@ -192,13 +193,13 @@ fn forbidden_setting_never_passes() {
         "{lines:#?}"
     );
 
-    // Nothing but the limit of the system rules it out.
+    // The 4 s TTL would pass if Workers KV allowed it.
     assert!(number_after(cell(&summary, "TTL 4 s", "Max staleness"), "") < 20.0);
     assert!(summary.tables[0].to_text().contains("not allowed"));
 }
 
-/// Light in fibre needs 170 ms for the 17,000 km from Sydney to Paris and back, and as long between
-/// London and Melbourne.
+/// Sydney–Paris and London–Melbourne are both about 17,000 km, or a 170 ms round trip at the speed
+/// of light in fiber.
 #[test]
 fn closest_placement_reports_worst_city() {
     let lines = run_summary(include_str!("summaries/worst-city.toml"), "", 1).lines;
@@ -210,8 +211,8 @@ fn closest_placement_reports_worst_city() {
     );
 }
 
-/// By hand: the standby misses the writes of 60 s in a run of 200 s, which are 30%. Three
-/// standard deviations of 6,000 writes are 1.8 points.
+/// The standby misses 60 s of a 200 s run, or 30% of the writes. With 6,000 writes, three standard
+/// deviations come to 1.8 percentage points.
 #[test]
 fn lost_writes_come_first() {
     let lines = run_summary(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
@@ -222,8 +223,8 @@ fn lost_writes_come_first() {
     );
 }
 
-/// Stale reads grow with the TTL. The search sees that in a few paired trials, and leaves the
-/// longer TTLs with wide intervals.
+/// The stale rate rises with the TTL, so the search eliminates the longer TTLs after a few paired
+/// trials. Their confidence intervals stay wide, but that isn't a tie.
 #[test]
 #[ignore = "slow"]
 fn eliminated_case_does_not_tie_with_winner() {
@@ -232,7 +233,7 @@ fn eliminated_case_does_not_tie_with_winner() {
     assert!(first.contains(": TTL 5 s ("), "{first}");
 }
 
-/// Two trials of a few seconds show the stale reads of neither TTL precisely.
+/// Two 10 s trials are too noisy to separate the two stale rates.
 #[test]
 fn indistinguishable_cases_tie() {
     let options = "--vary ttl=1s,2s --minimize stale_rate --trials 2 --duration 10s";
@@ -242,7 +243,8 @@ fn indistinguishable_cases_tie() {
     assert!(first.contains(": TTL 1 s or TTL 2 s ("), "{first}");
 }
 
-/// Old values last for about the TTL. The order of the values on the command line does not matter.
+/// Max staleness is roughly the TTL, so only 20 s fails. The `--vary` values are deliberately
+/// unsorted.
 #[test]
 fn many_passing_values_are_shown_as_range() {
     let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require staleness.max<10s";
@@ -250,7 +252,8 @@ fn many_passing_values_are_shown_as_range() {
     assert_eq!(lines[0], "FAIL: 6 of 7 cases pass: TTL 1 s to 6 s");
 }
 
-/// 200,000 reads a second of 1 ms keep 200 servers busy: 95% of 210, and 83% of 240.
+/// The offered load is 200,000 reads/s × 1 ms = 200 servers, so utilization is 95% with 210 servers
+/// and 83% with 240.
 #[test]
 #[ignore = "slow"]
 fn lists_passing_concurrency_values() {
@@ -289,7 +292,7 @@ fn diurnal_rate_is_not_shown_as_constant() {
     assert!(!traffic_line(SMALL).contains("day"));
 }
 
-/// Nothing limits how long a value stays in these caches.
+/// Cache entries never expire, so the run yields only a lower bound on max staleness.
 #[test]
 #[ignore = "slow"]
 fn censored_objective_is_reported_as_unknown() {
@@ -301,7 +304,8 @@ fn censored_objective_is_reported_as_unknown() {
     );
 }
 
-/// Workers KV has stale reads and etcd has none, but Workers KV allows no TTL below 30 s.
+/// Workers KV is excluded because its TTL is below the 30 s minimum. It serves stale reads and etcd
+/// doesn't, so "No clear difference" would be wrong.
 #[test]
 #[ignore = "slow"]
 fn forbidden_case_does_not_tie_with_others() {
@@ -324,7 +328,8 @@ fn forbidden_case_does_not_tie_with_others() {
     );
 }
 
-/// A user who waits for a timeout fails once, while an open loop would have asked many times.
+/// Coordinated omission hides the fault from the error rate: a closed-loop client fails once per
+/// timeout, while an open-loop client would keep sending requests.
 #[test]
 fn closed_loop_throughput_reveals_fault() {
     let closed = SMALL.replace(
@@ -367,7 +372,8 @@ fn commands_without_summary_print_warnings_instead() {
     assert_eq!(warnings("why s.toml"), warnings("check s.toml"));
 }
 
-/// By hand: 50 processes fetch 50 / 110.5 times a second, and one cache behind them 1 / 62 times.
+/// The 50 processes send 50 / 110.5 origin requests/s on their own. A shared cache cuts that to 1 /
+/// 62, about 28 times fewer.
 #[test]
 fn reports_origin_offload_from_shared_cache() {
     let lines = run_summary(
@@ -383,8 +389,7 @@ fn reports_origin_offload_from_shared_cache() {
     assert!((25.0..=31.0).contains(&factor), "{lines:#?}");
 }
 
-/// By hand: a value that is written every 10 minutes and expires after 5 is absent half of the
-/// time.
+/// The value is written every 10 minutes and expires after 5, so half of all reads find nothing.
 #[test]
 fn reports_not_found_reads_by_default() {
     let scenario = include_str!("summaries/examples/periodic-job.toml");
@@ -393,7 +398,8 @@ fn reports_not_found_reads_by_default() {
     assert!((48.0..=52.0).contains(&percent), "{lines:#?}");
 }
 
-/// By hand: the second of two replicas is 0.5 ms away, and 35 ms while the near one is down.
+/// A read needs two replicas. The second is normally 0.5 ms away, but its fallback during the fault
+/// is 35 ms away.
 #[test]
 fn reports_latency_during_fault() {
     let scenario = include_str!("summaries/examples/three-copies.toml");
@@ -410,7 +416,7 @@ fn reports_latency_during_fault() {
     );
 }
 
-/// By hand: the two of three replicas in Europe are a quorum, and the one in Tokyo is none.
+/// The two European replicas still form a majority, while the Tokyo replica can't reach a quorum.
 #[test]
 fn reports_each_partition_side() {
     let scenario = indoc! {"
@@ -432,7 +438,8 @@ fn reports_each_partition_side() {
     run_summary(scenario, "--require read.error_rate{location=NRT}<2%", 1);
 }
 
-/// By hand: a quorum takes no writes in Tokyo, and a primary in Tokyo takes none in Frankfurt.
+/// During the partition, quorum writes fail in Tokyo. With a primary in Tokyo, writes fail in
+/// Frankfurt instead.
 #[test]
 fn compares_policies_by_worse_partition_side() {
     let scenario = indoc! {"
@@ -451,7 +458,8 @@ fn compares_policies_by_worse_partition_side() {
     );
 }
 
-/// The cache makes most reads of the run stale. While it is down, only the lagging backup can.
+/// The cache causes most stale reads over the whole run, but replication lag dominates during the
+/// partition.
 #[test]
 fn stale_read_cause_matches_phase() {
     let scenario = indoc! {"
@@ -483,8 +491,9 @@ fn stale_read_cause_matches_phase() {
     assert_eq!(cause("{during=slow}"), "replication lag");
 }
 
-/// By hand: after the restart, each of 1,000 keys is fetched once, at 0.1 reads/s of each. So the
-/// extra requests fall below the usual 1.7/s only after 10 s × ln(100 / 1.7) = 41 s.
+/// After the restart, the cache refetches 1,000 keys that each get 0.1 reads/s. The extra origin
+/// load decays exponentially and takes 10 s × ln(100 / 1.7) = 41 s to drop below the 1.7/s
+/// baseline.
 #[test]
 fn recovery_includes_cache_refill() {
     let scenario = indoc! {"
@@ -508,7 +517,7 @@ fn setup_points_to_preset_assumptions() {
     assert!(setup(&summary, "Assumed").contains("`edgelag list presets workers-kv`"));
 }
 
-/// Each metric that `show` names has a row and a label, whatever else is declared about it.
+/// A metric listed in `show` always gets a labeled row, regardless of how the metric is declared.
 #[test]
 fn any_metric_can_be_shown() {
     let summary = run_summary(FEW_KEYS, "--show behind,read.p90 --trials 2", 0);
@@ -519,7 +528,8 @@ fn any_metric_can_be_shown() {
     assert!(cell(&summary, "Read latency p90", "value").ends_with(" ms"));
 }
 
-/// By hand: 8,680 requests a second of 0.4 ms keep four servers 87% busy, however they are bunched.
+/// At 8,680 requests/s and 0.4 ms per request, four servers run at 87% utilization no matter how
+/// bursty the arrivals are.
 #[test]
 #[ignore = "slow"]
 fn lag_bursts_are_reported_as_assumption_not_peak() {
@@ -546,7 +556,8 @@ fn lag_bursts_are_reported_as_assumption_not_peak() {
     }
 }
 
-/// By hand: jobs miss their row at the lagging backup, except while it is down.
+/// Jobs read from the lagging backup and miss their own writes. They succeed only while that backup
+/// is down.
 #[test]
 fn reports_alert_masked_by_fault() {
     let scenario = indoc! {"
@@ -591,7 +602,8 @@ fn unknown_objective_is_junit_error() {
     assert!(text.contains(r#"errors="1""#), "{text}");
 }
 
-/// Nobody uses the replica that is down. The slowest of a few reads is no p99.
+/// The fault hits an unused replica, so latency doesn't change. It also spans too few reads to
+/// estimate a p99.
 #[test]
 fn small_sample_percentile_shows_no_difference() {
     let scenario = indoc! {"
@@ -607,8 +619,8 @@ fn small_sample_percentile_shows_no_difference() {
     }
 }
 
-/// By hand: 24 writes a day are each hidden for half a TTL, so 0.03% of reads are stale. Purges
-/// that take no time leave none.
+/// The cache hides each of the 24 daily writes for half a TTL on average, so 0.03% of reads are
+/// stale. Instant purges bring that to zero.
 #[test]
 #[ignore = "slow"]
 fn zero_stale_rate_beats_small_consistent_rate() {

@@ -1,5 +1,5 @@
-//! Sweeps store their trials. After interruptions, damage, sharding and merging they give the same
-//! bytes.
+//! Tests for sweep checkpointing. Results must be byte-identical after interruption, corruption, or
+//! sharding and merging.
 
 mod content;
 mod damage;
@@ -13,7 +13,7 @@ use edgelag_test_support::fixtures::workloads::FOUR_POINT_SWEEP;
 
 use crate::edgelag::{CommandOutput, Edgelag, TestDir, wait_until};
 
-/// Names and bytes of a sweep's results.
+/// Runs a sweep without interruption and returns each result file's name and contents.
 #[track_caller]
 pub(crate) fn baseline_results(text: &str) -> Vec<(String, Vec<u8>)> {
     let dir = TestDir::empty().file("s.toml", text);
@@ -27,8 +27,8 @@ fn journal_size(dir: &TestDir) -> u64 {
     journal.map_or(0, |file| file.len())
 }
 
-/// Ends a command by SIGKILL six times, each time after it has saved up to this number of further
-/// bytes. Then it finishes.
+/// Starts and SIGKILLs `command` six times, then runs it to completion. Before each kill, the
+/// journal grows by a random amount of up to about `max_bytes`.
 #[track_caller]
 pub(crate) fn finish_after_kills(dir: &TestDir, command: impl Fn() -> Edgelag, max_bytes: u64) {
     let mut rng = RngStream::for_trial(20, 0).rng();
@@ -47,7 +47,7 @@ pub(crate) fn finish_after_kills(dir: &TestDir, command: impl Fn() -> Edgelag, m
     command().run().exits(0);
 }
 
-/// 48 trials of about 3 kB.
+/// The journal ends up with 48 trials of about 3 kB each.
 #[test]
 fn interrupted_sweep_gives_same_results() {
     let text = FOUR_POINT_SWEEP

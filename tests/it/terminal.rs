@@ -1,5 +1,5 @@
-//! The output for people and for CI services: the summary first, one table that fits a terminal,
-//! JUnit, Markdown, JSON.
+//! Tests for terminal and CI output (JUnit, Markdown, and JSON). Terminal output must lead with the
+//! summary, followed by one table that fits the screen.
 
 mod formats;
 mod visibility;
@@ -13,7 +13,7 @@ use edgelag_test_support::snapshot::{assert_text, stored};
 
 use crate::edgelag::TestDir;
 
-/// The number of columns of a line, without codes for colors.
+/// Returns the display width of `line` in columns, ignoring ANSI color codes.
 fn width(line: &str) -> usize {
     let parts = line.split('\u{1b}').enumerate();
     let visible = parts.map(|(index, part)| {
@@ -36,7 +36,7 @@ fn assert_fits_terminal(text: &str) {
     );
 }
 
-/// A single run: how stale, why, how slow; then the metrics, one in each line.
+/// A single run reports staleness, its cause, and latency first, followed by one metric per line.
 #[test]
 fn summary_comes_first() {
     let dir = TestDir::with_small();
@@ -48,7 +48,7 @@ fn summary_comes_first() {
     assert_text(verbose, stored("terminal/run_verbose"));
 }
 
-/// Seventeen systems with long names: the command once printed 353 lines.
+/// Regression test: comparing 17 systems with long names used to print 353 lines.
 #[test]
 #[ignore = "slow"]
 fn large_comparison_fits_screen() {
@@ -65,7 +65,7 @@ fn large_comparison_fits_screen() {
     assert_fits_terminal(&text);
     assert!(text.lines().count() <= 35, "{text}");
 
-    // The shortest TTL has the fewest stale reads.
+    // Variant 0 sorts first because the shortest TTL gives the lowest stale rate.
     let first = text.lines().find(|line| line.starts_with("  system-with"));
     assert!(
         first.unwrap().starts_with("  system-with-a-long-name-0 "),
@@ -74,8 +74,8 @@ fn large_comparison_fits_screen() {
     assert_text(text, stored("terminal/many_variants"));
 }
 
-/// A primary that is down for half of the time has few stale reads, because it accepts few writes.
-/// So its failures have to be said first.
+/// A primary that's down half the time accepts few writes, which makes its stale rate look good.
+/// The summary must lead with the outage.
 #[test]
 fn failures_come_before_stale_reads() {
     let fault = indoc! {"
@@ -100,7 +100,8 @@ fn failures_come_before_stale_reads() {
     assert_text(text, stored("terminal/two_variants"));
 }
 
-/// Runs a scenario. Returns the rest of each row of its summary that begins with `start`.
+/// Runs a scenario and returns the `summary.csv` rows that start with `prefix`, with the prefix
+/// stripped.
 fn summary_rows(dir: &TestDir, args: &str, prefix: &str) -> Vec<String> {
     dir.edgelag(&format!("run {args} -o out -q")).run().exits(0);
     let summary = dir.text("out/summary.csv");
@@ -110,7 +111,7 @@ fn summary_rows(dir: &TestDir, args: &str, prefix: &str) -> Vec<String> {
         .collect()
 }
 
-/// The value `"off"` removes an optional table, also one that `--set` or a sweep replaces.
+/// `"off"` also removes an optional table when the value comes from `--set` or a sweep.
 #[test]
 fn off_removes_table() {
     let purged = SMALL.replace(r#"{ ttl = "2s" }"#, r#"{ ttl = "2s", purge = {} }"#);
@@ -134,7 +135,7 @@ fn off_removes_table() {
         baseline
     );
 
-    // A sweep adds a column with the value of its key.
+    // The sweep appends a column for the swept value.
     let with_column: Vec<String> = baseline.iter().map(|row| format!("{row},off")).collect();
     assert_eq!(
         summary_rows(&dir, "sweep.toml", "sweep,purge=off,"),

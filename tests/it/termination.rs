@@ -1,10 +1,11 @@
-//! Scenarios that could keep a command busy for too long.
+//! Tests that pathological scenarios finish or fail quickly instead of hanging the command.
 
 use indoc::formatdoc;
 
 use crate::edgelag::TestDir;
 
-/// Ten writes, whose hints are retried each nanosecond.
+/// A scenario with about ten writes, where hinted handoff retries a partitioned replica every
+/// nanosecond.
 const ENDLESS_RETRIES: &str = r#"duration = "10s"
 locations.edges = ["FRA"]
 network.rtt.constant = "10ms"
@@ -24,7 +25,8 @@ start = "0s"
 for = "10s"
 "#;
 
-/// The default limit is 10,000,000, plus 10,000 for each of ten operations.
+/// The default timer limit is 10,000,000 plus 10,000 per operation, or 10,100,000 for ten
+/// operations.
 #[test]
 #[ignore = "slow"]
 fn timer_limit_error_names_retry_setting() {
@@ -41,8 +43,8 @@ fn timer_limit_error_names_retry_setting() {
     }
 }
 
-/// By hand: the last minute has 3e9 operations, which are 833,400 a second over the hour.
-/// A peak that is ten times as long exceeds the limit of 2e10 operations.
+/// The one-minute peak generates 50 × 1e6 × 60 = 3e9 operations, which raises the average over the
+/// hour to about 833,400/s. A ten-minute peak exceeds the limit of 2e10 operations.
 #[test]
 fn run_size_includes_late_peak() {
     let text = r#"trials = 4
@@ -75,8 +77,8 @@ factor = 1e6
     );
 }
 
-/// The means of random times are estimated once. When each use estimated them again, the check took
-/// four minutes.
+/// Regression test: `check` took four minutes when it re-estimated each delay distribution's mean
+/// on every use instead of caching it.
 #[test]
 #[ignore = "slow"]
 fn check_scales_to_thousands_of_client_groups() {
@@ -117,7 +119,8 @@ fn check_scales_to_thousands_of_client_groups() {
         .exits(0);
 }
 
-/// Only the first unknown names are compared with all known ones. Otherwise this took 18 s.
+/// Regression test: fuzzy-matching every unknown name against all known names took 18 s, so only
+/// the first few get suggestions.
 #[test]
 #[ignore = "slow"]
 fn many_unknown_locations_are_reported_quickly() {
@@ -152,13 +155,13 @@ fn many_unknown_locations_are_reported_quickly() {
         .cpu_limit(25)
         .run();
 
-    // Of 40 × 1900 errors, 20 are shown.
+    // The output is truncated to 20 of the 40 × 1,900 errors.
     let errors = check.exits(2).stderr();
     assert!(errors.ends_with("and 75980 more errors\n"), "{errors}");
 }
 
-/// 66,000 faults in a trial. Each is compared only with faults at similar times; comparing all
-/// pairs took 16 s.
+/// Regression test: comparing this trial's 66,000 faults pairwise took 16 s. Each fault should be
+/// compared only with its neighbors in time.
 #[test]
 #[ignore = "slow"]
 fn run_time_is_linear_in_fault_count() {

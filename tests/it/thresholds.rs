@@ -1,4 +1,5 @@
-//! Thresholds in the program: exact error messages here; runs and their files in the submodules.
+//! End-to-end tests for thresholds. This file pins the exact error messages, and the submodules
+//! cover runs and their output files.
 
 mod files;
 mod runs;
@@ -13,7 +14,8 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 use crate::edgelag::{TableRow, TestDir};
 
-/// The error message of `check` for a threshold in single quotes.
+/// Runs `edgelag check` on an invalid threshold and returns the error message. `threshold` is
+/// embedded in a single-quoted TOML string.
 #[track_caller]
 fn threshold_error(threshold: &str) -> String {
     let dir = TestDir::empty().file("s.toml", format!("require = ['{threshold}']\n{SMALL}"));
@@ -43,7 +45,8 @@ error: unknown metric `stale_rat`
     );
 }
 
-/// Tables name metrics in words.
+/// Users may copy a display label from an output table, so the error suggests the matching metric
+/// name.
 #[test]
 fn suggests_metric_for_display_label() {
     let mut messages = Transcript::default();
@@ -60,7 +63,7 @@ fn suggests_metric_for_display_label() {
         assert!(stderr.contains(&format!("use `{metric}`")), "{stderr}");
         messages.add(name, stderr);
 
-        // The suggested name needs no further translation.
+        // The suggestion must itself be a known metric.
         let stderr = threshold_error(&format!("{metric} < x"));
         assert!(!stderr.contains("unknown metric"), "{stderr}");
     }
@@ -68,7 +71,7 @@ fn suggests_metric_for_display_label() {
     messages.assert_eq(stored("thresholds/names_from_tables_are_translated"));
 }
 
-/// The marker covers the name with its quotes, or a string with escapes.
+/// The error underlines the name and its quotes, or the whole TOML string if that contains escapes.
 #[test]
 fn mistyped_location() {
     assert_error(
@@ -231,7 +234,7 @@ error: `stale_rate` is never below this value, so the threshold always passes
     );
 }
 
-/// A time or a share below 0 is impossible, so these thresholds fail whatever happens.
+/// Durations and rates are never negative, so these thresholds could never pass.
 #[test]
 fn rejects_impossible_thresholds() {
     let mut messages = Transcript::default();
@@ -241,7 +244,7 @@ fn rejects_impossible_thresholds() {
     messages.assert_eq(stored("thresholds/impossible_thresholds_are_refused"));
 }
 
-/// All errors at once, including a duplicate threshold.
+/// `check` reports every error in one pass, including the duplicate threshold.
 #[test]
 fn reports_all_threshold_errors() {
     let text = format!(
@@ -256,8 +259,7 @@ fn reports_all_threshold_errors() {
     assert_text(stderr, stored("thresholds/errors_of_all_thresholds"));
 }
 
-/// Thresholds on quantities that the scenario does not have are reported before the run, with the
-/// reason.
+/// If the scenario can't produce a threshold's metric, `check` explains why before anything runs.
 #[test]
 fn warns_about_thresholds_on_unavailable_metrics() {
     let mut messages = Transcript::default();
@@ -283,7 +285,8 @@ fn warns_about_thresholds_on_unavailable_metrics() {
     ));
 }
 
-/// Whether the table of metrics has the metric, unit, statistic and operation of a row.
+/// Returns whether `METRICS` declares the row's combination of metric, unit, statistic, and
+/// operation.
 fn is_declared_metric(row: &TableRow) -> bool {
     let Some(metric) = METRICS.iter().find(|metric| metric.name == row["metric"]) else {
         return false;
@@ -299,7 +302,7 @@ fn is_declared_metric(row: &TableRow) -> bool {
         && metric.ops.iter().any(|op| op.name() == row["op"])
 }
 
-/// A threshold can name every row of every published summary, with its unit.
+/// Every row in the published summaries must be usable in a threshold, with the same unit.
 #[test]
 #[ignore = "slow"]
 fn thresholds_cover_every_summary_row() {

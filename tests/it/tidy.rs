@@ -1,4 +1,4 @@
-//! Rules for the source tree that no lint can check.
+//! Enforces source tree conventions that lints can't express.
 
 mod colors;
 mod cycles;
@@ -7,7 +7,8 @@ use std::fs;
 
 use edgelag_test_support::repository::{has_extension, root};
 
-/// All files below a folder with these extensions, sorted, as relative paths with their texts.
+/// Recursively reads the files under `dir` that have one of `extensions`. Returns sorted (path,
+/// contents) pairs, with paths relative to the repository root.
 pub(crate) fn files(dir: &str, extensions: &[&str]) -> Vec<(String, String)> {
     let mut sources = Vec::new();
     let mut dirs = vec![root().join(dir)];
@@ -38,14 +39,14 @@ pub(crate) fn files(dir: &str, extensions: &[&str]) -> Vec<(String, String)> {
     sources
 }
 
-/// The Rust files below a folder, without integration tests.
+/// Reads the Rust files under `dir`, excluding integration tests.
 fn production_files(dir: &str) -> Vec<(String, String)> {
     let mut sources = files(dir, &["rs"]);
     sources.retain(|(name, _)| !name.contains("/tests/it/"));
     sources
 }
 
-/// Guards against tests that pass because they find no files.
+/// Keeps the other tests from passing vacuously on an empty file list.
 #[test]
 fn source_files_are_found() {
     for (dir, extension) in [
@@ -58,20 +59,20 @@ fn source_files_are_found() {
     }
 }
 
-/// Fails if there are violations, and lists them.
+/// Panics with the list of violations, if there are any.
 #[track_caller]
 fn assert_no_violations(violations: impl IntoIterator<Item = String>) {
     let violations: Vec<String> = violations.into_iter().collect();
     assert!(violations.is_empty(), "\n{}", violations.join("\n"));
 }
 
-/// The part of a source file before its unit tests.
+/// Truncates a source file at its unit test module.
 fn without_tests(text: &str) -> &str {
     text.find("#[cfg(test)]\nmod tests {")
         .map_or(text, |offset| &text[..offset])
 }
 
-/// Lines without comments, numbered from 1.
+/// Yields each non-comment line with its 1-based line number.
 fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     text.lines()
         .enumerate()
@@ -79,8 +80,8 @@ fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
         .filter(|(_, line)| !line.trim().starts_with("//"))
 }
 
-/// The modules after `prefix` in a line, such as `base` in `crate::base::Time`. Does not find those
-/// in `use crate::{a, b}`.
+/// Returns the module name after each occurrence of `prefix`, such as `base` in
+/// `crate::base::Time`. Grouped imports like `use crate::{a, b}` aren't detected.
 fn modules_after<'t>(line: &'t str, prefix: &str) -> Vec<&'t str> {
     let end = |rest: &str| {
         rest.find(|c: char| !c.is_alphanumeric() && c != '_')
@@ -93,8 +94,8 @@ fn modules_after<'t>(line: &'t str, prefix: &str) -> Vec<&'t str> {
         .collect()
 }
 
-/// Parts of the model do not depend on each other. `case` combines them, clients and quorums share
-/// `hedge_delay`, and cache tiers have the service times of a `station`.
+/// Model modules must not import each other, with three exceptions: `case` ties them all together,
+/// clients and quorums share `hedge_delay`, and cache tiers use service times from `station`.
 #[test]
 fn model_modules_are_independent() {
     let mut violations = Vec::new();
@@ -144,8 +145,8 @@ fn serve_store_is_independent_of_http() {
     assert_no_violations(violations);
 }
 
-/// Observers get a shared reference to the world and must not change it, so interior mutability is
-/// forbidden.
+/// Observers must not modify the world. Handing them a shared reference enforces that only if
+/// nothing uses interior mutability.
 #[test]
 fn simulation_has_no_interior_mutability() {
     const PATTERNS: [&str; 3] = ["std::cell", "Mutex", "RwLock"];
@@ -163,9 +164,9 @@ fn simulation_has_no_interior_mutability() {
     assert_no_violations(violations);
 }
 
-/// All simulated shares must take their number of independent chances from one module. Otherwise
-/// one event that affects many operations could count as many independent ones, and bounds would be
-/// too narrow. Shares of real measurements are not simulated.
+/// Every simulated proportion must get its effective sample size from the same module. Otherwise,
+/// operations correlated by a single event could count as independent samples and make confidence
+/// intervals too narrow. Real measurements are exempt.
 #[test]
 fn effective_sample_size_is_computed_in_one_module() {
     let mut callers = Vec::new();
@@ -180,7 +181,7 @@ fn effective_sample_size_is_computed_in_one_module() {
     assert_eq!(callers, ["src/experiment/trials/effective_sample.rs"]);
 }
 
-/// The names that a file takes from the module `stats`, by `stats::name` or by `stats::{a, b}`.
+/// Yields the `stats` items that `text` references, as either `stats::name` or `stats::{a, b}`.
 fn stats_imports(text: &str) -> impl Iterator<Item = &str> {
     let is_delimiter = |c: char| !c.is_alphanumeric() && c != '_';
     text.split("stats::").skip(1).flat_map(move |rest| {
@@ -204,7 +205,7 @@ fn every_file_has_module_comment() {
     assert_no_violations(violations);
 }
 
-/// The folders at the top of the repository, but for hidden ones and that of the build.
+/// Lists the repository's top-level directories, excluding `target` and hidden ones.
 fn top_level_dirs() -> Vec<String> {
     let mut dirs = Vec::new();
     for entry in fs::read_dir(root()).unwrap() {
@@ -217,14 +218,14 @@ fn top_level_dirs() -> Vec<String> {
     dirs
 }
 
-/// Whether a path in the text begins with this folder, and does not only pass through it.
+/// Returns whether `text` contains an absolute path whose first component is `dir`.
 fn has_absolute_path_in(text: &str, dir: &str) -> bool {
     let is_path_char = |c: char| c.is_alphanumeric() || ".-_}".contains(c);
     text.match_indices(&format!("/{dir}/"))
         .any(|(offset, _)| !text[..offset].ends_with(is_path_char))
 }
 
-/// Files must not contain absolute paths of one machine.
+/// Catches machine-specific paths that leak into the repository.
 #[test]
 fn no_file_contains_absolute_paths() {
     let extensions = [
@@ -245,7 +246,7 @@ fn no_file_contains_absolute_paths() {
     assert_no_violations(violations);
 }
 
-/// Each dependency or group of dependencies has a comment with the reason for it.
+/// Each dependency or dependency group in the root `Cargo.toml` needs a comment that justifies it.
 #[test]
 fn every_dependency_is_justified() {
     let manifest = fs::read_to_string(root().join("Cargo.toml")).unwrap();
@@ -260,7 +261,7 @@ fn every_dependency_is_justified() {
                 has_reason = false;
             }
             comment if comment.starts_with("# ") => has_reason = true,
-            // Its reason is in `[workspace.dependencies]`.
+            // Inherited dependencies are justified in `[workspace.dependencies]`.
             entry if entry.contains("workspace = true") => {}
             entry if section.contains("dependencies") && !has_reason => {
                 violations.push(entry.to_owned());
@@ -272,11 +273,12 @@ fn every_dependency_is_justified() {
     assert_no_violations(violations);
 }
 
-/// Each scenario states its question, the expected result, and the source of its numbers.
+/// A scenario's header must state the question it answers, the expected result, and where its
+/// numbers come from.
 #[test]
 fn every_scenario_has_header() {
     let mut scenarios = files("scenarios", &["toml"]);
-    // The texts of lessons are not scenarios.
+    // `lesson.toml` files hold lesson text, not scenarios.
     scenarios.retain(|(name, _)| !name.ends_with("/lesson.toml"));
 
     let mut violations = Vec::new();

@@ -1,4 +1,4 @@
-//! `trials.csv`: the values of single trials.
+//! Tests the per-trial metrics in `trials.csv`.
 
 use indoc::formatdoc;
 
@@ -6,7 +6,7 @@ use edgelag_test_support::scenario_text::SMALL;
 
 use crate::edgelag::TestDir;
 
-/// A row about the stale reads at all locations.
+/// A `stale_rate` row, aggregated over all locations.
 #[derive(Debug, PartialEq)]
 struct StaleReads {
     rate: f64,
@@ -26,8 +26,9 @@ fn stale_reads(dir: &TestDir, path: &str) -> Vec<StaleReads> {
         .collect()
 }
 
-/// By definition, a share over all trials is the mean of their shares, weighted by their reads. A
-/// trial depends only on the seed and its number, so the first one is a run with one trial.
+/// The overall stale rate is, by definition, the mean of the per-trial rates weighted by read
+/// count. A trial depends only on the seed and its index, so the first trial must also match a
+/// one-trial run.
 #[test]
 fn per_trial_metrics_add_up_to_summary() {
     let dir = TestDir::with_small();

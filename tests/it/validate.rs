@@ -1,4 +1,5 @@
-//! Predictions beside measurements, which follow distributions with known quantiles.
+//! Tests `validate`, which compares predictions with measurements. The measurements here are
+//! synthetic, so their true quantiles are known.
 
 use indoc::indoc;
 use snapbox::str;
@@ -13,8 +14,8 @@ use edgelag_test_support::snapshot::{assert_text, stored};
 
 use crate::edgelag::{CommandOutput, TestDir, run_and_interrupt};
 
-/// A store in Frankfurt that needs an exponential time of 10 ms on average. Users in Singapore are
-/// 80 ms away.
+/// A single replica in Frankfurt with exponential service times (mean 10 ms). Clients in Singapore
+/// have an 80 ms RTT.
 const SCENARIO: &str = r#"
 seed = 3
 trials = 4
@@ -39,7 +40,7 @@ arrivals.poisson = "400/s"
 mix = { read = 1 }
 "#;
 
-/// What users measure, in ms by round trip and share of requests.
+/// Maps an RTT and a quantile level to the client-observed latency. Both times are in milliseconds.
 type QuantileFn = fn(f64, f64) -> f64;
 
 const PERCENTILES: [(&str, f64); 6] = [
@@ -51,7 +52,6 @@ const PERCENTILES: [(&str, f64); 6] = [
     ("p99", 0.99),
 ];
 
-/// The quantile of an exponential distribution with this mean.
 fn exponential_quantile(mean: f64, q: f64) -> f64 {
     -mean * (1.0 - q).ln()
 }
@@ -60,7 +60,8 @@ fn modeled_latency(rtt: f64, q: f64) -> f64 {
     rtt + exponential_quantile(10.0, q)
 }
 
-/// A table with the percentiles of a distribution for both locations.
+/// Renders a CSV of read latency percentiles for FRA and SIN, with a sample size of `count` per
+/// row.
 fn percentile_csv(distribution: QuantileFn, count: u32) -> String {
     let header = PERCENTILES.map(|(name, _)| format!(",{name}_ms")).concat();
     let rows = [("FRA", 0.0), ("SIN", 80.0)].map(|(location, rtt)| {
@@ -86,7 +87,8 @@ fn parse_observations(table: &str) -> Vec<Observation> {
         .values
 }
 
-/// The worst measurements are the ones that are written like this.
+/// Values like `>900` and `timeout` tend to be the worst measurements, so skipping malformed rows
+/// would bias the result.
 #[test]
 fn rejects_malformed_row() {
     let good = "location,operation,count,p50_ms,p99_ms\nFRA,read,1000,6.93,\n";
@@ -103,7 +105,7 @@ fn rejects_malformed_row() {
     }
 }
 
-/// Twelve pairs of bars, and the verdict as title.
+/// The chart uses the verdict as its title and has 12 bar pairs (2 locations × 6 percentiles).
 #[test]
 fn chart_shows_measured_and_predicted_values() {
     let dir = TestDir::empty()
@@ -124,7 +126,8 @@ fn chart_shows_measured_and_predicted_values() {
     assert!(!chart.contains("Only in the table"));
 }
 
-/// 40 percentiles, of which only the last ten differ.
+/// Only the last 10 of the 40 percentiles are mismatches, and truncating the chart must not drop
+/// them.
 #[test]
 fn truncated_chart_keeps_mismatches_and_counts_omissions() {
     let mut header = "location,operation,count".to_owned();
@@ -149,17 +152,18 @@ fn truncated_chart_keeps_mismatches_and_counts_omissions() {
     assert!(chart.contains("Only in the table: 16 agreeing values."));
 }
 
-/// The conclusion of `validate`.
+/// The result that a test expects from `validate`.
 struct ExpectedDiagnosis {
     exit_code: i32,
-    /// A part of its first line.
+    /// Text that must appear in the first output line.
     verdict: &'static str,
-    /// A part of any line.
+    /// Text that must appear somewhere in the output.
     reason: &'static str,
 }
 
 impl ExpectedDiagnosis {
-    /// Validates a table with this number of samples of a distribution.
+    /// Runs `validate` on the percentiles of `distribution`, with a sample size of `count`, and
+    /// asserts that it reports this diagnosis.
     #[track_caller]
     fn assert_reported_for(&self, count: u32, distribution: QuantileFn) {
         let ExpectedDiagnosis {
@@ -186,7 +190,7 @@ fn small_sample_is_inconclusive() {
     expected.assert_reported_for(20, modeled_latency);
 }
 
-/// A cache answers 30% of the reads in Singapore within 1 ms.
+/// In the measurements, a cache serves 30% of Singapore's reads in 1 ms.
 #[test]
 fn detects_unmodeled_cache() {
     let expected = ExpectedDiagnosis {
@@ -205,8 +209,8 @@ fn detects_unmodeled_cache() {
     });
 }
 
-/// One server at 95% of its capacity: the time in the system is exponential with a mean of
-/// 10 ms / (1 − 0.95).
+/// The measurements follow an M/M/1 queue at 95% utilization, whose response time is exponential
+/// with mean 10 ms / (1 − 0.95) = 200 ms.
 #[test]
 fn detects_saturated_store() {
     let expected = ExpectedDiagnosis {
@@ -237,7 +241,8 @@ fn detects_slower_store() {
     expected.assert_reported_for(50_000, |rtt, q| modeled_latency(rtt + 15.0, q));
 }
 
-/// A lost packet is sent again after 200 ms.
+/// The measurements mimic packet loss: the slowest 2% of requests pay a 200 ms retransmission
+/// timeout.
 #[test]
 fn detects_longer_tail() {
     let expected = ExpectedDiagnosis {
@@ -261,7 +266,8 @@ fn detects_wrong_unit() {
     expected.assert_reported_for(50_000, |rtt, q| 1e3 * modeled_latency(rtt, q));
 }
 
-/// 5,000 requests of k6 with the quantiles of the model. Multiples of the prime 7,919 shuffle them.
+/// Generates a k6 log of 5,000 requests whose latencies are evenly spaced quantiles of the modeled
+/// distribution. A prime stride (7,919) shuffles their order.
 fn k6_log(rtt: f64) -> String {
     let mut log = "metric_name,timestamp,metric_value,expected_response,method\n".to_owned();
     for request in 0..5_000u32 {
@@ -272,8 +278,8 @@ fn k6_log(rtt: f64) -> String {
     log
 }
 
-/// Other names of columns, locations and units, one file for each location, and single requests of
-/// k6.
+/// Covers column and location aliases, alternative units, per-location files, and raw k6 request
+/// logs.
 #[test]
 #[ignore = "slow"]
 fn accepts_equivalent_measurement_formats() {
@@ -321,7 +327,7 @@ error: the scenario has no location `east`
 "#]]);
 }
 
-/// 55 minutes with 10 reads a second, of which each eleventh is a miss.
+/// Generates a 55-minute nginx log at 10 reads/s, in which every 11th read is a cache miss.
 fn nginx_log() -> String {
     let mut log = String::new();
     for read in 0..33_000u32 {
@@ -339,7 +345,7 @@ fn nginx_log() -> String {
     log
 }
 
-/// One key that expires after 1 s and is read 10 times a second: of 11 reads, 10 are hits (Jung et
+/// A single key with a 1 s TTL and 10 reads/s has a hit ratio of λT / (1 + λT) = 10/11 (Jung et
 /// al., INFOCOM 2003).
 #[test]
 #[ignore = "slow"]
@@ -360,7 +366,7 @@ fn compares_hit_ratio_and_origin_load() {
 
     dir.edgelag("validate s.toml good.csv").run().exits(0);
 
-    // Reads during a fetch would miss, too.
+    // Make fetches instantaneous, because reads that arrive during a fetch would also miss.
     let instant_fetch = dir
         .edgelag("validate s.toml nginx-fra.log")
         .set("site.store.service.read=0s");
@@ -384,9 +390,11 @@ fn compares_hit_ratio_and_origin_load() {
 
 const HISTORY_HEADER: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 
-/// A folder with a scenario and the history of a probe. Writes reach the replica in Singapore after
-/// 100 ms. It is read each 50 ms, so a read is stale if the last write is younger: by hand, 2 of 20
-/// after each write. The scenario's own clients would see no stale read, as they do not write.
+/// Creates a directory containing a scenario and a probe history.
+///
+/// In the history, the Singapore replica lags by 100 ms and is polled every 50 ms, so 2 of the 20
+/// reads after each write are stale. The scenario's clients never write, so any predicted stale
+/// read must come from replaying the history.
 fn probe_dir() -> TestDir {
     let scenario = SCENARIO
         .replace(r#"replicas = ["FRA"]"#, "replicas = ['FRA', 'SIN']")
@@ -410,7 +418,7 @@ fn probe_dir() -> TestDir {
         .file("probe.csv", history)
 }
 
-/// Validates the probe with a writer in Frankfurt and this round trip.
+/// Runs `validate` on the probe history with the given RTT, placing the writer in Frankfurt.
 fn validate_probe(rtt: &str, options: &str) -> CommandOutput {
     probe_dir()
         .edgelag(&format!(
@@ -430,7 +438,7 @@ error: the scenario has no location `writer`
 "#]]);
 }
 
-/// With a round trip of 200 ms, the simulation does what the probe has seen.
+/// A 200 ms RTT reproduces the 100 ms replication lag that the probe observed.
 #[test]
 fn replays_probe_operations() {
     let same = validate_probe("200ms", "").exits(0).stdout();
@@ -446,8 +454,8 @@ fn replays_probe_operations() {
     );
 }
 
-/// Writes take 150 ms. Reads that begin after 10, 60 and 110 ms miss them, unless they need 45 ms
-/// to arrive.
+/// With 150 ms of replication lag, the reads at 10, 60, and 110 ms are stale, one more than the
+/// probe saw. A 45 ms access delay makes the third read arrive after the write.
 #[test]
 fn replay_applies_client_access_delay() {
     let direct = validate_probe("300ms", "").stdout();
@@ -457,7 +465,7 @@ fn replay_applies_client_access_delay() {
     assert!(delayed.contains(" 0 points ✓"), "{delayed}");
 }
 
-/// This holds for any seed, and for a duration that is not that of the file.
+/// Neither the seed nor a `duration` override may affect the replay.
 #[test]
 #[ignore = "slow"]
 fn replay_is_exact_with_constant_delays() {
@@ -469,7 +477,8 @@ fn replay_is_exact_with_constant_delays() {
     }
 }
 
-/// No write arrives, so its delay is unknown.
+/// With a 500 s RTT, no write reaches Singapore during the replay, so time to visibility has no
+/// prediction.
 #[test]
 fn unknown_time_to_visibility_does_not_pass() {
     let output = validate_probe("500s", "").exits(1).stdout();
@@ -491,8 +500,9 @@ error: empty.csv: it has no successful reads
 "#]]);
 }
 
-/// Reads of 80 ms in Singapore. With a cache, the simulation answers most of them at once; with a
-/// replica, after the service time.
+/// The measured median in Singapore includes the 80 ms RTT. The simulation avoids that round trip
+/// with either a cache, which serves most reads instantly, or a local replica, which costs only the
+/// service time.
 #[test]
 #[ignore = "slow"]
 fn detects_extra_cache_or_replica_in_scenario() {
@@ -530,7 +540,8 @@ fn detects_extra_cache_or_replica_in_scenario() {
     }
 }
 
-/// Validates a table with one row that fits. The arguments continue its header and its row.
+/// Runs `validate` on a CSV whose first row matches the prediction, after appending `columns` to
+/// the header and `rows` to that row.
 fn validate_matching_row_with(columns: &str, rows: &str) -> CommandOutput {
     let matching_row = "SIN,read,9000,86.9";
     TestDir::empty()
@@ -543,11 +554,12 @@ fn validate_matching_row_with(columns: &str, rows: &str) -> CommandOutput {
         .run()
 }
 
-/// The latency of reads in Singapore fits in each file. What else was measured must count, too.
+/// Singapore's read latency matches in every file, but the verdict must also account for the other
+/// measured metrics.
 #[test]
 #[ignore = "slow"]
 fn unpredicted_metric_prevents_pass() {
-    // Without caches, the scenario predicts no hits.
+    // The scenario has no cache, so its predicted hit ratio is 0.
     validate_matching_row_with(",hit_ratio", ",0").exits(0);
     let output = validate_matching_row_with(",hit_ratio", ",0.5")
         .exits(1)
@@ -573,13 +585,14 @@ fn failed_requests_contradict_fault_free_scenario() {
         .file("SIN.csv", log);
     let ran = dir.edgelag("validate s.toml SIN.csv").run().exits(1);
 
-    // One request in ten has failed, and the scenario lets none fail.
+    // The measured error rate is 10%, and the predicted rate is 0%.
     let output = ran.stdout();
     let row = output.lines().rfind(|line| line.contains("error rate"));
     assert!(row.unwrap().ends_with("10 points ✗"), "{output}");
 }
 
-/// A short simulation cannot bound p99.9, but the median alone must not make it fit.
+/// A 2 s simulation has too few samples to bound p99.9, and a matching median alone is not enough
+/// to pass.
 #[test]
 fn inconclusive_tail_percentile_prevents_pass() {
     let row = "location,operation,count,p50_ms,p99.9_ms\nSIN,read,9000000,86.9,9000\n";
@@ -591,7 +604,8 @@ fn inconclusive_tail_percentile_prevents_pass() {
     assert!(output.contains("add `--trials`"), "{output}");
 }
 
-/// Otherwise the file would be compared with all locations together, without a word.
+/// Without the note, a typo in `--location` would make `validate` silently compare the file with
+/// the aggregate over all locations.
 #[test]
 fn reports_unused_location_alias() {
     let ran = TestDir::empty()
@@ -612,7 +626,7 @@ fn latency_estimate(millis: f64, margin: f64) -> IntervalEstimate {
     }
 }
 
-/// The verdict on a measured latency if 182 ± 5 ms are predicted.
+/// Checks a measured latency of `millis` ± `margin` against a prediction of 182 ± 5 ms.
 fn verdict_against_182_ms(millis: f64, margin: f64) -> ValidationStatus {
     let measured = Observation {
         row: None,
@@ -625,7 +639,8 @@ fn verdict_against_182_ms(millis: f64, margin: f64) -> ValidationStatus {
     ValidatedMetric::new(measured, latency_estimate(182.0, 5.0)).verdict
 }
 
-/// A difference that chance may explain is no agreement if the intervals are apart.
+/// If the confidence intervals are disjoint, a large difference doesn't pass even when sampling
+/// noise could explain it.
 #[test]
 fn close_values_or_overlapping_intervals_pass() {
     assert_eq!(
@@ -637,9 +652,9 @@ fn close_values_or_overlapping_intervals_pass() {
     assert_eq!(verdict_against_182_ms(190.0, 1.0), ValidationStatus::Pass);
 }
 
-/// For 10,000 samples of a log-normal distribution, the textbook formulas give the 95% intervals:
-/// the median has a standard error of √(¼ / n) / φ(0) in normal scores, and the mean one of
-/// √((exp(σ²) − 1) / n) of its value.
+/// The expected 95% confidence intervals use the textbook standard errors for n = 10,000 log-normal
+/// samples: √(¼ / n) / φ(0) for the median, in z-score units, and √((exp(σ²) − 1) / n) for the
+/// mean, relative to its value.
 #[test]
 fn percentiles_and_means_have_intervals() {
     let sigma = 0.5f64;
@@ -670,7 +685,8 @@ fn percentiles_and_means_have_intervals() {
     }
 }
 
-/// The name of a column says what its bare numbers are, whatever their size.
+/// The column name determines whether a bare number is a count, a percentage, or a fraction. The
+/// number's magnitude is irrelevant.
 #[test]
 fn column_name_determines_unit() {
     let cases = [
@@ -691,7 +707,8 @@ fn column_name_determines_unit() {
     }
 }
 
-/// Both kinds of prediction take many seconds: long trials for a table, and replays of histories.
+/// Interrupts both long-running code paths: simulating trials for a percentile table, and replaying
+/// histories.
 #[test]
 #[ignore = "slow"]
 fn first_signal_stops_trials_and_replays() {
@@ -713,14 +730,16 @@ fn first_signal_stops_trials_and_replays() {
             let command = dir.edgelag(&format!("validate s.toml {files} --threads 1"));
             command.set("duration=1000000s").cpu_limit(20)
         };
-        // Jobs in the background of a shell would ignore an early `-INT`, instead of ending.
+        // Use SIGTERM, because a shell's background jobs start with SIGINT ignored and would miss
+        // an early one.
         run_and_interrupt(validate, "-TERM", "interrupted; nothing was compared")
             .exits(143)
             .no_stdout();
     }
 }
 
-/// Without its last row, this history would have no stale read.
+/// The only stale read is in the last row, which a missing newline joins to the previous one.
+/// Ignoring the extra fields would hide that read.
 #[test]
 fn missing_newline_does_not_hide_stale_read() {
     let [first, second, stale] = STALE_HISTORY;
@@ -737,7 +756,7 @@ error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
 "#]]);
 }
 
-/// The store always responds in 90 ms to Singapore.
+/// Latency from Singapore is a constant 90 ms: an 80 ms RTT plus 10 ms of service time.
 #[test]
 fn passes_only_if_all_values_agree() {
     let scenario = SCENARIO
@@ -760,7 +779,8 @@ fn passes_only_if_all_values_agree() {
     }
 }
 
-/// The first read caches the initial value, which outlasts the history.
+/// The first read caches the initial value for longer than the history lasts, so every read is
+/// stale.
 #[test]
 fn history_replay_uses_caches() {
     let output = validate_probe("200ms", "--set cache.edge.ttl=1h")

@@ -1,4 +1,4 @@
-//! `why`: its explanations of stale reads, and the stated effect of the changes that it suggests.
+//! Tests how `why` explains stale reads and predicts the effect of its suggested fixes.
 
 mod command;
 mod elsewhere;

@@ -1,4 +1,4 @@
-//! Runs scenarios through the library, up to the checks of their thresholds.
+//! Runs scenarios in-process and evaluates their thresholds.
 
 use edgelag_experiment::{self as experiment, Assessment, Check, ExperimentResults, MetricValue};
 use edgelag_model::case::MetricKey;
@@ -7,14 +7,14 @@ use edgelag_sim::Execution;
 use crate::fixtures::thresholds::with_thresholds;
 use crate::lab;
 
-/// The assessment of each case, after all its trials.
+/// Runs every trial and returns one assessment per case.
 pub fn assess_all(text: &str) -> Vec<Assessment> {
     let scenario = lab::load(text);
     let trials = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true).unwrap();
     ExperimentResults::new(&trials).assessments
 }
 
-/// The assessment of a scenario that has one case.
+/// Runs a single-case scenario and assesses it against `thresholds`.
 pub fn assess(thresholds: &[&str], text: &str) -> Assessment {
     let [assessment] = assess_all(&with_thresholds(thresholds, text))
         .try_into()
@@ -22,12 +22,12 @@ pub fn assess(thresholds: &[&str], text: &str) -> Assessment {
     assessment
 }
 
-/// The first check of a scenario that has one case.
+/// Runs a single-case scenario against `threshold` and returns the first check.
 pub fn check(threshold: &str, text: &str) -> Check {
     assess(&[threshold], text).checks.remove(0)
 }
 
-/// The first check about this metric.
+/// Returns the first check whose threshold targets `metric`.
 #[track_caller]
 pub fn check_for(assessment: &Assessment, metric: MetricKey) -> &Check {
     let mut checks = assessment.checks.iter();

@@ -1,9 +1,9 @@
-//! Scenarios with caches.
+//! Scenario fixtures for cache tests.
 
 use crate::lab::TRIALS;
 use crate::scenario_text::{ScenarioText, scenario};
 
-/// The store answers with errors from 15 s to 45 s.
+/// An edge cache with `stale_if_error` whose origin returns errors from 15 s to 45 s.
 pub const FAILING_ORIGIN: &str = r#"
     duration = "60s"
     warmup = "0s"
@@ -25,14 +25,15 @@ pub const FAILING_ORIGIN: &str = r#"
     for = "30s"
 "#;
 
-/// Reads per key and second in [`batched`].
+/// Per-key read rate in [`batched`], in reads per second.
 pub const READ_RATE: f64 = 2.5;
-/// Writes per key and second in [`batched`].
+/// Per-key write rate in [`batched`], in writes per second.
 pub const WRITE_RATE: f64 = 0.2;
-/// Seconds between batches of purges in [`batched`].
+/// Purge batch interval in [`batched`], in seconds.
 pub const PERIOD: f64 = 10.0;
 
-/// Readers, writers, cache and store are in one location. The TTL never ends.
+/// Builds a scenario with batched purges and a TTL that outlasts the trial. The clients, cache, and
+/// store are colocated.
 pub fn batched(keys: u32, purge: &str) -> String {
     let reads = READ_RATE * f64::from(keys);
     let writes = WRITE_RATE * f64::from(keys);
@@ -56,7 +57,8 @@ pub fn batched(keys: u32, purge: &str) -> String {
     )
 }
 
-/// Twenty keys with these rates each, for a number of seconds.
+/// Builds a scenario with 20 equally popular keys. Both rates are per key, in operations per
+/// second.
 pub fn twenty_keys(caches: &str, read_rate: f64, write_rate: f64, seconds: u32) -> ScenarioText {
     scenario()
         .seed(50)

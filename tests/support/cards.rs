@@ -1,4 +1,4 @@
-//! The workloads of the preset cards, which tests extend as `cards/NAME.toml`.
+//! Lets test scenarios extend a preset card's workload as `cards/NAME.toml`.
 
 use std::path::PathBuf;
 
@@ -6,20 +6,21 @@ use edgelag_base::SourceFile;
 
 use crate::repository;
 
-/// The name by which scenarios of tests know the [`directory`].
+/// The path prefix that test scenarios use for [`directory`].
 pub const DIR_NAME: &str = "cards";
 
-/// The folder with one scenario for each preset.
+/// Returns the workload directory, which holds one scenario per preset.
 pub fn directory() -> PathBuf {
     repository::root().join("tools/cards/workloads")
 }
 
-/// A scenario that runs the workload of a preset's card. More lines can be added to it.
+/// Returns scenario TOML that extends the card workload for `preset`. Callers can append more
+/// settings.
 pub fn workload(preset: &str) -> String {
     format!("extends = '{DIR_NAME}/{preset}.toml'\n")
 }
 
-/// Opens the workload of a card, and no other file.
+/// Reads a card workload, rejecting any path that doesn't start with `cards/`.
 pub fn open(name: &str) -> Result<SourceFile, String> {
     let file = name
         .strip_prefix(DIR_NAME)

@@ -1,4 +1,4 @@
-//! Compares the direct execution with the general one.
+//! Differential testing of partitioned execution against sequential execution.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -6,30 +6,33 @@ use edgelag_model::case::Case;
 use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, TrialError, run_trial};
 
-/// Each write in an overloaded queue can have a timer for hints or gossip. The default limit would
-/// stop the worst such scenarios only after a minute.
+/// A tighter timer limit, so runaway scenarios abort quickly. Every write in an overloaded queue
+/// can hold a hint or gossip timer, and the worst cases take a minute to hit the default limit.
 const MAX_TIMERS: u64 = 50_000_000;
 
-/// The result of a comparison that has found no difference.
+/// The outcome of a comparison that found no mismatch.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Agreement {
-    /// Some scenarios send hints again every few nanoseconds, until a timeout of seconds.
+    /// A trial was aborted. For example, some scenarios resend hints every few nanoseconds until a
+    /// multi-second timeout fires.
     TooLongToCompare,
     SameEvents,
-    /// Only a trial that is split by location saves events.
+    /// Partitioned execution needed fewer events, which only happens when it splits a trial by
+    /// location.
     PartitionedSavesEvents,
 }
 
-/// Asserts that all counts and the fingerprint are equal.
+/// Asserts that sequential and partitioned execution produce identical counters and fingerprints
+/// for every first-round trial.
 pub fn assert_executions_agree(case: &Case) -> Agreement {
     let mut case = case.clone();
     case.limits.timers = Some(case.max_timers().min(MAX_TIMERS));
     let case = &case;
 
-    // Progress is reported every 16,384 events.
+    // The progress callback fires every 16,384 events, so capping the reports caps the events.
     let lasts_nanoseconds = case.duration.as_nanos() < 1_000;
     let max_reports = if lasts_nanoseconds { 20 } else { 10_000 };
-    // Threads share the locations or the keys of a trial.
+    // Extra threads only matter if the trial can be split by location or by key.
     let is_divisible = !case.needs_time_order() || case.key_groups(3) > 1;
     let thread_counts: &[usize] = if is_divisible { &[1, 3] } else { &[1] };
 

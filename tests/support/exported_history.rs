@@ -1,9 +1,9 @@
-//! Reads the output of `edgelag history export` without the program's own types.
+//! Parses `edgelag history export` output independently of edgelag's own types.
 
-/// Offset in nanoseconds that makes all times positive.
+/// Offset added to every timestamp to make it positive, in nanoseconds.
 pub const ZERO: u64 = 1 << 62;
 
-/// An operation.
+/// One operation in an exported history.
 #[derive(Clone, Debug)]
 pub struct HistoryRow {
     pub client: String,
@@ -17,7 +17,7 @@ pub struct HistoryRow {
     pub stale_by: Option<u64>,
 }
 
-/// The rows of an export with the columns of checked reads.
+/// Parses a CSV export, which must include the read check columns.
 pub fn parse(bytes: &[u8]) -> Vec<HistoryRow> {
     let mut rows = Vec::new();
     for record in csv::Reader::from_reader(bytes).records() {
@@ -37,7 +37,7 @@ pub fn parse(bytes: &[u8]) -> Vec<HistoryRow> {
     rows
 }
 
-/// A time counted from [`ZERO`]. `None` for an empty cell.
+/// Parses a timestamp and offsets it by [`ZERO`]. Returns `None` for an empty cell.
 fn parse_time(cell: &str) -> Option<u64> {
     let nanos: i64 = cell.parse().ok()?;
     Some(ZERO.wrapping_add_signed(nanos))

@@ -1,4 +1,4 @@
-//! Scenarios that tests of several crates use, by topic.
+//! Scenario fixtures shared across crates, grouped by topic.
 
 pub mod cost;
 pub mod coverage;

@@ -1,7 +1,7 @@
-//! The generator of random scenarios, built on proptest.
+//! Generates random scenarios for property tests, using proptest.
 //!
-//! A property starts from a preset of [`Scenarios`], narrows it to its preconditions, and asserts
-//! what must hold:
+//! To write a test, pick a [`Scenarios`] constructor, constrain it to the property's preconditions,
+//! and assert the invariant:
 //!
 //! ```ignore
 //! Scenarios::any_policy()
@@ -10,8 +10,8 @@
 //!     .check(150, |sample| assert_eq!(count_stale(&sample.trial().namespaces[0]).1, 0));
 //! ```
 //!
-//! If the property fails, the scenario shrinks and is printed as TOML. `runner` lists the
-//! environment variables for other seeds and more cases.
+//! A failing scenario is shrunk and printed as TOML. See `runner` for the environment variables
+//! that control the seed and case count.
 
 mod cache;
 mod client;
@@ -37,10 +37,10 @@ use part::{SettingsStrategy, all, maybe, number, one_of, set};
 use policy::PolicyStrategy;
 pub use sample::GeneratedScenario;
 
-/// A group of settings that scenarios have only if the property allows it.
+/// A group of related settings that the generator emits only when enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Feature {
-    /// Delays of writes whose mean is infinite.
+    /// Write delay distributions with an infinite mean.
     HeavyTails,
 
     ReadRepair,
@@ -48,94 +48,97 @@ pub enum Feature {
     SloppyQuorums,
     AntiEntropy,
     HedgedQuorums,
-    /// Quorums among some of the replicas: fewer copies than replicas, or regions.
+    /// Quorums over a subset of replicas, from regions or a replication factor below the replica
+    /// count.
     PartialQuorums,
-    /// Logs, snapshots, polling, trees and lags between primaries and their followers.
+    /// Primary-to-follower propagation: log shipping, snapshots, polling, fan-out trees, and lag.
     FanOuts,
-    /// Replay lags, lags of single replicas and of consensus, and uncommitted reads. With them, a
-    /// synchronous backup can be stale.
+    /// Replay lag, per-replica lag, consensus lag, and uncommitted reads. These can make even a
+    /// synchronous backup stale.
     ReplicaLags,
-    /// Backups that become the primary.
+    /// Promotion of a backup to primary.
     Failover,
-    /// Bounds on the staleness of followers.
+    /// Bounded staleness for follower reads.
     Bounds,
-    /// Central stores that miss writes and are repaired.
+    /// Missed writes at central stores, with later repair.
     StoreRepairs,
-    /// Replicas that forget deletes.
+    /// Tombstone expiry, after which a replica forgets a delete.
     Tombstones,
 
-    /// Up to 5,000 keys, none of which may exist, with hot spots and changing popularity.
+    /// Key spaces of up to 5,000 keys, possibly all absent at first, with hot spots and shifting
+    /// popularity.
     KeyPatterns,
-    /// Conflicts that skewed clocks decide.
+    /// Timestamp-based conflict resolution under clock skew.
     Clocks,
-    /// Siblings, counters and sets.
+    /// Mergeable values: siblings, counters, and sets.
     Merging,
-    /// Compare-and-set, and updates at the owner.
+    /// Updates that use compare-and-set or run at the key's owner.
     AtomicUpdates,
     WriteQuotas,
     ReadQuotas,
-    /// A timeout of the namespace.
+    /// Namespace-level timeouts.
     Timeouts,
-    /// Settings of probes and followed writes.
+    /// Probe and tracked-write settings.
     Visibility,
     SecondNamespace,
-    /// A namespace that receives the changes of `kv`.
+    /// A namespace fed by `kv`'s change stream.
     ChangeStreams,
 
-    /// An edge tier. The features up to `LocalCaches` need it.
+    /// An edge cache tier. Required by `UpperTiers`, `Purges`, `StaleIfError`, and `LocalCaches`.
     Caches,
     UpperTiers,
     Purges,
     StaleIfError,
     LocalCaches,
 
-    /// Further populations of clients beside `users`.
+    /// Client groups in addition to `users`.
     MoreClients,
-    /// Updates, whatever the property's mixes are.
+    /// Update operations, even if the configured mixes have none.
     Updates,
-    /// Reads of several keys.
+    /// A client group that reads multiple keys per step.
     MultiKeyReads,
-    /// The clients `changes` and `visitors`, who take several steps.
+    /// Multi-step flows, run by the `changes` and `visitors` client groups.
     Flows,
     Traces,
     ClosedLoops,
     Sessions,
-    /// Further clients with sessions, whose flows write a key and read it back.
+    /// An extra client group with sessions whose flow writes a key and then reads it back.
     ReadBacks,
-    /// Clients with sessions or steps carry them.
+    /// Session tokens, carried by clients that have sessions or flows.
     Tokens,
-    /// It needs `Sessions`.
+    /// Routes reads to the primary for a while after a write. Requires `Sessions`.
     PrimaryAfterWrite,
     ClientTimeouts,
     HedgedRequests,
     Retries,
 
-    /// Servers with service times.
+    /// Servers that take time to process each request.
     Servers,
     BoundedQueues,
     Bandwidth,
-    /// Caches of limited capacity.
+    /// Cache capacity limits.
     Capacity,
 
     Outages,
     Faults,
-    /// Outages and faults in which replicas lose their data.
+    /// Replica data loss during outages and faults.
     LostDisks,
 
-    /// All other settings. Only the comparison of the executions needs them.
+    /// A catch-all for the remaining settings, needed only to compare partitioned and sequential
+    /// execution.
     Rarities,
 }
 
-/// The scale of all times and rates.
+/// The time scale for generated durations and rates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Clock {
-    /// Realistic times: a warm-up of 2 s, then 10 s with Poisson arrivals.
+    /// Realistic timing: a 2 s warm-up followed by 10 s of Poisson arrivals.
     Seconds,
-    /// All times are a few milliseconds or nanoseconds, so that many events coincide.
+    /// Durations are small multiples of 1 ms or 1 ns, which forces many timestamp ties.
     Coarse,
 }
 
-/// A change that a property makes to each scenario.
+/// A test-specific override applied to every generated scenario.
 #[derive(Clone, Debug)]
 enum Edit {
     Remove(String),
@@ -143,7 +146,8 @@ enum Edit {
     AddInContext(fn(&Context) -> SettingsStrategy),
 }
 
-/// A set of scenarios. Each has a namespace `kv`, and clients `users` of it.
+/// A configurable generator of random scenarios. Every scenario has a `kv` namespace and a `users`
+/// client group that accesses it.
 #[derive(Clone, Debug)]
 pub struct Scenarios {
     clock: Clock,
@@ -151,11 +155,11 @@ pub struct Scenarios {
     replicas: RangeInclusive<usize>,
     policies: Vec<PolicyStrategy>,
     mixes: &'static [&'static str],
-    /// Operations per second at each edge, with [`Clock::Seconds`].
+    /// Per-edge arrival rate, in operations per second. Only used with [`Clock::Seconds`].
     rates: RangeInclusive<usize>,
-    /// The probability of each feature in percent, wherever it can occur.
+    /// Each feature's probability, in percent, applied at every point where the feature can appear.
     features: BTreeMap<Feature, u32>,
-    /// Whether each scenario lacks random groups of the features.
+    /// Whether to disable random feature groups in each scenario (swarm testing).
     omits_groups: bool,
     edits: Vec<Edit>,
 }
@@ -164,7 +168,7 @@ pub const READS_AND_WRITES: &str = "read = 0.7, write = 0.3";
 pub const READS_AND_UPDATES: &str = "read = 0.5, update = 0.5";
 pub const ALL_OPERATIONS: &str = "read = 0.6, write = 0.2, update = 0.1, delete = 0.1";
 
-/// Without updates, writes can be simulated before reads.
+/// Operation mixes that allow simulating writes ahead of reads, which updates would prevent.
 const MIXES_WITHOUT_UPDATES: &[&str] = &[
     "read = 0.9, write = 0.1",
     "read = 0.8, write = 0.2",
@@ -177,9 +181,10 @@ const MIXES_WITHOUT_UPDATES: &[&str] = &[
     "write = 1",
 ];
 
-/// The presets.
+/// Base configurations.
 impl Scenarios {
-    /// Plain quorums and central stores with busy clients, on any network. Nothing fails.
+    /// Generates fault-free scenarios with basic quorums or central stores, busy clients, and an
+    /// arbitrary network.
     pub fn simple() -> Scenarios {
         Scenarios {
             clock: Clock::Seconds,
@@ -194,8 +199,8 @@ impl Scenarios {
         }
     }
 
-    /// One trial of any replication policy, with the options that keep its guarantees. Nothing
-    /// fails.
+    /// Generates fault-free, single-trial scenarios with any replication policy, using options that
+    /// preserve the policy's guarantees.
     pub fn any_policy() -> Scenarios {
         Scenarios::simple()
             .never(Feature::HeavyTails)
@@ -212,7 +217,8 @@ impl Scenarios {
             .sometimes(Feature::StoreRepairs, 80)
     }
 
-    /// Many reads and few writes, of which a small sample saves most: see [`GeneratedScenario::sampled`].
+    /// Generates workloads with 99% reads, where sampling skips most of the work. See
+    /// [`GeneratedScenario::sampled`].
     pub fn read_heavy() -> Scenarios {
         Scenarios::any_policy()
             .mixes(&[
@@ -243,8 +249,8 @@ impl Scenarios {
             .sometimes(Feature::Capacity, 10)
     }
 
-    /// Any policy and any cache, with times so coarse that many events coincide. Nothing fails, and
-    /// writes do not depend on reads.
+    /// Generates scenarios with any policy and cache on a coarse clock, so many events share a
+    /// timestamp. The scenarios are fault-free, and writes never depend on reads.
     pub fn simultaneous_events() -> Scenarios {
         let coarse = Scenarios {
             clock: Clock::Coarse,
@@ -270,10 +276,10 @@ impl Scenarios {
             .sometimes(Feature::MoreClients, 65)
     }
 
-    /// Every setting that a trial reads, with coarse times.
+    /// Generates coarse-clock scenarios that together cover every setting a trial uses.
     ///
-    /// A single obstacle to the direct execution hides all its errors. So each scenario lacks
-    /// whole groups of features.
+    /// One feature that prevents partitioning is enough to mask every bug in partitioned execution,
+    /// so each scenario disables whole feature groups at random (swarm testing).
     pub fn all_settings() -> Scenarios {
         let grouped = Scenarios {
             omits_groups: true,
@@ -322,7 +328,7 @@ impl Scenarios {
     }
 }
 
-/// Narrowing and widening.
+/// Builder methods.
 impl Scenarios {
     pub fn trials(mut self, trials: RangeInclusive<usize>) -> Scenarios {
         self.trials = trials;
@@ -334,25 +340,25 @@ impl Scenarios {
         self
     }
 
-    /// Each namespace has one of these policies.
+    /// Sets the replication policies that each namespace draws from.
     pub fn policies(mut self, policies: &[PolicyStrategy]) -> Scenarios {
         self.policies = policies.to_vec();
         self
     }
 
-    /// Each population of clients has one of these mixes of operations.
+    /// Sets the operation mixes that each client group draws from.
     pub fn mixes(mut self, mixes: &'static [&'static str]) -> Scenarios {
         self.mixes = mixes;
         self
     }
 
-    /// Operations per second of each population at each edge.
+    /// Sets the range for each client group's per-edge arrival rate, in operations per second.
     pub fn rates(mut self, rates: RangeInclusive<usize>) -> Scenarios {
         self.rates = rates;
         self
     }
 
-    /// Each of these features occurs in half of the scenarios.
+    /// Enables each of `features` with 50% probability.
     pub fn allow(mut self, features: &[Feature]) -> Scenarios {
         for &feature in features {
             self = self.sometimes(feature, 50);
@@ -365,7 +371,8 @@ impl Scenarios {
         self
     }
 
-    /// The feature is a precondition: shrinking keeps it.
+    /// Enables `feature` in every scenario. Shrinking never removes it, so it can serve as a
+    /// precondition.
     pub fn always(self, feature: Feature) -> Scenarios {
         self.sometimes(feature, 100)
     }
@@ -375,50 +382,51 @@ impl Scenarios {
         self
     }
 
-    /// Clients may time out, hedge their requests and retry.
+    /// Enables client timeouts, hedged requests, and retries, each in most scenarios.
     pub fn with_impatient_clients(self) -> Scenarios {
         self.sometimes(Feature::ClientTimeouts, 65)
             .sometimes(Feature::HedgedRequests, 75)
             .sometimes(Feature::Retries, 65)
     }
 
-    /// Adds settings, which replace those with the same keys.
+    /// Adds `settings` to every scenario, overriding any with the same key.
     pub fn with(mut self, settings: SettingsStrategy) -> Scenarios {
         self.edits.push(Edit::Add(settings));
         self
     }
 
-    /// As [`Scenarios::with`], for settings that name replicas or edges.
+    /// Adds settings like [`Scenarios::with`], but builds them from the context so they can refer
+    /// to replicas or edges.
     pub fn with_in_context(mut self, build: fn(&Context) -> SettingsStrategy) -> Scenarios {
         self.edits.push(Edit::AddInContext(build));
         self
     }
 
-    /// Removes a setting or a whole table.
+    /// Removes the setting or table at `key` from every scenario.
     pub fn without(mut self, key: &str) -> Scenarios {
         self.edits.push(Edit::Remove(key.to_owned()));
         self
     }
 
-    /// Replaces a setting or a whole table.
+    /// Replaces the setting or entire table at `key` with `value`.
     pub fn replace(self, key: &str, value: impl Into<SettingsStrategy>) -> Scenarios {
         self.without(key).with(set(key, value))
     }
 
-    /// The `users` at each edge begin an operation every 100 ms, with a random phase: exactly 100
-    /// after the warm-up. See [`GeneratedScenario::regular_operations`].
+    /// Makes `users` start an operation every 100 ms with a random phase, for exactly 100
+    /// operations per edge after warm-up. See [`GeneratedScenario::regular_operations`].
     pub fn with_regular_arrivals(self) -> Scenarios {
         self.replace("client.users.arrivals", set("every", "100ms"))
     }
 }
 
 impl Scenarios {
-    /// Calls `property` with `cases` valid scenarios, and returns their number, which the
-    /// environment may have changed.
+    /// Runs `property` on `cases` valid scenarios. Returns the actual count, since `PROPTEST_CASES`
+    /// can override `cases`.
     ///
     /// # Panics
-    ///
-    /// With a shrunk scenario if `property` panics, and if too many scenarios are invalid.
+    /// Panics with the shrunk scenario if `property` panics. Also panics if too many generated
+    /// scenarios are invalid.
     #[track_caller]
     pub fn check(&self, cases: usize, mut property: impl FnMut(&GeneratedScenario)) -> usize {
         runner::check(&self.strategy(), cases, &mut property)
@@ -444,7 +452,8 @@ impl Scenarios {
             context.feature(Feature::Faults, fault::faults(context)),
             context.rarity(15, set("traffic", one_of(["0.5x", "2x"]))),
             context.rarity(20, set("peak.rush", client::peak(context))),
-            // Last, because another seed may hide a failure that all else could shrink with.
+            // Shrink the seed last: changing it can mask the failure and keep the other settings
+            // from shrinking.
             set("seed", number(0..=1_000_000)),
         ])
     }
@@ -472,7 +481,7 @@ fn duration(context: &Context) -> SettingsStrategy {
     }
 }
 
-/// Shrinking drops the settings that a failure does not need, and makes the others simple.
+/// Shrinking should remove the settings that are irrelevant to the failure and simplify the rest.
 #[test]
 fn failing_property_shrinks_to_small_scenario() {
     let false_property = || {

@@ -1,9 +1,11 @@
-//! A checker of histories that knows only the columns of the export. It implements the definitions
-//! directly and compares each operation with all others, in quadratic time.
+//! A brute-force reference checker for cross-checking edgelag's consistency results.
+//!
+//! The checker sees only the exported CSV columns. It follows the definitions literally and
+//! compares operations pairwise, in quadratic time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A row of an exported history.
+/// One operation in an exported history.
 #[derive(Clone, Debug)]
 pub struct Op {
     pub client: String,
@@ -16,7 +18,8 @@ pub struct Op {
     pub reported: ReportedCheck,
 }
 
-/// The program's verdict on an operation. Numbers are empty for writes.
+/// The check result that edgelag reported for an operation. The numeric fields are empty for
+/// writes.
 #[derive(Clone, Debug, Default)]
 pub struct ReportedCheck {
     pub missed_versions: String,
@@ -24,7 +27,7 @@ pub struct ReportedCheck {
     pub violated: BTreeSet<String>,
 }
 
-/// Reads an export with `--verdicts`. Omits operations without effect.
+/// Parses a history exported with `--verdicts`, skipping failed operations, which had no effect.
 pub fn parse(csv: &[u8]) -> Vec<Op> {
     let text = std::str::from_utf8(csv).expect("it is UTF-8");
     let mut lines = text.lines();
@@ -72,7 +75,7 @@ fn parse_op(line: &str) -> Option<Op> {
         key: key.to_owned(),
         value: value.to_owned(),
         start: parse_time(start),
-        // The time of completion is unknown.
+        // An `info` write is indeterminate: its completion time is unknown.
         end: if ok == "info" {
             u64::MAX
         } else {
@@ -87,15 +90,19 @@ fn parse_op(line: &str) -> Option<Op> {
     })
 }
 
-/// Shifts times that may be negative to positive values.
+/// Parses a signed timestamp and adds 2^62 to make it positive.
 fn parse_time(nanos: &str) -> u64 {
     nanos.parse::<i64>().expect("a time").wrapping_add(1 << 62) as u64
 }
 
-/// The committed versions that a read missed and the time since the first of them, if writes end
-/// with their commit: k'(r) = #{w : v(w) > v(r), commit(w) ≤ start(r)} and t'(r) = start(r) − the
-/// least of these commits. Without delays, the put of an update may commit at the start of its own
-/// get. Such a write is not missed.
+/// Returns how many committed versions the read `ops[index]` missed (k') and how stale it was in
+/// nanoseconds (t'). Assumes that each write ends when it commits.
+///
+/// - k'(r) = #{w : v(w) > v(r), commit(w) ≤ start(r)}
+/// - t'(r) = start(r) − the earliest such commit
+///
+/// With zero delays, an update's write can commit at the instant its own read starts. That write
+/// doesn't count as missed.
 pub fn missed(ops: &[Op], index: usize) -> (u64, u64) {
     let read = &ops[index];
     let mut count = 0;
@@ -110,7 +117,8 @@ pub fn missed(ops: &[Op], index: usize) -> (u64, u64) {
     (count, stale_by)
 }
 
-/// Whether one operation of a client had completed when another one began.
+/// Returns whether `first` precedes `second` in session order: the same client issued both, and
+/// `first` had completed when `second` started.
 fn precedes(ops: &[Op], first: usize, second: usize) -> bool {
     let order = |position: usize| (ops[position].start, ops[position].end, position);
     ops[first].client == ops[second].client
@@ -118,7 +126,7 @@ fn precedes(ops: &[Op], first: usize, second: usize) -> bool {
         && order(first) < order(second)
 }
 
-/// The guarantees that each operation violated.
+/// Returns the session guarantees violated by each operation, in history order.
 pub fn violated(ops: &[Op]) -> Vec<BTreeSet<String>> {
     let sessions = Sessions::new(ops);
     (0..ops.len())
@@ -126,7 +134,7 @@ pub fn violated(ops: &[Op]) -> Vec<BTreeSet<String>> {
         .collect()
 }
 
-/// A history, with the positions of its operations by client and of its writes by key and version.
+/// A history with its operations indexed by client and its writes indexed by key and version.
 struct Sessions<'h> {
     ops: &'h [Op],
     by_client: BTreeMap<&'h str, Vec<usize>>,
@@ -150,7 +158,7 @@ impl<'h> Sessions<'h> {
         }
     }
 
-    /// The operations that the same client had completed when this one began.
+    /// Returns the operations that the same client had completed when `ops[index]` started.
     fn predecessors(&self, index: usize) -> impl Iterator<Item = &Op> {
         self.by_client[self.ops[index].client.as_str()]
             .iter()
@@ -158,7 +166,8 @@ impl<'h> Sessions<'h> {
             .map(|&position| &self.ops[position])
     }
 
-    /// Those earlier operations that had a newer version of the key of `than`.
+    /// Returns the session predecessors of `ops[index]` that read or wrote `target`'s key at a
+    /// newer version than `target`.
     fn newer_predecessors(&self, index: usize, target: &Op) -> impl Iterator<Item = &Op> {
         self.predecessors(index)
             .filter(move |op| op.key == target.key && op.version > target.version)
@@ -180,7 +189,8 @@ impl<'h> Sessions<'h> {
             return violated;
         }
 
-        // A client that has seen the write of another one must also see what preceded that write.
+        // Once a client observes another client's write, it must also observe everything that
+        // preceded the write in the writer's session.
         for read in self.predecessors(index).filter(|earlier| !earlier.is_write) {
             let Some(&observed_write) = self.writes.get(&(read.key.as_str(), read.version)) else {
                 continue;
@@ -201,7 +211,8 @@ impl<'h> Sessions<'h> {
     }
 }
 
-/// The zone of a value: the earliest end and the latest start of its write and reads.
+/// A value's Gibbons-Korach zone: the interval between the earliest end and the latest start among
+/// the operations that wrote or read the value.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Zone {
     end: i128,
@@ -213,7 +224,7 @@ impl Zone {
         self.end < self.start
     }
 
-    /// Whether two forward zones overlap, or a backward one lies in a forward one.
+    /// Returns whether two forward zones overlap or a forward zone contains a backward zone.
     fn conflicts_with(&self, other: &Zone) -> bool {
         (self.is_forward() || other.is_forward())
             && self.end < other.start
@@ -221,12 +232,18 @@ impl Zone {
     }
 }
 
-/// Whether a history is linearizable: for each key, some order of operations, each between its
-/// start and its end, makes every read return the last write. Requires unique values and no
-/// deletions. (P. Gibbons, E. Korach, Testing shared memories, SIAM J. Computing 26(4), 1997: the
-/// zone of a value extends from the earliest end to the latest start of its write and reads. It is
-/// forward if they are in this order, else backward. No read may end before its write begins, no
-/// two forward zones may overlap, and no backward zone may lie in a forward one.)
+/// Returns whether the history is linearizable: each key's operations can be ordered, each within
+/// its own time interval, so that every read returns the latest write. Requires unique values and
+/// no deletes.
+///
+/// Uses the zone test from P. Gibbons and E. Korach, "Testing Shared Memories," SIAM J. Computing
+/// 26(4), 1997. A value's zone spans the earliest end and the latest start among its write and
+/// reads. The zone is *forward* if that end comes first, and *backward* otherwise. The history
+/// passes if:
+///
+/// - No read ends before its write starts.
+/// - No two forward zones overlap.
+/// - No forward zone contains a backward zone.
 pub fn is_linearizable(ops: &[Op]) -> bool {
     let keys: BTreeSet<&str> = ops.iter().map(|op| op.key.as_str()).collect();
     keys.into_iter()

@@ -1,8 +1,8 @@
-//! Scenarios with faults and peaks.
+//! Scenario fixtures with faults and traffic peaks.
 
 use indoc::formatdoc;
 
-/// One server with 5 ms per read gets 50 reads per second, and 400 for a minute.
+/// A single server with a 5 ms service time whose load jumps from 50 to 400 reads/s for one minute.
 pub const BURST: &str = r#"
 trials = 3
 duration = "240s"
@@ -25,7 +25,7 @@ namespace = "kv"
 arrivals.bursts = { at = ["60s"], for = "60s", rate = "350/s" }
 "#;
 
-/// The only replica is down for one minute of two hours.
+/// A two-hour scenario whose only replica goes down for one minute.
 pub const OUTAGE: &str = r#"
 trials = 3
 duration = "2h"
@@ -43,8 +43,8 @@ start = "1h"
 for = "60s"
 "#;
 
-/// Two locations with a replica each, which send an operation every 100 ms. A site that is down
-/// fails the operations of its clients immediately.
+/// Two locations, each with a replica and clients that send an operation every 100 ms. While a
+/// location is down, its clients' operations fail immediately.
 pub const TWO_SITES: &str = r#"
 trials = 3
 warmup = "10s"
@@ -62,7 +62,7 @@ namespace = "kv"
 arrivals.every = "100ms"
 "#;
 
-/// A fault that takes a site down, with times in seconds.
+/// Returns the TOML for a `site-down` fault. The start time and duration are in seconds.
 pub fn site_down(name: &str, site: &str, from: u32, seconds: u32) -> String {
     formatdoc! {"
         [fault.{name}]

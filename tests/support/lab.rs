@@ -1,4 +1,7 @@
-//! Runs scenarios through the library and compares results with expected values.
+//! Runs scenarios in-process and checks their estimates against expected values.
+//!
+//! Estimates are noisy, so the assertions allow four standard errors. They also cap the relative
+//! error, so a wide confidence interval can't hide a wrong value.
 
 use indoc::indoc;
 
@@ -15,31 +18,32 @@ use edgelag_stats::IntervalEstimate;
 
 use crate::cards;
 
-/// Number of trials for comparisons with expected values.
+/// The trial count that the statistical assertions require.
 pub const TRIALS: u32 = 20;
-/// The 97.5% quantile of Student's t with 19 degrees of freedom (any printed table).
+/// The 97.5% quantile of Student's t-distribution with 19 degrees of freedom, from standard tables.
 const T_975: f64 = 2.093_024;
-/// Relative resolution of histograms.
+/// Histogram resolution, as a fraction of the recorded value.
 pub const RESOLUTION: f64 = 0.001;
 
-/// The results of one case of a scenario with one namespace.
+/// Results for one case of a single-namespace scenario.
 pub struct CaseResult {
     pub label: String,
     pub curves: Curves,
     summary: Summary,
     counters: Vec<NamespaceCounters>,
     station_scopes: Vec<Scope>,
-    /// By trial and station.
+    /// Indexed by trial, then by station.
     stations: Vec<Vec<StationCounters>>,
 }
 
-/// Loads a valid scenario. The only file that it may name is `rtt.csv`.
+/// Loads a scenario, panicking if it is invalid. The only data file available to the scenario is
+/// `rtt.csv`.
 #[track_caller]
 pub fn load(text: &str) -> Scenario {
     load_with_file(text, RTT_CSV)
 }
 
-/// As [`load`], for a scenario that names another file.
+/// Loads a scenario like [`load`], but supplies `contents` for any data file it references.
 #[track_caller]
 pub fn load_with_file(text: &str, contents: &str) -> Scenario {
     match try_load(text, contents) {
@@ -48,7 +52,7 @@ pub fn load_with_file(text: &str, contents: &str) -> Scenario {
     }
 }
 
-/// As [`load`], with settings such as `trials=5`.
+/// Loads a scenario like [`load`], applying overrides such as `trials=5`.
 #[track_caller]
 pub fn load_with(text: &str, settings: &[String]) -> Scenario {
     let settings: Vec<_> = settings.iter().map(Setting::from_set).collect();
@@ -60,8 +64,8 @@ pub fn load_with(text: &str, settings: &[String]) -> Scenario {
     }
 }
 
-/// Loads a scenario or returns its error messages. Every file that it names, except for
-/// the workloads of cards, has the content `file`.
+/// Loads a scenario, returning the rendered diagnostics on failure. Every referenced file other
+/// than a card workload resolves to `contents`.
 pub fn try_load(text: &str, contents: &str) -> Result<Scenario, String> {
     let result = scenario::load("case.toml", text.as_bytes(), &[], &|name| {
         cards::open(name).or_else(|_| Ok(contents.into()))
@@ -69,7 +73,7 @@ pub fn try_load(text: &str, contents: &str) -> Result<Scenario, String> {
     result.map_err(|failure| failure.to_string())
 }
 
-/// Round trips in milliseconds from a leader to five locations, including its own.
+/// Round-trip times in milliseconds among five locations, with the leader at `r1`.
 const RTT_CSV: &str = indoc! {"
     from,to,rtt_ms
     r1,r1,0
@@ -85,7 +89,7 @@ const RTT_CSV: &str = indoc! {"
     r4,r5,1
 "};
 
-/// The measurements of the trials of a scenario of one case.
+/// Runs a single-case scenario and returns each trial's result.
 #[track_caller]
 pub fn trials(text: &str) -> Vec<TrialResult> {
     match experiment::run(&load(text).cases, 1, Execution::Partitioned, &|_| true) {
@@ -94,27 +98,28 @@ pub fn trials(text: &str) -> Vec<TrialResult> {
     }
 }
 
-/// The first trial of a scenario of one case.
+/// Runs a single-case scenario and returns the first trial's result.
 #[track_caller]
 pub fn trial(text: &str) -> TrialResult {
     trials(text).remove(0)
 }
 
-/// The operations of the first trial of a case.
+/// Runs the first trial of `case` and returns its operation history.
 #[track_caller]
 pub fn first_history(case: &Case) -> History {
     let (_, history) = record_trial(case, 0).expect("nothing waits");
     history
 }
 
-/// All measurements of a trial as a text, but for the number of events, in which executions differ.
+/// Formats a trial result for comparison, zeroing the event count because it varies by execution
+/// mode.
 pub fn without_events(result: &TrialResult) -> String {
     let mut result = result.clone();
     result.events = 0;
     format!("{result:?}")
 }
 
-/// The estimates of a scenario of one case.
+/// Runs a single-case scenario and returns its summary rows.
 #[track_caller]
 pub fn rows(text: &str) -> Vec<SummaryRow> {
     let scenario = load(text);
@@ -124,18 +129,18 @@ pub fn rows(text: &str) -> Vec<SummaryRow> {
     }
 }
 
-/// The trials of all cases.
+/// Runs every case in `scenario` and returns the trials for each.
 #[track_caller]
 pub fn run_cases(scenario: &Scenario) -> Vec<CaseTrials<'_>> {
     experiment::run(&scenario.cases, 2, Execution::Partitioned, &|_| true).expect("the trials end")
 }
 
-/// The estimates of all cases.
+/// Summarizes `cases` and returns every summary row.
 pub fn all_rows(cases: &[CaseTrials]) -> Vec<SummaryRow> {
     experiment::summarize(cases).rows().cloned().collect()
 }
 
-/// The metric with this name. Fails the test if there is none.
+/// Looks up a metric by name, panicking if it doesn't exist.
 #[track_caller]
 pub fn metric_named(name: &str) -> MetricName {
     let Some(metric) = MetricDefinition::from_name(name) else {
@@ -144,7 +149,7 @@ pub fn metric_named(name: &str) -> MetricName {
     metric.id
 }
 
-/// The measure with these names in `summary.csv`. Fails the test if there is none.
+/// Builds a metric key from the names used in `summary.csv`, panicking on an unknown name.
 #[track_caller]
 pub fn metric_key(op: &str, metric: &str, stat: &str) -> MetricKey {
     let metric = metric_named(metric);
@@ -167,10 +172,10 @@ pub fn metric_key(op: &str, metric: &str, stat: &str) -> MetricKey {
     }
 }
 
-/// Finds estimates by their names in `summary.csv`.
+/// Extension trait for looking up estimates by the names used in `summary.csv`.
 pub trait FindByName {
-    /// The estimate of the only case over all locations. Fails the test if the names are no
-    /// [`metric_key`].
+    /// Returns the estimate across all locations in a single-case summary. Panics if [`metric_key`]
+    /// rejects the names.
     fn find(&self, namespace: &str, op: &str, metric: &str, stat: &str)
     -> Option<IntervalEstimate>;
 }
@@ -193,19 +198,19 @@ impl FindByName for Summary {
     }
 }
 
-/// Runs a scenario of one case.
+/// Runs a single-case scenario.
 pub fn run(text: &str) -> CaseResult {
     run_all(&load(text)).pop().expect("a scenario has a case")
 }
 
-/// Runs a scenario of one case in the given execution.
+/// Runs a single-case scenario in the given execution mode.
 pub fn run_with_execution(execution: Execution, text: &str) -> CaseResult {
     let scenario = load(text);
     let cases = experiment::run(&scenario.cases, 2, execution, &|_| true);
     CaseResult::new(cases.expect("it applies").remove(0))
 }
 
-/// Runs all cases of a scenario.
+/// Runs `scenario` and returns one result per case.
 pub fn run_all(scenario: &Scenario) -> Vec<CaseResult> {
     run_cases(scenario)
         .into_iter()
@@ -248,7 +253,7 @@ impl CaseResult {
         self.metric("read", metric, stat)
     }
 
-    /// Asserts that a statistic of the reads [`agrees`] with its expected value.
+    /// Asserts that a read statistic [`agrees`] with `expected`.
     #[track_caller]
     pub fn assert_reads(&self, metric: &str, stat: &str, expected: f64) {
         agrees(
@@ -262,12 +267,13 @@ impl CaseResult {
         self.metric("write", metric, stat)
     }
 
-    /// The share of these operations that succeeded.
+    /// Returns the fraction of `op` operations that succeeded.
     pub fn availability(&self, op: &str) -> IntervalEstimate {
         complement(self.metric(op, "error_rate", "rate"))
     }
 
-    /// The share of flows that missed their own write. Only one client may have such flows.
+    /// Returns the fraction of flows that violated read-your-writes. Panics unless exactly one
+    /// client group reads back its writes.
     #[track_caller]
     pub fn missed_own_writes(&self) -> IntervalEstimate {
         let key = metric_key("*", "flow_failures", "read_your_writes");
@@ -289,7 +295,8 @@ impl CaseResult {
             .estimate
     }
 
-    /// A statistic of the link or of the only station of a location.
+    /// Returns a statistic for the only station at `location`, or for the location's link if
+    /// `metric` is `egress`.
     pub fn site(&self, location: &str, metric: &str, stat: &str) -> IntervalEstimate {
         if metric == "egress" {
             return self.station_metric(&Scope::ALL.at(location), metric, stat);
@@ -301,7 +308,7 @@ impl CaseResult {
         )
     }
 
-    /// A statistic of the station with this scope.
+    /// Returns a statistic for the station identified by `scope`.
     pub fn station_metric(&self, scope: &Scope, metric: &str, stat: &str) -> IntervalEstimate {
         self.summary
             .get(&self.label, scope, metric_key("*", metric, stat))
@@ -319,7 +326,8 @@ impl CaseResult {
         matches[0]
     }
 
-    /// The share of the requests to the only station of a location that had to wait.
+    /// Returns the fraction of requests that had to queue at `location`, which must have exactly
+    /// one station.
     pub fn queued_fraction(&self, location: &str) -> IntervalEstimate {
         let station = self.only_station(location);
         let trial_counters = self.stations.iter().map(|trial| &trial[station]);
@@ -331,7 +339,7 @@ impl CaseResult {
             .expect("something was counted")
     }
 
-    /// The counts of each trial.
+    /// Applies `extract` to each trial's counters.
     pub fn per_trial<T>(
         &self,
         extract: impl Fn(&NamespaceCounters) -> T,
@@ -339,24 +347,26 @@ impl CaseResult {
         self.counters.iter().map(extract)
     }
 
-    /// A share without a row in the summary.
+    /// Estimates a fraction that the summary doesn't report. `extract` returns one trial's
+    /// numerator and denominator.
     pub fn fraction(&self, extract: impl Fn(&NamespaceCounters) -> (u64, u64)) -> IntervalEstimate {
         let counts: Vec<(u64, u64)> = self.per_trial(extract).collect();
         stats::fraction_with_interval(&counts, u64::MAX).expect("something was counted")
     }
 
-    /// A ratio of a sum and a count without a row in the summary.
+    /// Estimates a ratio that the summary doesn't report. `extract` returns one trial's sum and
+    /// count.
     pub fn ratio(&self, extract: impl Fn(&NamespaceCounters) -> (f64, u64)) -> IntervalEstimate {
         let sums: Vec<(f64, u64)> = self.per_trial(extract).collect();
         stats::ratio_with_interval(&sums).expect("something was counted")
     }
 
-    /// The share of reads forwarded to the replicas.
+    /// Returns the fraction of reads forwarded to the replicas.
     pub fn origin_fraction(&self) -> IntervalEstimate {
         self.fraction(|counters| (counters.all.origin_requests, reads(counters)))
     }
 
-    /// The share of reads that miss at least `versions`.
+    /// Returns the fraction of reads that were at least `versions` versions behind.
     pub fn behind_by(&self, versions: usize) -> IntervalEstimate {
         match versions {
             0 => panic!("all reads are"),
@@ -367,7 +377,7 @@ impl CaseResult {
         }
     }
 
-    /// The share of reads that are overdue by more than `seconds`.
+    /// Returns the fraction of reads that were stale by more than `seconds`.
     pub fn stale_by(&self, seconds: f64) -> IntervalEstimate {
         let nanos = (seconds * 1e9) as u64;
         self.fraction(|counters| {
@@ -378,7 +388,8 @@ impl CaseResult {
         })
     }
 
-    /// The share of random reads that are stale `millis` after a commit.
+    /// Estimates the probability that a random read is still stale `millis` milliseconds after a
+    /// commit.
     pub fn stale_after(&self, millis: f64) -> IntervalEstimate {
         let nanos = (millis * 1e6) as u64;
         self.fraction(|counters| {
@@ -395,9 +406,10 @@ impl CaseResult {
         })
     }
 
-    /// The share of fresh reads at one point of the visibility curve of a source. Takes the nearest
-    /// point within 0.1%, because points between configured delays are moved to where counts are
-    /// exact.
+    /// Returns the fraction of fresh reads at `seconds` on the visibility curve for `source`.
+    ///
+    /// Uses the nearest point within about 0.1%, because points between the configured delays are
+    /// snapped to times with exact counts.
     pub fn fresh_at(&self, source: &str, from: &str, seconds: f64) -> IntervalEstimate {
         let distance = |at: f64| (at - seconds).abs();
         let points = self
@@ -413,24 +425,24 @@ impl CaseResult {
     }
 }
 
-/// Number of reads and of stale reads, including the reads of updates.
+/// Returns `(reads, stale_reads)`, including the read half of each update.
 pub fn count_stale(counters: &NamespaceCounters) -> (u64, u64) {
     let [read, update] = [OpKind::Read, OpKind::Update].map(|kind| counters.all.op(kind).checked);
     (read.reads + update.reads, read.stale + update.stale)
 }
 
-/// Number of checked reads.
+/// Returns the number of reads that the oracle checked.
 pub fn reads(counters: &NamespaceCounters) -> u64 {
     counters.all.op(OpKind::Read).checked.reads
 }
 
-/// A point of a curve over integers; the last one beyond its end.
+/// Evaluates a step curve at the integer `x`, clamping to the last point.
 fn value_at(curve: &[CurvePoint], x: f64) -> IntervalEstimate {
     let point = curve.iter().rfind(|point| point.at <= x);
     point.expect("curves begin at 0").estimate
 }
 
-/// The complementary share.
+/// Returns `1 - fraction`, with the confidence interval mirrored to match.
 pub fn complement(fraction: IntervalEstimate) -> IntervalEstimate {
     IntervalEstimate {
         value: 1.0 - fraction.value,
@@ -439,7 +451,7 @@ pub fn complement(fraction: IntervalEstimate) -> IntervalEstimate {
     }
 }
 
-/// Converts to milliseconds.
+/// Converts an estimate from seconds to milliseconds.
 pub fn millis(seconds: IntervalEstimate) -> IntervalEstimate {
     IntervalEstimate {
         value: seconds.value * 1e3,
@@ -448,33 +460,35 @@ pub fn millis(seconds: IntervalEstimate) -> IntervalEstimate {
     }
 }
 
-/// The standard error over trials. Uses the longer side of the interval, because it may be cut at 0
-/// or 1.
+/// Recovers the standard error across trials from the confidence interval. Uses the wider half,
+/// since the interval may be clamped at 0 or 1.
 pub fn standard_error(estimate: &IntervalEstimate) -> f64 {
     assert_eq!(estimate.trials, TRIALS);
     let (lo, hi) = estimate.interval.expect("many trials have an interval");
     (hi - estimate.value).max(estimate.value - lo) / T_975
 }
 
-/// Asserts agreement within four standard errors, and within 0.5% unless the value is small.
+/// Asserts that `estimate` is within four standard errors of `expected`. If `expected` is at least
+/// 0.01, the estimate must also be within 0.5%.
 #[track_caller]
 pub fn agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
     agrees_with_slack(label, estimate, expected, 0.0);
 }
 
-/// As [`agrees`], for values from a histogram.
+/// Asserts agreement like [`agrees`], but allows for histogram quantization error.
 #[track_caller]
 pub fn agrees_within_resolution(label: &str, estimate: IntervalEstimate, expected: f64) {
     agrees_with_slack(label, estimate, expected, RESOLUTION * expected);
 }
 
-/// As [`agrees`], with a known systematic deviation of at most `slack`.
+/// Asserts agreement like [`agrees`], but allows for a known absolute bias of up to `slack`.
 #[track_caller]
 pub fn agrees_with_slack(label: &str, estimate: IntervalEstimate, expected: f64, slack: f64) {
     agrees_within(0.005, label, estimate, expected, slack);
 }
 
-/// As [`agrees`], with another relative tolerance.
+/// Asserts agreement like [`agrees`], but with a custom relative `tolerance` and an absolute
+/// `slack`.
 #[track_caller]
 pub fn agrees_within(
     tolerance: f64,
@@ -504,7 +518,7 @@ pub fn agrees_within(
     );
 }
 
-/// Asserts agreement within the resolution of histograms.
+/// Asserts that `value` equals `expected` to within the histogram resolution.
 #[track_caller]
 pub fn assert_near(value: f64, expected: f64) {
     let is_near = (value - expected).abs() <= RESOLUTION * expected;

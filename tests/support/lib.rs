@@ -1,4 +1,8 @@
-//! What the tests of several crates share.
+//! Test helpers and fixtures shared across the workspace.
+//!
+//! Start with `lab`, which runs a scenario in-process and returns a `CaseResult` to check against
+//! expected values. `ScenarioText` builds scenario TOML, `Scenarios` generates random scenarios for
+//! property tests, and `Transcript` collects output for snapshot tests.
 
 #![allow(
     clippy::unwrap_used,

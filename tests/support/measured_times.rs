@@ -1,16 +1,16 @@
-//! Times from a known distribution with two humps and a heavy tail, and their log.
+//! Synthetic latency samples and logs, drawn from a known bimodal, heavy-tailed distribution.
 
 use edgelag_base::dist::{Dist, DistSpec, WeightedSpec};
 use edgelag_base::{Duration, RngStream};
 
-/// A log-normal part of the distribution of the measured times. Times are in ms.
+/// One log-normal component of the latency mixture. `median` is in milliseconds.
 pub struct MixtureComponent {
     pub weight: f64,
     pub median: f64,
     pub sigma: f64,
 }
 
-/// The distribution has two humps, and a heavy tail with a Pareto distribution.
+/// The mixture's two log-normal modes. The remaining weight goes to a heavy Pareto tail.
 pub const MODES: [MixtureComponent; 2] = [
     MixtureComponent {
         weight: 0.8,
@@ -27,7 +27,7 @@ pub const TAIL_WEIGHT: f64 = 0.02;
 pub const TAIL_MIN: f64 = 140.0;
 pub const TAIL_SHAPE: f64 = 2.5;
 
-/// Samples of the distribution in nanoseconds.
+/// Draws `count` latencies from the mixture, in nanoseconds.
 pub fn samples(count: usize) -> Vec<u64> {
     let mut components = Vec::new();
     for MixtureComponent {
@@ -56,7 +56,7 @@ pub fn samples(count: usize) -> Vec<u64> {
         .collect()
 }
 
-/// A log of pgbench with one transaction each 10 ms.
+/// Renders `samples` as a pgbench log with one transaction every 10 ms.
 pub fn log(samples: &[u64]) -> String {
     let mut log = String::new();
     for (number, nanos) in samples.iter().enumerate() {

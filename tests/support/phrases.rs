@@ -1,4 +1,4 @@
-//! Looks for phrases in a text whose other parts do not matter.
+//! Substring assertions, for tests that only care about part of the output.
 
 #[track_caller]
 pub fn assert_contains_all(text: &str, phrases: &[&str]) {

@@ -1,7 +1,7 @@
-//! The texts of charts as SVG files. Each is complete, lies on the picture, and touches no other.
+//! Detects truncated, out-of-bounds, and overlapping labels in SVG charts.
 
-/// The widths of the characters from the space to the tilde in Helvetica and Arial, in thousandths
-/// of the font size (Adobe's font metrics).
+/// Helvetica and Arial glyph widths for printable ASCII, in thousandths of an em (from Adobe's font
+/// metrics).
 const WIDTHS: [u16; 95] = [
     278, 278, 355, 556, 556, 889, 667, 191, 333, 333, 389, 584, 278, 333, 278, 278, 556, 556, 556,
     556, 556, 556, 556, 556, 556, 556, 278, 278, 584, 584, 584, 556, 1015, 667, 667, 722, 722, 667,
@@ -9,12 +9,12 @@ const WIDTHS: [u16; 95] = [
     667, 611, 278, 278, 278, 469, 556, 333, 556, 556, 500, 556, 556, 278, 556, 556, 222, 222, 500,
     222, 833, 556, 556, 556, 556, 333, 500, 278, 556, 500, 722, 500, 500, 500, 334, 260, 334, 584,
 ];
-/// The same for other characters: that of a digit.
+/// Characters outside printable ASCII are assumed to be as wide as a digit.
 const FALLBACK_WIDTH: u16 = 556;
-/// Bold text is about this much wider.
+/// Approximate width ratio of bold to regular text.
 const BOLD_FACTOR: f64 = 1.08;
 
-/// A text with its area, in the units of its drawing.
+/// A `<text>` element and its bounding box, in the enclosing `<svg>`'s coordinates.
 struct Text {
     content: String,
     left: f64,
@@ -24,7 +24,7 @@ struct Text {
 }
 
 impl Text {
-    /// Reads an element, from its attributes on.
+    /// Parses an element, starting just after its opening `<text`.
     fn parse(element: &str) -> Text {
         let (attributes, rest) = element.split_once('>').expect("a tag ends");
         let (content, _) = rest.split_once("</text>").expect("a text ends");
@@ -50,7 +50,7 @@ impl Text {
             _ => x,
         };
 
-        // The labels of a horizontal axis hang below their point; all others are centered on it.
+        // X-axis labels hang below their anchor point. All other text is vertically centered on it.
         let y = number(attributes, "y");
         let middle = match attribute(attributes, "dy") {
             Some("0.76em") => y + 0.45 * size,
@@ -73,7 +73,7 @@ impl Text {
     }
 }
 
-/// As a share of the font size.
+/// Returns the character's width in ems.
 fn char_width(character: char) -> f64 {
     let position = (character as usize).wrapping_sub(' ' as usize);
     f64::from(*WIDTHS.get(position).unwrap_or(&FALLBACK_WIDTH)) / 1000.0
@@ -93,7 +93,8 @@ fn parse_texts(svg: &str) -> Vec<Text> {
     svg.split("<text").skip(1).map(Text::parse).collect()
 }
 
-/// All texts of a picture in one line, so that a sentence is found wherever it is broken.
+/// Joins all text in `svg` into one line, so tests can match a sentence regardless of line
+/// wrapping.
 pub fn words(svg: &str) -> String {
     let lines: Vec<String> = parse_texts(svg)
         .into_iter()
@@ -102,7 +103,8 @@ pub fn words(svg: &str) -> String {
     lines.join(" ")
 }
 
-/// What is wrong with a picture. Its heading and its plot are drawings of their own.
+/// Describes each out-of-bounds or overlapping label. The heading and the plot are separate nested
+/// `<svg>` elements, so each is checked on its own.
 fn defects(svg: &str) -> Vec<String> {
     let drawings: Vec<&str> = svg.split("<svg").skip(2).collect();
     assert!(!drawings.is_empty(), "this is no chart");
@@ -130,14 +132,14 @@ fn defects(svg: &str) -> Vec<String> {
     defects
 }
 
-/// Asserts that the texts of a picture have no `defects`.
+/// Asserts that every label in `svg` is in bounds and overlaps no other label.
 #[track_caller]
 pub fn assert_labels_fit(name: &str, svg: &str) {
     let defects = defects(svg);
     assert!(defects.is_empty(), "{name}:\n{}", defects.join("\n"));
 }
 
-/// Asserts the same, and that none of them had to be shortened for that.
+/// Asserts that no label in `svg` is out of bounds, overlapping, or truncated with an ellipsis.
 #[track_caller]
 pub fn assert_labels_legible(name: &str, svg: &str) {
     assert_labels_fit(name, svg);

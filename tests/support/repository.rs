@@ -1,11 +1,11 @@
-//! Files of the repository that tests read or generate.
+//! Helpers for tests that read or regenerate checked-in files.
 
 use std::path::Path;
 
 use snapbox::data::DataFormat;
 use snapbox::{Data, assert_data_eq};
 
-/// The top folder of the repository.
+/// Returns the repository's root directory.
 pub fn root() -> &'static Path {
     let package = Path::new(env!("CARGO_MANIFEST_DIR"));
     package
@@ -14,15 +14,15 @@ pub fn root() -> &'static Path {
         .expect("this package is in tests/support")
 }
 
-/// Asserts that a file below [`root`] has exactly this text, and shows the difference if not.
-/// With `SNAPSHOTS=overwrite`, writes the file instead.
+/// Asserts that the file at `path`, relative to [`root`], equals `text`, printing a diff on
+/// mismatch. Set `SNAPSHOTS=overwrite` to update the file instead.
 #[track_caller]
 pub fn assert_generated(path: &str, text: &str) {
     let committed = Data::read_from(&root().join(path), Some(DataFormat::Text));
     assert_data_eq!(text, committed.raw());
 }
 
-/// Whether the name of a file has this extension, such as `csv`.
+/// Returns whether the file name has the given extension, written without a dot (`csv`).
 pub fn has_extension(name: &str, extension: &str) -> bool {
     Path::new(name)
         .extension()

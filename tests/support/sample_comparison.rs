@@ -1,17 +1,18 @@
-//! Runs a scenario in full and sampled, and compares their estimates.
+//! Checks for sampling bias by comparing a sampled run against a full run.
 
 use edgelag_stats::IntervalEstimate;
 
 use crate::lab::{CaseResult, load, run, standard_error};
 
-/// Two runs of one scenario.
+/// Results from running the same scenario with and without sampling.
 pub struct SamplingComparison {
     full: CaseResult,
     sampled: CaseResult,
 }
 
 impl SamplingComparison {
-    /// Runs a scenario without the key `sample` in full, and with a sample of this size.
+    /// Runs the scenario once in full and once with sample size `sample`. `text` must not set the
+    /// `sample` key itself.
     pub fn run(text: &str, sample: u32) -> SamplingComparison {
         let sampled = format!("sample = {sample}\n{text}");
         assert!(load(&sampled).cases[0].sample.is_some(), "{sampled}");
@@ -21,8 +22,8 @@ impl SamplingComparison {
         }
     }
 
-    /// Asserts that both estimates agree within four standard errors of their difference, plus the
-    /// share `slack` of the full one.
+    /// Asserts that the full and sampled estimates agree within four standard errors of their
+    /// difference, plus `slack` times the full estimate.
     #[track_caller]
     pub fn assert_agree(
         &self,

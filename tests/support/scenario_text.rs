@@ -1,13 +1,14 @@
-//! Builds scenario texts with a standard set-up, so that a test shows only what matters to it.
+//! Builds scenario TOML from shared defaults, so each test spells out only the settings it cares
+//! about.
 //!
-//! Arguments called `fields` are TOML: `key = value` pairs, separated by commas. Locations are
-//! separated by blanks.
+//! A `fields` argument holds comma-separated TOML `key = value` pairs. A `locations` argument holds
+//! space-separated names.
 
 use indoc::formatdoc;
 
 use crate::lab::TRIALS;
 
-/// A scenario that runs in milliseconds and has stale reads. Tests change its settings.
+/// A base scenario for tests to customize. It runs in milliseconds and produces stale reads.
 pub const SMALL: &str = r#"seed = 7
 trials = 4
 warmup = "2s"
@@ -28,8 +29,8 @@ arrivals.poisson = "40/s"
 mix = { read = 0.9, write = 0.1 }
 "#;
 
-/// Starts a scenario with these defaults: 20 trials without warm-up, messages that take no time, no
-/// clients, and a namespace `store` with one key, without probes or sampled writes.
+/// Creates a builder that defaults to 20 trials, no warm-up, zero network latency, and no clients.
+/// The namespace, `store`, has one key and no probes or tracked writes.
 pub fn scenario() -> ScenarioText {
     ScenarioText {
         head: String::new(),
@@ -45,7 +46,7 @@ pub fn scenario() -> ScenarioText {
     }
 }
 
-/// A scenario with one namespace.
+/// A TOML builder for a single-namespace scenario.
 #[derive(Clone)]
 pub struct ScenarioText {
     head: String,
@@ -56,13 +57,13 @@ pub struct ScenarioText {
     replicas: String,
     visibility: String,
     more: String,
-    /// Name, locations and further fields of each population.
+    /// One `[name, locations, fields]` entry per client group.
     clients: Vec<[String; 3]>,
     tables: String,
 }
 
 impl ScenarioText {
-    /// Adds a line at the top level, such as `start = 'cold'`.
+    /// Adds a top-level line, such as `start = 'cold'`.
     pub fn top_level(mut self, line: &str) -> ScenarioText {
         self.head += &format!("{line}\n");
         self
@@ -77,7 +78,7 @@ impl ScenarioText {
         self
     }
 
-    /// Sets the end of the warm-up and the end of the trial.
+    /// Sets the warm-up time and the total trial duration, which includes the warm-up.
     pub fn times(self, warmup: &str, duration: &str) -> ScenarioText {
         self.top_level(&format!("warmup = '{warmup}'\nduration = '{duration}'"))
     }
@@ -87,7 +88,7 @@ impl ScenarioText {
         self
     }
 
-    /// Names the namespace, which is `store` otherwise.
+    /// Overrides the default namespace name, `store`.
     pub fn namespace(mut self, name: &str) -> ScenarioText {
         name.clone_into(&mut self.namespace);
         self
@@ -98,7 +99,7 @@ impl ScenarioText {
         self
     }
 
-    /// Sets the locations of the replicas and the replication policy, such as `single = {}`.
+    /// Sets the replica locations and the replication policy, such as `single = {}`.
     pub fn replicas(mut self, locations: &str, policy: &str) -> ScenarioText {
         locations.clone_into(&mut self.replicas);
         self.with(&format!("replication = {{ {policy} }}"))
@@ -109,13 +110,13 @@ impl ScenarioText {
         self
     }
 
-    /// Adds fields to the namespace.
+    /// Appends `fields` to the namespace table.
     pub fn with(mut self, fields: &str) -> ScenarioText {
         self.more += &format!(", {fields}");
         self
     }
 
-    /// Adds clients `readers` with Poisson arrivals at this rate.
+    /// Adds a read-only client group named `readers`, with Poisson arrivals at `rate`.
     pub fn readers(self, locations: &str, rate: &str) -> ScenarioText {
         self.clients(
             "readers",
@@ -124,7 +125,7 @@ impl ScenarioText {
         )
     }
 
-    /// Adds clients `writers` with Poisson arrivals at this rate.
+    /// Adds a write-only client group named `writers`, with Poisson arrivals at `rate`.
     pub fn writers(self, locations: &str, rate: &str) -> ScenarioText {
         self.clients(
             "writers",
@@ -133,7 +134,7 @@ impl ScenarioText {
         )
     }
 
-    /// Adds a population of clients. Their `arrivals` apply at each location.
+    /// Adds a client group. Any `arrivals` setting in `fields` applies per location.
     pub fn clients(mut self, name: &str, locations: &str, fields: &str) -> ScenarioText {
         self.clients
             .push([name, locations, fields].map(str::to_owned));
@@ -146,7 +147,8 @@ impl ScenarioText {
         self
     }
 
-    /// The text. Locations in lower case are defined in it; others are built in.
+    /// Renders the scenario as TOML. Lowercase location names are declared as custom locations, and
+    /// all others must be built in.
     pub fn text(&self) -> String {
         let ScenarioText {
             head,
@@ -198,7 +200,7 @@ impl ScenarioText {
     }
 }
 
-/// Three cities at longitudes 8.5, 104 and -122 degrees.
+/// Builds a 48-hour scenario with clients in three time zones (longitudes 8.5°, 104°, and -122°).
 pub fn three_cities(clients: &str) -> String {
     let per_location = clients.contains("arrivals");
     formatdoc! {r#"
@@ -222,7 +224,8 @@ pub fn three_cities(clients: &str) -> String {
     "#}
 }
 
-/// The scenario with its clients at `at` instead of at the edges. With weights, rates are totals.
+/// Moves the scenario's clients from the edges to `at`. If `at` is a weight table, rates become
+/// totals instead of per-location rates.
 pub fn with_clients_at(text: &str, at: &str) -> String {
     let per_location = format!("per_location = {}", !at.starts_with('{'));
     let text = text.replace("per_location = true", &per_location);

@@ -1,10 +1,10 @@
-//! Compares whole messages and outputs with snapshots, and shows the difference.
+//! Snapshot testing for messages and command output.
 //!
-//! A short snapshot stands in its test as `str![…]`, a long one in a file that [`stored`] names.
-//! For a new one, write `str![""]`, run the test with `SNAPSHOTS=overwrite`, and read the result.
+//! Keep short snapshots inline with `str![…]`, and load long ones from a file with [`stored`]. To
+//! add one, write `str![""]`, run the test with `SNAPSHOTS=overwrite`, and review the result.
 //!
-//! A snapshot shows that a text has changed, not that it is right. Values that are known from a
-//! formula or by hand, and claims about random results, have assertions of their own.
+//! Snapshots detect changes but don't prove correctness. Use explicit assertions for closed-form or
+//! hand-computed values and for statistical claims.
 
 use std::fmt::Display;
 use std::path::PathBuf;
@@ -12,42 +12,43 @@ use std::path::PathBuf;
 use snapbox::data::DataFormat;
 use snapbox::{Data, IntoData, assert_data_eq};
 
-/// The snapshot in the file `tests/it/snapshots/NAME.txt` of the crate under test. Cargo runs
-/// tests in the folder of their crate.
+/// Loads `tests/it/snapshots/NAME.txt` from the crate under test. The relative path works because
+/// Cargo runs tests from the crate's directory.
 pub fn stored(name: &str) -> Data {
     let path = PathBuf::from(format!("tests/it/snapshots/{name}.txt"));
     Data::read_from(&path, Some(DataFormat::Text))
 }
 
-/// Asserts that a text is exactly the snapshot, but for what `redacted` replaces.
+/// Asserts that `text` matches the snapshot exactly, after redacting the version number.
 #[track_caller]
 pub fn assert_text(text: impl AsRef<str>, expected: impl IntoData) {
-    // `raw` turns off wildcards, and leaves backslashes and line ends as they are.
+    // `raw` disables wildcards as well as backslash and newline normalization.
     assert_data_eq!(redact_version(text.as_ref()), expected.raw());
 }
 
-/// As [`assert_text`], but `[..]` in the snapshot matches any part of a line. For times, sizes of
-/// memory and other numbers that depend on the machine.
+/// Compares like [`assert_text`], but treats `[..]` in the snapshot as a wildcard within a line.
+/// Use it for machine-dependent values such as timings and memory usage.
 #[track_caller]
 pub fn assert_text_like(text: impl AsRef<str>, expected: impl IntoData) {
     assert_data_eq!(redact_version(text.as_ref()), expected);
 }
 
-/// Replaces the version of the program, so that a release changes no snapshot.
+/// Replaces the edgelag version with a placeholder so that releases don't invalidate snapshots.
 fn redact_version(text: &str) -> String {
     let version = env!("CARGO_PKG_VERSION");
     text.replace(&format!("edgelag {version}"), "edgelag [VERSION]")
         .replace(&format!("this is {version}"), "this is [VERSION]")
 }
 
-/// The texts of many cases, each below a heading, for a single snapshot.
+/// Collects output from multiple test cases into one snapshot, with a heading per case.
 #[derive(Debug, Default)]
 pub struct Transcript {
     text: String,
 }
 
 impl Transcript {
-    /// Adds a case. The heading is usually its input; line breaks in it are shown as `\n`.
+    /// Appends `text` under `heading`, which is usually the test input. Newlines in the heading are
+    /// escaped as `\n`.
     pub fn add(&mut self, heading: impl Display, text: impl AsRef<str>) {
         if !self.text.is_empty() {
             self.text.push('\n');
@@ -70,13 +71,14 @@ impl Transcript {
         }
     }
 
-    /// Asserts that all cases together are exactly the snapshot.
+    /// Asserts that the transcript matches the snapshot exactly.
     #[track_caller]
     pub fn assert_eq(self, expected: impl IntoData) {
         assert_text(self.text, expected);
     }
 
-    /// As [`Transcript::assert_eq`], with the wildcards of [`assert_text_like`].
+    /// Compares like [`Transcript::assert_eq`], but allows the same wildcards as
+    /// [`assert_text_like`].
     #[track_caller]
     pub fn assert_like(self, expected: impl IntoData) {
         assert_text_like(self.text, expected);

@@ -1,4 +1,8 @@
-//! The card of a preset: its results beside the values that were published for the real system.
+//! Shows how closely each preset matches the real system it models.
+//!
+//! A preset's *card* is a text report that compares simulated results with published values. Each
+//! preset has a `PublishedFigures` entry in `cards.toml`, holding one `PublishedFigure` per value
+//! and a `CardWorkload` per alternate workload. Start reading at `card`.
 
 mod published;
 
@@ -19,18 +23,18 @@ use edgelag_stats::IntervalEstimate;
 
 use published::{PublishedFigure, PublishedFigures, published_for};
 
-/// The folder with one scenario for each preset: the workload that its published values are for.
+/// The directory with one scenario per preset, modeling the workload behind its published values.
 const WORKLOAD_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/workloads");
 
-/// The width of a card, in columns.
+/// Card width in terminal columns.
 const WIDTH: u16 = 80;
-/// Larger relative deviations from a published value are marked.
+/// A result is flagged with `!` if its relative error against the published value exceeds this.
 const MAX_DEVIATION: f64 = 0.2;
 
-/// Runs a preset and returns its card, which ends with an empty line.
+/// Simulates `preset` and renders its card, including a trailing blank line.
 ///
 /// # Errors
-/// A value or a workload in `cards.toml` does not fit the preset.
+/// Fails if `cards.toml` has a value or workload that is invalid for the preset.
 pub fn card(preset: &Preset) -> Result<String, CliError> {
     let published = published_for(preset.name);
     let mut card = format!("{}: {}\n", preset.name, preset.about);
@@ -53,7 +57,8 @@ pub fn card(preset: &Preset) -> Result<String, CliError> {
     Ok(wrap(&card, usize::from(WIDTH)))
 }
 
-/// How many values agree by construction, and how many test the preset. `None` without values.
+/// Describes how many published values are independent tests of the preset, since fitted values
+/// match by construction. Returns `None` if there are no values.
 fn fit_summary(published: &PublishedFigures) -> Option<String> {
     let total = published.all().count();
     if total == 0 {
@@ -71,7 +76,7 @@ fn fit_summary(published: &PublishedFigures) -> Option<String> {
     Some(text)
 }
 
-/// The table of the values of one workload, with its notes.
+/// Simulates one workload and renders its comparison table and footnotes.
 fn render_comparison(
     preset: &Preset,
     settings: &[String],
@@ -84,7 +89,8 @@ fn render_comparison(
     Ok(render_table(published_values, &checks))
 }
 
-/// Measures published values of the same region in one run. The results are in their order.
+/// Runs one simulation and returns a result for each of `published_values`, in order. All values
+/// must be for the same region.
 fn measure(
     preset: &Preset,
     settings: &[String],
@@ -97,8 +103,8 @@ fn measure(
         settings.extend(region_overrides(region, &global_scenario.cases[0]));
     }
 
-    // A threshold selects the row of its metric, and converts the published value to the unit of
-    // that row.
+    // Express each published value as a threshold to reuse the threshold code's metric lookup and
+    // unit conversion.
     let thresholds: Vec<String> = published_values
         .iter()
         .map(|entry| format!("{} <= {}", entry.metric, entry.value))
@@ -135,7 +141,7 @@ fn load(preset: &Preset, settings: &[String]) -> Result<Scenario, CliError> {
         .map_err(|errors| CliError::user(errors.to_string()))
 }
 
-/// The settings that leave only the clients in a region, each city with its own traffic.
+/// Returns overrides that restrict clients to `region` while preserving each city's request rate.
 fn region_overrides(region: &str, case: &Case) -> [String; 3] {
     let mut rates = toml::Table::new();
     let mut total = 0.0;
@@ -179,7 +185,7 @@ fn render_table(published_values: &[PublishedFigure], checks: &[Option<Check>]) 
     text
 }
 
-/// The number of a note, from 1. Adds the note if it is new.
+/// Returns the 1-based footnote number for `note`, appending it to `notes` if it is new.
 fn intern_footnote(notes: &mut Vec<String>, note: String) -> usize {
     if let Some(position) = notes.iter().position(|existing| *existing == note) {
         return position + 1;
@@ -210,7 +216,7 @@ fn cells(label: String, entry: &PublishedFigure, result: Option<&Check>) -> [Str
     ]
 }
 
-/// The relative difference, marked if it is large.
+/// Formats the relative error as a percentage, prefixed with `!` if it exceeds `MAX_DEVIATION`.
 fn format_deviation(measured: f64, published: f64) -> String {
     if published == 0.0 {
         let text = if measured == 0.0 { "0%" } else { "! not 0" };

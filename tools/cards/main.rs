@@ -1,4 +1,5 @@
-//! Prints the cards of the presets that the arguments name, or of all, which takes a few minutes:
+//! Prints a card (simulated versus published results) for each preset named on the command line.
+//! With no arguments, it runs every preset, which takes a few minutes:
 //!
 //! ```sh
 //! cargo run -p edgelag-cards > results/presets/cards.txt

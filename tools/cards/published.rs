@@ -1,31 +1,31 @@
-//! The published values in `cards.toml`.
+//! Parses `cards.toml`, which lists published reference values for the systems that presets model.
 
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-/// The published values of a preset.
+/// One preset's entry in `cards.toml`.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublishedFigures {
-    /// The values; may be empty.
+    /// Published values for the default workload, if any.
     #[serde(default)]
     pub(crate) figures: Vec<PublishedFigure>,
-    /// Why there is no value; empty if there is one.
+    /// The explanation shown when a preset has no published values. Empty otherwise.
     #[serde(default)]
     pub(crate) reason: String,
-    /// Values that were measured under other workloads than that of the preset.
+    /// Alternate workloads, each with its own published values.
     #[serde(default)]
     pub(crate) workloads: Vec<CardWorkload>,
 }
 
-/// Another workload for a preset, with the values that were published for it.
+/// An alternate workload and the published values measured under it.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CardWorkload {
-    /// The workload in words, after "With".
+    /// A description that completes the heading "With ...".
     pub(crate) with: String,
-    /// The workload as assignments for `--set`.
+    /// Overrides that define the workload, in `--set` syntax.
     pub(crate) settings: Vec<String>,
     pub(crate) figures: Vec<PublishedFigure>,
 }
@@ -33,27 +33,28 @@ pub(crate) struct CardWorkload {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PublishedFigure {
-    /// The metric, written as in a threshold.
+    /// The metric selector, in threshold syntax.
     pub(crate) metric: String,
-    /// The published value, with its unit.
+    /// The published value, including its unit.
     pub(crate) value: String,
-    /// Where it is published.
+    /// A citation for the value.
     pub(crate) source: String,
-    /// When.
+    /// The publication date.
     pub(crate) date: String,
-    /// Why edgelag differs from it, or what kind of limit it is; may be empty.
+    /// Optional footnote text explaining why edgelag deviates or what kind of limit the value
+    /// represents.
     #[serde(default)]
     pub(crate) reason: String,
-    /// The region of the clients, as in `edgelag list locations`; all regions if empty.
+    /// The client region, as shown by `edgelag list locations`. Empty means all regions.
     #[serde(default)]
     pub(crate) region: String,
-    /// Whether the preset was fitted to it, or sets this very value.
+    /// Whether the preset was fitted to this value or sets it directly.
     #[serde(default)]
     pub(crate) fitted: bool,
 }
 
 impl PublishedFigures {
-    /// The values of all workloads.
+    /// Iterates over the published values across all workloads.
     pub(crate) fn all(&self) -> impl Iterator<Item = &PublishedFigure> {
         let workload_values = self.workloads.iter().flat_map(|workload| &workload.figures);
         self.figures.iter().chain(workload_values)
@@ -61,7 +62,7 @@ impl PublishedFigures {
 }
 
 impl PublishedFigure {
-    /// The metric, with its region if it has one.
+    /// Formats the row label: the metric, followed by the region if set.
     pub(crate) fn label(&self) -> String {
         if self.region.is_empty() {
             self.metric.clone()
@@ -70,7 +71,7 @@ impl PublishedFigure {
         }
     }
 
-    /// Source and date, and the reason for a deviation.
+    /// Formats the source, date, and optional reason as a footnote.
     pub(crate) fn footnote(&self) -> String {
         let mut note = format!("{}, {}", self.source, self.date);
         if !self.reason.is_empty() {
@@ -80,7 +81,7 @@ impl PublishedFigure {
     }
 }
 
-/// The values of a preset; none if `cards.toml` does not name it.
+/// Looks up `preset` in `cards.toml`, returning an empty entry if it isn't listed.
 pub(crate) fn published_for(preset: &str) -> PublishedFigures {
     let mut entries: BTreeMap<String, PublishedFigures> =
         toml::from_str(include_str!("cards.toml")).expect("the cards are valid TOML");

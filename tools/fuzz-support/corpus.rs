@@ -1,4 +1,4 @@
-//! Reads the scenarios that mutations start from.
+//! Loads the fuzzer's seed corpus.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,10 +8,10 @@ use edgelag_scenario::{presets, starter_scenario};
 
 use crate::input::Input;
 
-/// The checkout.
 const REPO_ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-/// All inputs that once triggered a defect, and the scenarios of this repository.
+/// Loads the seed corpus: regression inputs from past bugs, the repository's scenarios, and each
+/// preset's starter scenario.
 pub fn read_corpus() -> Vec<Input> {
     let root = Path::new(REPO_ROOT);
     let mut inputs = read_scenarios(&root.join("tools/fuzz/corpus"));
@@ -23,7 +23,7 @@ pub fn read_corpus() -> Vec<Input> {
     inputs
 }
 
-/// The scenarios of a folder, in the order of their names.
+/// Reads every TOML scenario in `dir`, sorted by file name.
 fn read_scenarios(dir: &Path) -> Vec<Input> {
     let files = read_files(dir).unwrap_or_else(|error| panic!("{}: {error}", dir.display()));
 
@@ -36,7 +36,7 @@ fn read_scenarios(dir: &Path) -> Vec<Input> {
     inputs
 }
 
-/// The contents of the files in a folder, by name.
+/// Reads the files in `dir` into a map from name to contents.
 fn read_files(dir: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
     let mut files = BTreeMap::new();
     for entry in fs::read_dir(dir)? {
@@ -49,7 +49,7 @@ fn read_files(dir: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
     Ok(files)
 }
 
-/// A scenario with those files of its folder that it names.
+/// Bundles a scenario with the sibling files whose quoted names appear in its text.
 fn with_referenced_files(bytes: &[u8], siblings: &BTreeMap<String, Vec<u8>>) -> Input {
     let text = String::from_utf8_lossy(bytes);
     let mut files = BTreeMap::new();

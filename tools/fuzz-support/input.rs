@@ -1,28 +1,30 @@
-//! A scenario with its settings and files, and its encoding as a single libFuzzer input.
+//! Packs a scenario, its overrides, and its data files into the single byte string that libFuzzer
+//! works with.
 
 use std::collections::BTreeMap;
 
-/// Starts a comment that acts like a `--set` flag.
+/// Prefix for a TOML comment that is treated as a `--set` flag.
 const SETTING_PREFIX: &str = "# --set ";
-/// Starts a line that names a file. The file's content follows.
+/// Prefix for a separator line. The rest of the line is a file name, and the following lines are
+/// its contents.
 const FILE_PREFIX: &str = "# --file ";
 
-/// The input of `edgelag check`.
+/// A fuzz input: the scenario text and data files that `edgelag check` would read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Input {
     pub text: Vec<u8>,
-    /// Files in the folder of the scenario.
+    /// The scenario's sibling files, keyed by name.
     pub files: BTreeMap<String, Vec<u8>>,
 }
 
 impl Input {
-    /// The inverse of [`Input::to_bytes`]. Accepts any bytes.
+    /// Decodes the format written by [`Input::to_bytes`]. Every byte string is valid.
     pub fn from_bytes(bytes: &[u8]) -> Input {
         let mut input = Input::default();
         let mut section = &mut input.text;
         for line in bytes.split_inclusive(|&byte| byte == b'\n') {
             if let Some(name) = line.strip_prefix(FILE_PREFIX.as_bytes()) {
-                // The preceding line break belongs to the separator.
+                // Drop the newline that `to_bytes` writes before each separator.
                 section.pop();
                 let name = String::from_utf8_lossy(name.trim_ascii_end()).into_owned();
                 section = input.files.entry(name).or_default();
@@ -33,7 +35,7 @@ impl Input {
         input
     }
 
-    /// The scenario, followed by its files.
+    /// Encodes the input as the scenario text followed by one section per file.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = self.text.clone();
         for (name, content) in &self.files {
@@ -43,7 +45,7 @@ impl Input {
         bytes
     }
 
-    /// Adds an assignment in the syntax of `--set`.
+    /// Appends a `--set` override to the scenario text as a comment.
     pub(crate) fn add_setting(&mut self, setting: &str) {
         let comment = format!("\n{SETTING_PREFIX}{}", setting.replace('\n', " "));
         self.text.extend(comment.bytes());
@@ -57,7 +59,7 @@ impl Input {
             .collect()
     }
 
-    /// `None` if the scenario is not valid TOML.
+    /// Parses the scenario text, returning `None` if it isn't valid TOML.
     pub(crate) fn parse_toml(&self) -> Option<toml::Table> {
         std::str::from_utf8(&self.text).ok()?.parse().ok()
     }

@@ -1,5 +1,8 @@
-//! The mutators and oracles that the fuzz targets share with the tests of damaged input. See
-//! `tools/fuzz/README.md`.
+//! Mutators and test oracles shared by the fuzz targets and the corrupt-input tests.
+//!
+//! Start with `Input`, which bundles a scenario with its data files. `read_corpus` loads the seed
+//! inputs, `Mutator` derives new ones, and `check_load` and `check_run` assert the invariants. See
+//! `tools/fuzz/README.md` for more.
 
 mod corpus;
 mod input;

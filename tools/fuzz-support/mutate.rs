@@ -1,5 +1,7 @@
-//! Damages scenarios: changes their TOML tree, inserts pieces of other scenarios, and sometimes
-//! changes single bytes.
+//! Structure-aware scenario mutation.
+//!
+//! Random byte edits tend to break TOML syntax, so the mutator mostly edits the parsed tree and
+//! splices in values from other scenarios. It only occasionally corrupts raw bytes.
 
 use rand::RngExt;
 use toml::{Table, Value};
@@ -11,16 +13,16 @@ use crate::random::{corrupt_text, one_of};
 use crate::tree::{self, Path};
 use crate::{tables, thresholds, values};
 
-/// An input of the corpus that is valid TOML.
+/// A corpus input and its parsed TOML tree.
 struct ParsedInput<'c> {
     input: &'c Input,
     tree: Table,
 }
 
-/// Damages the inputs of a corpus.
+/// A structure-aware mutator that derives new fuzz inputs from a seed corpus.
 pub struct Mutator<'c> {
     scenarios: Vec<ParsedInput<'c>>,
-    /// The files that any input names.
+    /// The contents of every data file in the corpus.
     files: Vec<&'c Vec<u8>>,
 }
 
@@ -37,19 +39,19 @@ impl<'c> Mutator<'c> {
         Mutator { scenarios, files }
     }
 
-    /// Creates one damaged input.
+    /// Returns a mutated copy of a random corpus input.
     pub fn generate(&self, rng: &mut Rng) -> Input {
         let base = one_of(&self.scenarios, rng);
         self.mutate_tree(base.input, base.tree.clone(), rng)
     }
 
-    /// Damages any input; `None` if its scenario is not valid TOML.
+    /// Returns a mutated copy of `input`, or `None` if its scenario isn't valid TOML.
     pub fn mutate(&self, input: &Input, rng: &mut Rng) -> Option<Input> {
         Some(self.mutate_tree(input, input.parse_toml()?, rng))
     }
 
     fn mutate_tree(&self, base: &Input, mut tree: Table, rng: &mut Rng) -> Input {
-        // Shorten some trials, because long ones are checked but not run.
+        // The oracles load long scenarios but don't run them, so shorten most inputs.
         if rng.random_bool(0.7) {
             shorten(&mut tree, rng);
         }
@@ -78,7 +80,8 @@ impl<'c> Mutator<'c> {
         input
     }
 
-    /// Makes one random change.
+    /// Applies one random mutation: edits, splices, removes, or duplicates a value, or adds a
+    /// threshold.
     fn mutate_once(&self, scenario: &mut Table, rng: &mut Rng) {
         let path = random_path(scenario, rng);
         match rng.random_range(0..10) {
@@ -94,7 +97,8 @@ impl<'c> Mutator<'c> {
         }
     }
 
-    /// Copies a value of another scenario: that at `path` if it has one, or else any.
+    /// Splices in the value at `path` from a random corpus scenario. If that donor lacks `path`,
+    /// uses one of its paths at random.
     fn crossover(&self, scenario: &mut Table, mut path: Path, rng: &mut Rng) {
         let donor = &one_of(&self.scenarios, rng).tree;
         if tree::get(donor, &path).is_none() {
@@ -105,7 +109,7 @@ impl<'c> Mutator<'c> {
         }
     }
 
-    /// An assignment with a changed value of another scenario.
+    /// Generates a `--set` override by mutating a random corpus value.
     fn random_override(&self, rng: &mut Rng) -> String {
         let donor = &one_of(&self.scenarios, rng).tree;
         let path = random_path(donor, rng);
@@ -122,7 +126,7 @@ impl<'c> Mutator<'c> {
     }
 }
 
-/// Shortens a trial enough to be run.
+/// Sets a short duration and a low trial count so the scenario is cheap enough to run.
 fn shorten(tree: &mut Table, rng: &mut Rng) {
     let duration = *one_of(&["50ms", "1s", "5s", "20s", "2min"], rng);
     tree.insert("duration".to_owned(), Value::String(duration.to_owned()));
@@ -132,7 +136,7 @@ fn shorten(tree: &mut Table, rng: &mut Rng) {
     }
 }
 
-/// Puts a random threshold before those of the scenario.
+/// Prepends a random threshold to the scenario's `require` list.
 fn add_threshold(scenario: &mut Table, rng: &mut Rng) {
     let mut thresholds = vec![Value::String(thresholds::random_threshold(rng))];
     if let Some(Value::Array(existing)) = scenario.get("require") {
@@ -141,7 +145,7 @@ fn add_threshold(scenario: &mut Table, rng: &mut Rng) {
     scenario.insert("require".to_owned(), Value::Array(thresholds));
 }
 
-/// A random path. All values are equally likely, whatever their depth.
+/// Picks a path in `scenario` uniformly at random, regardless of nesting depth.
 fn random_path(scenario: &Table, rng: &mut Rng) -> Path {
     let paths = tree::paths(scenario);
     if paths.is_empty() {

@@ -1,4 +1,5 @@
-//! The conditions that every input must meet.
+//! Fuzz oracles. No input may cause a panic, use excessive time or memory, or produce an invalid
+//! estimate.
 
 use std::time::Duration;
 
@@ -11,21 +12,23 @@ use edgelag_sim::Execution;
 use crate::input::Input;
 use crate::process::{cpu_time, peak_memory_kib, reset_peak_memory};
 
-/// CPU time limit of a check.
+/// CPU time limit for loading one scenario.
 const MAX_LOAD_TIME: Duration = Duration::from_secs(5);
-/// Memory limit of a check in KiB.
+/// Limit on peak memory growth while loading one scenario.
 const MAX_LOAD_MEMORY_KIB: u64 = 256 << 10;
-/// Scenarios with more operations are not run.
+/// `check_run` skips scenarios that exceed this operation count, summed over all cases and trials.
 const MAX_OPERATIONS: f64 = 50_000.0;
-/// Scenarios with more keys are not run: allocating a hundred million keys takes seconds.
+/// `check_run` skips scenarios that exceed this key count in any namespace. Allocating 100 million
+/// keys takes seconds.
 const MAX_KEYS: usize = 5_000_000;
-/// A canceled run must stop within this much CPU time.
+/// CPU time a run may take to stop after it is canceled.
 const CANCELLATION_GRACE_PERIOD: Duration = Duration::from_secs(10);
 
-/// Loads a scenario with additional `--set` assignments; `None` if it is invalid.
+/// Loads `input` with extra `--set` overrides and checks resource usage. Returns `None` if the
+/// scenario is invalid.
 ///
 /// # Panics
-/// If loading takes too much time or memory. Both are measured for the whole process.
+/// Panics if loading exceeds the CPU time or memory limit. Both measurements are process-wide.
 pub fn check_load(input: &Input, overrides: &[&str]) -> Option<Scenario> {
     reset_peak_memory();
     let memory_before = peak_memory_kib();
@@ -42,7 +45,7 @@ pub fn check_load(input: &Input, overrides: &[&str]) -> Option<Scenario> {
     scenario
 }
 
-/// Does what `edgelag check` does, also with warnings and errors.
+/// Loads `input` the way `edgelag check` does, exercising the warning and error reporting code too.
 fn load_input(input: &Input, overrides: &[&str]) -> Option<Scenario> {
     let mut settings: Vec<_> = input.settings().iter().map(Setting::from_set).collect();
     settings.extend(overrides.iter().copied().map(Setting::from_set));
@@ -57,7 +60,7 @@ fn load_input(input: &Input, overrides: &[&str]) -> Option<Scenario> {
             Some(scenario)
         }
         Err(failure) => {
-            // Rendering cuts the text at the positions of the errors.
+            // Rendering slices the source text at error spans, which could panic.
             failure.to_string();
             failure.render_for_terminal(None);
             None
@@ -79,11 +82,11 @@ fn is_small(scenario: &Scenario) -> bool {
     operations <= MAX_OPERATIONS && has_few_keys
 }
 
-/// Runs a scenario if it is small, and cancels it after `budget` of CPU time. The run may end with
-/// an error.
+/// Runs `scenario`, canceling it after `budget` of CPU time, and checks its estimates. Large
+/// scenarios are skipped, and a run that returns an error still passes.
 ///
 /// # Panics
-/// If an estimate is impossible, or the run doesn't stop when it is canceled.
+/// Panics if an estimate is invalid or the run doesn't stop promptly after cancellation.
 pub fn check_run(scenario: &Scenario, budget: Duration) {
     if !is_small(scenario) {
         return;
@@ -96,7 +99,7 @@ pub fn check_run(scenario: &Scenario, budget: Duration) {
     }) {
         Ok(trials) => check_estimates(&summarize(&trials)),
         Err(error) => {
-            // Its message must not panic either.
+            // Check that formatting the error doesn't panic.
             error.to_string();
         }
     }
@@ -108,17 +111,17 @@ pub fn check_run(scenario: &Scenario, budget: Duration) {
     );
 }
 
-/// Every estimate must be a number within its interval.
+/// Asserts that every estimate is a valid number and lies within its confidence interval.
 fn check_estimates(summary: &Summary) {
     for row in summary.rows() {
         let value = row.estimate.value;
         let interval = row.estimate.interval;
 
-        // Times to recovery may be infinite.
+        // Recovery time is the only metric allowed to be infinite.
         let never_recovers = row.metric() == MetricName::Recovery && value == f64::INFINITY;
         let is_number = value.is_finite() || never_recovers;
 
-        // Allow for rounding.
+        // Tolerate floating-point rounding error.
         let tolerance = 1e-9 * (1.0 + value.abs());
         let is_within = interval
             .is_none_or(|(low, high)| low <= value + tolerance && value <= high + tolerance);

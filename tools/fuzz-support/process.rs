@@ -1,14 +1,15 @@
-//! Measures the CPU time and memory of this process.
+//! Reads this process's CPU time and memory usage from `/proc`.
 
 use std::fs;
 use std::time::Duration;
 
-/// CPU time of all threads, which excludes other programs; 0 if the system does not report it.
+/// Returns the CPU time used by all threads in this process, or zero if unavailable. Unlike
+/// wall-clock time, it excludes other processes.
 pub(crate) fn cpu_time() -> Duration {
     let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
     let after_name = stat.rsplit(')').next().unwrap_or_default();
 
-    // The 12th and the 13th field are hundredths of a second in user and in kernel mode.
+    // `utime` and `stime` are the 12th and 13th fields after the process name, in 10 ms ticks.
     let ticks: u64 = after_name
         .split_whitespace()
         .skip(11)
@@ -18,13 +19,13 @@ pub(crate) fn cpu_time() -> Duration {
     Duration::from_millis(10 * ticks)
 }
 
-/// Sets the peak memory to the current memory.
+/// Resets the peak resident set size (RSS) to the current RSS.
 pub(crate) fn reset_peak_memory() {
-    // If the reset fails, only new peaks are measured.
+    // The reset is best effort. Without it, callers only see usage above the previous peak.
     let _ = fs::write("/proc/self/clear_refs", "5");
 }
 
-/// The peak memory in KiB; 0 if the system does not report it.
+/// Returns the peak resident set size in KiB, or 0 if unavailable.
 pub fn peak_memory_kib() -> u64 {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let Some(peak) = status.lines().find_map(|line| line.strip_prefix("VmHWM:")) else {

@@ -1,4 +1,4 @@
-//! Random choices and damage that all kinds of input share.
+//! Seeded randomness and byte-level corruption, shared by all input formats.
 
 use proptest::proptest;
 use proptest::test_runner::{Config, RngSeed};
@@ -10,29 +10,30 @@ pub fn seeded_rng(seed: u64) -> Rng {
     RngStream::for_trial(seed, 0).named("fuzz").rng()
 }
 
-/// Calls `test` with `cases` generators. They are the same on every run, unless `PROPTEST_RNG_SEED`
-/// or `PROPTEST_CASES` is set.
+/// Runs `test` `cases` times, each with a freshly seeded RNG. The seeds are fixed unless
+/// `PROPTEST_RNG_SEED` or `PROPTEST_CASES` overrides them.
 ///
 /// # Panics
-/// If `test` panics.
+/// Panics if `test` panics.
 pub fn for_each_seed(cases: u32, test: impl Fn(&mut Rng)) {
     let config = Config {
         cases,
         rng_seed: RngSeed::Fixed(0),
         failure_persistence: None,
-        // A smaller seed doesn't give a simpler input.
+        // Shrinking is pointless, because a smaller seed doesn't produce a simpler input.
         max_shrink_iters: 0,
         ..Config::default()
     };
     proptest!(config, |(seed: u64)| test(&mut seeded_rng(seed)));
 }
 
-/// A random item of a list that is not empty.
+/// Picks a random element from `list`, which must not be empty.
 pub fn one_of<'a, T>(list: &'a [T], rng: &mut Rng) -> &'a T {
     &list[rng.random_range(0..list.len())]
 }
 
-/// Changes, removes, duplicates and inserts bytes of a text.
+/// Corrupts text with up to five random edits. Each overwrites a byte, deletes or duplicates a
+/// range, truncates, or inserts a syntax character.
 pub fn corrupt_text(bytes: &mut Vec<u8>, rng: &mut Rng) {
     for _ in 0..rng.random_range(1..=5) {
         if bytes.is_empty() {
@@ -59,7 +60,8 @@ pub fn corrupt_text(bytes: &mut Vec<u8>, rng: &mut Rng) {
     }
 }
 
-/// Cuts, inserts, duplicates and changes bytes, often to the ends of their range.
+/// Corrupts binary data by truncating it or by inserting, duplicating, or overwriting bytes.
+/// Overwrites favor boundary values such as `0x7F` and `0xFF`.
 pub fn corrupt_binary(bytes: &mut Vec<u8>, rng: &mut Rng) {
     for _ in 0..rng.random_range(1..4) {
         let start = rng.random_range(0..=bytes.len());

@@ -1,4 +1,4 @@
-//! Damages CSV tables: traces and round trips.
+//! Mutates CSV data files: traces and RTT matrices.
 
 use rand::RngExt;
 
@@ -25,7 +25,8 @@ const FIELDS: [&str; 16] = [
     "\u{feff}",
 ];
 
-/// Changes fields and lines of a table, replaces it by another one, or damages its bytes.
+/// Mutates a CSV file's rows and fields, or sometimes its raw bytes. Occasionally swaps in one of
+/// `others` first.
 pub(crate) fn mutate(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
     if rng.random_bool(0.1) && !others.is_empty() {
         file.clone_from(*one_of(others, rng));
@@ -47,7 +48,8 @@ pub(crate) fn mutate(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
     *file = (lines.join("\n") + "\n").into_bytes();
 }
 
-/// Removes, repeats or extends a row, or replaces one of its fields. It is often the header.
+/// Deletes or duplicates a random row, or appends or replaces one of its fields. Row selection is
+/// biased toward the header.
 fn mutate_row(rows: &mut Vec<Vec<&str>>, rng: &mut Rng) {
     let row = if rng.random_bool(0.3) {
         0

@@ -1,4 +1,5 @@
-//! Generates thresholds with any metric, statistic and bound. Most of them can hold.
+//! Generates random thresholds from arbitrary metrics, statistics, and bounds. Most are
+//! satisfiable.
 
 use rand::RngExt;
 
@@ -16,7 +17,7 @@ const BOUNDS: &[&str] = &[
     "0", "1", "0.5", "10ms", "1s", "5%", "100%", "1/s", "1kB", "1kB/s", "1 USD", "nan", "",
 ];
 
-/// The text of a threshold.
+/// Generates a threshold expression of the form `metric{labels}.stat < bound`.
 pub(crate) fn random_threshold(rng: &mut Rng) -> String {
     let metric = one_of(METRICS, rng);
     let labels = random_labels(rng);
@@ -37,7 +38,7 @@ pub(crate) fn random_threshold(rng: &mut Rng) -> String {
     format!("{name}{labels}{stat} {operator} {bound}")
 }
 
-/// Some labels in braces, or nothing.
+/// Generates a label selector such as `{op="read"}`, or an empty string.
 fn random_labels(rng: &mut Rng) -> String {
     let mut labels = Vec::new();
     for (name, probability, values) in [

@@ -1,14 +1,15 @@
-//! Finds, sets, removes and repeats values in a TOML tree, by their paths.
+//! Path-based lookup and editing for TOML trees.
 
 use toml::{Table, Value};
 
-/// Path to a value: keys of tables, and positions in lists from 1.
+/// A sequence of table keys and 1-based array positions that identifies a value.
 pub(crate) type Path = Vec<String>;
 
-/// Later items of a list get no paths, so that long lists do not get most of the changes.
+/// `paths` visits only this many items per array, so long arrays don't attract most of the
+/// mutations.
 const MAX_ARRAY_ITEMS: usize = 20;
 
-/// The paths of all values, also of tables and lists.
+/// Lists the paths to the values in `tree`, including tables and arrays themselves.
 pub(crate) fn paths(tree: &Table) -> Vec<Path> {
     let mut paths = Vec::new();
     for (key, value) in tree {
@@ -17,7 +18,7 @@ pub(crate) fn paths(tree: &Table) -> Vec<Path> {
     paths
 }
 
-/// Adds the path of the value at `key` of `parent`, and the paths below it.
+/// Appends the path to `value` (`parent` plus `key`), then recurses into its children.
 fn collect_paths(value: &Value, parent: &[String], key: String, paths: &mut Vec<Path>) {
     let mut path = parent.to_vec();
     path.push(key);
@@ -38,7 +39,7 @@ fn collect_paths(value: &Value, parent: &[String], key: String, paths: &mut Vec<
     }
 }
 
-/// The index for a position in a list.
+/// Parses a 1-based array position into a 0-based index.
 fn parse_index(position: &str) -> Option<usize> {
     position.parse::<usize>().ok()?.checked_sub(1)
 }
@@ -67,7 +68,8 @@ pub(crate) fn get_mut<'t>(tree: &'t mut Table, path: &[String]) -> Option<&'t mu
     Some(value)
 }
 
-/// Sets the value at a path. Adds missing tables, and replaces anything else that is in the way.
+/// Stores `value` at `path`, creating missing tables. If the path runs into a non-table, `value`
+/// replaces that node instead.
 pub(crate) fn put(tree: &mut Table, path: &[String], value: Value) {
     match path {
         [] => {}
@@ -86,13 +88,13 @@ pub(crate) fn put(tree: &mut Table, path: &[String], value: Value) {
     }
 }
 
-/// What contains a value.
+/// A mutable reference to a TOML table or array.
 enum Container<'t> {
     Table(&'t mut Table),
     Array(&'t mut Vec<Value>),
 }
 
-/// The table or list at a path. The empty path is the tree itself.
+/// Returns the table or array at `path`. An empty path refers to the root.
 fn container<'t>(tree: &'t mut Table, path: &[String]) -> Option<Container<'t>> {
     if path.is_empty() {
         return Some(Container::Table(tree));
@@ -124,7 +126,8 @@ pub(crate) fn remove(tree: &mut Table, path: &[String]) {
     }
 }
 
-/// Adds copies of a value: at the end of its list, or under new keys of its table.
+/// Duplicates the value at `path` `copies` times. Copies are appended to a parent array, or
+/// inserted into a parent table under numbered keys.
 pub(crate) fn duplicate(tree: &mut Table, path: &[String], copies: usize) {
     let Some(value) = get(tree, path).cloned() else {
         return;

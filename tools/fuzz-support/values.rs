@@ -1,4 +1,4 @@
-//! Generates invalid values and valid extreme values.
+//! Generates invalid and boundary TOML values for the mutator.
 
 use rand::RngExt;
 use toml::Value;
@@ -78,7 +78,7 @@ const WORDS: [&str; 24] = [
     "\u{1b}[31m",
 ];
 
-/// Replaces a value, usually by one of the same type.
+/// Mutates `value` in place, usually preserving its type.
 pub(crate) fn mutate(value: &mut Value, rng: &mut Rng) {
     *value = match value {
         Value::String(text) if rng.random_bool(0.8) => Value::String(mutate_string(text, rng)),
@@ -97,7 +97,7 @@ pub(crate) fn mutate(value: &mut Value, rng: &mut Rng) {
     };
 }
 
-/// A value of any type.
+/// Generates a TOML value of a random type.
 fn random_value(rng: &mut Rng) -> Value {
     match rng.random_range(0..8) {
         0 => Value::Integer(*one_of(&INTEGERS, rng)),
@@ -115,7 +115,7 @@ fn random_quantity(rng: &mut Rng) -> String {
     format!("{}{}", one_of(&NUMBERS, rng), one_of(&UNITS, rng))
 }
 
-/// Changes the number or the unit, or replaces the text.
+/// Replaces the number or unit in a quantity such as `10ms`, or returns an unrelated string.
 fn mutate_string(text: &str, rng: &mut Rng) -> String {
     let end = text
         .find(|c: char| !c.is_ascii_digit() && c != '.')

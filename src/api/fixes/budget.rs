@@ -1,48 +1,49 @@
-//! Shares one budget among all fixes, so that `why` costs a few runs at most.
+//! Caps the cost of `why` at a few ordinary runs by splitting one budget across all fixes.
 //!
-//! Amounts are multiples of a case's default budget. They count events, not seconds, so results
-//! don't depend on the machine.
+//! Amounts are multiples of the default per-case budget. For example, five fixes plus the baseline
+//! each get 0.75 / 6 = 0.125 for the final comparison. Budgets count simulated events rather than
+//! wall-clock time, which keeps results machine-independent.
 
 use std::cell::Cell;
 
 use edgelag_model::case::Case;
 
-/// For the final comparison, if its cases can afford a normal first round.
+/// Budget for the final comparison when each case can afford a full first round.
 const COMPARISON_BUDGET: f64 = 0.75;
-/// For the final comparison, if they can only afford [`MIN_TRIALS`].
+/// Budget cap for the final comparison when each case can only afford [`MIN_TRIALS`].
 const MAX_COMPARISON_BUDGET: f64 = 2.0;
-/// For all searches together.
+/// Total budget shared by all duration searches.
 const SEARCH_BUDGET: f64 = 0.75;
 
-/// The fewest trials that give an interval.
+/// A confidence interval requires at least two trials.
 const MIN_TRIALS: u32 = 2;
-/// Fewer trials can tell hardly any fixes apart.
+/// Trials per fix in quick mode. With fewer, most fixes are statistically indistinguishable.
 const QUICK_TRIALS: u32 = 4;
 
-/// How thoroughly fixes are tested.
+/// The level of effort to spend on testing fixes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FixDepth {
-    /// Solves for TTLs and waits, as far as the budget allows.
+    /// Searches for suitable TTLs and waits while the budget lasts.
     Full {
-        /// Replaces the scenario's number of trials.
+        /// Overrides the scenario's trial count.
         trials: Option<u32>,
-        /// The events in one trial of the unchanged case.
+        /// Event count for one baseline trial, used to estimate cost.
         events: u64,
     },
-    /// For a page that waits for the result: times are guessed, and trials are few.
+    /// Guesses durations and runs only a few trials, to keep interactive pages responsive.
     Quick,
 }
 
 pub(super) struct FixBudget {
-    /// The assignment that sizes every run.
+    /// The `trials=` or `effort=` override applied to every run.
     pub(super) setting: String,
-    /// The number of fixes that the comparison can afford.
+    /// Maximum number of fixes that fit in the comparison budget.
     pub(super) max_fixes: usize,
-    /// What the first round of the unchanged case costs.
+    /// Estimated cost per search step, based on the baseline's first round.
     step_cost: f64,
     search_budget: f64,
     spent: Cell<f64>,
-    /// The total at which the current search has to stop.
+    /// Cap on `spent` for the current search.
     limit: Cell<f64>,
 }
 
@@ -58,7 +59,7 @@ impl FixBudget {
         let effort = case.rounds.effort().unwrap_or(1.0);
         let per_case = COMPARISON_BUDGET / (fix_count + 1) as f64;
 
-        // Users who ask for a number of trials, or for more effort, get that for every fix.
+        // An explicit trial count or a raised effort applies in full to every fix.
         let mut trials = fixed_trials.unwrap_or(case.rounds.first());
         let mut max_fixes = fix_count;
         let setting = if fixed_trials.is_some() {
@@ -89,14 +90,15 @@ impl FixBudget {
         }
     }
 
-    /// Gives the next of the `remaining` searches an equal part of what is left.
+    /// Starts a search, giving it an even split of the unspent budget. `remaining` counts the
+    /// searches left, including this one.
     pub(super) fn start_search(&self, remaining: usize) {
         let spent = self.spent.get();
         self.limit
             .set(spent + (self.search_budget - spent) / remaining.max(1) as f64);
     }
 
-    /// Returns true if the current search can afford this many more runs.
+    /// Returns `true` if `runs` more runs fit in the current search's budget.
     pub(super) fn can_afford(&self, runs: u32) -> bool {
         self.spent.get() + f64::from(runs) * self.step_cost <= self.limit.get()
     }

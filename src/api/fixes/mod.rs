@@ -1,5 +1,8 @@
-//! Tests the fixes of `why` as ordinary cases: the search finds their times, and one comparison
-//! runs them all.
+//! Checks whether the fixes proposed by `why` actually work, by simulating each as an ordinary
+//! case.
+//!
+//! Some fixes take a duration, such as a TTL or a wait, so we first search for a suitable value. A
+//! final comparison then runs the fixes alongside the unchanged baseline.
 
 mod budget;
 mod ranking;
@@ -26,46 +29,47 @@ use budget::FixBudget;
 pub use budget::FixDepth;
 use ranking::FixRanking;
 
-/// The name of the case without any fix.
+/// Case label for the baseline, which has no fix applied.
 const BASELINE_LABEL: &str = "no change";
 
-/// Without a threshold, the times for a flow are solved for this part of its failures. A wait has
-/// no present value of which a fraction could be tried.
+/// When no threshold guides the search, flow fixes are tuned to cut failures to this fraction of
+/// the baseline. The search needs a target because a new wait has no existing value to scale.
 const TARGET_FAILURE_FRACTION: f64 = 0.01;
 
-/// The values that a search usually tries.
+/// Typical number of steps in a search.
 const SEARCH_STEPS: usize = 10;
-/// With fewer runs, a search is no better than its first guess.
+/// A search needs at least this many runs to improve on its initial guess.
 const MIN_SEARCH_STEPS: u32 = 4;
 
-/// What the times of fixes are solved for.
+/// The success criterion used when tuning a fix's duration.
 enum Criterion {
-    /// These thresholds pass.
+    /// All listed thresholds must pass.
     Thresholds(Vec<String>),
-    /// The estimate of a metric from the first round of trials is at most a limit. That is no
-    /// verdict, so it needs no interval: the comparison states what the time achieves.
+    /// The first-round point estimate for `metric` must not exceed `limit`. This isn't a verdict,
+    /// so it needs no confidence interval. The final comparison measures the fix's actual effect.
     Estimate { metric: String, limit: f64 },
 }
 
-/// A case, and all that is needed to run it with fixes.
+/// Simulates candidate fixes against a baseline case.
 pub struct FixTester<'a> {
-    /// The case as it is.
+    /// The unmodified baseline case.
     pub case: &'a Case,
-    /// The same as a scenario that can be changed.
+    /// The baseline as an editable scenario.
     pub single_case: &'a SingleCase,
-    /// Opens the files that it names.
+    /// Opens files that the scenario references.
     pub files: &'a (dyn Fn(&str) -> Result<SourceFile, String> + Sync),
-    /// The custom policies that it may name.
+    /// Custom replication policies available to the scenario.
     pub policies: &'a CustomPolicies,
-    /// How thoroughly to test.
+    /// Controls how much effort goes into testing each fix.
     pub depth: FixDepth,
-    /// The threads that run trials; at least 1.
+    /// Worker thread count. Must be at least 1.
     pub threads: usize,
-    /// All threads call it with increments of progress, in trials. It returns whether to continue.
+    /// Progress callback. Every worker thread calls it with an increment measured in trials. Return
+    /// `false` to cancel.
     pub on_progress: &'a OnProgress<'a>,
 }
 
-/// About how many trials the fixes of a plan take.
+/// Estimates the number of trials needed to test the fixes in `plan`.
 pub fn expected_trials(case: &Case, plan: &FixPlan) -> u64 {
     let changes = plan
         .candidates
@@ -79,10 +83,11 @@ pub fn expected_trials(case: &Case, plan: &FixPlan) -> u64 {
 }
 
 impl FixTester<'_> {
-    /// Compares the fixes of a plan with the unchanged case; `None` if the plan has none.
+    /// Compares the fixes in `plan` against the baseline. Returns `None` if the plan has no
+    /// candidates.
     ///
     /// # Errors
-    /// A trial exceeds its limits, or `on_progress` stops the work.
+    /// Fails if a trial exceeds its limits or `on_progress` cancels.
     pub fn compare(&self, plan: &FixPlan) -> Result<Option<(FixComparison, Results)>, Error> {
         if plan.candidates.is_empty() {
             return Ok(None);
@@ -98,7 +103,7 @@ impl FixTester<'_> {
     }
 }
 
-/// A [`FixTester`] at work on one plan.
+/// A [`FixTester`] paired with the budget for one plan.
 struct FixRunner<'a> {
     tester: &'a FixTester<'a>,
     budget: FixBudget,
@@ -180,7 +185,8 @@ impl FixRunner<'_> {
     fn needs_search(&self, FixCandidate(changes): &FixCandidate) -> bool {
         match &changes[..] {
             [FixChange::Fixed(_)] => false,
-            // Without a threshold to meet, the vendor's minimum is the one value of interest.
+            // With no threshold to meet, skip the search if the guess is already the vendor's
+            // minimum. No other value is worth trying.
             [FixChange::Timed(timed)] if self.tester.case.thresholds.is_empty() => {
                 timed.minimize || timed.guess > *timed.range.start()
             }
@@ -188,7 +194,9 @@ impl FixRunner<'_> {
         }
     }
 
-    /// The thresholds on the target that the case does not pass; `None` if times are only guessed.
+    /// Chooses the search criterion from a baseline run. Prefers the thresholds on `target` that
+    /// don't pass, and falls back to a failure limit for flows. Returns `None` if durations should
+    /// keep their initial guesses.
     fn choose_criterion(&self, target: &FixTarget) -> Result<Option<Criterion>, Error> {
         let all_thresholds = self.tester.case.thresholds.iter();
         let target_thresholds =
@@ -225,8 +233,9 @@ impl FixRunner<'_> {
         })
     }
 
-    /// Gives a candidate its times. `None` for a combination that does not pass, or of which one
-    /// change is enough.
+    /// Turns a candidate into a concrete fix by pruning redundant changes and tuning its durations.
+    /// Returns `None` for a multi-change candidate that misses `criterion` or needs only one of its
+    /// changes.
     fn tune(
         &self,
         FixCandidate(changes): &FixCandidate,
@@ -277,7 +286,8 @@ impl FixRunner<'_> {
         Ok(match criterion {
             Criterion::Thresholds(_) => match assessment.status() {
                 Status::Pass => true,
-                // A cure stays worth showing if deployments are too rare to prove it.
+                // Keep a fix that had zero failures, even if deployments are too rare for a
+                // conclusive verdict.
                 Status::Inconclusive => assessment
                     .tightest()
                     .is_some_and(|check| check.limit_usage == 0.0),
@@ -287,7 +297,8 @@ impl FixRunner<'_> {
         })
     }
 
-    /// The least intrusive time that passes, or else the one that comes closest.
+    /// Searches for the least disruptive duration that meets `criterion`. Falls back to the closest
+    /// miss.
     fn search_duration(
         &self,
         timed: &TimedFix,
@@ -312,7 +323,8 @@ impl FixRunner<'_> {
         Ok(search.solution())
     }
 
-    /// The fixes without the unchanged case, in the order of [`FixComparison::tested`].
+    /// Returns each fix with its verdict, in [`FixComparison::tested`] order. Excludes the
+    /// baseline.
     fn tested_fixes(&self, fixes: &[Fix], decision: &Decision) -> Vec<TestedFix> {
         let status = |case: usize| decision.candidates[case].assessment.status();
         let cost = |case: usize| decision.cost(case).unwrap_or(f64::INFINITY);
@@ -333,7 +345,8 @@ impl FixRunner<'_> {
         tested.collect()
     }
 
-    /// The settings that replace what the scenario asks by thresholds, and by a metric to minimize.
+    /// Builds overrides that apply the budget, replace the scenario's thresholds with `thresholds`,
+    /// and make `metric` (if any) the objective to minimize.
     fn evaluation_settings(&self, thresholds: &[String], metric: Option<&str>) -> Vec<String> {
         vec![
             self.budget.setting.clone(),
@@ -362,7 +375,7 @@ impl FixRunner<'_> {
         )
     }
 
-    /// Runs a scenario with one case until its thresholds are decided.
+    /// Runs a single-case scenario to decide its thresholds, and charges the cost to the budget.
     fn assess(&self, step: &Scenario) -> Result<Assessment, Error> {
         let trials = MemoryTrials::default();
         let mut store =
@@ -397,7 +410,7 @@ impl FixRunner<'_> {
     }
 }
 
-/// The value of the objective; infinite if it has none.
+/// Returns the objective's point estimate, or infinity if it's missing.
 fn objective_estimate(assessment: &Assessment) -> f64 {
     assessment
         .objective_value()

@@ -1,4 +1,5 @@
-//! Chooses the best fix: the least disruptive one among those that solve the problem.
+//! Picks the fix to recommend. Several fixes may solve the problem, so we prefer the one with the
+//! mildest side effects on latency, origin load, and cost.
 
 use itertools::Itertools;
 
@@ -7,17 +8,17 @@ use edgelag_experiment::{Decision, MetricValue, Status, are_different};
 use edgelag_explain::{Fix, FixTarget};
 use edgelag_model::case::{MetricKey, Unit};
 
-/// The position of the case without any fix.
+/// Index of the baseline case, which has no fix applied.
 const BASELINE: usize = 0;
 
-/// Without a threshold, a fix solves the problem if it leaves at most this fraction of it. That's
-/// twice what a search aims for, to allow for noise.
+/// When no threshold applies, a fix counts as a solution if it cuts the target metric to at most
+/// this fraction of the baseline. We use twice the search target to allow for noise.
 const SOLVED_FRACTION: f64 = 2.0 * super::TARGET_FAILURE_FRACTION;
 
-/// A fix must not make any of these worse.
+/// Guardrail metrics. A significant regression in either one disqualifies a fix.
 const ERROR_RATES: [MetricKey; 2] = [MetricKey::READ_ERROR_RATE, MetricKey::WRITE_ERROR_RATE];
 
-/// What a fix can cost users and operators.
+/// Metrics that measure how disruptive a fix is to users and operators.
 const SIDE_EFFECTS: [MetricKey; 6] = [
     MetricKey::FLOW_P99,
     MetricKey::READ_P50,
@@ -27,10 +28,11 @@ const SIDE_EFFECTS: [MetricKey; 6] = [
     MetricKey::MONTHLY_COST,
 ];
 
-/// Fixes whose side effects are within this factor are equally disruptive, so their effect decides.
+/// Fixes whose combined side effects are within this factor of the lowest count as tied. The target
+/// metric breaks the tie.
 const TIE_FACTOR: f64 = 1.5;
 
-/// The outcome of a comparison whose first case is the unchanged one.
+/// Ranks the fixes in a completed comparison. Case 0 must be the baseline.
 pub(super) struct FixRanking<'a> {
     pub(super) fixes: &'a [Fix],
     pub(super) decision: &'a Decision<'a>,
@@ -38,14 +40,14 @@ pub(super) struct FixRanking<'a> {
 }
 
 impl FixRanking<'_> {
-    /// Returns the position of the best fix, or `None` if none passes and clearly helps.
+    /// Returns the best fix's index, or `None` if no fix both passes and clearly helps.
     pub(super) fn best(&self) -> Option<usize> {
         let mut finalists = self.solutions();
         if finalists.iter().any(|&fix| !self.fixes[fix].is_migration) {
             finalists.retain(|&fix| !self.fixes[fix].is_migration);
         }
 
-        // Summing logarithms compares ratios, so doubling any one metric counts the same.
+        // Score on a log scale, so that doubling any metric incurs the same penalty.
         let mut disruption = vec![0.0; finalists.len()];
         for metric in SIDE_EFFECTS {
             let values: Result<Vec<_>, _> = finalists
@@ -70,7 +72,8 @@ impl FixRanking<'_> {
         Some(best)
     }
 
-    /// Returns the harmless fixes that solve the problem, or else those that come closest.
+    /// Returns the passing fixes that solve the problem without raising error rates. If none fully
+    /// solves it, returns the ones that come closest.
     fn solutions(&self) -> Vec<usize> {
         let mut fixes = self.safe_fixes(Status::Pass);
 
@@ -90,7 +93,8 @@ impl FixRanking<'_> {
         fixes.iter().copied().filter(is_solution).collect()
     }
 
-    /// Returns the summary lines for the fix that [`FixRanking::best`] chose.
+    /// Formats the recommendation and lists any fixes that raise error rates. `best` comes from
+    /// [`FixRanking::best`].
     pub(super) fn summary_lines(&self, best: Option<usize>) -> Vec<String> {
         let mut contenders = [Status::Pass, Status::Inconclusive]
             .map(|status| self.safe_fixes(status))
@@ -139,8 +143,8 @@ impl FixRanking<'_> {
         })
     }
 
-    /// Returns true if a case clearly leaves less of the problem than another. A value that's only
-    /// a lower bound can be beaten, but can't win.
+    /// Returns `true` if the target metric is significantly lower for `case` than for `other`. A
+    /// right-censored value is only a lower bound, so it can lose but never win.
     fn beats(&self, case: usize, other: usize) -> bool {
         let (Some(objective), Some(value), Some(other_value)) =
             (self.decision.objective, self.value(case), self.value(other))
@@ -162,7 +166,8 @@ impl FixRanking<'_> {
     }
 }
 
-/// Returns an amount that hardly anyone notices: 50 ms, one request per second, or one dollar.
+/// Returns a barely noticeable amount of `metric`: 50 ms, one request per second, or one dollar.
+/// Adding it before taking the log keeps near-zero values from dominating the score.
 fn negligible_amount(metric: MetricKey) -> f64 {
     if metric.unit() == Unit::Seconds {
         0.05

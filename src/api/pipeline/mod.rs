@@ -1,17 +1,15 @@
-//! The way from a loaded scenario to its results, which the library and the command share.
+//! Turns a loaded scenario into results. The library and the CLI share this code path.
 //!
 //! ```text
-//! Scenario ──► Pipeline::allot ──► Allotment ──► Pipeline::findings ──► Findings ──► Bundle
-//!                    │ ▲                                ▲
-//!            "run these" "read this"               "read this"
-//!                    ▼ │                                │
-//!                          TrialStore ──────────────────┘
+//! Scenario ──► Pipeline::run_rounds ──► CompletedTrials ──► RunOutput ──► Bundle
 //! ```
 //!
-//! The pipeline decides which trials count. Where they run and where they are kept is up to the
-//! [`TrialStore`]: in memory for the library; in a journal, shards or other machines for the
-//! command. Decisions are made between rounds and only from the trials that were asked for, so
-//! neither threads nor trials that a store happens to have influence the results.
+//! The pipeline decides which trials to include, asks a [`TrialStore`] to run them, and reads them
+//! back for analysis. The store decides where to run and keep them: the library uses memory, while
+//! the CLI uses a journal, shards, or remote machines.
+//!
+//! For determinism, the pipeline makes decisions only between rounds, using only the trials it
+//! requested. Neither thread scheduling nor extra trials in the store can affect the results.
 
 mod output;
 mod rounds;
@@ -34,21 +32,21 @@ pub use search::SearchOutcome;
 pub use store::TrialStore;
 pub(crate) use store::{MemoryStore, MemoryTrials};
 
-/// A scenario that is ready to run.
+/// Schedules and analyzes the trials for one scenario.
 pub struct Pipeline<'a> {
     scenario: &'a Scenario,
     plan: TrialPlan<'a>,
     pool: Arc<Pool>,
-    /// Whether only the verdicts matter, and not the precision of other values.
+    /// Set for search steps, which need verdicts but not precise estimates.
     verdicts_only: bool,
 }
 
 impl<'a> Pipeline<'a> {
-    /// Plans the trials of a scenario. They are analyzed on `threads` threads.
+    /// Creates a pipeline for `scenario` with a pool of `threads` analysis threads.
     ///
     /// # Errors
-    /// Fails if no case has a value for the objective or for a threshold, or if the
-    /// threads can't be started.
+    /// Fails if the objective or a threshold uses a metric that no case can produce, or if the
+    /// threads can't be spawned.
     pub fn new(
         scenario: &'a Scenario,
         execution: Execution,
@@ -59,8 +57,9 @@ impl<'a> Pipeline<'a> {
         Pipeline::new_unchecked(scenario, execution, threads)
     }
 
-    /// Like [`Pipeline::new`], for a scenario that edgelag has changed. Such a change can remove what
-    /// a threshold measures, which is no error of the user's.
+    /// Creates a pipeline without the validation in [`Pipeline::new`]. Use this for scenarios that
+    /// edgelag modified itself: a modification may remove a threshold's metric, and that isn't a
+    /// user error.
     pub(crate) fn new_unchecked(
         scenario: &'a Scenario,
         execution: Execution,
@@ -77,7 +76,8 @@ impl<'a> Pipeline<'a> {
         })
     }
 
-    /// The same for a step of the scenario's search.
+    /// Creates a pipeline for one search step, reusing this pipeline's thread pool and execution
+    /// mode.
     pub fn for_step<'s>(&self, step: &'s Scenario) -> Pipeline<'s> {
         Pipeline {
             scenario: step,
@@ -90,7 +90,8 @@ impl<'a> Pipeline<'a> {
         }
     }
 
-    /// The same for a step of a search that the scenario does not know of.
+    /// Makes the pipeline ignore precision and run only for verdicts. Use this for searches that
+    /// are driven from outside the scenario.
     pub(crate) fn for_verdicts_only(self) -> Pipeline<'a> {
         Pipeline {
             verdicts_only: true,
@@ -98,28 +99,28 @@ impl<'a> Pipeline<'a> {
         }
     }
 
-    /// The scenario that it runs.
+    /// Returns the scenario being run.
     pub fn scenario(&self) -> &'a Scenario {
         self.scenario
     }
 
-    /// The cases and their trials.
+    /// Returns the trial plan, which holds the cases and the execution mode.
     pub fn plan(&self) -> TrialPlan<'a> {
         self.plan
     }
 
-    /// Does work on the threads of the pipeline, such as drawing the charts.
+    /// Runs `work`, such as chart rendering, in the pipeline's thread pool.
     pub fn in_pool<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
         self.pool.install(work)
     }
 
-    /// Whether the cases are compared trial by trial.
+    /// Returns `true` if the cases use a paired comparison, which matches trials by index.
     fn is_paired(&self) -> bool {
         !self.scenario.variants.is_empty() && self.scenario.search.is_none()
     }
 }
 
-/// Checks that the objective, if there is one, has a value in some case.
+/// Rejects an objective whose metric no case can produce.
 fn check_objective(scenario: &Scenario) -> Result<(), Error> {
     let Some(objective) = &scenario.cases[0].objective else {
         return Ok(());
@@ -134,9 +135,10 @@ fn check_objective(scenario: &Scenario) -> Result<(), Error> {
     }
 }
 
-/// Rejects a threshold that no number of trials could decide.
+/// Rejects a threshold whose metric no case can produce, since no number of trials could decide it.
 fn check_thresholds(scenario: &Scenario) -> Result<(), Error> {
-    // Whether a location has a value can depend on the placement.
+    // Skip per-location thresholds in a placement search, where a location may have a value under
+    // only some placements.
     let thresholds = scenario.cases[0].thresholds.iter().filter(|threshold| {
         scenario.placements.is_none() || threshold.selector.locations == LocationFilter::Together
     });
@@ -151,7 +153,8 @@ fn check_thresholds(scenario: &Scenario) -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns why the first case has no value for a metric, unless some case may have one.
+/// Explains why no case can produce the selected metric, using the first case's reason. Returns
+/// `None` if any case might produce it.
 fn missing_metric_reason(scenario: &Scenario, selector: &MetricSelector) -> Option<String> {
     let reasons: Option<Vec<String>> = scenario
         .cases

@@ -1,4 +1,5 @@
-//! Computes the results from finished trials. Each thread holds the trials of one case at a time.
+//! Aggregates finished trials into a run's results. To bound memory use, each thread loads one
+//! case's trials at a time.
 
 use edgelag_base::parallel;
 use edgelag_experiment::{Comparison, ExperimentResults, FailureMetrics, TrialId};
@@ -8,33 +9,34 @@ use edgelag_scenario::Scenario;
 
 use super::{CompletedTrials, Pipeline, TrialStore};
 
-/// Everything that a run has found out.
+/// The results of a run, ready to be rendered as reports and files.
 #[derive(Debug)]
 pub struct RunOutput {
-    /// The estimates, curves and checks of each case.
+    /// Per-case estimates, curves, and checks.
     pub results: ExperimentResults,
-    /// The differences between variants.
+    /// Paired differences between variants, if the run pairs its trials.
     pub(crate) comparison: Option<Comparison>,
-    /// The stale read or failed flow that the report explains.
+    /// The stale read or failed flow that the report uses as its example.
     pub(crate) narrative: TypicalNarrative,
-    /// Whether trials are missing.
+    /// True if the run ended before all of its trials finished.
     pub(crate) is_partial: bool,
 }
 
-/// Which values the results contain.
+/// How much detail to include in the results.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ResultDetail {
-    /// The estimates over all trials.
+    /// Only the estimates aggregated across trials.
     Estimates,
-    /// Also the value of each metric in each trial.
+    /// The estimates, plus every metric's per-trial values.
     EachTrial,
 }
 
 impl Pipeline<'_> {
-    /// Computes the results of the allotted trials. The store may forget them.
+    /// Aggregates the `completed` trials into results. The store may drop those trials, so don't
+    /// read them again afterward.
     ///
     /// # Errors
-    /// The errors of the store.
+    /// Fails if the store can't read a trial.
     pub fn aggregate<S: TrialStore>(
         &self,
         completed: &CompletedTrials,
@@ -69,7 +71,8 @@ impl Pipeline<'_> {
         })
     }
 
-    /// All cases report the same kinds of failures, so these are collected first.
+    /// Scans every trial for the failure kinds that occurred. This takes a separate pass because
+    /// all cases must report the same failure metrics.
     fn failure_metrics<S: TrialStore>(
         &self,
         completed: &CompletedTrials,
@@ -84,7 +87,8 @@ impl Pipeline<'_> {
 }
 
 impl RunOutput {
-    /// The data for files and reports, yet without a name, a command, warnings and inputs.
+    /// Bundles the results for rendering. The caller fills in the name, command, warnings, and
+    /// inputs.
     pub fn bundle<'a>(&'a self, scenario: &'a Scenario) -> Bundle<'a> {
         Bundle {
             comparison: self.comparison.as_ref(),
@@ -93,7 +97,8 @@ impl RunOutput {
         }
     }
 
-    /// The result files, and separately the manifest. `bundle` must extend [`RunOutput::bundle`].
+    /// Renders the result files and returns them with their manifest. `bundle` must be built on top
+    /// of [`RunOutput::bundle`].
     pub fn files(&self, bundle: &Bundle, with_png: bool) -> (Vec<ResultFile>, Vec<u8>) {
         let decision = bundle.decision();
         let visuals = self.narrative.visuals(bundle, &decision);

@@ -1,4 +1,5 @@
-//! The one loop of a run: rounds of trials, until no case needs more or the budget is spent.
+//! The main run loop. The required trial count isn't known up front, so we use sequential sampling:
+//! run a round, analyze it, and repeat until every case has enough trials or the budget runs out.
 
 use edgelag_base::parallel;
 use edgelag_experiment::{Assessment, CaseTrials, InterimResult, TrialId, next_round};
@@ -7,34 +8,35 @@ use edgelag_stats::InterimAnalyses;
 
 use super::{Pipeline, TrialStore};
 
-/// The finished trials that count for the results.
+/// The set of completed trials to include in the results.
 #[derive(Debug)]
 pub struct CompletedTrials {
-    /// The trials of each case that has any, in order.
+    /// Sorted trial IDs, grouped by case. Cases with no trials are omitted.
     pub(super) trials: Vec<Vec<TrialId>>,
-    /// The standings of the last round that was analyzed, which need not be the last one.
+    /// Per-case results from the latest interim analysis, which may predate the final round.
     interim_results: Vec<InterimResult>,
-    /// Whether trials are missing that the run has asked for.
+    /// True if some requested trials didn't complete.
     pub is_partial: bool,
 }
 
 impl CompletedTrials {
-    /// The trials of each case that has any, in order.
+    /// Returns the sorted trial IDs, grouped by case. Cases with no trials are omitted.
     pub fn trials(&self) -> &[Vec<TrialId>] {
         &self.trials
     }
 
-    /// The number of trials of all cases together.
+    /// Returns the total trial count across all cases.
     pub fn trial_count(&self) -> usize {
         self.trials.iter().map(Vec::len).sum()
     }
 }
 
 impl<'a> Pipeline<'a> {
-    /// Has the store run the trials that the scenario needs, round by round.
+    /// Runs rounds of trials on `store` until no case needs more. Returns a partial set if the
+    /// store doesn't finish a round.
     ///
     /// # Errors
-    /// The errors of the store.
+    /// Propagates store errors.
     pub fn run_rounds<S: TrialStore>(&self, store: &mut S) -> Result<CompletedTrials, S::Error> {
         let cases = self.plan.cases;
         let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.pilot()).collect();
@@ -69,11 +71,11 @@ impl<'a> Pipeline<'a> {
         }
     }
 
-    /// Runs the trials that the scenario needs, and checks each case against its thresholds; `None`
-    /// if trials are missing.
+    /// Runs all necessary rounds, then checks each case against its thresholds. Returns `None` if
+    /// some trials didn't complete.
     ///
     /// # Errors
-    /// The errors of the store.
+    /// Propagates store errors.
     pub fn assess<S: TrialStore>(
         &self,
         store: &mut S,
@@ -96,7 +98,8 @@ impl<'a> Pipeline<'a> {
         ))
     }
 
-    /// The standing of each case. Those without new trials keep their `earlier` one.
+    /// Computes each case's interim result in parallel. Cases with no new trials reuse their entry
+    /// in `previous`.
     fn analyze<S: TrialStore>(
         &self,
         trials: &[Vec<TrialId>],
@@ -117,8 +120,8 @@ impl<'a> Pipeline<'a> {
         interim_results.into_iter().collect()
     }
 
-    /// What an interrupted run has finished. Variants keep only their first trials without a gap,
-    /// because they are compared trial by trial.
+    /// Collects the trials that completed before an interruption. Paired comparisons match trials
+    /// by index, so each variant keeps only its contiguous prefix.
     fn salvage_trials(&self, store: &impl TrialStore) -> CompletedTrials {
         let mut trials = Vec::new();
         for (index, case) in self.plan.cases.iter().enumerate() {
@@ -138,10 +141,10 @@ impl<'a> Pipeline<'a> {
         }
     }
 
-    /// Reads trials of one case; there must be at least one.
+    /// Loads `trials` from the store. The slice must be non-empty and belong to a single case.
     ///
     /// # Errors
-    /// The errors of the store.
+    /// Propagates store errors.
     pub(crate) fn read_case<S: TrialStore>(
         &self,
         trials: &[TrialId],
@@ -169,8 +172,8 @@ fn first_trials(case: usize, count: u32) -> Vec<TrialId> {
     (0..count).map(|trial| TrialId { case, trial }).collect()
 }
 
-/// Runs the trials, and returns whether the store has all of them afterward. The first trial of
-/// every case runs first, so that an interrupted run says something about each case.
+/// Runs any `trials` missing from the store, and returns `true` if all are now present. Cases are
+/// interleaved round-robin so that an interrupted run still has data for each.
 fn run_round<S: TrialStore>(store: &mut S, mut trials: Vec<TrialId>) -> Result<bool, S::Error> {
     trials.sort_by_key(|id| id.trial);
     store.run_missing(&trials)?;

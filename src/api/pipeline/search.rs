@@ -13,25 +13,25 @@ use super::{MemoryStore, MemoryTrials, Pipeline};
 use crate::edits::Edits;
 use crate::error::Error;
 
-/// The cases that a search ends with, and the edits that load them.
+/// The scenario with a search's final cases, and the edits that produce it.
 pub struct SearchOutcome {
     pub edits: Edits,
     pub scenario: Scenario,
 }
 
-/// One assessment per case of a step, or `None` if some of its trials are missing.
+/// A search step's per-case assessments, or `None` if any trials are missing.
 type StepResult<E> = Result<Option<Vec<Assessment>>, E>;
 
 impl Pipeline<'_> {
-    /// Searches for a placement, and then for a setting. Returns `None` if the scenario, which was
-    /// loaded with `edits`, needs neither.
+    /// Runs the placement search, then the setting search. Returns `None` if the scenario needs
+    /// neither. `edits` must be the edits the scenario was loaded with.
     ///
     /// `load` reloads the scenario with a step's edits. `assess` runs that step, usually by calling
-    /// [`Pipeline::assess`]. A search for a setting ends early if trials are missing.
+    /// [`Pipeline::assess`]. The setting search stops early if a step is missing trials.
     ///
     /// # Errors
-    /// Passes on the errors of both functions. Returns [`Error::Stopped`] if a search for a
-    /// placement is missing trials.
+    /// Propagates errors from `load` and `assess`. Returns [`Error::Stopped`] if the placement
+    /// search is missing trials.
     pub fn search<E: From<Error>>(
         &self,
         edits: &Edits,

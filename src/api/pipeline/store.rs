@@ -1,4 +1,4 @@
-//! Where trials run, and where they are kept until the results are computed.
+//! Decouples the pipeline from where trials run and where their results are stored.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,40 +8,40 @@ use edgelag_scenario::Scenario;
 use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, OnProgress};
 
-/// Runs trials and keeps them.
+/// A backend that runs trials and stores their results.
 pub trait TrialStore: Sync {
-    /// Why trials cannot be run or read.
+    /// The error returned when running or reading a trial fails.
     type Error: Send;
 
-    /// Runs those of the trials that it does not have. Some may still be missing afterward, for
-    /// example after an interruption; the run then ends.
+    /// Runs any of `trials` that aren't already stored. Trials may still be missing on success
+    /// (after an interrupt, for example), which ends the run.
     ///
     /// # Errors
-    /// The trials cannot be run or kept.
+    /// Fails if a trial can't be run or stored.
     fn run_missing(&mut self, trials: &[TrialId]) -> Result<(), Self::Error>;
 
-    /// Whether a trial has finished.
+    /// Returns `true` if `trial` has finished.
     fn has(&self, trial: TrialId) -> bool;
 
-    /// Reads a trial that it [has](TrialStore::has).
+    /// Reads a trial's result. The store must already [have](TrialStore::has) it.
     ///
     /// # Errors
-    /// The trial cannot be read.
+    /// Fails if the result can't be read.
     fn read(&self, trial: TrialId) -> Result<TrialResult, Self::Error>;
 
-    /// Reads a trial for the last time, so the store may forget it.
+    /// Reads a trial's result and allows the store to drop it.
     ///
     /// # Errors
-    /// The trial cannot be read.
+    /// Fails if the result can't be read.
     fn take(&self, trial: TrialId) -> Result<TrialResult, Self::Error> {
         self.read(trial)
     }
 }
 
-/// Finished trials, by their case and number. All steps of a search share them.
+/// Trial results keyed by case ID and trial number. Shared across the steps of a search.
 pub(crate) type MemoryTrials = Mutex<BTreeMap<(CaseId, u32), TrialResult>>;
 
-/// Runs trials in this process and keeps them in memory.
+/// A store that runs trials in-process and keeps the results in memory.
 pub(crate) struct MemoryStore<'a> {
     plan: TrialPlan<'a>,
     case_ids: Vec<CaseId>,
@@ -53,8 +53,10 @@ pub(crate) struct MemoryStore<'a> {
 const ONLY_FINISHED: &str = "only finished trials are read";
 
 impl<'a> MemoryStore<'a> {
-    /// A store for the cases of a scenario. All threads call `on_progress` with small increments of
-    /// progress, in trials; no further trial finishes once it returns `false`.
+    /// Creates a store for `scenario`'s cases.
+    ///
+    /// Every worker thread calls `on_progress` with small progress deltas, measured in trials.
+    /// Returning `false` cancels all unfinished trials.
     pub(crate) fn new(
         scenario: &'a Scenario,
         trials: &'a MemoryTrials,

@@ -1,19 +1,20 @@
-//! The timer that sends collected messages together.
+//! Models the delay that messages incur when they're batched and flushed on a timer.
 
 use rand::RngExt;
 
 use crate::{Duration, RngStream, Time};
 
-/// The time from `now` until the next batch leaves, if one leaves in each `period`; zero if the
-/// period is zero, or a batch leaves at this instant. `phase_stream` determines when in each period
-/// that is, so it must be the same for all messages.
+/// Returns the time from `now` until the next flush, given one flush per `period`. Returns zero if
+/// `period` is zero or a flush falls exactly on `now`.
+///
+/// `phase_stream` sets the timer's phase, so pass the same stream for every message.
 pub fn wait_for_batch(period: Duration, now: Time, phase_stream: RngStream) -> Duration {
     let period = period.as_nanos();
     if period == 0 {
         return Duration::ZERO;
     }
 
-    // Both are offsets within a period.
+    // Both offsets are relative to the start of a period.
     let batch_offset = phase_stream.rng().random_range(0..period);
     let now_offset = now.ordinal() % period;
     Duration::from_nanos((batch_offset + period - now_offset) % period)

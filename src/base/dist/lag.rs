@@ -1,58 +1,64 @@
-//! The lag of a replica that applies a log in order, as a function of time.
+//! Models replication lag over time for a replica that applies its log in order.
 //!
-//! If each write drew its own lag and then waited for all earlier ones, the lag would be a running
-//! maximum, which grows with the rate of writes. Here the lag is a state of the replica instead.
-//! It falls by at most a second per second, so no write overtakes another. And at any instant it
-//! has the given distribution, so measured percentiles come out again at any rate of writes.
+//! Drawing an independent lag per write would cause head-of-line blocking. At 100 writes/s, a
+//! single 6 s draw holds up the next 600 or so writes, so the observed lag becomes a running
+//! maximum that grows with the write rate.
 //!
-//! The lag runs in cycles: it jumps to a peak above the median, and falls to a trough below it.
-//! Rare values belong to few cycles, frequent ones to many. These are the slices of slice sampling
-//! (Neal, Annals of Statistics 31, 2003). If the density has one peak, the replica mostly stalls
-//! and then catches up at once. Percentiles say nothing about the course in time; it is our
-//! assumption.
+//! Instead, lag is a stationary process on each replica. It drops by at most one second per second,
+//! so writes stay in order. Its marginal distribution is the configured one, so it reproduces
+//! measured percentiles at any write rate.
+//!
+//! The process is a sawtooth: each cycle jumps to a peak above the median and decays to a trough
+//! below it. Cycles correspond to the slices in slice sampling (Neal, Annals of Statistics 31,
+//! 2003), so many cycles pass through common values and few reach rare ones. With a unimodal
+//! density, the replica mostly stalls and then catches up all at once. This shape is a modeling
+//! assumption, since percentiles don't describe how lag evolves over time.
 
 use rand::RngExt;
 
 use super::Dist;
 use crate::{Duration, RngStream, Time};
 
-/// The number of draws that stand for a distribution. Each trial draws its own, so their error is
-/// random, and part of the intervals.
+/// The sample size used to approximate a distribution. Each trial resamples, so the approximation
+/// error is random and shows up in the confidence intervals.
 const DRAWS: usize = 4_096;
 
-/// The number of draws in a band, far from the ends. With fewer, densities would be too noisy.
+/// The band size outside the tails. Fewer draws would make the density estimates too noisy.
 const DRAWS_PER_BAND: usize = 32;
 
-/// The difference between the slices of successive cycles: 1 divided by the golden ratio. This
-/// spreads the rare peaks more evenly than random slices would, so short trials find the tail.
+/// The slice increment per cycle: the inverse golden ratio. This low-discrepancy sequence spaces
+/// rare peaks more evenly than random slices would, so even short trials see the tail.
 const SLICE_STEP: f64 = 0.618_033_988_749_894_9;
 
-/// A distribution of lags, prepared for [`Lag`].
+/// A lag distribution, preprocessed into the sawtooth cycles that [`Lag`] follows.
 #[derive(Clone, Debug)]
 pub struct LagCycles {
-    /// From the highest lags to the lowest.
+    /// Histogram bins, sorted by descending lag.
     bands: Vec<Band>,
-    /// The index of the band with the median, through which every cycle passes.
+    /// The index of the median band. Every cycle passes through this band.
     middle: usize,
 }
 
-/// A range of lags, within which all are equally likely. All times are in nanoseconds.
+/// A histogram bin with uniform density. All times are in nanoseconds.
+///
+/// Entry and exit times are offsets into the *full cycle*, which visits every band. Each actual
+/// cycle is a contiguous part of it.
 #[derive(Clone, Copy, Debug)]
 struct Band {
     high: f64,
     low: f64,
-    /// The probability of a lag in this band or a higher one.
+    /// The probability that the lag is in this band or a higher one.
     tail_mass: f64,
-    /// The share of the cycles that pass through it.
+    /// The fraction of cycles that visit this band.
     reach: f64,
-    /// When a cycle through all bands enters it.
+    /// The time at which the full cycle enters this band.
     enters_at: f64,
-    /// When that cycle leaves it: at least `high − low` later.
+    /// The time at which the full cycle exits this band, at least `high − low` after `enters_at`.
     exits_at: f64,
 }
 
 impl LagCycles {
-    /// Prepares a distribution, with draws from `stream`.
+    /// Builds the cycles from an empirical sample of `lags`, drawn with `stream`.
     pub fn new(lags: &Dist<Duration>, stream: RngStream) -> LagCycles {
         let mut draws = vec![0.0; DRAWS];
         lags.sample_into(&mut stream.rng(), &mut draws);
@@ -65,15 +71,16 @@ impl LagCycles {
         let middle = bands.partition_point(|band| band.tail_mass < 0.5);
         let masses: Vec<f64> = (0..bands.len()).map(|i| band_mass(&bands, i)).collect();
 
-        // A band has the share `reach × its duration / mean_cycle` of all time, and its duration
-        // is at least its width. The mean lag as a minimum bounds the cycles within any one lag.
+        // The fraction of time spent in a band is `reach × dwell time / mean_cycle`, and the dwell
+        // time must be at least the band's width. Keeping `mean_cycle` at or above the mean lag
+        // limits how many cycles can elapse while a write is in flight.
         let mean_lag = draws.iter().sum::<f64>() / DRAWS as f64;
         let mean_cycle = (bands[middle].width() / masses[middle])
             .max(mean_lag)
             .max(1.0);
         let max_reach = |band: &Band, mass: f64| mean_cycle * mass / band.width();
 
-        // A cycle that reaches a band has passed through all bands nearer to the middle.
+        // Cycles can't skip bands, so `reach` must not increase with distance from the median.
         for index in (0..middle).rev() {
             let inner = bands[index + 1].reach;
             bands[index].reach = inner.min(max_reach(&bands[index], masses[index]));
@@ -92,10 +99,11 @@ impl LagCycles {
         LagCycles { bands, middle }
     }
 
-    /// For how long a high lag lasts: the mean time above a level, at the level where that is
-    /// longest. Writes within this time are not independent tests of the tail.
+    /// Estimates how long a high-lag episode lasts: the mean excursion time above a lag level,
+    /// maximized over levels from the median up. Writes within one episode aren't independent
+    /// samples of the tail.
     pub fn episode_duration(lags: &Dist<Duration>) -> Duration {
-        /// Each trial has other bands, so this many are averaged.
+        /// Bands vary between trials, so average over several samples.
         const SAMPLES: u32 = 8;
 
         if lags.as_constant().is_some() {
@@ -106,16 +114,17 @@ impl LagCycles {
         Duration::from_nanos_f64((0..SAMPLES).map(longest).sum::<f64>() / f64::from(SAMPLES))
     }
 
-    /// In nanoseconds.
+    /// Returns the longest mean time that the lag stays in or above a band, in nanoseconds. Ignores
+    /// bands below the median.
     fn max_excursion_nanos(&self) -> f64 {
-        /// Higher bands rest on too few draws.
+        /// Bands farther out in the tail have too few draws to be reliable.
         const MIN_TAIL_MASS: f64 = 0.001;
 
         let mut longest = 0.0_f64;
         for (index, band) in self.bands[..=self.middle].iter().enumerate() {
             if band.tail_mass >= MIN_TAIL_MASS {
-                // Only the cycles that pass through a band get above it, so times are proportional
-                // to shares.
+                // Every cycle that goes above this band also passes through it, so time per cycle
+                // is proportional to probability mass.
                 let time_above = (band.exits_at - band.enters_at) * band.tail_mass
                     / band_mass(&self.bands, index);
                 longest = longest.max(time_above);
@@ -124,21 +133,22 @@ impl LagCycles {
         longest
     }
 
-    /// When the cycle of a slice, from 0 to 1, begins: at its peak.
+    /// Returns the start (peak) of the cycle for `slice`, as an offset into the full cycle. `slice`
+    /// is in [0, 1).
     fn cycle_start(&self, slice: f64) -> f64 {
         let above = &self.bands[..self.middle];
         let first = above.partition_point(|band| band.reach <= slice);
         self.bands[first].enters_at
     }
 
-    /// When the cycle of a slice ends: at its trough.
+    /// Returns the end (trough) of the cycle for `slice`, as an offset into the full cycle.
     fn cycle_end(&self, slice: f64) -> f64 {
         let below = &self.bands[self.middle + 1..];
         let bands_reached = below.partition_point(|band| band.reach > slice);
         self.bands[self.middle + bands_reached].exits_at
     }
 
-    /// The lag at a time of the cycle through all bands.
+    /// Interpolates the lag at `clock` nanoseconds into the full cycle.
     fn lag_at(&self, clock: f64) -> Duration {
         let band_index = self.bands.partition_point(|band| band.exits_at <= clock);
         let band = &self.bands[band_index.min(self.bands.len() - 1)];
@@ -153,8 +163,8 @@ impl Band {
     }
 }
 
-/// Divides descending draws into bands. Those in the tails are narrower, down to two neighboring
-/// draws, because the density changes quickly there.
+/// Bins `draws`, which must be sorted in descending order. The density changes quickly in the
+/// tails, so bands there shrink to as few as two adjacent draws.
 fn split_into_bands(draws: &[f64]) -> Vec<Band> {
     let last = draws.len() - 1;
     let mut bands = Vec::new();
@@ -175,7 +185,7 @@ fn split_into_bands(draws: &[f64]) -> Vec<Band> {
     bands
 }
 
-/// The probability of a lag in one band.
+/// Returns the probability that the lag falls in `bands[index]`.
 fn band_mass(bands: &[Band], index: usize) -> f64 {
     match index.checked_sub(1) {
         Some(higher) => bands[index].tail_mass - bands[higher].tail_mass,
@@ -183,20 +193,20 @@ fn band_mass(bands: &[Band], index: usize) -> f64 {
     }
 }
 
-/// The lag of one replica, at the last instant for which it was asked.
+/// One replica's lag process, advanced lazily on each query.
 #[derive(Clone, Copy, Debug)]
 pub struct Lag {
     stream: RngStream,
-    /// [`Time::MIN`] before the first question.
+    /// The time of the last query, or [`Time::MIN`] before the first.
     queried_at: Time,
-    /// Selects the current cycle; from 0 to 1.
+    /// The slice height, in [0, 1), that selects the current cycle.
     slice: f64,
-    /// How far the cycle has come, as a time of the cycle through all bands.
+    /// The current offset into the full cycle, in nanoseconds.
     clock: f64,
 }
 
 impl Lag {
-    /// A lag whose course is independent of those with other streams.
+    /// Creates a lag process. Processes with different streams are independent.
     pub const fn new(stream: RngStream) -> Lag {
         Lag {
             stream,
@@ -206,12 +216,15 @@ impl Lag {
         }
     }
 
-    /// The lag of a write at `now`. All calls must pass the same `cycles`, and times that do not
-    /// decrease. Then `now` plus the result does not decrease either, apart from rounding.
+    /// Returns the lag for a write at `now`.
+    ///
+    /// Every call must pass the same `cycles`, and `now` must never decrease. Arrival times (`now`
+    /// plus the lag) are then monotonic too, up to rounding error.
     pub fn at(&mut self, now: Time, cycles: &LagCycles) -> Duration {
         let elapsed = now.since(self.queried_at).as_nanos() as f64;
         if self.queried_at == Time::MIN || elapsed > cycles.bands[0].high {
-            // No earlier write can still be on its way. This keeps rare writes cheap.
+            // No earlier write can still be in flight, so it's safe to skip the intervening cycles.
+            // This keeps infrequent writes cheap.
             self.resample(now, cycles);
         } else {
             self.advance(elapsed, cycles);
@@ -221,7 +234,8 @@ impl Lag {
         cycles.lag_at(self.clock)
     }
 
-    /// Draws the state at a random instant: a lag, and one of the cycles that pass through it.
+    /// Redraws the state from the stationary distribution by picking a lag and then a cycle that
+    /// passes through it.
     fn resample(&mut self, now: Time, cycles: &LagCycles) {
         let mut rng = self.stream.substream(now.label()).rng();
         let draw: f64 = rng.random();
@@ -234,7 +248,7 @@ impl Lag {
 
     fn advance(&mut self, elapsed: f64, cycles: &LagCycles) {
         self.clock += elapsed;
-        // The limit matters only for absurd distributions, whose short cycles are lost in rounding.
+        // Bound the loop for pathological distributions, where short cycles round to zero length.
         for _ in 0..4 * DRAWS {
             let overshoot = self.clock - cycles.cycle_end(self.slice);
             if overshoot < 0.0 {
@@ -272,7 +286,7 @@ mod tests {
         Dist::new(spec).unwrap()
     }
 
-    /// Mostly 10 ms, and in a tenth of the time 1 to 2 s.
+    /// Returns a bimodal distribution: 10 ms 90% of the time, and 1 to 2 s otherwise.
     fn bimodal() -> Dist<Duration> {
         let usual = WeightedSpec {
             weight: 9.0,
@@ -285,7 +299,8 @@ mod tests {
         Dist::new(DistSpec::Mixture(vec![usual, rare])).unwrap()
     }
 
-    /// The lags of regular writes in 200 trials, after checking that none overtakes another.
+    /// Collects the lags of evenly spaced writes over 200 trials, asserting that the writes arrive
+    /// in order.
     fn sample_lags(dist: &Dist<Duration>, interval: Duration, writes: u64) -> Vec<Duration> {
         let mut lags = Vec::new();
         for trial in 0..200 {
@@ -333,15 +348,16 @@ mod tests {
         assert!(constant.iter().all(|&lag| lag == millis(5.0)));
     }
 
-    /// Each trial begins in the long-run state, so that it needs no warm-up.
+    /// Trials start in steady state, so the lag process needs no warm-up.
     #[test]
     fn first_lag_is_stationary() {
         let first = sample_lags(&measured_dist(), millis(1.0), 1);
         assert!((fraction_above(&first, 800.0) - 0.5).abs() < 0.11);
     }
 
-    /// A uniform lag falls through its upper half, of 0.4 s, at about a second per second. A lag
-    /// beyond a gap is seldom reached, and then lasts for much longer than it is.
+    /// The uniform lag decays through its upper half (0.4 s) at about one second per second. The
+    /// bimodal lag rarely reaches its upper mode, but then stays there far longer than the 1 to 2 s
+    /// lag itself.
     #[test]
     fn episode_duration_matches_time_at_high_lag() {
         let narrow = LagCycles::episode_duration(&uniform(1_000.0, 1_800.0));

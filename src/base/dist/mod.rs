@@ -1,4 +1,4 @@
-//! Distributions of quantities, such as message delays and value sizes.
+//! Probability distributions for quantities such as message delays and value sizes.
 
 mod batch;
 mod lag;

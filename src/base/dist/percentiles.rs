@@ -1,28 +1,33 @@
-//! Distributions through a few percentiles, as dashboards show them.
+//! Fits a distribution to the handful of percentiles that a dashboard reports.
+//!
+//! Users rarely know the shape of their latency distribution, but they can look up p50 and p99. We
+//! interpolate those points linearly on a log-normal Q-Q plot. For example, p50 = 10 ms and p99 =
+//! 100 ms give a log-normal with σ = ln(10) / 2.33 ≈ 0.99 and a mean of about 16 ms.
 
 use std::f64::consts::SQRT_2;
 
 use crate::InputError;
 use crate::math::{erfc, exp, ln};
 
-/// Beyond this normal score, 3 of 10 million samples remain.
+/// The z-score magnitude at the curve's endpoints. Each tail beyond it has probability 3e-7.
 const MAX_Z_SCORE: f64 = 5.0;
-/// The logarithm of a value that no mean of a scenario needs in its tail.
+/// Upper search bound on the tail's log value when fitting a mean. No scenario needs this much.
 const MAX_LOG_VALUE: f64 = 100.0;
-/// Percentiles that dashboards usually offer, as shares.
+/// Quantile levels that most dashboards report.
 const COMMON_LEVELS: [f64; 6] = [0.25, 0.75, 0.9, 0.95, 0.99, 0.999];
 
-/// A key of a table of percentiles.
+/// A key in a percentile table such as `{ p50 = "12ms", p99 = "80ms", mean = "17ms" }`.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum PercentileKey {
-    /// A percentile as a share of samples: 0.5 for `p50`, 0.999 for `p99.9` and `p999`.
+    /// A quantile level: 0.5 for `p50`, or 0.999 for `p99.9` and `p999`.
     At(f64),
-    /// The key `mean`.
+    /// The `mean` key.
     Mean,
 }
 
 impl PercentileKey {
-    /// `None` if the name is neither `mean` nor a percentile from `p0.0001` to `p99.9999`.
+    /// Parses `mean` or a percentile from `p0.0001` to `p99.9999`. Returns `None` for anything
+    /// else.
     pub fn parse(name: &str) -> Option<PercentileKey> {
         if name == "mean" {
             return Some(PercentileKey::Mean);
@@ -33,12 +38,12 @@ impl PercentileKey {
             return None;
         }
         let percent: f64 = match digits.strip_prefix("99") {
-            // Many dashboards write `p999` for 99.9%.
+            // `p999` is common dashboard shorthand for p99.9.
             Some(decimals) if !decimals.contains('.') => format!("99.{decimals}0").parse().ok()?,
             _ => digits.parse().ok()?,
         };
 
-        // Beyond, the normal score would exceed `MAX_Z_SCORE`.
+        // This range keeps the z-score within ±`MAX_Z_SCORE`.
         if !(0.0001..=99.9999).contains(&percent) {
             return None;
         }
@@ -46,7 +51,7 @@ impl PercentileKey {
     }
 }
 
-/// A share of the samples, with the value that they do not exceed.
+/// A point on a CDF: a fraction `q` of the samples are at or below `value`.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Quantile {
     pub q: f64,
@@ -59,36 +64,39 @@ impl Quantile {
     }
 }
 
-/// A distribution through given percentiles. In between, and beyond the outermost ones, the
-/// logarithm of the value is linear in the normal score. So two percentiles define a log-normal
-/// distribution.
+/// A piecewise log-normal distribution fitted to known percentiles.
+///
+/// The log value is interpolated linearly in the z-score and extrapolated into both tails, so two
+/// percentiles give a plain log-normal.
 #[derive(Clone, Debug)]
 pub struct Percentiles {
-    /// In ascending order.
+    /// The input quantiles, sorted by level.
     quantiles: Vec<Quantile>,
-    /// Normal scores, each with the logarithm of its value: the given percentiles, and before and
-    /// after them a point at the outermost score.
+    /// Interpolation knots as `(z-score, ln(value))`: one per input quantile, two endpoints at
+    /// ±`MAX_Z_SCORE`, and one more if a mean was fitted.
     curve: Vec<(f64, f64)>,
 }
 
-/// A percentile that the user has not given, and what the given ones say about it.
+/// A percentile that the user didn't supply, bounded by its known neighbors.
 #[derive(Clone, Copy, Debug)]
 pub struct MissingPercentile {
-    /// The percentile as a share of samples, from 0 to 1.
+    /// The quantile level, from 0 to 1.
     pub q: f64,
-    /// Its value is at least that of the given percentile below.
+    /// The value of the nearest known percentile below this one.
     pub lower_bound: f64,
-    /// Its value is at most that of the given percentile above.
+    /// The value of the nearest known percentile above this one.
     pub upper_bound: f64,
 }
 
 impl Percentiles {
-    /// A distribution through the `given` quantiles. If its `mean` is known, the value in the
-    /// middle of the widest gap follows from it, and otherwise the tail after the last percentile.
+    /// Fits a distribution to `quantiles` and, optionally, a known `mean`.
+    ///
+    /// To match the mean, the fit adjusts the midpoint of the widest gap between quantiles. If that
+    /// isn't enough, it also stretches the upper tail.
     ///
     /// # Errors
-    /// There are fewer than two percentiles, a value is 0 or less than a lower one, or the mean is
-    /// too low.
+    /// Fails if there are fewer than two quantiles, a level repeats, the values aren't positive and
+    /// nondecreasing, or `mean` is too low to fit.
     pub fn new(mut quantiles: Vec<Quantile>, mean: Option<f64>) -> Result<Percentiles, InputError> {
         quantiles.sort_by(|a, b| a.q.total_cmp(&b.q));
         validate(&quantiles)?;
@@ -109,14 +117,14 @@ impl Percentiles {
         Ok(percentiles)
     }
 
-    /// Changes the curve where the percentiles say least, so that it has this mean.
+    /// Bends the curve to match `mean`, starting where the quantiles constrain it least.
     fn fit_mean(&mut self, mean: f64) -> Result<(), InputError> {
-        // The curve has one point before the given ones.
+        // Add 1 to skip the curve's lower endpoint.
         let below = self.widest_gap() + 1;
         let (low_score, low_value) = self.curve[below];
         let (high_score, high_value) = self.curve[below + 1];
 
-        // A new point in the middle of the gap can have any value between those of its neighbors.
+        // Split the gap with a new knot, which is free to move between its neighbors' values.
         let middle = below + 1;
         let middle_score = f64::midpoint(low_score, high_score);
         self.curve.insert(middle, (middle_score, low_value));
@@ -130,14 +138,14 @@ impl Percentiles {
             return Ok(());
         }
 
-        // The gap cannot raise the mean enough, so the tail has to.
+        // The new knot is maxed out and the mean is still too low, so stretch the tail.
         let last = self.curve.len() - 1;
         let (_, tail_value) = self.curve[last];
         self.fit_knot(last, tail_value, MAX_LOG_VALUE, mean);
         Ok(())
     }
 
-    /// Gives a point of the curve the value from `min` to `max` with which it has this mean.
+    /// Bisects a knot's log value within `min..=max` until the distribution's mean matches `mean`.
     fn fit_knot(&mut self, knot: usize, min: f64, max: f64, mean: f64) {
         let (score, _) = self.curve[knot];
         let value = bisect(min, max, |value| {
@@ -147,18 +155,17 @@ impl Percentiles {
         self.curve[knot] = (score, value);
     }
 
-    /// The value that this share of samples does not exceed.
+    /// Returns the `q`-quantile, for `q` between 0 and 1.
     pub fn quantile(&self, q: f64) -> f64 {
         self.at_z_score(probit(q))
     }
 
-    /// The value at a score of the standard normal distribution.
+    /// Maps a standard normal z-score to the corresponding quantile of this distribution.
     pub(super) fn at_z_score(&self, score: f64) -> f64 {
         exp(interpolate(&self.curve, score))
     }
 
-    /// The mean. Each piece of the curve belongs to a log-normal distribution, and adds that
-    /// distribution's partial expectation between its ends.
+    /// Computes the exact mean by summing the partial expectations of the log-normal segments.
     pub fn mean(&self) -> f64 {
         let segments = self.curve.len() - 1;
         let mut mean = 0.0;
@@ -168,7 +175,7 @@ impl Percentiles {
             let sigma = (high_value - low_value) / (high_score - low_score);
             let lognormal_mean = exp(low_value - sigma * low_score + sigma * sigma / 2.0);
 
-            // The outermost pieces continue without end.
+            // The first and last segments extend to infinity.
             let from = if segment == 0 {
                 0.0
             } else {
@@ -184,8 +191,8 @@ impl Percentiles {
         mean
     }
 
-    /// The lowest mean that the percentiles allow. There is no highest one, because nothing limits
-    /// the values beyond the last percentile.
+    /// Returns a lower bound on the mean of any distribution with these percentiles. No upper bound
+    /// exists, since the tail past the last percentile is unconstrained.
     pub fn min_mean(&self) -> f64 {
         let mut mean = 0.0;
         for (index, &Quantile { q, value }) in self.quantiles.iter().enumerate() {
@@ -195,9 +202,10 @@ impl Percentiles {
         mean
     }
 
-    /// The percentile that would say most about the gap with the greatest influence on the mean.
+    /// Suggests the percentile to measure next: one that splits the gap contributing the most
+    /// uncertainty to the mean.
     pub fn suggest_percentile(&self) -> MissingPercentile {
-        /// A given `p99.9` is 99.9 / 100, which is not exactly 0.999.
+        /// Absorbs rounding error: `p99.9` parses as 99.9 / 100, which isn't exactly 0.999.
         const EPSILON: f64 = 1e-12;
 
         let gap = self.widest_gap();
@@ -218,7 +226,8 @@ impl Percentiles {
         }
     }
 
-    /// The index of the given percentile after which the mean is least certain.
+    /// Finds the adjacent quantiles whose gap leaves the mean most uncertain (probability mass ×
+    /// value range), and returns the lower one's index.
     fn widest_gap(&self) -> usize {
         let area = |gap: usize| {
             let low = self.quantiles[gap];
@@ -231,7 +240,8 @@ impl Percentiles {
     }
 }
 
-/// `given` must be sorted by share.
+/// Checks for at least two distinct levels with positive, nondecreasing values. `quantiles` must be
+/// sorted by level.
 fn validate(quantiles: &[Quantile]) -> Result<(), InputError> {
     let [lowest, _, ..] = *quantiles else {
         let has_tail = quantiles.iter().any(|quantile| quantile.q > 0.5);
@@ -249,8 +259,8 @@ fn validate(quantiles: &[Quantile]) -> Result<(), InputError> {
     Ok(())
 }
 
-/// The y at `x` of the straight lines through at least two points (x, y), which ascend in x. The
-/// first and the last line continue beyond their points.
+/// Evaluates the piecewise linear function through `points` at `x`, extrapolating past either end.
+/// Requires at least two `(x, y)` points, sorted by x.
 pub fn interpolate(points: &[(f64, f64)], x: f64) -> f64 {
     let upper = points
         .partition_point(|&(point_x, _)| point_x <= x)
@@ -264,19 +274,18 @@ pub fn interpolate(points: &[(f64, f64)], x: f64) -> f64 {
     y0 + (y1 - y0) * (x - x0) / (x1 - x0)
 }
 
-/// The share of a standard normal distribution below `score`.
 fn normal_cdf(score: f64) -> f64 {
     erfc(-score / SQRT_2) / 2.0
 }
 
-/// The inverse of [`normal_cdf`].
+/// Returns the z-score for quantile level `q` by inverting the standard normal CDF.
 fn probit(q: f64) -> f64 {
     bisect(-40.0, 40.0, |score| normal_cdf(score) < q)
 }
 
-/// The number from `low` to `high` at which `is_below` changes from true to false.
+/// Finds the point in `low..=high` where `is_below` flips from true to false.
 fn bisect(mut low: f64, mut high: f64, mut is_below: impl FnMut(f64) -> bool) -> f64 {
-    // More halvings than a float has bits.
+    // 60 iterations are enough for an `f64`'s 53-bit significand.
     for _ in 0..60 {
         let middle = f64::midpoint(low, high);
         if is_below(middle) {

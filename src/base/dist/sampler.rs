@@ -1,4 +1,5 @@
-//! Checked distributions and their sampling. The algorithms are those of `rand_distr`.
+//! Validates, samples, and summarizes a scenario's distributions. The sampling algorithms come from
+//! `rand_distr`.
 
 use std::f64::consts::{SQRT_2, TAU};
 use std::marker::PhantomData;
@@ -14,9 +15,10 @@ use super::spec::{DistSpec, QuantileSpec, WeightedSpec};
 use crate::math::{erfc, exp, ln, ln_gamma};
 use crate::{InputError, Quantity, Rng, RngStream};
 
-/// Sample size for estimated means and medians; estimates need no more precision.
+/// Sample size for Monte Carlo estimates of means and medians, which only need to be rough.
 const ESTIMATE_DRAWS: usize = 1_000;
-/// Why the constructors of `rand_distr` cannot fail: our ranges are narrower than theirs.
+/// The `expect` message for `rand_distr` constructors. They can't fail, because our validation is
+/// stricter than theirs.
 const VALIDATED: &str = "the parameters were checked";
 
 /// Draws from the exponential distribution with mean 1.
@@ -31,28 +33,28 @@ pub fn standard_normal(rng: &mut Rng) -> f64 {
     StandardNormal.sample(rng)
 }
 
-/// One value of a discrete distribution.
+/// One outcome of a discrete distribution, with its probability.
 #[derive(Clone, Copy, Debug)]
 pub struct PointMass {
-    /// In the base unit, such as nanoseconds.
+    /// The outcome in base units, such as nanoseconds.
     pub value: f64,
     pub probability: f64,
 }
 
-/// A checked distribution of a quantity. Samples are never negative.
+/// A validated distribution over a quantity such as a duration or size. Samples are never negative.
 #[derive(Clone, Debug)]
 pub struct Dist<Q> {
     sampler: Sampler,
-    /// In the base unit; infinite for the heaviest tails.
+    /// The exact mean in base units. Very heavy tails make it infinite.
     mean: f64,
     quantity: PhantomData<Q>,
 }
 
 impl<Q: Quantity> Dist<Q> {
-    /// Checks the parameters of a distribution.
+    /// Validates `spec` and builds the distribution.
     ///
     /// # Errors
-    /// A parameter is out of range; the message gives the valid range.
+    /// Fails if a parameter is out of range. The message states the valid range.
     pub fn new(spec: DistSpec<Q>) -> Result<Dist<Q>, InputError> {
         let mean = exact_mean(&spec);
         let family = match spec {
@@ -77,18 +79,18 @@ impl<Q: Quantity> Dist<Q> {
         Ok(Dist::from_family(family, mean))
     }
 
-    /// The distribution through the given percentiles, in the base unit.
+    /// Creates a distribution from fitted percentiles, whose values must be in base units.
     pub fn from_percentiles(percentiles: Percentiles) -> Dist<Q> {
         let mean = percentiles.mean();
         Dist::from_family(Family::Percentiles(percentiles), mean)
     }
 
-    /// The distribution that always returns `value`.
+    /// Creates a distribution that always yields `value`.
     pub fn constant(value: Q) -> Dist<Q> {
         Dist::from_family(Family::Constant(value.to_base()), value.to_base())
     }
 
-    /// Half of each value, such as the time that one of two equal messages takes.
+    /// Scales the distribution by 1/2, for example to turn a round-trip time into a one-way delay.
     #[must_use]
     pub fn halved(&self) -> Dist<Q> {
         Dist::from_family(
@@ -105,7 +107,7 @@ impl<Q: Quantity> Dist<Q> {
         }
     }
 
-    /// Whether this is the result of [`Dist::halved`].
+    /// Returns `true` if this distribution came from [`Dist::halved`].
     pub fn is_halved(&self) -> bool {
         matches!(self.sampler.family, Family::Half(_))
     }
@@ -116,18 +118,20 @@ impl<Q: Quantity> Dist<Q> {
         Q::from_base(self.sampler.sample(rng))
     }
 
-    /// Draws the first value of a stream.
+    /// Draws one value from a fresh RNG on `rng_stream`. The same stream always yields the same
+    /// value.
     #[inline]
     pub fn sample_once(&self, rng_stream: RngStream) -> Q {
         self.sample(&mut rng_stream.rng())
     }
 
-    /// Fills `values` with draws in the base unit, which are not rounded.
+    /// Fills `values` with unrounded samples in base units.
     pub fn sample_into(&self, rng: &mut Rng, values: &mut [f64]) {
         values.fill_with(|| self.sampler.sample(rng));
     }
 
-    /// The exact mean in the base unit. If that is infinite, the mean of some draws.
+    /// Returns the exact mean in base units, falling back to a sample mean if the exact one is
+    /// infinite.
     pub fn mean(&self) -> f64 {
         if self.mean.is_finite() {
             self.mean
@@ -136,15 +140,18 @@ impl<Q: Quantity> Dist<Q> {
         }
     }
 
-    /// Estimates the mean in the base unit, with values clamped to `max`.
+    /// Estimates the mean in base units, clamping each sample to `max`.
     pub fn clamped_mean(&self, max: Q) -> f64 {
         let sample = self.fixed_sample();
         let sum: f64 = sample.iter().map(|value| value.min(max.to_base())).sum();
         sum / sample.len() as f64
     }
 
-    /// Estimates the length-biased mean, `E[X²] / E[X]`, in the base unit, with values clamped to
-    /// `max`: the mean length of the interval that contains a random instant.
+    /// Estimates the length-biased mean `E[X²] / E[X]` in base units, clamping each sample to
+    /// `max`.
+    ///
+    /// This is the expected length of the interval that covers a random instant (the inspection
+    /// paradox).
     pub fn length_biased_mean(&self, max: Q) -> f64 {
         let mut sum = 0.0;
         let mut sum_of_squares = 0.0;
@@ -162,9 +169,10 @@ impl<Q: Quantity> Dist<Q> {
         self.quantile(0.5)
     }
 
-    /// Estimates the quantile at a level from 0 to 1. Beyond 0.99999, the estimate is too low.
+    /// Estimates the `q`-quantile, for `q` from 0 to 1. The sample size is capped, so the estimate
+    /// is biased low above 0.99999.
     pub fn quantile(&self, q: f64) -> Q {
-        /// With fewer draws above a quantile, its estimate would be a matter of luck.
+        /// Target number of draws above the quantile. Fewer would make the estimate too noisy.
         const TAIL_DRAWS: f64 = 10.0;
         const MAX_DRAWS: usize = 100_000;
 
@@ -179,7 +187,7 @@ impl<Q: Quantity> Dist<Q> {
         Q::from_base(value)
     }
 
-    /// Estimates the share of samples that are less than `limit`, from 0 to 1.
+    /// Estimates `P(X < limit)`.
     pub fn fraction_below(&self, limit: Q) -> f64 {
         let sample = self.fixed_sample();
         let below = sample.iter().filter(|&&value| value < limit.to_base());
@@ -190,40 +198,39 @@ impl<Q: Quantity> Dist<Q> {
         self.fixed_draws(ESTIMATE_DRAWS)
     }
 
-    /// Draws for estimates. They have their own random stream, so an estimate depends on no seed
-    /// and changes no draw of a trial.
+    /// Draws a deterministic sample for estimates. It uses a separate, fixed RNG stream, so
+    /// estimates neither depend on the seed nor perturb a trial's draws.
     fn fixed_draws(&self, draws: usize) -> Vec<f64> {
         let mut sample = vec![0.0; draws];
         self.sample_into(&mut RngStream::for_trial(0, 0).rng(), &mut sample);
         sample
     }
 
-    /// No value is smaller than this one.
+    /// Returns a lower bound on all samples. The bound may not be tight.
     pub fn min(&self) -> Q {
         Q::from_base(self.sampler.support().min)
     }
 
-    /// No value is greater than this one. If the tail has no end, it is the greatest that the
-    /// quantity has.
+    /// Returns an upper bound on all samples, saturating at `Q`'s maximum if the tail is unbounded.
     pub fn max(&self) -> Q {
         Q::from_base(self.sampler.support().max)
     }
 
-    /// A value that at most one of this many `draws` exceeds. Unlike [`Dist::quantile`], it reaches
-    /// far into the tail, and errs on the high side.
+    /// Returns a value that a sample exceeds with probability at most `1 / draws`. Unlike
+    /// [`Dist::quantile`], this bound is conservative and holds far into the tail.
     pub fn tail_bound(&self, draws: f64) -> Q {
         Q::from_base(self.sampler.tail_bound(ln(draws.max(2.0))))
     }
 
-    /// Approximates the distribution by a few dozen values, largest first. Unlike a random sample,
-    /// they cover outcomes as rare as one in a billion.
+    /// Approximates the distribution with a few dozen point masses, largest value first. They cover
+    /// one-in-a-billion outcomes that a random sample would miss.
     pub fn discretized(&self) -> Vec<PointMass> {
         let mut points = self.sampler.discretized();
         points.sort_by(|a, b| b.value.total_cmp(&a.value));
         points
     }
 
-    /// The value of a constant distribution, otherwise `None`.
+    /// Returns the value if the distribution is a constant.
     pub fn as_constant(&self) -> Option<Q> {
         match self.sampler.family {
             Family::Constant(value) => Some(Q::from_base(self.sampler.shift + value)),
@@ -231,7 +238,7 @@ impl<Q: Quantity> Dist<Q> {
         }
     }
 
-    /// The mean of an exponential distribution in the base unit, otherwise `None`.
+    /// Returns the mean in base units if the distribution is an unshifted exponential.
     pub fn exponential_mean(&self) -> Option<f64> {
         match self.sampler.family {
             Family::Exponential { mean } if self.sampler.shift == 0.0 => Some(mean),
@@ -240,7 +247,8 @@ impl<Q: Quantity> Dist<Q> {
     }
 }
 
-/// The mean of a distribution in the base unit. It means nothing if a parameter is out of range.
+/// Computes the closed-form mean in base units. The result is meaningless if a parameter is out of
+/// range.
 fn exact_mean<Q: Quantity>(spec: &DistSpec<Q>) -> f64 {
     match spec {
         DistSpec::Constant(mean)
@@ -248,7 +256,7 @@ fn exact_mean<Q: Quantity>(spec: &DistSpec<Q>) -> f64 {
         | DistSpec::Gamma { mean, .. } => mean.to_base(),
         DistSpec::Uniform { min, max } => f64::midpoint(min.to_base(), max.to_base()),
         DistSpec::Normal { mean, sd } => {
-            // Cut off at 0.
+            // Correct for the truncation at 0.
             let score = mean.to_base() / sd.to_base().max(f64::MIN_POSITIVE);
             let density = exp(-score * score / 2.0) / TAU.sqrt();
             mean.to_base() + sd.to_base() * density / (erfc(-score / SQRT_2) / 2.0)
@@ -271,7 +279,8 @@ fn exact_mean<Q: Quantity>(spec: &DistSpec<Q>) -> f64 {
     }
 }
 
-/// A distribution in the base unit (nanoseconds, bytes): a constant plus a random part.
+/// An untyped distribution in base units (nanoseconds or bytes). Each sample is `shift` plus a draw
+/// from `family`.
 #[derive(Clone, Debug)]
 struct Sampler {
     shift: f64,
@@ -302,9 +311,9 @@ impl Sampler {
         self.shift + random
     }
 
-    /// A value that is exceeded with a probability of at most exp(−`rarity`).
+    /// Returns an `x` such that P(X > x) ≤ exp(−`surprisal`).
     fn tail_bound(&self, surprisal: f64) -> f64 {
-        // Both tails of a normal distribution together have at most exp(−z² / 2) beyond a score z.
+        // Invert the two-sided Gaussian tail bound, P(|Z| > z) ≤ exp(−z² / 2).
         let score = (2.0 * surprisal).sqrt();
 
         let random = match &self.family {
@@ -314,7 +323,8 @@ impl Sampler {
             Family::Exponential { mean } => mean * surprisal,
             Family::TruncatedNormal(normal) => normal.from_zscore(score),
             Family::Lognormal(lognormal) => lognormal.from_zscore(score),
-            // Boucheron, Lugosi and Massart, Concentration Inequalities, 2013, section 2.4.
+            // Sub-gamma tail bound (Boucheron, Lugosi, and Massart, Concentration Inequalities,
+            // 2013, section 2.4).
             Family::Gamma { scale, shape, .. } => {
                 scale * (shape + shape.sqrt() * score + surprisal)
             }
@@ -407,7 +417,8 @@ impl Sampler {
     }
 }
 
-/// Evaluates a quantile function at standard scores from −4 to 6.
+/// Discretizes a distribution on a grid of z-scores from −4 to 6. `quantile` maps each z-score to
+/// its value.
 fn discretize(quantile: impl Fn(f64) -> f64) -> Vec<PointMass> {
     const STEP: f64 = 0.25;
 
@@ -425,11 +436,11 @@ fn normal_tail(score: f64) -> f64 {
     erfc(score / SQRT_2) / 2.0
 }
 
-/// Two values outside of which a distribution has none.
+/// An interval that contains every possible sample.
 #[derive(Clone, Copy, Debug)]
 struct Support {
     min: f64,
-    /// Infinite if the tail has no end.
+    /// The upper bound, or infinity for an unbounded tail.
     max: f64,
 }
 
@@ -454,10 +465,10 @@ impl Support {
     }
 }
 
-/// The random part of a distribution.
+/// A distribution family and its parameters, before any shift.
 ///
-/// A scenario may give 0 as a median, mean, scale or minimum. `rand_distr` rejects that, so the
-/// constructors below return the constant 0 instead.
+/// Scenarios may set a median, mean, scale, or minimum to 0, which `rand_distr` rejects. The
+/// constructors map those degenerate cases to `Constant(0.0)`.
 #[derive(Clone, Debug)]
 enum Family {
     Constant(f64),
@@ -468,7 +479,8 @@ enum Family {
     Exponential {
         mean: f64,
     },
-    /// Negative values are drawn again. The mean is not negative, so at most every second one is.
+    /// A normal truncated at 0 by rejection sampling. The mean is nonnegative, so the acceptance
+    /// rate is at least 50%.
     TruncatedNormal(Normal<f64>),
     Lognormal(LogNormal<f64>),
     Gamma {
@@ -490,7 +502,7 @@ enum Family {
         choice: WeightedIndex<f64>,
         parts: Vec<Sampler>,
     },
-    /// Shares of samples from 0 to 1, each with the value that they do not exceed.
+    /// A piecewise linear inverse CDF, as `(q, value)` pairs with `q` running from 0 to 1.
     Quantiles(Vec<(f64, f64)>),
     Percentiles(Percentiles),
     Half(Box<Sampler>),
@@ -594,7 +606,7 @@ impl Family {
     }
 }
 
-/// Checks a shape or a weight.
+/// Rejects a shape or weight outside `1e-6..=1e6`.
 fn check_positive(name: &str, value: f64) -> Result<(), InputError> {
     if !(1e-6..=1e6).contains(&value) {
         return Err(InputError::new(format!(
@@ -644,8 +656,7 @@ mod tests {
         }
     }
 
-    /// Every value that passes our checks must be accepted by `rand_distr`, which would otherwise
-    /// cause a panic.
+    /// `Dist::new` would panic if our validation let through a value that `rand_distr` rejects.
     #[test]
     fn samples_at_parameter_limits() {
         let mut specs = Vec::new();

@@ -1,4 +1,4 @@
-//! Distributions as a scenario specifies them.
+//! Parses the distribution syntax used in scenario files.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -14,8 +14,8 @@ use super::sampler::Dist;
 use crate::peeked_map::PeekedMap;
 use crate::{InputError, Probability, Quantity};
 
-/// A distribution of times or sizes. Each message, request or value draws its own sample.
-/// You can specify percentiles instead: `{ p50 = …, p99 = … }`, with `mean` if it is known.
+/// A distribution of durations or sizes, sampled independently for each message, request, or value.
+/// You can also give percentiles, as in `{ p50 = …, p99 = … }`, plus `mean` if you know it.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[serde(bound(deserialize = "Q: Quantity + Deserialize<'de>"))]
@@ -34,7 +34,7 @@ pub enum DistSpec<Q> {
         /// Mean.
         mean: Q,
     },
-    /// Normal, truncated at 0: negative samples are drawn again.
+    /// Normal, truncated at 0 by redrawing negative samples.
     Normal {
         /// Mean before truncation.
         mean: Q,
@@ -76,14 +76,16 @@ pub enum DistSpec<Q> {
         /// The distribution to shift.
         rest: Box<Dist<Q>>,
     },
-    /// A mixture: each sample comes from one part, chosen by weight.
+    /// A weighted mixture. Each sample comes from one component, chosen in proportion to its
+    /// weight.
     Mixture(Vec<WeightedSpec<Q>>),
     /// Empirical distribution, interpolated linearly between the given quantiles.
     Quantiles(Vec<QuantileSpec<Q>>),
 }
 
 impl<Q> Dist<Q> {
-    /// Whether a table with this key is a distribution: the key names a shape or a percentile.
+    /// Returns `true` if `key` names a distribution family, a percentile, or `mean`, which marks
+    /// the enclosing table as a distribution.
     pub fn is_dist_key(key: &str) -> bool {
         const FAMILIES: [&str; 11] = [
             "constant",
@@ -102,16 +104,16 @@ impl<Q> Dist<Q> {
     }
 }
 
-/// One part of a mixture.
+/// One component of a mixture distribution.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(
     deny_unknown_fields,
     bound(deserialize = "Q: Quantity + Deserialize<'de>")
 )]
 pub struct WeightedSpec<Q> {
-    /// Weight, 0.000001 to 1,000,000. Weights need not sum to 1.
+    /// Relative weight, 0.000001 to 1,000,000. Weights don't have to sum to 1.
     pub weight: f64,
-    /// Distribution of this part.
+    /// The component's distribution.
     pub of: Dist<Q>,
 }
 
@@ -119,13 +121,13 @@ pub struct WeightedSpec<Q> {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuantileSpec<Q> {
-    /// Share of samples at or below `value`, 0 to 1. The first quantile is at 0, the last at 1.
+    /// Fraction of samples at or below `value`, 0 to 1. The list must start at 0 and end at 1.
     pub at: Probability,
-    /// Value of this quantile.
+    /// Value at this quantile.
     pub value: Q,
 }
 
-/// Reads a constant, a table of percentiles, or a [`DistSpec`].
+/// Deserializes a constant, a percentile table, or a [`DistSpec`].
 struct DistVisitor<Q>(PhantomData<Q>);
 
 impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
@@ -166,7 +168,7 @@ impl<'de, Q: Quantity + Deserialize<'de>> Visitor<'de> for DistVisitor<Q> {
     }
 }
 
-/// Reads a table such as `{ p50 = "12ms", p99 = "80ms" }`.
+/// Parses a percentile table such as `{ p50 = "12ms", p99 = "80ms" }`.
 fn parse_percentiles<'de, Q, A>(mut map: A) -> Result<Dist<Q>, A::Error>
 where
     Q: Quantity + Deserialize<'de>,

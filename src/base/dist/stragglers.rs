@@ -1,28 +1,33 @@
-//! The last arrival of many messages with random delays, drawn without simulating them.
+//! Samples when the last of many randomly delayed messages arrives, without simulating each
+//! message.
 //!
-//! If messages leave as a Poisson process with the rate λ during a time w, and their delays D are
-//! independent, the number that arrive later than x after the end of this time is Poisson, too
-//! (the M/G/∞ queue: S. M. Ross, Stochastic processes, 2nd ed., 1996, section 2.3). Its mean is
-//! λ (G(x) − G(x + w)), where G(x) = E max(D − x, 0). So the last one arrives at the x for which
-//! this mean equals a standard exponential number.
+//! Suppose messages are sent as a Poisson process with rate λ over a window of length w, with
+//! independent delays D. That is an M/G/∞ queue, so the number still in flight at time x past the
+//! window is also Poisson (S. M. Ross, Stochastic Processes, 2nd ed., 1996, section 2.3). The mean
+//! count is λ (G(x) − G(x + w)), where G(x) = E max(D − x, 0) is the expected excess delay.
+//!
+//! Inverse transform sampling then gives the last arrival: set that mean equal to a standard
+//! exponential draw and solve for x. For example, with 1,000 expected messages and a draw of 2, x
+//! is the time when 0.2% of the messages are expected to be outstanding.
 
 use super::sampler::{Dist, standard_exponential};
 use crate::{Duration, RngStream};
 
-/// The number of draws that stand for a distribution. Each trial draws its own, so their error is
-/// random, and part of the intervals.
+/// Sample size for the empirical delay distribution. Each trial resamples it, so the sampling error
+/// is independent across trials and shows up in the confidence intervals.
 const DRAWS: usize = 1 << 17;
-/// The number of draws between two knots, far from the ends.
+/// Maximum knot spacing, in draws. The tails use closer spacing.
 const DRAWS_PER_KNOT: usize = 2_048;
 
-/// A distribution of delays, prepared for [`Stragglers::last_arrival`].
+/// A delay distribution, precomputed as a lookup table for [`Stragglers::last_arrival`].
 #[derive(Clone, Debug)]
 pub struct Stragglers {
-    /// From the shortest delay to the longest.
+    /// A piecewise linear approximation of the expected excess delay G, sorted by increasing delay.
     knots: Vec<Knot>,
 }
 
-/// A point of G, in nanoseconds.
+/// An interpolation point where `excess` = E max(D − `delay`, 0) for a random delay D. Both fields
+/// are in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 struct Knot {
     delay: f64,
@@ -30,7 +35,7 @@ struct Knot {
 }
 
 impl Stragglers {
-    /// Prepares a distribution, with draws from `stream`.
+    /// Builds the lookup table by sampling `delays` with `stream`.
     pub fn new(delays: &Dist<Duration>, stream: RngStream) -> Stragglers {
         let mut draws = vec![0.0; DRAWS];
         delays.sample_into(&mut stream.rng(), &mut draws);
@@ -39,7 +44,7 @@ impl Stragglers {
         }
         draws.sort_unstable_by(|a, b| b.total_cmp(a));
 
-        // Knots are denser in the tails, where the slope of G changes quickly.
+        // G's slope changes quickly in the tails, so space the knots more closely there.
         let mut knots = Vec::new();
         let mut excess = 0.0;
         let mut next_knot = 0;
@@ -57,8 +62,9 @@ impl Stragglers {
         Stragglers { knots }
     }
 
-    /// Draws when the last message arrives, if `expected` messages leave at random times within
-    /// `window`. The result counts from the start of the window; `None` if no message leaves.
+    /// Samples the last arrival time, measured from the start of `window`, for a Poisson process
+    /// that sends `expected_count` messages on average during the window. Returns `None` if it
+    /// sends none.
     pub fn last_arrival(
         &self,
         expected_count: f64,
@@ -71,7 +77,7 @@ impl Stragglers {
             return None;
         }
 
-        // The share of the messages that arrive later than this after the end of the window.
+        // The fraction of messages still in flight `knot.delay` after the window ends.
         let in_flight_fraction =
             |knot: &Knot| (knot.excess - self.excess_over(knot.delay + width)) / width;
         let position = self
@@ -93,7 +99,8 @@ impl Stragglers {
         Some(Duration::from_nanos_f64(width + after_end))
     }
 
-    /// G at a delay that is not below the first knot.
+    /// Interpolates the expected excess E max(D − `delay`, 0). `delay` must be at or above the
+    /// first knot.
     fn excess_over(&self, delay: f64) -> f64 {
         let position = self.knots.partition_point(|knot| knot.delay <= delay);
         let (Some(before), Some(after)) = (position.checked_sub(1), self.knots.get(position))

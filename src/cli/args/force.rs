@@ -1,4 +1,4 @@
-//! The flag `--force` of commands that write a single file.
+//! The `--force` flag, shared by commands that write a single file.
 
 use std::path::Path;
 
@@ -15,18 +15,20 @@ pub struct ForceArg {
 }
 
 impl ForceArg {
-    /// Checks that the command may and can write a file. Call it before the work.
+    /// Validates `path` as an output file. Call this before any expensive work, so that a bad path
+    /// fails fast.
     ///
     /// # Errors
-    /// The file is an input, it exists and `--force` is missing, or its folder cannot be written.
+    /// Fails if the file is one of the command's inputs, if it exists and `--force` was not passed,
+    /// or if its directory is not writable.
     pub fn claim(&self, path: &Path) -> Result<OutputFile, CliError> {
         OutputFile::claim(path, ForeignFiles::from_force(self.force))
     }
 
-    /// Like [`claim`](Self::claim), for a file that is optional.
+    /// Calls [`claim`](Self::claim) if the user supplied a path.
     ///
     /// # Errors
-    /// As [`claim`](Self::claim).
+    /// Returns any error from [`claim`](Self::claim).
     pub fn claim_if_given(&self, path: Option<&Path>) -> Result<Option<OutputFile>, CliError> {
         path.map(|path| self.claim(path)).transpose()
     }

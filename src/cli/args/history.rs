@@ -1,4 +1,4 @@
-//! Arguments of `edgelag history`.
+//! Arguments for `edgelag history`.
 
 use std::path::PathBuf;
 
@@ -40,7 +40,7 @@ pub struct ExportArgs {
     pub(crate) verdicts: bool,
 }
 
-/// Selects one trial of a scenario.
+/// Arguments that select a single trial from a scenario.
 #[derive(Debug, ClapArgs)]
 pub struct TrialArgs {
     /// Case of a sweep or variant of a comparison, as listed by `edgelag check`
@@ -51,7 +51,7 @@ pub struct TrialArgs {
     pub trial: u32,
 }
 
-/// Meaning of the end of a write.
+/// The event that defines a write's end time in an exported history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum WriteEndArg {
     /// The client receives the response

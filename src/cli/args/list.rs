@@ -1,4 +1,4 @@
-//! Arguments of `edgelag list`.
+//! Arguments for `edgelag list`.
 
 use clap::Subcommand;
 

@@ -1,4 +1,5 @@
-//! The command-line arguments. Their doc comments are the help texts.
+//! Defines the command-line interface. clap turns the doc comments on arguments and subcommands
+//! into `--help` text.
 
 mod force;
 mod history;

@@ -1,4 +1,4 @@
-//! Arguments for the results folder and the output.
+//! Arguments that control where and how results are written.
 
 use std::path::{Path, PathBuf};
 
@@ -12,7 +12,7 @@ use crate::results_dir::{ForeignFiles, ResultsDir};
 
 const OUTPUT: &str = "Output";
 
-/// Options of the results and the output.
+/// Output options shared by `run` and `report`.
 #[derive(Debug, ClapArgs)]
 #[expect(
     clippy::struct_excessive_bools,
@@ -47,7 +47,8 @@ pub(crate) struct OutputArgs {
 }
 
 impl OutputArgs {
-    /// Whether an option asks for other files or another text than a results folder has.
+    /// Returns `true` if the requested output needs saved trials, because it can't be rebuilt from
+    /// a finished results directory.
     pub(crate) fn needs_trials(&self) -> bool {
         let needs_new_files = self.out.is_some() || self.png || self.each_trial;
         needs_new_files || self.verbose || self.format != ResultFormat::Human
@@ -57,14 +58,14 @@ impl OutputArgs {
         ProgressDisplay::from_flags(self.quiet, self.no_progress)
     }
 
-    /// Opens the results folder. Files of others in it are an error without `--force`.
+    /// Opens and locks the results directory, protecting foreign files unless `--force` was passed.
     pub(crate) fn open(&self, path: &Path) -> Result<ResultsDir, CliError> {
         let foreign_files = ForeignFiles::from_force(self.force);
         ResultsDir::open(path, foreign_files, |name| self.may_write(name))
     }
 
-    /// Whether a run may write a file of this name. Which tables and charts it has shows only after
-    /// its trials.
+    /// Returns `true` if the run might write a file called `name`. The check is conservative
+    /// because the exact set of tables and charts is unknown until the trials finish.
     fn may_write(&self, name: &str) -> bool {
         let is_png = Path::new(name)
             .extension()
@@ -73,7 +74,7 @@ impl OutputArgs {
     }
 }
 
-/// Output formats of results.
+/// The format used to print results to stdout.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum ResultFormat {
     /// The verdict and a table

@@ -1,4 +1,4 @@
-//! Arguments of `edgelag run`, `check` and `report`.
+//! Arguments for `edgelag run`, `check`, and `report`.
 
 use std::path::PathBuf;
 

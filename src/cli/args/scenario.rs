@@ -1,4 +1,4 @@
-//! Arguments that name scenarios and change them.
+//! Arguments for selecting scenarios and overriding their settings.
 
 use std::path::PathBuf;
 
@@ -12,7 +12,7 @@ use edgelag_sim::Execution;
 const CHANGES: &str = "Change the scenario";
 pub(super) const EXECUTION: &str = "Execution";
 
-/// One scenario with changes.
+/// A single scenario and its command-line overrides.
 #[derive(Debug, ClapArgs)]
 pub struct ScenarioArgs {
     /// A scenario file, `preset:NAME`, or `-` for standard input
@@ -22,7 +22,7 @@ pub struct ScenarioArgs {
     pub(crate) edits: OverrideArgs,
 }
 
-/// Changes to a scenario.
+/// Command-line overrides for scenario settings.
 #[derive(Clone, Debug, ClapArgs)]
 pub struct OverrideArgs {
     /// Override a setting: ttl=30s; repeatable
@@ -50,7 +50,7 @@ pub struct OverrideArgs {
     /// Skip and count invalid trace rows instead of failing
     #[arg(long, help_heading = CHANGES, hide_short_help = true)]
     pub(crate) skip_bad_rows: bool,
-    /// Further thresholds. Only the commands that check them have an option for this.
+    /// Extra thresholds, filled in by commands that define their own `--require` option.
     #[arg(skip)]
     pub(crate) thresholds: Vec<String>,
 }
@@ -69,7 +69,7 @@ impl OverrideArgs {
     }
 }
 
-/// The cases of a run and the question about them, for `run` and `check`.
+/// Arguments that define the cases, thresholds, and objective for `run` and `check`.
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CasesArgs {
     /// A scenario file, `preset:NAME`, or `-` for standard input; pass several to compare them
@@ -150,7 +150,7 @@ impl CasesArgs {
     }
 }
 
-/// How trials are simulated. It never changes the results.
+/// Options that control how trials execute. They never affect the results.
 #[derive(Debug, ClapArgs)]
 pub struct ExecutionArgs {
     /// Number of threads; does not change the results [default: number of cores]
@@ -180,7 +180,7 @@ fn execution_parser() -> impl TypedValueParser<Value = Execution> {
     })
 }
 
-/// Splits a list at the commas that are not among the labels of a metric.
+/// Splits a comma-separated metric list, ignoring commas inside `{...}` label sets.
 fn split_metrics(list: &str) -> impl Iterator<Item = String> {
     let mut is_in_labels = false;
     let is_separator = move |character| {

@@ -1,19 +1,21 @@
-//! The option `--shard`: a part of the trials, chosen by the user or by a scheduler.
+//! Parses `--shard`, which splits a run's trials across independent processes.
+//!
+//! The user either names the shard (`3/20`) or takes its number from a batch scheduler's
+//! environment variables (`auto/20`).
 
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-/// The maximum number of shards.
 const MAX_SHARDS: u32 = 100_000;
 
-/// One of several parts into which the trials of a run are dealt.
+/// One of `count` disjoint subsets of a run's trials.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Shard {
-    /// From 1 to `count`.
+    /// The 1-based shard number, at most `count`.
     pub number: u32,
-    /// The number of shards.
+    /// The total number of shards in the run.
     pub count: u32,
 }
 
@@ -31,15 +33,16 @@ impl Shard {
     }
 }
 
-/// The value of `--shard`.
+/// A parsed `--shard` argument.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct ShardArg {
     pub(crate) shard: Shard,
-    /// Whether a scheduler gave the number. Then all shards have the same command line.
+    /// Whether the shard number came from a scheduler, in which case all shards share one command
+    /// line.
     pub(crate) is_automatic: bool,
 }
 
-/// Why the value of `--shard` names no shard.
+/// An error parsing `--shard`.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub(crate) enum ShardError {
     #[error("expected I/N with I from 1 to N, e.g. 3/20, or auto/N")]
@@ -48,7 +51,8 @@ pub(crate) enum ShardError {
     NoJobArray,
     #[error("the scheduler does not report the task count; add it, e.g. auto/20")]
     UnknownCount,
-    /// The index and the count are the texts that were given; either may be no number.
+    /// The task index or shard count is non-numeric or out of range. Both fields hold the raw
+    /// input.
     #[error("{variable} is {index:?}; expected a number from 0 to the number of shards, {count:?}")]
     InvalidTask {
         variable: &'static str,
@@ -74,14 +78,14 @@ impl FromStr for ShardArg {
     }
 }
 
-/// The environment variables with which a scheduler describes a task of a job array.
+/// The environment variables that hold a batch scheduler's task index and job array size.
 struct Scheduler {
     index: &'static str,
     count: Option<&'static str>,
 }
 
-/// HyperQueue, Slurm, AWS Batch and Kubernetes. Each can run inside a later one, whose variables it
-/// inherits.
+/// Supported schedulers in priority order: HyperQueue, Slurm, AWS Batch, and Kubernetes. A
+/// scheduler can run nested in a later one and inherit its variables, so the first match wins.
 const SCHEDULERS: [Scheduler; 4] = [
     Scheduler {
         index: "HQ_TASK_ID",
@@ -105,8 +109,8 @@ fn index_variables() -> String {
     SCHEDULERS.map(|scheduler| scheduler.index).join(", ")
 }
 
-/// The shard of this task. Task 0 runs the last shard, so it does not matter whether tasks count
-/// from 0 or from 1.
+/// Derives the shard from the scheduler's environment variables. Task 0 maps to the last shard, so
+/// both 0-based and 1-based job arrays cover every shard.
 fn shard_from_env(explicit_count: Option<&str>) -> Result<Shard, ShardError> {
     let task = SCHEDULERS
         .iter()

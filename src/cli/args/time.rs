@@ -1,4 +1,4 @@
-//! Times on the command line. They are written as in scenarios: `50ms`, `1min`.
+//! Parses command-line durations, which use the same syntax as scenarios (`50ms`, `1min`).
 
 use std::time::Duration as StdDuration;
 
@@ -7,31 +7,32 @@ use thiserror::Error;
 use edgelag_base::{Duration, InputError};
 use edgelag_scenario::text::parse_quantity;
 
-/// Commands of the user cannot be timed more precisely.
+/// The shortest accepted interval. User-supplied commands can't be timed at a finer resolution.
 const MIN_INTERVAL: StdDuration = StdDuration::from_millis(1);
 
-/// Why a text is not the time that an option needs.
+/// An error parsing a duration argument.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum TimeError {
-    /// It is no duration. clap quotes the message in a line of its own, so the help joins it.
+    /// The input is not a valid duration. The message and help text share one line because clap
+    /// embeds them in its own error line.
     #[error("{}", .0.to_single_line())]
     Malformed(InputError),
     #[error("it must be at least {minimum:?}")]
     TooShort { minimum: StdDuration },
 }
 
-/// Parses a time of the command line.
+/// Parses a duration argument.
 ///
 /// # Errors
-/// The text is no duration.
+/// Fails if `text` is not a valid duration.
 pub fn parse_duration(text: &str) -> Result<Duration, TimeError> {
     parse_quantity(text).map_err(TimeError::Malformed)
 }
 
-/// Parses a span of real time.
+/// Parses a wall-clock interval.
 ///
 /// # Errors
-/// The text is not a duration, or the duration is out of range.
+/// Fails if `text` is not a valid duration or is less than 1 ms.
 pub fn parse_interval(text: &str) -> Result<StdDuration, TimeError> {
     let interval = StdDuration::from_nanos(parse_duration(text)?.as_nanos());
     if interval < MIN_INTERVAL {

@@ -1,4 +1,4 @@
-//! Arguments of `edgelag why`.
+//! Arguments for `edgelag why`.
 
 use std::path::PathBuf;
 

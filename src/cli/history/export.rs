@@ -1,4 +1,5 @@
-//! `edgelag history export`: the operations of one trial as CSV, for a consistency checker.
+//! The `edgelag history export` command, which writes a trial's operations as CSV for external
+//! consistency checkers.
 
 use std::io::{Write, stdout};
 
@@ -11,7 +12,7 @@ use crate::output::{display_path, ignore_broken_pipe, print_message};
 use crate::signals::{InterruptibleWriter, signal_exit_code};
 use crate::source;
 
-/// Runs the trial, and writes its operations to a file or to standard output.
+/// Runs the selected trial and writes its history to a file or stdout.
 pub(super) fn export(args: &ExportArgs) -> Result<(), CliError> {
     let scenario = source::scenario(&args.scenario)?.scenario;
     let out = args.force.claim_if_given(args.out.as_deref())?;
@@ -32,7 +33,8 @@ pub(super) fn export(args: &ExportArgs) -> Result<(), CliError> {
         return ignore_broken_pipe(write(&mut stdout().lock()));
     };
 
-    // A history can have gigabytes, and the same command gives it again.
+    // Let a signal abort the write. A history can run to gigabytes, and rerunning the command
+    // reproduces it.
     let result = out.write_with(|file| write(&mut InterruptibleWriter(file)));
     if result.is_err() && signal_exit_code().is_some() {
         let path = display_path(out.path());

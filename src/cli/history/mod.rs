@@ -1,4 +1,4 @@
-//! `edgelag history`: the single operations of one trial.
+//! The `edgelag history` command, which exposes a trial's individual operations.
 
 mod export;
 pub mod recording;

@@ -1,4 +1,4 @@
-//! Runs one trial of a scenario and keeps all its operations.
+//! Records the full operation history for a single trial.
 
 use edgelag_explain::{NameKind, WhyError, check_recordable};
 use edgelag_model::case::Case;
@@ -10,10 +10,11 @@ use crate::failure::CliError;
 use crate::output::pluralize;
 use crate::source::check_traces;
 
-/// Runs the trial that the arguments select. Returns its case and its operations.
+/// Runs the trial selected by `args` and returns its case and recorded operations.
 ///
 /// # Errors
-/// The case is unknown, sampled or too large to record, or the trial fails.
+/// Fails if the case is unknown, uses sampling, or is too large to record, or if the trial itself
+/// fails.
 pub fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case, Trial), CliError> {
     let case = select_case(scenario, args.case.as_deref())?;
     if case.sample.is_some() {
@@ -32,7 +33,7 @@ pub fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case,
     Ok((case, trial))
 }
 
-/// The case that `--case` names. The option may be left out if there is only one.
+/// Looks up a case by its `--case` label. The label is optional for a single-case scenario.
 fn select_case<'a>(scenario: &'a Scenario, label: Option<&str>) -> Result<&'a Case, CliError> {
     let cases = &scenario.cases;
     let Some(label) = label else {

@@ -1,4 +1,4 @@
-//! `edgelag list locations`: a table of the built-in locations.
+//! Searches and prints the built-in locations for `edgelag list locations`.
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
@@ -14,7 +14,7 @@ CC: country code. PEOPLE: urban agglomeration in 2020, United Nations, World Urb
 Use a code or a name, in upper or lower case: at = [\"FRA\", \"London\", \"NYC\"]
 ";
 
-/// Prints the locations that match `filter` in upper or lower case; all without a filter.
+/// Prints the locations that match `filter` case-insensitively, or all locations if it is `None`.
 pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
     let query = filter.unwrap_or_default().to_lowercase();
     let territory = Territory::from_name(&query);
@@ -39,7 +39,7 @@ pub(super) fn list(filter: Option<&str>) -> Result<(), CliError> {
     print(&(format_table(&rows) + &cities + NOTES))
 }
 
-/// The cities that clients in a territory are spread over, with their shares.
+/// Formats a territory's cities along with the percentage of clients in each.
 fn format_cities(territory: &Territory) -> String {
     let mut text = format!("\nClients at \"{}\" are spread over:\n", territory.name());
     for city in territory.cities() {
@@ -52,8 +52,8 @@ fn format_cities(territory: &Territory) -> String {
     text
 }
 
-/// The locations with a property that equals `wanted`, or else those with one that contains it. So
-/// `de` finds Germany, and not also Denver.
+/// Finds locations with a field equal to `query`, falling back to substring matches if there are
+/// none. For example, `de` matches Germany but not Denver.
 fn search(query: &str) -> Vec<&'static BuiltInLocation> {
     let mut exact_matches = Vec::new();
     let mut partial_matches = Vec::new();
@@ -74,14 +74,15 @@ fn search(query: &str) -> Vec<&'static BuiltInLocation> {
     }
 }
 
-/// The texts that a filter is compared with, in lower case.
+/// Returns the location's searchable fields in lowercase.
 fn search_fields(location: &BuiltInLocation) -> Vec<String> {
     let mut fields = vec![location.name, location.country, continent_for(location)];
     fields.extend(names(location));
     fields.into_iter().map(str::to_lowercase).collect()
 }
 
-/// The city, and the other names that scenarios accept, except for parts of the code.
+/// Returns the city name followed by the aliases that scenarios accept, omitting any alias that is
+/// a suffix of the location code.
 fn names(location: &BuiltInLocation) -> Vec<&'static str> {
     let mut names = topology::names_for(location.name);
     names.retain(|&name| name != location.city && !location.name.ends_with(name));
@@ -89,7 +90,6 @@ fn names(location: &BuiltInLocation) -> Vec<&'static str> {
     names
 }
 
-/// The cells of a line of the table.
 struct LocationRow {
     code: &'static str,
     country: &'static str,
@@ -144,7 +144,7 @@ fn format_table(rows: &[LocationRow]) -> String {
     table.trim_fmt() + "\n"
 }
 
-/// Millions with one decimal, below that thousands.
+/// Formats a population as `1.2 M` or `850 k`, with a `~` prefix for estimates.
 fn format_population(area: &MetropolitanArea) -> String {
     let mark = if area.is_estimated { "~" } else { "" };
     if area.population_thousands >= 1_000 {

@@ -1,4 +1,4 @@
-//! `edgelag list metrics`.
+//! Prints each metric's name, meaning, and range for `edgelag list metrics`.
 
 use edgelag_model::case::METRICS;
 

@@ -1,4 +1,5 @@
-//! `edgelag list`: what is built in.
+//! The `edgelag list` command, which prints the built-in presets, price lists, locations, and
+//! metrics.
 
 mod locations;
 mod metrics;

@@ -1,4 +1,4 @@
-//! `edgelag list presets`.
+//! Prints the built-in presets for `edgelag list presets`.
 
 use edgelag_scenario::{Preset, presets};
 

@@ -1,4 +1,4 @@
-//! `edgelag list prices`: the built-in price lists.
+//! Prints the built-in price lists for `edgelag list prices`.
 
 use edgelag_model::price::{PriceList, price_lists};
 use edgelag_scenario::text::suggestion;
@@ -21,7 +21,7 @@ pub(super) fn list() -> Result<(), CliError> {
     print(&format!("{text}\n{HOW_TO_USE}"))
 }
 
-/// Prints one list as it is written, with its source and date.
+/// Prints a price list verbatim, including its source and date.
 pub(super) fn show(name: &str) -> Result<(), CliError> {
     let Some(text) = PriceList::text(name) else {
         let names: Vec<&str> = price_lists().keys().map(String::as_str).collect();

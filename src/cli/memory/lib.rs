@@ -1,5 +1,7 @@
-//! Counts the memory in use. This is a package of its own, because an allocator is compiled where
-//! it is declared, and must be optimized.
+//! Tracks heap usage with a counting global allocator. Call `allocated` to read the total.
+//!
+//! An allocator is compiled in the crate that declares it, so a separate crate lets it be optimized
+//! even in debug builds.
 
 use std::alloc::System;
 
@@ -8,7 +10,7 @@ use cap::Cap;
 #[global_allocator]
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
-/// The memory in use, in bytes.
+/// Returns the number of heap bytes currently allocated.
 pub fn allocated() -> usize {
     ALLOCATOR.allocated()
 }

@@ -1,4 +1,4 @@
-//! An open folder. All file access in the folder goes through it.
+//! Confines file access to a single directory, using capability-based handles from `cap_std`.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -12,10 +12,10 @@ use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
 use super::fault_injection::{FaultInjector, Step};
 use crate::signals;
 
-/// The size limit of files to read. The tables of ten thousand cases are smaller.
+/// The maximum size for a whole-file read. It is large enough for result tables with 10,000 cases.
 const MAX_BYTES: u64 = 256 << 20;
 
-/// An open folder whose files are accessed by plain names.
+/// A handle to an open directory. Entries are addressed by bare file name.
 #[derive(Clone, Debug)]
 pub(crate) struct Directory {
     path: PathBuf,
@@ -23,14 +23,14 @@ pub(crate) struct Directory {
     faults: FaultInjector,
 }
 
-/// A regular file of such a folder.
+/// A regular file opened through a `Directory`.
 #[derive(Debug)]
 pub(crate) struct PlainFile {
     file: File,
     faults: FaultInjector,
 }
 
-/// What [`Directory::file_in_place`] does if there is no such file.
+/// Controls how [`Directory::file_in_place`] handles a missing file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum IfMissing {
     Create,
@@ -38,7 +38,7 @@ pub(crate) enum IfMissing {
 }
 
 impl Directory {
-    /// Opens an existing folder. The empty path is the current one.
+    /// Opens an existing directory. An empty path means the current directory.
     pub(crate) fn open(path: &Path) -> Result<Directory> {
         let open_path = if path.as_os_str().is_empty() {
             Path::new(".")
@@ -53,9 +53,10 @@ impl Directory {
         })
     }
 
-    /// Opens a folder to write to it. Creates it, with its parents, if it is missing.
+    /// Opens a directory for writing, creating it and any missing parents.
     pub(crate) fn create(path: &Path) -> Result<Directory> {
-        // A signal that ended the program from here on would leave locks and temporary files.
+        // Defer signals from here on, since an immediate exit would leave lock files and temporary
+        // files behind.
         signals::defer()?;
 
         std::fs::create_dir_all(path)?;
@@ -66,7 +67,7 @@ impl Directory {
         &self.path
     }
 
-    /// The names of all entries, sorted.
+    /// Returns all entry names in sorted order.
     pub(crate) fn names(&self) -> Result<Vec<String>> {
         let mut names = Vec::new();
         for entry in self.handle.entries()? {
@@ -76,7 +77,7 @@ impl Directory {
         Ok(names)
     }
 
-    /// Opens the subfolders, sorted by name.
+    /// Opens all immediate subdirectories in name order.
     pub(crate) fn subdirs(&self) -> Result<Vec<Directory>> {
         let mut subdirs = Vec::new();
         for name in self.names()? {
@@ -92,17 +93,17 @@ impl Directory {
         Ok(subdirs)
     }
 
-    /// Whether there is an entry of any kind with this name.
+    /// Returns `true` if `name` exists, regardless of its file type.
     pub(crate) fn contains(&self, name: &str) -> Result<bool> {
         Ok(self.kind(name)?.is_some())
     }
 
-    /// Whether there is a regular file with this name; a link is none.
+    /// Returns `true` if `name` is a regular file. Symlinks don't count.
     pub(super) fn is_file(&self, name: &str) -> Result<bool> {
         Ok(self.kind(name)?.is_some_and(|kind| kind.is_file()))
     }
 
-    /// The type of an entry; `None` if it does not exist.
+    /// Returns the entry's file type without following symlinks, or `None` if it doesn't exist.
     fn kind(&self, name: &str) -> Result<Option<FileType>> {
         if !is_bare_name(name) {
             return Err(invalid_entry("it is not a plain file name"));
@@ -114,7 +115,8 @@ impl Directory {
         }
     }
 
-    /// Rejects an existing entry that is not a regular file, before anything opens it.
+    /// Fails if `name` exists but is not a regular file. Call this first to avoid opening special
+    /// files.
     fn check_file_type(&self, name: &str) -> Result<()> {
         let Some(kind) = self.kind(name)? else {
             return Ok(());
@@ -133,13 +135,13 @@ impl Directory {
         }
     }
 
-    /// Follows no link, and never blocks.
+    /// Opens a regular file in nonblocking mode without following symlinks.
     fn open_file(&self, name: &str, options: &mut OpenOptions) -> Result<PlainFile> {
         self.faults.step(Step::Open)?;
         options.read(true).follow(FollowSymlinks::No).nonblock(true);
         let file = self.handle.open_with(name, options)?.into_std();
 
-        // The entry may have been replaced since its kind was checked.
+        // Guard against a TOCTOU race: the entry may have been swapped since the file type check.
         if !file.metadata()?.is_file() {
             return Err(invalid_entry("it is not a regular file"));
         }
@@ -155,7 +157,7 @@ impl Directory {
         self.open_file(name, &mut OpenOptions::new())
     }
 
-    /// Reads a whole file of at most [`MAX_BYTES`].
+    /// Reads a file into memory, failing if it exceeds [`MAX_BYTES`].
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>> {
         let PlainFile { file, .. } = self.file(name)?;
         let mut bytes = Vec::new();
@@ -170,8 +172,8 @@ impl Directory {
         Ok(bytes)
     }
 
-    /// Opens a file for reading and writing in place. Files with other hard links are rejected:
-    /// they could belong to another folder.
+    /// Opens a file for in-place reads and writes. Rejects files with multiple hard links, since
+    /// writing to one could modify a file outside this directory.
     pub(crate) fn file_in_place(&self, name: &str, if_missing: IfMissing) -> Result<PlainFile> {
         self.check_file_type(name)?;
         let create = if_missing == IfMissing::Create;
@@ -183,19 +185,20 @@ impl Directory {
         Ok(file)
     }
 
-    /// Creates a file and replaces a leftover of an interrupted run.
+    /// Creates an empty file, first removing any that an interrupted run left under the same name.
     pub(crate) fn new_file(&self, name: &str) -> Result<PlainFile> {
         self.remove(name)?;
         self.open_file(name, OpenOptions::new().write(true).create_new(true))
     }
 
-    /// Renames a file and replaces the target.
+    /// Renames `from` to `to`, replacing `to` if it exists.
     pub(crate) fn rename(&self, from: &str, to: impl AsRef<OsStr>) -> Result<()> {
         self.faults.step(Step::Rename)?;
         self.handle.rename(from, &self.handle, to.as_ref())
     }
 
-    /// Renames a file if it exists, and returns whether it does. Fails for a folder.
+    /// Renames `name` to `to`, or returns `false` if `name` doesn't exist. Fails if `name` is a
+    /// directory.
     pub(super) fn rename_if_exists(&self, name: &str, to: &str) -> Result<bool> {
         match self.kind(name)? {
             None => Ok(false),
@@ -204,7 +207,7 @@ impl Directory {
         }
     }
 
-    /// Deletes a file or a link, but not the target of the link. Does nothing if it does not exist.
+    /// Removes a file or symlink if it exists. A symlink's target is left untouched.
     pub(crate) fn remove(&self, name: &str) -> Result<()> {
         match self.kind(name)? {
             None => Ok(()),
@@ -214,17 +217,17 @@ impl Directory {
 }
 
 impl PlainFile {
-    /// The underlying file, for reading.
+    /// Returns the underlying file. I/O through it bypasses fault injection.
     pub(crate) fn as_file(&self) -> &File {
         &self.file
     }
 
-    /// The number of its names; 0 if it has been deleted.
+    /// Returns the hard link count, which is 0 once the file has been deleted.
     pub(super) fn link_count(&self) -> Result<u64> {
         Ok(Metadata::from_file(&self.file)?.nlink())
     }
 
-    /// Flushes the data to the disk.
+    /// Syncs the file's contents and metadata to disk.
     pub(crate) fn sync(&self) -> Result<()> {
         self.faults.step(Step::Sync)?;
         self.file.sync_all()
@@ -242,7 +245,7 @@ impl Write for PlainFile {
     }
 }
 
-/// The error for an entry that breaks a rule of the folder.
+/// Builds the error for an entry that fails a safety check.
 fn invalid_entry(reason: &str) -> Error {
     Error::new(ErrorKind::InvalidInput, reason)
 }
@@ -251,7 +254,7 @@ pub(super) fn is_a_directory() -> Error {
     Error::new(ErrorKind::IsADirectory, "it is a directory")
 }
 
-/// Whether a name contains no path that leads out of the folder.
+/// Returns `true` if `name` is a single, normal path component, and so can't escape the directory.
 pub(crate) fn is_bare_name(name: &str) -> bool {
     Path::new(name).file_name().is_some_and(|file| file == name) && !name.contains('\0')
 }

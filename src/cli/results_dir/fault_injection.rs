@@ -1,4 +1,4 @@
-//! Hooks for fault injection in tests. In the program they do nothing.
+//! Hooks that let tests inject file system faults. They are no-ops in other builds.
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -16,7 +16,7 @@ pub(crate) enum Step {
     Rename,
 }
 
-/// The real disk.
+/// The no-op injector used outside tests.
 #[cfg(not(test))]
 #[derive(Clone, Debug)]
 pub(super) struct FaultInjector;
@@ -32,12 +32,12 @@ impl FaultInjector {
         FaultInjector
     }
 
-    /// Called before each step.
+    /// Runs before each open, sync, or rename, and always succeeds.
     pub(super) fn step(&self, _: Step) -> std::io::Result<()> {
         Ok(())
     }
 
-    /// Called before each write; returns how many of the bytes to write.
+    /// Returns how many bytes the next write should attempt. Outside tests, that is all of them.
     pub(super) fn bytes_to_write(&self, bytes: usize) -> std::io::Result<usize> {
         Ok(bytes)
     }

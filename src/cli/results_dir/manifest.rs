@@ -1,4 +1,4 @@
-//! Reads the manifest of a results folder, and says why a folder has none.
+//! Loads a results directory's manifest and explains failures to the user.
 
 use std::fmt::Display;
 use std::io::{self, ErrorKind};
@@ -11,23 +11,23 @@ use super::directory::Directory;
 use crate::failure::CliError;
 use crate::output::display_path;
 
-/// The name of the manifest; a folder that contains it is a results folder.
+/// The manifest's file name. Its presence marks a results directory.
 pub(crate) const MANIFEST: &str = "run.json";
 
-/// A manifest that names a version of edgelag. Nothing else in it has been checked.
+/// A parsed manifest that has an `edgelag` version field but is otherwise unvalidated.
 pub(crate) struct ManifestFile {
     pub(crate) bytes: Vec<u8>,
     pub(crate) json: Value,
 }
 
-/// Why a folder has no manifest that can be read.
+/// An error loading a manifest.
 #[derive(Debug, Error)]
 pub(crate) enum ManifestError {
     #[error("{MANIFEST} is missing")]
     Missing,
     #[error("{MANIFEST}: {0}")]
     Malformed(serde_json::Error),
-    /// Another program has written the file.
+    /// The file is valid JSON but was not written by edgelag.
     #[error("{MANIFEST}: the edgelag version is missing")]
     Foreign,
     #[error(transparent)]
@@ -52,7 +52,8 @@ impl ManifestFile {
 }
 
 impl ManifestError {
-    /// The error of a command that needs results in `folder`; `help` says what to give it instead.
+    /// Converts this into a user-facing error for a command that expected results in `dir`. `help`
+    /// suggests what to pass instead.
     pub(crate) fn into_cli_error(self, dir: &Path, help: &str) -> CliError {
         match self {
             ManifestError::Io(error) => CliError::on_path("reading", dir.join(MANIFEST))(error),
@@ -61,7 +62,7 @@ impl ManifestError {
     }
 }
 
-/// The error for a path that was given as a results folder.
+/// Builds the error reporting that `path` is not a results directory.
 pub(crate) fn not_results_dir(path: &Path, reason: impl Display, help: &str) -> CliError {
     CliError::user(format!(
         "{} is not an edgelag results folder: {reason}",

@@ -1,20 +1,19 @@
-//! Folders that edgelag writes and reads: results, and saved trials.
+//! Safe access to directories that hold results and saved trials.
 //!
-//! A folder may come from an untrusted source, so its content is never trusted. All access goes
-//! through `Directory`, which enforces these rules:
+//! A results directory can come from anywhere, so edgelag treats its contents as untrusted. All
+//! access goes through `Directory` and follows these rules:
 //!
-//! 1. Files are opened by plain name within the open folder. No path leads out of it.
-//! 2. Links are not followed; pipes, devices and sockets are not opened.
-//! 3. The size of files to read is limited.
-//! 4. A file is replaced by renaming a complete new file. Only the lock file and the saved trials
-//!    are written in place, and only if they have no other hard link.
-//! 5. File names in a manifest or a lock file are ignored unless edgelag writes files with these
-//!    names.
+//! 1. Files are opened by bare name relative to a directory handle, which prevents path traversal.
+//! 2. Symlinks are never followed. Pipes, devices, and sockets are never opened.
+//! 3. Reads have a size limit.
+//! 4. Files are replaced by atomic rename. Only the lock file and the trial journal are written in
+//!    place, and only if they have a single hard link.
+//! 5. A name listed in a manifest or lock file is ignored unless edgelag could have produced it.
 //!
-//! The path of the folder itself comes from the user, so links in it are followed. This also holds
-//! for the path of an [`OutputFile`].
+//! Paths supplied by the user are trusted, so symlinks are followed in the directory's own path and
+//! in an [`OutputFile`] path.
 //!
-//! `permission` decides which existing files may be replaced.
+//! The `overwrite` module decides which existing files may be replaced.
 
 mod directory;
 mod fault_injection;

@@ -1,9 +1,10 @@
-//! Decides whether a command may replace a file. Every command that writes asks here, before its
-//! work and again when it writes.
+//! The overwrite policy, which keeps commands from clobbering the user's files.
 //!
-//! 1. An input of the command is never replaced.
-//! 2. A result that edgelag has written, and nobody has changed, is replaced.
-//! 3. Any other file is replaced only with `--force`.
+//! 1. A command never overwrites its own inputs.
+//! 2. Unmodified edgelag results can be overwritten.
+//! 3. Overwriting anything else requires `--force`.
+//!
+//! Commands check the policy twice: before starting work, and again at write time.
 
 use std::path::Path;
 
@@ -11,16 +12,15 @@ use crate::failure::CliError;
 use crate::input;
 use crate::output::display_path;
 
-/// What to do with files that edgelag has not written.
+/// The policy for files that were created or edited outside edgelag.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ForeignFiles {
     Reject,
-    /// Replace those that have the names of new files, and leave the others.
+    /// Overwrite files whose names collide with new output, and keep the rest.
     Replace,
 }
 
 impl ForeignFiles {
-    /// What the flag `--force` asks for.
     pub(crate) fn from_force(force: bool) -> ForeignFiles {
         if force {
             ForeignFiles::Replace
@@ -30,17 +30,18 @@ impl ForeignFiles {
     }
 }
 
-/// Who has written an existing file.
+/// The provenance of an existing file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FileOwner {
     Edgelag,
-    /// A result whose checksum differs from that in the manifest.
+    /// An edgelag result that no longer matches its manifest checksum.
     Edited,
-    /// Nothing shows that edgelag has written it. This holds for all files outside results folders.
+    /// The file can't be attributed to edgelag. This includes every file outside a results
+    /// directory.
     Unknown,
 }
 
-/// Why a file must stay.
+/// The reason a file must not be overwritten.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Conflict {
     Input,
@@ -59,7 +60,7 @@ fn find_conflict(path: &Path, owner: FileOwner, foreign_files: ForeignFiles) -> 
     }
 }
 
-/// Fails with a user error unless the existing file at `path` may be replaced.
+/// Checks that the existing file at `path` may be overwritten, returning a user error if not.
 pub(crate) fn check_replaceable(
     path: &Path,
     owner: FileOwner,
@@ -76,7 +77,8 @@ pub(crate) fn check_replaceable(
     Err(CliError::user(format!("{} {problem}", display_path(path))).with_help(help))
 }
 
-/// Whether an outdated result may be deleted. `--force` permits only to replace files.
+/// Returns `true` if an obsolete result is safe to delete. Ignores `--force`, which allows
+/// overwriting but not deleting.
 pub(super) fn is_removable(path: &Path, owner: FileOwner) -> bool {
     find_conflict(path, owner, ForeignFiles::Reject).is_none()
 }

@@ -1,17 +1,21 @@
-//! Replaces several files of a folder atomically: afterward either all new files or all old files
-//! are in place.
+//! All-or-nothing replacement of multiple files in a directory.
+//!
+//! New files are staged under temporary names and then renamed into place. An undo log lets a
+//! failed replacement restore the old files.
 
 use std::io::{Result, Write};
 
 use super::directory::Directory;
 
-/// A replacement in progress: [`stage`](Self::stage) all new files, [`displace`](Self::displace)
-/// the obsolete ones and [`install`](Self::install) the new ones; then `finish` or `undo` it.
+/// A transaction that replaces a set of files.
+///
+/// First [`stage`](Self::stage) every new file, then [`displace`](Self::displace) the obsolete
+/// files and [`install`](Self::install) the staged ones. Finish with `commit` or `roll_back`.
 pub(super) struct StagedReplacement<'d> {
     directory: &'d Directory,
-    /// The final names of the files that have been created under temporary ones.
+    /// Destination names for the files staged so far.
     staged: Vec<String>,
-    /// The renames in order, to undo them.
+    /// The undo log: completed renames, oldest first.
     renames: Vec<Rename>,
 }
 
@@ -29,7 +33,7 @@ impl StagedReplacement<'_> {
         }
     }
 
-    /// Writes a new file under a temporary name.
+    /// Writes `content` to a staging file for `name` and syncs it to disk.
     pub(super) fn stage(&mut self, name: &str, content: &[u8]) -> Result<()> {
         let mut file = self.directory.new_file(&staging_name(name))?;
         self.staged.push(name.to_owned());
@@ -37,7 +41,7 @@ impl StagedReplacement<'_> {
         file.sync()
     }
 
-    /// Renames an old file to a temporary name, if it exists.
+    /// Moves `name` to its backup name, if the file exists.
     pub(super) fn displace(&mut self, name: &str) -> Result<()> {
         let rename = Rename {
             from: name.to_owned(),
@@ -49,7 +53,7 @@ impl StagedReplacement<'_> {
         Ok(())
     }
 
-    /// Moves a staged file to its final name.
+    /// Renames a staged file into place, backing up any existing file first.
     pub(super) fn install(&mut self, name: &str) -> Result<()> {
         self.displace(name)?;
 
@@ -62,7 +66,7 @@ impl StagedReplacement<'_> {
         Ok(())
     }
 
-    /// Deletes the old files. After an error it still tries the others, and returns the first.
+    /// Deletes the backups. Continues past failures and returns the first error.
     pub(super) fn commit(self) -> Result<()> {
         let mut result = Ok(());
         for Rename { from, to } in &self.renames {
@@ -73,7 +77,8 @@ impl StagedReplacement<'_> {
         result
     }
 
-    /// Restores the old files as far as possible. The caller already has an error to report.
+    /// Restores the old files on a best-effort basis. Errors are ignored because the caller is
+    /// already reporting one.
     pub(super) fn roll_back(self) {
         for Rename { from, to } in self.renames.iter().rev() {
             let _ = self.directory.rename(to, from);
@@ -89,12 +94,12 @@ pub(super) fn final_name(temporary: &str) -> Option<&str> {
     name.strip_suffix(".tmp").or(name.strip_suffix(".old"))
 }
 
-/// The temporary name of an incomplete file.
+/// Returns the temporary name used while a new file is being written.
 pub(super) fn staging_name(name: &str) -> String {
     format!(".{name}.tmp")
 }
 
-/// The temporary name of an old file until all new files are in place.
+/// Returns the name under which an old file is kept until the replacement commits.
 pub(super) fn backup_name(name: &str) -> String {
     format!(".{name}.old")
 }

@@ -1,4 +1,7 @@
-//! The results folder. It is locked while in use, and all its files belong to the same run.
+//! Keeps different runs from mixing their files in one results directory.
+//!
+//! A run holds an exclusive lock on the directory and replaces earlier results in a single
+//! transaction.
 
 use std::collections::BTreeSet;
 use std::fs::TryLockError;
@@ -18,20 +21,22 @@ use super::replacement::{StagedReplacement, backup_name, final_name, staging_nam
 use crate::failure::CliError;
 use crate::output::display_path;
 
-/// The file that a run locks. It lists the files that the run is about to write.
+/// The lock file. It doubles as an intent log, listing the files that the run is about to write.
 const LOCK: &str = ".edgelag.lock";
-/// The size limit of the lock file; all names that edgelag writes are shorter together.
+/// The read limit for the lock file. A list of every name edgelag writes fits within it.
 const MAX_LOCK_BYTES: u64 = 1 << 20;
 
-/// The file in which a run saves its finished trials.
+/// The journal file, where a run checkpoints completed trials.
 pub(crate) const JOURNAL: &str = "trials.edgelag";
-/// The temporary name of that file, until its header is written.
+/// The name of a new journal until its header has been written.
 pub(crate) const UNFINISHED_JOURNAL: &str = ".trials.edgelag.tmp";
-/// Files that an interrupted run may have left.
+/// Journal files that an interrupted run can leave behind.
 const JOURNAL_FILES: [&str; 2] = [JOURNAL, UNFINISHED_JOURNAL];
 
-/// The default results folder, `results/SCENARIO`. The name may come from an untrusted shard or
-/// from a file such as `...toml`, and must not lead out of `results`.
+/// Returns the default results directory, `results/SCENARIO`.
+///
+/// Rejects names that would escape `results`. Such a name could come from an untrusted shard, or
+/// from a file called `...toml`, whose stem is `..`.
 pub(crate) fn default_dir(scenario: &str) -> Result<PathBuf, CliError> {
     if !is_bare_name(scenario) {
         return Err(
@@ -42,23 +47,26 @@ pub(crate) fn default_dir(scenario: &str) -> Result<PathBuf, CliError> {
     Ok(Path::new("results").join(scenario))
 }
 
-/// A results folder that is locked by this run.
+/// A results directory, exclusively locked until this value is dropped.
 pub(crate) struct ResultsDir {
     directory: Directory,
-    /// The open lock file; closing it releases the lock.
+    /// The lock is held for as long as this file stays open.
     lock: PlainFile,
-    /// The manifest of an earlier finished run.
+    /// The manifest from the last completed run, if any.
     manifest: Option<Value>,
-    /// The files of earlier runs, finished or interrupted.
+    /// Files written by earlier runs, including interrupted ones.
     earlier_files: BTreeSet<String>,
-    /// The checksums in the manifest.
+    /// File checksums recorded in `manifest`.
     checksums: Checksums,
     foreign_files: ForeignFiles,
 }
 
 impl ResultsDir {
-    /// Creates and locks the folder before the simulation starts. `may_write` is true for the name
-    /// of each result that the command may write; it fails if such a file must not be replaced.
+    /// Creates the directory if needed and locks it. Call this before simulating, so that conflicts
+    /// surface early.
+    ///
+    /// `may_write` must match every result file that the command might write. Fails if a matching
+    /// file exists and is protected from overwriting.
     pub(crate) fn open(
         path: &Path,
         foreign_files: ForeignFiles,
@@ -79,7 +87,8 @@ impl ResultsDir {
             checksums: Checksums::default(),
             foreign_files,
         };
-        // Read after locking: another run could be replacing the manifest.
+        // Read only while holding the lock, or another run could be midway through replacing the
+        // manifest.
         dir.read_earlier_run()?;
 
         if foreign_files == ForeignFiles::Reject && dir.has_foreign_files().map_err(open_error)? {
@@ -106,25 +115,26 @@ impl ResultsDir {
         &self.directory
     }
 
-    /// The manifest of an earlier finished run.
+    /// Returns the manifest from the last completed run, if any.
     pub(crate) fn manifest(&self) -> Option<&Value> {
         self.manifest.as_ref()
     }
 
-    /// The checksums of the files of an earlier finished run.
+    /// Returns the file checksums recorded by the last completed run.
     pub(crate) fn checksums(&self) -> &Checksums {
         &self.checksums
     }
 
-    /// Tidies up before the folder is closed or the program ends.
+    /// Removes the lock file. This happens on drop, so call it directly only when exiting without
+    /// running destructors.
     pub(crate) fn remove_lock_file(&self) {
-        // A remaining lock file has no effect.
+        // Ignore errors: a stale lock file is harmless.
         let _ = self.directory.remove(LOCK);
     }
 
-    /// Reads the manifest and the list of files of earlier runs: those in the manifest, and those
-    /// that an interrupted run listed in the lock file. Both may be forged, so only names that
-    /// edgelag writes are accepted.
+    /// Loads the previous manifest and collects the file names that earlier runs recorded, either
+    /// there or (if interrupted) in the lock file. Both sources are untrusted, so names that
+    /// edgelag never writes are dropped.
     fn read_earlier_run(&mut self) -> Result<(), CliError> {
         let lock_text = self.read_lock().map_err(self.error("reading", LOCK))?;
         let manifest =
@@ -143,7 +153,8 @@ impl ResultsDir {
         Ok(())
     }
 
-    /// Whether the folder has no finished results, and a file that no earlier run has left.
+    /// Returns `true` if the directory lacks a manifest and contains a file that no earlier run
+    /// accounts for.
     fn has_foreign_files(&self) -> io::Result<bool> {
         if self.manifest.is_some() {
             return Ok(false);
@@ -161,8 +172,8 @@ impl ResultsDir {
         })
     }
 
-    /// Who has written an existing file. A listed file without a checksum is that of an interrupted
-    /// run.
+    /// Determines who last wrote `name`. A file that is listed but has no checksum comes from an
+    /// interrupted run, so it belongs to edgelag.
     fn owner(&self, name: &str) -> Result<FileOwner, CliError> {
         let read_error = &self.error("reading", name);
         if !self.earlier_files.contains(name)
@@ -185,9 +196,10 @@ impl ResultsDir {
             .map_err(self.error("reading", name))
     }
 
-    /// Fails if there is a file of this name that must stay.
+    /// Fails if `name` exists and is protected from overwriting.
     fn check_replaceable(&self, name: &str) -> Result<(), CliError> {
-        // `why` and `report` read the manifest in order to update it.
+        // Exempt our own manifest from the input check, since `why` and `report` read it and then
+        // update it.
         let is_own_manifest = name == MANIFEST && self.manifest.is_some();
         if is_own_manifest || !self.contains(name)? {
             return Ok(());
@@ -196,7 +208,8 @@ impl ResultsDir {
         check_replaceable(&path, self.owner(name)?, self.foreign_files)
     }
 
-    /// The files of earlier runs that are to be deleted.
+    /// Returns the files from earlier runs that match `is_replaced`, aren't being rewritten, and
+    /// are safe to delete.
     fn obsolete_files(
         &self,
         new_files: &[ResultFile],
@@ -215,7 +228,7 @@ impl ResultsDir {
         Ok(obsolete)
     }
 
-    /// Replaces all results of earlier runs.
+    /// Replaces all earlier results with `files` and `manifest`.
     pub(crate) fn replace(
         &mut self,
         files: &[ResultFile],
@@ -224,16 +237,16 @@ impl ResultsDir {
         self.put(files, |_| true, manifest)
     }
 
-    /// Replaces the files of earlier runs for which `is_replaced` is true, adds the new files and
-    /// replaces the manifest. An edited file that has no successor stays. If this fails, the
-    /// previous state is restored.
+    /// Writes `files` and `manifest`, and deletes earlier results that match `is_replaced`. An
+    /// edited file is kept unless a new file takes its name. Rolls back if any file can't be
+    /// installed.
     pub(crate) fn put(
         &mut self,
         files: &[ResultFile],
         is_replaced: impl Fn(&str) -> bool,
         manifest: &[u8],
     ) -> Result<(), CliError> {
-        // Files may have changed while the trials ran.
+        // Check again, since files may have changed while the trials ran.
         for (name, _) in files {
             self.check_replaceable(name)?;
         }
@@ -254,8 +267,9 @@ impl ResultsDir {
         self.remove_leftovers().map_err(write_error)
     }
 
-    /// The steps of [`put`](Self::put) that can be undone. The manifest is removed first and added
-    /// last, so a folder with a manifest is complete even after a crash.
+    /// Performs the reversible phase of [`put`](Self::put). The old manifest is moved out first and
+    /// the new one is installed last, so even after a crash, a manifest implies a complete set of
+    /// results.
     fn swap_files(
         &self,
         replacement: &mut StagedReplacement,
@@ -287,7 +301,8 @@ impl ResultsDir {
         replacement.install(MANIFEST).map_err(write_error(MANIFEST))
     }
 
-    /// Deletes the temporary files of interrupted runs. After an error it still tries the others.
+    /// Removes temporary files left by interrupted runs. Continues past failures and returns the
+    /// first error.
     fn remove_leftovers(&self) -> io::Result<()> {
         let mut result = Ok(());
         for name in &self.earlier_files {
@@ -306,7 +321,8 @@ impl ResultsDir {
         Ok(text)
     }
 
-    /// Lists all files in the lock file, so that a later run can delete them after a crash.
+    /// Records the old and new file names in the lock file, so the next run can clean up if this
+    /// one crashes.
     fn record_intent(&mut self, files: &[ResultFile]) -> io::Result<()> {
         let mut names: BTreeSet<&str> = self.earlier_files.iter().map(String::as_str).collect();
         names.extend(files.iter().map(|(name, _)| name.as_str()));
@@ -318,7 +334,8 @@ impl ResultsDir {
         self.lock.sync()
     }
 
-    /// For `map_err`: the error of an action such as "writing" on a file of the folder.
+    /// Returns a `map_err` closure that adds `action` (such as "writing") and the file's path to an
+    /// I/O error.
     fn error(&self, action: &'static str, name: &str) -> impl Fn(io::Error) -> CliError + use<> {
         CliError::on_path(action, self.directory.path().join(name))
     }
@@ -330,13 +347,14 @@ impl Drop for ResultsDir {
     }
 }
 
-/// Whether edgelag uses this name for saved trials or for a temporary file.
+/// Returns `true` if `name` is reserved for a journal, staging file, or backup.
 fn is_working_file(name: &str) -> bool {
     JOURNAL_FILES.contains(&name)
         || final_name(name).is_some_and(|name| name == MANIFEST || is_result(name))
 }
 
-/// Locks the file. Another run may hold the lock, or may just have deleted the file.
+/// Takes an exclusive lock without blocking. Fails with `ResourceBusy` if another run holds the
+/// lock or has just unlinked the file.
 fn acquire_lock(lock: &PlainFile) -> io::Result<()> {
     let is_busy = match lock.as_file().try_lock() {
         Ok(()) => lock.link_count()? == 0,
@@ -352,7 +370,8 @@ fn acquire_lock(lock: &PlainFile) -> io::Result<()> {
     Ok(())
 }
 
-/// The manifest of an earlier run; `None` if there is no such file, or another program wrote it.
+/// Reads the previous run's manifest. Returns `None` if it is missing, malformed, or not from
+/// edgelag.
 fn earlier_manifest(directory: &Directory) -> io::Result<Option<Value>> {
     match ManifestFile::read(directory) {
         Ok(manifest) => Ok(Some(manifest.json)),

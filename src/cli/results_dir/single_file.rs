@@ -1,4 +1,5 @@
-//! Writes a single file to a path given by the user.
+//! Writes one output file to a user-supplied path, without clobbering protected files or leaving a
+//! partial one.
 
 use std::fs::{self, File};
 use std::hash::{BuildHasher, RandomState};
@@ -10,27 +11,28 @@ use super::overwrite::{FileOwner, ForeignFiles, check_replaceable};
 use crate::failure::CliError;
 use crate::output::display_path;
 
-/// A path to which the command may write. Claim it before the work, so that a rejection costs no
-/// time.
+/// A validated output path. Commands claim it before doing any expensive work, so that a bad path
+/// fails fast.
 #[derive(Debug)]
 pub struct OutputFile {
     path: PathBuf,
     foreign_files: ForeignFiles,
 }
 
-/// What a path leads to, if it is no folder.
+/// The kind of file at an output path. Directories are rejected, so they have no variant.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Target {
     Missing,
-    /// A regular file, or a broken link.
+    /// A regular file or a dangling symlink.
     File,
-    /// A pipe, a device, or the file behind standard output or error. It is written to, not
-    /// replaced.
+    /// A pipe, a device, or the file that stdout or stderr is redirected to. Streams are written
+    /// directly instead of being replaced.
     Stream,
 }
 
 impl OutputFile {
-    /// Checks that the file may and can be written. It leaves nothing on the disk.
+    /// Checks that `path` is writable and passes the overwrite policy, without leaving anything on
+    /// disk.
     pub(crate) fn claim(path: &Path, foreign_files: ForeignFiles) -> Result<OutputFile, CliError> {
         let output = OutputFile {
             path: collapse_missing_dirs(path),
@@ -42,21 +44,22 @@ impl OutputFile {
         Ok(output)
     }
 
-    /// The path, for messages.
+    /// Returns the path to show in messages.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Writes the file completely or not at all, and creates its folder if that is missing.
+    /// Writes `content`, creating any missing parent directories. A regular file is replaced
+    /// atomically.
     ///
     /// # Errors
-    /// The file system fails, or a file that must not be replaced has appeared at the path. The
-    /// error then names a file with the new content.
+    /// Fails on an I/O error, or if a protected file has appeared since the path was claimed. In
+    /// the latter case, the error points to a temporary file that holds the new content.
     pub fn write(&self, content: impl AsRef<[u8]>) -> Result<(), CliError> {
         self.write_with(|out| out.write_all(content.as_ref()))
     }
 
-    /// Like [`write`](Self::write), for content that `write` produces piece by piece.
+    /// Streams content from a callback, with the same guarantees as [`write`](Self::write).
     pub(crate) fn write_with(
         &self,
         write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
@@ -74,13 +77,13 @@ impl OutputFile {
 
         let temp_name = temporary_name();
         let discard = |error| {
-            // A failure to remove the temporary file has no consequences.
+            // Ignore errors: a leftover temporary file is harmless.
             let _ = dir.remove(&temp_name);
             write_error(error)
         };
         write_synced(&dir, &temp_name, write).map_err(discard)?;
 
-        // The work may have taken hours, so its result is kept.
+        // Keep the temporary file on a conflict, since its content may have taken hours to compute.
         if let Err(conflict) = self.check() {
             let temp_path = display_path(&dir.path().join(&temp_name));
             return Err(conflict.with_note(format!("the new content is in {temp_path}")));
@@ -88,10 +91,11 @@ impl OutputFile {
         dir.rename(&temp_name, name).map_err(discard)
     }
 
-    /// Creates an empty file, for a log that must be readable while it grows.
+    /// Creates an empty file and opens it for appending. Use this for logs that must be readable
+    /// while they are being written.
     ///
     /// # Errors
-    /// As [`write`](Self::write).
+    /// Fails under the same conditions as [`write`](Self::write).
     pub fn open_to_append(&self) -> Result<File, CliError> {
         if self.check()? == Target::Stream {
             return open_stream(&self.path).map_err(self.write_error());
@@ -102,20 +106,22 @@ impl OutputFile {
         file.map_err(self.write_error())
     }
 
-    /// Fails if the path leads to something that must stay.
+    /// Classifies the target and checks it against the overwrite policy.
     fn check(&self) -> Result<Target, CliError> {
         let target = classify_target(&self.path).map_err(self.write_error())?;
         let foreign_files = match target {
             Target::Missing => return Ok(target),
             Target::File => self.foreign_files,
-            // It needs no `--force`, but the shell may have connected it to an input.
+            // A stream doesn't require `--force`, but the shell may have redirected it to an input
+            // file.
             Target::Stream => ForeignFiles::Replace,
         };
         check_replaceable(&self.path, FileOwner::Unknown, foreign_files)?;
         Ok(target)
     }
 
-    /// The path of the file to replace: a link stays, and its target gets the content.
+    /// Returns the path to replace. Resolves a symlink so that the write updates its target and
+    /// preserves the link.
     fn destination(&self) -> PathBuf {
         if self.path.is_symlink()
             && let Ok(target) = self.path.canonicalize()
@@ -130,8 +136,8 @@ impl OutputFile {
     }
 }
 
-/// Shortens `missing/../file` to `file`. Otherwise the path would lead to an existing file only
-/// after the check, when the missing folder is created.
+/// Collapses `missing/../file` to `file` if `missing` doesn't exist. Otherwise the overwrite check
+/// would miss an existing `file`, because the path only resolves once `missing` is created.
 fn collapse_missing_dirs(path: &Path) -> PathBuf {
     if !path.components().any(|part| part == Component::ParentDir) {
         return path.to_owned();
@@ -161,7 +167,7 @@ fn classify_target(path: &Path) -> io::Result<Target> {
     }
 }
 
-/// Opens a [`Target::Stream`]. For a named pipe, this waits until it has a reader.
+/// Opens a [`Target::Stream`] for writing. Opening a named pipe blocks until a reader connects.
 fn open_stream(path: &Path) -> io::Result<File> {
     match standard_stream_at(path) {
         Some(stream) => Ok(stream),
@@ -169,8 +175,8 @@ fn open_stream(path: &Path) -> io::Result<File> {
     }
 }
 
-/// Standard output or standard error, if the path leads to the same file. To open that file again
-/// would lose the position at which the shell wants the output, as with `-o /dev/stdout >> log`.
+/// Duplicates stdout or stderr if `path` refers to the same file. Reopening the path would lose the
+/// file offset that the shell set up, as in `-o /dev/stdout >> log`.
 #[cfg(unix)]
 fn standard_stream_at(path: &Path) -> Option<File> {
     use std::os::fd::AsFd;
@@ -193,7 +199,8 @@ fn standard_stream_at(_path: &Path) -> Option<File> {
     None
 }
 
-/// Creates and removes a file in the innermost existing folder of a path.
+/// Tests for write access by creating and deleting a file in the nearest existing ancestor of
+/// `path`.
 fn check_writable(path: &Path) -> io::Result<()> {
     let ancestor = parent(path).ancestors().find(|dir| dir.exists());
     let dir = Directory::open(ancestor.unwrap_or(Path::new("")))?;
@@ -207,8 +214,8 @@ fn parent(path: &Path) -> &Path {
     path.parent().unwrap_or(Path::new(""))
 }
 
-/// No lock protects the folder, so the name must differ from those of other commands. The random
-/// part separates processes with the same id in different containers.
+/// Generates a random temporary file name. The directory isn't locked, so concurrent commands need
+/// distinct names, and a PID alone can collide across containers.
 fn temporary_name() -> String {
     let random = RandomState::new().hash_one(std::process::id());
     format!(".edgelag-{random:016x}.tmp")

@@ -1,12 +1,14 @@
-//! Trials on other machines. With `--executor`, a run asks its caller for trials, and the caller
-//! has them run by `edgelag worker`. The Python module is such a caller; the protocol is not a
-//! public interface.
+//! Delegates trials to remote workers.
 //!
-//! Requests go to standard output. Each is a line that starts with a control character, which
-//! results never contain: once `plan LENGTH` followed by the header of the journal, then
-//! `trials CASE:TRIAL …` for each round. A worker reads a line of trials and the header, and writes
-//! entries of the journal. The caller passes each output of a worker to standard input, after a
-//! line with its length. The length 0 ends the round.
+//! With `--executor`, a run requests trials from its parent process (such as the Python module),
+//! which dispatches them to `edgelag worker`. The protocol is internal. Each request is a line on
+//! stdout, prefixed with a control character that never appears in results.
+//!
+//! 1. The run sends `plan LENGTH` once, followed by the journal header.
+//! 2. For each round, the run sends `trials CASE:TRIAL …`.
+//! 3. Each worker reads a line of trials and the header, then writes journal entries.
+//! 4. The parent forwards each worker's output to the run's stdin, prefixed with a length line. A
+//!    length of 0 ends the round.
 
 use std::collections::BTreeSet;
 use std::io::{self, BufRead, Read, Write, stdin, stdout};
@@ -16,20 +18,20 @@ use edgelag_experiment::TrialId;
 use super::journal::{JournalHeader, TrialIndex, parse_entries};
 use crate::failure::CliError;
 
-/// Starts a request: the record separator of ASCII.
+/// The ASCII record separator, which distinguishes requests from regular output.
 const REQUEST_PREFIX: char = '\x1e';
 
 /// The maximum size of a response's length line, in bytes.
 const MAX_LINE_BYTES: u64 = 32;
 
-/// Writes to the caller at once.
+/// Sends `bytes` to the parent process over stdout, flushing immediately.
 pub(super) fn send(bytes: &[u8]) -> io::Result<()> {
     let mut out = stdout().lock();
     out.write_all(bytes)?;
     out.flush()
 }
 
-/// Sends what workers need: the scenario with its files.
+/// Sends the journal header, which carries the scenario and the files that workers need.
 pub(super) fn send_plan(header: &JournalHeader) -> Result<(), CliError> {
     let send_error = |error| CliError::io("sending the plan to the executor", &error);
     let plan = postcard::to_stdvec(header).map_err(|error| send_error(io::Error::other(error)))?;
@@ -37,8 +39,10 @@ pub(super) fn send_plan(header: &JournalHeader) -> Result<(), CliError> {
     send(&[line.as_bytes(), &plan].concat()).map_err(send_error)
 }
 
-/// Asks for trials until each has been passed to `save` once, or `on_progress` returns `false`.
-/// Damaged, repeated and unrequested entries are ignored.
+/// Requests `trials` and passes each result to `save` once, retrying any that are missing. Ignores
+/// corrupt, duplicate, and unsolicited entries.
+///
+/// Stops early if `on_progress` returns `false`, and fails if an attempt yields no new trials.
 pub(super) fn request(
     index: &TrialIndex,
     trials: &[TrialId],
@@ -83,7 +87,8 @@ fn send_trials(trials: &BTreeSet<TrialId>) -> io::Result<()> {
     send(line.as_bytes())
 }
 
-/// The next output of a worker; `None` at the end of the round or of the input.
+/// Reads one length-prefixed worker response from stdin. Returns `None` at EOF or when the round
+/// ends.
 fn read_response() -> io::Result<Option<Vec<u8>>> {
     let mut line = String::new();
     stdin().lock().take(MAX_LINE_BYTES).read_line(&mut line)?;

@@ -1,4 +1,5 @@
-//! Computes results from saved trials: those of shards, or those of an interrupted run.
+//! Builds results from the journals left by shards or an interrupted run, without simulating new
+//! trials.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,13 +26,15 @@ use crate::output::{display_path, pluralize, print_message};
 use crate::results_dir::{Directory, JOURNAL, MANIFEST, default_dir};
 use crate::signals::Signals;
 
-/// Whether a folder has saved trials, or is no results folder and has them in a subfolder.
+/// Returns `true` if `path` contains a journal. Also checks immediate subdirectories, unless `path`
+/// has a manifest.
 pub(crate) fn has_saved_trials(path: &Path) -> bool {
     let Ok(dir) = Directory::open(path) else {
         return false;
     };
 
-    // A folder that cannot be read counts as empty: the command reports the error when it reads.
+    // Treat an unreadable directory as empty. The command reports the error later, when it reads
+    // the contents.
     let has_journal = |dir: &Directory| dir.contains(JOURNAL).unwrap_or(false);
     if has_journal(&dir) {
         return true;
@@ -42,7 +45,8 @@ pub(crate) fn has_saved_trials(path: &Path) -> bool {
     dir.subdirs().unwrap_or_default().iter().any(has_journal)
 }
 
-/// Writes the results of the trials in these folders; they are partial if trials are missing.
+/// Merges the journals in `dirs` and writes the results, marking them partial if any trials are
+/// missing.
 pub(crate) fn merge(dirs: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, CliError> {
     let mut journals = open_all(dirs)?;
     check_same_run(&journals)?;
@@ -58,7 +62,7 @@ pub(crate) fn merge(dirs: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, Cli
     let allotment = pipeline.run_rounds(&mut store)?;
     let hint = resume_hint(first, &pipeline.plan(), &store);
     if allotment.trial_count() == 0 {
-        // Variants count only the trials that all of them have.
+        // When comparing variants, a trial counts only once every variant has finished it.
         let problem = if store.journal_by_trial.is_empty() {
             "no trial has finished"
         } else {
@@ -94,7 +98,8 @@ pub(crate) fn merge(dirs: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, Cli
     Ok(ExitCode::from(PARTIAL))
 }
 
-/// Follows a search as far as its trials are saved, and turns the journals to all its values.
+/// Replays a search as far as the saved trials allow, then points the journals at the resulting
+/// cases. Returns the resulting scenario, or `None` if there is no search.
 fn replay_search(start: &Pipeline, journals: &mut [Journal]) -> Result<Option<Scenario>, CliError> {
     let header = journals[0].header().clone();
     let load = |edits: &Edits| header.request()?.load_with(edits);
@@ -120,15 +125,16 @@ fn replay_search(start: &Pipeline, journals: &mut [Journal]) -> Result<Option<Sc
     Ok(Some(outcome.scenario))
 }
 
-/// The trials of several journals. It runs none.
+/// A read-only trial store backed by one or more journals.
 struct SavedTrials<'a> {
     cases: &'a [Case],
     journal_by_trial: BTreeMap<TrialId, &'a Journal>,
 }
 
 impl<'a> SavedTrials<'a> {
-    /// Fails if several journals have a trial and differ in it. Each copy is compared with the
-    /// first, because journals may lack any of their trials.
+    /// Indexes the trials in `journals`, failing if two copies of a trial differ. Any journal may
+    /// be incomplete, so each duplicate is checked against the first journal that contains that
+    /// trial.
     fn new(journals: &'a [Journal], cases: &'a [Case]) -> Result<SavedTrials<'a>, CliError> {
         let mut journal_by_trial = BTreeMap::new();
         for journal in journals {
@@ -164,7 +170,8 @@ impl TrialStore for SavedTrials<'_> {
     }
 }
 
-/// Says how to get the missing trials. Shards are listed as schedulers read them: `2,7`.
+/// Formats a hint on how to run the missing trials. Shard numbers use job array syntax, such as
+/// `2,7`.
 fn resume_hint(first: &Journal, plan: &TrialPlan, store: &SavedTrials) -> String {
     let Some(Shard { count, .. }) = first.header().shard else {
         return format!("  = help: resume the run: {}", first.header().command);
@@ -183,7 +190,7 @@ fn resume_hint(first: &Journal, plan: &TrialPlan, store: &SavedTrials) -> String
     )
 }
 
-/// Opens the journals in these folders, in the order of their shards. There is at least one.
+/// Opens all journals in `dirs`, sorted by shard. Fails unless each directory yields at least one.
 fn open_all(dirs: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
     let mut journals = Vec::new();
     for dir in dirs {
@@ -194,7 +201,7 @@ fn open_all(dirs: &[PathBuf]) -> Result<Vec<Journal>, CliError> {
     Ok(journals)
 }
 
-/// Opens the journal in a folder, or else those in its subfolders.
+/// Opens the journal in `path`, falling back to the journals in its immediate subdirectories.
 fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
     let read_error = &CliError::on_path("reading", path);
     let dir = Directory::open(path).map_err(read_error)?;
@@ -216,7 +223,8 @@ fn open_in(path: &Path) -> Result<Vec<Journal>, CliError> {
     Ok(journals)
 }
 
-/// The journal in `folder`, if it has one. I/O errors name `argument`, the path that the user gave.
+/// Opens the journal in `dir`, if any. I/O errors are reported against `user_path`, the path from
+/// the command line.
 fn journal_in(dir: &Directory, user_path: &Path) -> Result<Option<Journal>, CliError> {
     let opened = Journal::open_read_only(dir).map_err(CliError::on_path("reading", user_path))?;
     match opened {
@@ -240,7 +248,7 @@ fn check_same_run(journals: &[Journal]) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Why two journals cannot be combined; `None` if they can.
+/// Describes why two journals can't be merged, or returns `None` if they belong to the same run.
 fn run_mismatch(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
     let shard_count = |header: &JournalHeader| header.shard.map_or(1, |shard| shard.count);
 
@@ -267,7 +275,7 @@ fn run_mismatch(a: &JournalHeader, b: &JournalHeader) -> Option<String> {
     }
 }
 
-/// Checks that two copies of a shard agree in a trial that both have.
+/// Checks that two copies of a shard hold identical results for trial `id`.
 fn check_same_trial(first: &Journal, second: &Journal, id: TrialId) -> Result<(), CliError> {
     if first.read_payload(id)? == second.read_payload(id)? {
         return Ok(());

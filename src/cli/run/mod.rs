@@ -1,8 +1,8 @@
-//! `edgelag run`, and the results of saved trials for `edgelag report`.
+//! Implements `edgelag run`, and merges saved trials for `edgelag report`.
 //!
-//! The library's [`Pipeline`] decides which trials run, and computes the results. This module adds
-//! what the library must not touch: the folder, the journal of finished trials, signals and
-//! progress.
+//! The library's [`Pipeline`] schedules trials and computes results. This module handles the side
+//! effects that must stay out of the library: the results directory, the trial journal, signals,
+//! and progress reporting.
 
 mod executor;
 mod journal;
@@ -37,7 +37,7 @@ use writer::ResultsWriter;
 
 pub use journal::JournalHeader;
 
-/// Runs the trials that are not yet saved, and writes the results.
+/// Runs a scenario and writes its results, resuming from any saved trials.
 pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     let mut request = LoadRequest::new(&args.cases)?;
     let mut loaded = request.load()?;
@@ -98,8 +98,8 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
     outcome.or_else(|stop| end_early(stop, &runner))
 }
 
-/// Searches for the best placements before a shard starts, because shards need all cases in
-/// advance. The search is deterministic, so every shard finds the same ones.
+/// Runs the replica placement search up front, since sharding requires a fixed case list. The
+/// search is deterministic, so all shards agree on the result.
 fn place_replicas(
     request: &mut LoadRequest,
     loaded: &mut LoadedScenario,
@@ -167,7 +167,7 @@ fn journal_header(
     Ok(header)
 }
 
-/// The folder of the results, or of the shard.
+/// Returns the output directory for this run or shard.
 fn results_path(args: &RunArgs, name: &str) -> Result<PathBuf, CliError> {
     let out = args.results.out.clone();
     let Some(ShardArg {
@@ -179,7 +179,7 @@ fn results_path(args: &RunArgs, name: &str) -> Result<PathBuf, CliError> {
     };
 
     let parent = match out {
-        // All tasks of a job array have the same command line, so each needs a subfolder.
+        // Job array tasks share one command line, so give each its own subdirectory.
         Some(out) if is_automatic => out,
         Some(out) => return Ok(out),
         None => default_dir(&format!("{name}-shards"))?,
@@ -187,7 +187,7 @@ fn results_path(args: &RunArgs, name: &str) -> Result<PathBuf, CliError> {
     Ok(parent.join(format!("{}-of-{}", shard.number, shard.count)))
 }
 
-/// Runs all trials of a shard.
+/// Runs the shard's remaining trials and saves them to the journal.
 fn run_shard(
     runner: &mut TrialRunner,
     shard: Shard,
@@ -209,7 +209,7 @@ fn run_shard(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs the searches, if the scenario has any, and then the cases that they end with.
+/// Runs any searches in the scenario, then runs the resulting cases and writes their results.
 fn search_and_run(
     request: &LoadRequest,
     start: &Pipeline,
@@ -244,7 +244,8 @@ fn run_to_completion(
         report_interruption(runner);
     })?;
 
-    // The exit code of a signal promises that the same command resumes.
+    // Check before deleting the journal: a signal exit code promises that rerunning the command
+    // will resume.
     runner.check_signals()?;
     let journal = &runner.journal;
     journal
@@ -253,10 +254,10 @@ fn run_to_completion(
     Ok(exit_code)
 }
 
-/// Ends a run without results. Its journal stays if it has any trials.
+/// Cleans up after a failed or interrupted run, keeping the journal unless it is empty.
 fn end_early(stop: StopReason, runner: &TrialRunner) -> Result<ExitCode, CliError> {
     if runner.journal.trial_count() == 0 {
-        // An empty journal that stays behind does no harm.
+        // Ignore errors: a leftover empty journal is harmless.
         let _ = runner.journal.remove();
     }
 

@@ -11,7 +11,7 @@ use crate::failure::CliError;
 use crate::output::{display_path, pluralize};
 use crate::results_dir::{Directory, ForeignFiles, JOURNAL};
 
-/// Opens the saved trials of the run that `header` describes, or creates an empty journal.
+/// Opens the journal that matches `header`, or creates an empty one.
 pub(super) fn open_journal(
     dir: &Directory,
     header: JournalHeader,
@@ -38,12 +38,12 @@ pub(super) fn open_journal(
     Journal::create(dir, header).map_err(io_error)
 }
 
-/// Why saved trials are of no use for the requested run; `None` if they are.
+/// Describes why the requested run can't reuse the saved trials, or returns `None` if it can.
 fn describe_mismatch(saved: &JournalHeader, requested: &JournalHeader) -> Option<String> {
     if saved.version != requested.version {
         return Some(format!("from edgelag {}", escape(&saved.version)));
     }
-    // The only shard of a run has all its trials.
+    // Shard 1/1 contains every trial, so treat it as an unsharded run.
     let effective_shard = |header: &JournalHeader| header.shard.filter(|shard| shard.count > 1);
     if effective_shard(saved) != effective_shard(requested) {
         return Some(match saved.shard {

@@ -1,4 +1,4 @@
-//! What a run prints on standard output, and its exit code.
+//! Prints the run summary to stdout and maps the verdict to an exit code.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -11,17 +11,19 @@ use crate::args::{OutputArgs, ResultFormat};
 use crate::failure::{CliError, FAILED, INCONCLUSIVE};
 use crate::output::{display_path, print_document, print_json, print_message};
 
-/// The run summary in the requested format.
+/// A run summary, rendered in the requested output format.
 pub(crate) struct RenderedSummary {
     format: ResultFormat,
     text: String,
-    /// Whether any case passes the thresholds; `None` without thresholds.
+    /// The overall verdict, which is a pass if any case meets its thresholds. `None` if the
+    /// scenario has no thresholds.
     verdict: Option<Status>,
     is_partial: bool,
 }
 
 impl RenderedSummary {
-    /// `folder` is where the results are written.
+    /// Renders the summary. The human-readable format points the user to the report in
+    /// `results_dir`.
     pub(crate) fn new(args: &OutputArgs, bundle: &Bundle, results_dir: &Path) -> RenderedSummary {
         let decision = bundle.decision();
         let verbosity = if args.verbose {
@@ -53,7 +55,7 @@ impl RenderedSummary {
         }
     }
 
-    /// Prints the summary, and returns the exit code that goes with it.
+    /// Prints the summary and returns the exit code for its verdict.
     pub(crate) fn print(&self) -> Result<ExitCode, CliError> {
         if self.format == ResultFormat::Junit && self.verdict.is_none() && !self.is_partial {
             print_message(

@@ -1,4 +1,5 @@
-//! Runs the trials that the pipeline asks for, and saves each one when it finishes.
+//! Runs trials for the pipeline and checkpoints each one to the journal, so an interrupted run can
+//! resume.
 
 #![expect(
     clippy::disallowed_methods,
@@ -24,21 +25,22 @@ use crate::progress::{LiveTable, Progress};
 use crate::signals::Signals;
 use crate::source::check_case_traces;
 
-/// The time between disk flushes: work that a power failure can lose.
+/// The minimum time between journal syncs. A power failure can lose the trials saved since the last
+/// sync.
 const SYNC_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Who simulates the trials.
+/// Selects where trials run.
 #[derive(Clone, Copy)]
 pub(super) enum TrialBackend {
-    /// This number of threads of this process.
+    /// Runs trials in-process on the given number of threads.
     Threads(usize),
-    /// The caller of this process, see [`executor`].
+    /// Delegates trials to the calling process. See [`executor`].
     Executor,
 }
 
-/// Why a run ends early.
+/// The reason a run stopped early.
 pub(super) enum StopReason {
-    /// A signal has arrived, or the memory is exhausted.
+    /// The process received a signal or hit its memory limit.
     Interrupted,
     Failed(CliError),
 }
@@ -55,7 +57,7 @@ impl From<edgelag_api::Error> for StopReason {
     }
 }
 
-/// The trials of a run in its journal.
+/// A journal-backed `TrialStore` that runs missing trials on demand.
 pub(super) struct TrialRunner<'a> {
     pub(super) plan: TrialPlan<'a>,
     pub(super) journal: &'a mut Journal,
@@ -66,7 +68,8 @@ pub(super) struct TrialRunner<'a> {
 }
 
 impl TrialRunner<'_> {
-    /// How many trials are saved: `3 of 10 trials`.
+    /// Formats the saved trial count, such as `3 of 10 trials`. Omits the total if it isn't known
+    /// up front.
     pub(super) fn format_saved_count(&self) -> String {
         let saved = self.journal.trial_count();
         let is_fixed = |case: &Case| case.rounds.fixed_trials().is_some();
@@ -77,7 +80,8 @@ impl TrialRunner<'_> {
         format!("{saved} of {}", pluralize(planned, "trial"))
     }
 
-    /// The runner of a step of the search.
+    /// Switches the journal and any executor to the given search step, and returns a runner for
+    /// that step.
     pub(super) fn for_step<'s>(
         &'s mut self,
         step: &Pipeline<'s>,
@@ -118,7 +122,8 @@ impl TrialStore for TrialRunner<'_> {
         let writer = TrialWriter::new(self.journal);
         let on_progress = |fraction: f64| {
             self.progress.advance(fraction);
-            // Only the start of a trial asks the writer, whose lock may be held by a slow disk.
+            // Check for write errors only when a trial starts, since a slow write can hold the
+            // writer's lock for a long time.
             let is_start = fraction == 0.0;
             self.signals.exit_code().is_none() && !(is_start && writer.has_failed())
         };
@@ -161,7 +166,7 @@ impl TrialStore for TrialRunner<'_> {
     }
 }
 
-/// Runs trials in this process, and passes each one to `save`.
+/// Runs `trials` in-process and passes each result to `save`.
 pub(super) fn simulate(
     plan: &TrialPlan,
     trials: &[TrialId],
@@ -170,7 +175,7 @@ pub(super) fn simulate(
     save: &(dyn Fn(TrialId, TrialResult) + Sync),
 ) -> Result<(), CliError> {
     let save_if_valid = |trial: TrialId, result| {
-        // The results of a trace that has changed belong to another case.
+        // Discard the result if a trace changed mid-run, since it no longer describes this case.
         if check_case_traces(&plan.cases[trial.case]).is_ok() {
             save(trial, result);
         }
@@ -178,13 +183,13 @@ pub(super) fn simulate(
     for_each_trial(plan, trials, threads, on_progress, &save_if_valid).map_err(CliError::from_run)
 }
 
-/// Saves the trials that several threads finish.
+/// Serializes journal writes from multiple worker threads.
 struct TrialWriter<'j>(Mutex<WriterState<'j>>);
 
 struct WriterState<'j> {
     journal: &'j mut Journal,
     last_sync: Instant,
-    /// The first error; later trials are not saved.
+    /// Holds the first I/O error. After an error, the writer discards all further trials.
     result: io::Result<()>,
 }
 
@@ -218,7 +223,7 @@ impl<'j> TrialWriter<'j> {
         self.state().result.is_err()
     }
 
-    /// Flushes the saved trials to the disk.
+    /// Syncs the journal to disk, or returns the first error if an earlier write failed.
     fn finish(self) -> io::Result<()> {
         let state = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
         state.result.and_then(|()| state.journal.sync())

@@ -1,4 +1,4 @@
-//! `edgelag worker`: runs a task of an [executor](super::executor).
+//! The `edgelag worker` command, which runs a batch of trials for an [executor](super::executor).
 
 use std::io::{Read, stdin};
 use std::process::ExitCode;
@@ -14,14 +14,14 @@ use crate::failure::CliError;
 use crate::signals::Signals;
 use crate::{execution, source};
 
-/// Some trials of a run.
+/// A batch of trials to run, plus the header needed to load their cases.
 struct Task {
     header: JournalHeader,
     index: TrialIndex,
     trials: Vec<TrialId>,
 }
 
-/// Runs the trials that standard input names, and writes them as entries of the journal.
+/// Reads a task from stdin, runs its trials, and writes the results to stdout as journal entries.
 pub(crate) fn worker(args: &ExecutionArgs) -> Result<ExitCode, CliError> {
     let mut input = Vec::new();
     stdin()
@@ -62,7 +62,8 @@ pub(crate) fn worker(args: &ExecutionArgs) -> Result<ExitCode, CliError> {
 }
 
 impl Task {
-    /// Parses a line `CASE:TRIAL …` that is followed by a header.
+    /// Parses a line of `CASE:TRIAL` pairs followed by a postcard-encoded header. Returns `None` if
+    /// the input is malformed or lists a trial outside the run.
     fn parse(input: &[u8]) -> Option<Task> {
         let line_end = input.iter().position(|&byte| byte == b'\n')?;
         let line = str::from_utf8(&input[..line_end]).ok()?;

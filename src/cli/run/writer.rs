@@ -1,4 +1,4 @@
-//! Writes the results of a run into a folder and prints them.
+//! Writes a run's result files and prints its summary.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -13,7 +13,7 @@ use crate::results_dir::ResultsDir;
 use crate::signals::Signals;
 use crate::source::LoadedScenario;
 
-/// The locked folder for the results of a scenario.
+/// Writes a scenario's results while holding the lock on the results directory.
 pub(crate) struct ResultsWriter<'a> {
     loaded: &'a LoadedScenario,
     pub(crate) args: &'a OutputArgs,
@@ -22,7 +22,7 @@ pub(crate) struct ResultsWriter<'a> {
     pub(crate) dir: ResultsDir,
 }
 
-/// Everything that a run puts out.
+/// A run's complete output, buffered in memory.
 struct RenderedOutput {
     files: Vec<ResultFile>,
     manifest: Vec<u8>,
@@ -44,10 +44,11 @@ impl<'a> ResultsWriter<'a> {
         })
     }
 
-    /// Computes the results of the trials, writes their files and prints the summary. Returns its
-    /// exit code.
+    /// Analyzes the completed trials, writes the result files, and prints the summary. Returns the
+    /// exit code for the verdict.
     ///
-    /// A signal before the first file is written calls `on_signal` and ends the program.
+    /// If a signal arrives before the first file is written, this calls `on_signal` and exits the
+    /// process.
     pub(crate) fn write<S: TrialStore<Error: From<CliError>>>(
         &mut self,
         pipeline: &Pipeline,
@@ -67,7 +68,7 @@ impl<'a> ResultsWriter<'a> {
         Ok(output.summary.print()?)
     }
 
-    /// Computes everything in memory.
+    /// Renders all output in memory. This writes nothing, so a signal can safely abort it.
     fn render<S: TrialStore<Error: From<CliError>>>(
         &self,
         pipeline: &Pipeline,

@@ -1,5 +1,5 @@
-//! The files that a scenario names. They are stored with its results, so that `why` works without
-//! the originals. Large files are not copied: only their path and hash are stored.
+//! Saves a scenario's input files with its results, so `why` still works after the originals are
+//! gone. Large files are recorded by path and hash instead of being embedded.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -11,12 +11,12 @@ use crate::failure::CliError;
 use crate::input::{self, IoFailureFlag};
 use crate::output::display_path;
 
-/// A file that a scenario names, with its path.
+/// A file referenced by a scenario, such as a trace.
 #[derive(Clone, Debug)]
 pub struct InputFile {
-    /// The variant that names it, if several scenarios are compared.
+    /// The variant that references this file. Set only when comparing multiple scenarios.
     variant: Option<String>,
-    /// What the scenario calls it.
+    /// The file name as written in the scenario.
     pub name: String,
     pub(crate) path: PathBuf,
     pub content: SourceFile,
@@ -43,7 +43,7 @@ impl InputFile {
         CliError::user(format!("cannot read {}: {error}", display_path(&self.path)))
     }
 
-    /// What `run.json` stores of the file.
+    /// Builds this file's `run.json` record.
     pub(super) fn to_manifest_entry(&self) -> Result<ScenarioInput, CliError> {
         let content = InputContent::new(&self.path.display().to_string(), &self.content)
             .map_err(|error| self.read_error(&error))?;
@@ -55,7 +55,8 @@ impl InputFile {
     }
 }
 
-/// Opens a file that is described in `run.json`. The error is a reason to show to the user.
+/// Opens an input file recorded in `run.json`. Fails with a user-facing message if the file isn't
+/// embedded and the original is unreadable or has changed.
 pub(super) fn open_input(
     content: &InputContent,
     io_failure: &IoFailureFlag,

@@ -1,4 +1,5 @@
-//! The scenario that `why` or `validate` examines: from a file, or as a results folder stores it.
+//! Loads the scenario for `why` and `validate`, which accept either a scenario file or a results
+//! directory.
 
 use std::path::{Path, PathBuf};
 
@@ -17,29 +18,30 @@ use crate::input;
 use crate::output::print_message;
 use crate::results_dir::{Directory, MANIFEST, ManifestError, ManifestFile, not_results_dir};
 
-/// The help if a folder has no scenario.
+/// The help text shown when a directory contains no scenario.
 const HELP: &str = "use a folder written by `edgelag run`, or a scenario file";
 
-/// A scenario and its origin.
+/// A loaded scenario, along with the sources it came from.
 pub struct InputScenario {
     pub loaded: LoadedScenario,
-    /// Its text; for a comparison of several scenarios, the text of each case.
+    /// The scenario's source. A multi-scenario comparison has one source per case.
     pub sources: Vec<ScenarioSource>,
-    /// `None` if it was not read from a results folder.
+    /// Set only if the scenario came from a results directory.
     pub(crate) previous_run: Option<PreviousRun>,
 }
 
-/// The results from which a scenario was read.
+/// The results directory and manifest that a scenario was loaded from.
 pub(crate) struct PreviousRun {
     pub(crate) dir: PathBuf,
     manifest: Value,
 }
 
 impl InputScenario {
-    /// Loads a results folder, or anything that [`ScenarioSource::read`] accepts, and applies the edits.
+    /// Loads the scenario at `path` and applies `edits`. The path may be a results directory or
+    /// anything [`ScenarioSource::read`] accepts.
     ///
     /// # Errors
-    /// The path cannot be read, or its scenario is invalid.
+    /// Fails if the path can't be read or the scenario is invalid.
     pub fn read(path: &Path, edits: &OverrideArgs) -> Result<InputScenario, CliError> {
         if path.is_dir() {
             return load_from_results(path, edits);
@@ -53,7 +55,7 @@ impl InputScenario {
         })
     }
 
-    /// Opens a file that the case at this position names.
+    /// Opens a file referenced by the case at index `case`.
     pub(crate) fn open_file(&self, case: usize, name: &str) -> Result<SourceFile, String> {
         match &self.sources[..] {
             [source] => source.open_file(name),
@@ -63,8 +65,10 @@ impl InputScenario {
 }
 
 impl PreviousRun {
-    /// Whether a trial of the case with this label is known to have had another fingerprint. That
-    /// needs a case with a single trial: the manifest has one fingerprint for all of them.
+    /// Returns true if the manifest records a different fingerprint for the case named `label`.
+    ///
+    /// The manifest stores one combined fingerprint per case, so this can detect a mismatch only in
+    /// single-trial cases.
     pub(crate) fn has_fingerprint_mismatch(&self, label: &str, fingerprint: u64) -> bool {
         let case_run = self.manifest["cases"]
             .as_array()
@@ -76,11 +80,11 @@ impl PreviousRun {
     }
 }
 
-/// What `run.json` stores of the scenario of its run.
+/// The `run.json` fields needed to reload the scenario.
 #[derive(Deserialize)]
 struct StoredScenario {
     scenario: Option<String>,
-    /// The merged text; a comparison of several files has only that of each variant.
+    /// The merged TOML. A multi-file comparison stores it per variant instead.
     resolved: Option<String>,
     variants: Option<Vec<StoredVariant>>,
     #[serde(default)]
@@ -95,7 +99,7 @@ struct StoredVariant {
 
 impl StoredScenario {
     fn variant_source(&self, variant: &StoredVariant, dir: &Path) -> ScenarioSource {
-        // Systems that are compared under one workload share its files.
+        // Keep inputs that have no variant, since systems compared on one workload share its files.
         let mut inputs = self.inputs.clone();
         inputs.retain(|input| {
             input
@@ -107,7 +111,7 @@ impl StoredScenario {
     }
 }
 
-/// Loads the scenario that is stored in a results folder.
+/// Loads the scenario embedded in a results directory's `run.json`.
 fn load_from_results(dir: &Path, edits: &OverrideArgs) -> Result<InputScenario, CliError> {
     let manifest = read_manifest(dir)?;
     let stored = StoredScenario::deserialize(&manifest)
@@ -143,7 +147,7 @@ fn load_from_results(dir: &Path, edits: &OverrideArgs) -> Result<InputScenario, 
     })
 }
 
-/// Reads `run.json`, and warns if another version has written it.
+/// Reads `run.json` and warns if a different edgelag version wrote it.
 fn read_manifest(dir: &Path) -> Result<Value, CliError> {
     let manifest = Directory::open(dir)
         .map_err(ManifestError::Io)

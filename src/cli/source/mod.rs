@@ -1,4 +1,4 @@
-//! Loads scenarios from files, presets and standard input, with the changes of the command line.
+//! Loads scenarios from files, presets, or stdin, and applies command-line overrides.
 
 mod files;
 mod input_scenario;
@@ -23,18 +23,19 @@ pub use input_scenario::InputScenario;
 pub use text::ScenarioSource;
 pub(crate) use text::find_preset;
 
-/// A scenario and the name of its results.
+/// A parsed scenario, along with its results name, warnings, and input files.
 pub struct LoadedScenario {
     pub name: String,
     pub scenario: Scenario,
     pub(crate) warnings: Vec<String>,
-    /// The files that the scenario names, without other scenarios: these are part of the merged
-    /// text.
+    /// The data files the scenario references. Referenced scenario files are omitted because the
+    /// merged TOML already includes them.
     pub files: Vec<InputFile>,
 }
 
 impl LoadedScenario {
-    /// Prints the notes of the scenario, and the warnings that a summary would not repeat.
+    /// Wraps `scenario` and prints its notes and warnings, except for warnings that the run summary
+    /// covers.
     fn new(name: String, scenario: Scenario, mut files: Vec<InputFile>) -> LoadedScenario {
         let mut warnings = Vec::new();
         for notice in scenario.notices(WarningMode::Run) {
@@ -53,7 +54,8 @@ impl LoadedScenario {
         }
     }
 
-    /// Prints the other warnings, for commands that print no summary.
+    /// Prints the warnings that `new` left to the run summary. Use this in commands that don't
+    /// print a summary.
     pub(crate) fn with_remaining_warnings(self) -> LoadedScenario {
         for notice in self.scenario.notices(WarningMode::Check) {
             let is_new = self
@@ -67,7 +69,7 @@ impl LoadedScenario {
         self
     }
 
-    /// What `run.json` stores of the files that the scenario names.
+    /// Builds the `run.json` record for each input file.
     pub(crate) fn stored_inputs(&self) -> Result<Vec<ScenarioInput>, CliError> {
         self.files
             .iter()
@@ -76,15 +78,15 @@ impl LoadedScenario {
     }
 }
 
-/// Loads the scenario of the arguments and applies their settings.
+/// Loads the scenario specified by `args` and applies the command-line overrides.
 ///
 /// # Errors
-/// The scenario cannot be read, or is invalid with these settings.
+/// Fails if the scenario can't be read or is invalid once the overrides are applied.
 pub fn scenario(args: &ScenarioArgs) -> Result<LoadedScenario, CliError> {
     ScenarioSource::read(&args.scenario)?.load(&args.edits)
 }
 
-/// Loads several texts as the variants of a comparison, and applies the settings to each.
+/// Loads `sources` as variants in one comparison, applying `edits` to each.
 fn load_variants(
     sources: &[ScenarioSource],
     edits: &OverrideArgs,
@@ -94,31 +96,32 @@ fn load_variants(
 }
 
 impl ScenarioSource {
-    /// Parses the scenario and applies settings.
+    /// Parses the scenario, applies `edits`, and prints any warnings and notes.
     pub(crate) fn load(&self, edits: &OverrideArgs) -> Result<LoadedScenario, CliError> {
         load_one(self, &edits.to_edits()).map(LoadedScenario::with_remaining_warnings)
     }
 
-    /// Loads a scenario that edgelag has changed: its warnings say nothing to the user.
+    /// Loads the scenario without printing warnings. Use this when edgelag generated the edits,
+    /// since the warnings would mean nothing to the user.
     ///
     /// # Errors
-    /// The edited scenario is invalid.
+    /// Fails if the edited scenario is invalid.
     pub fn load_quietly(&self, edits: &OverrideArgs) -> Result<Scenario, CliError> {
         load_one_quietly(self, &edits.to_edits())
     }
 }
 
-/// Everything from which the cases of a run follow.
+/// The inputs that fully determine a run's cases.
 pub(crate) struct LoadRequest {
-    /// One scenario, or several that are compared side by side.
+    /// The scenarios to load. Multiple scenarios form a side-by-side comparison.
     pub(crate) sources: Vec<ScenarioSource>,
     pub(crate) edits: Edits,
-    /// Whether scenarios side by side may have different workloads.
+    /// Whether compared scenarios may have different workloads.
     pub(crate) workloads: WorkloadPolicy,
 }
 
 impl LoadRequest {
-    /// Reads the texts of the scenarios.
+    /// Builds a request from `args`, reading each scenario without parsing it.
     pub(crate) fn new(args: &CasesArgs) -> Result<LoadRequest, CliError> {
         let paths = &args.scenarios;
         let mut edits = args.edits();
@@ -132,8 +135,8 @@ impl LoadRequest {
             .map(|path| ScenarioSource::read(path))
             .collect::<Result<Vec<_>, _>>()?;
 
-        // A scenario names files relative to its own folder, but the command line relative to the
-        // current one.
+        // Paths in `--on` are relative to the working directory, but the loader resolves them
+        // against the scenario's directory. Make them absolute if the two differ.
         for system in &mut edits.on {
             if is_scenario_file(system) && !sources[0].is_in_current_dir() {
                 let path = std::path::absolute(&*system)
@@ -149,7 +152,7 @@ impl LoadRequest {
         })
     }
 
-    /// Loads the cases, and prints their warnings and notes.
+    /// Loads the scenario and prints its warnings and notes.
     pub(crate) fn load(&self) -> Result<LoadedScenario, CliError> {
         match &self.sources[..] {
             [source] => load_one(source, &self.edits),
@@ -157,7 +160,7 @@ impl LoadRequest {
         }
     }
 
-    /// Loads the cases with other edits, without printing anything.
+    /// Loads the scenario using `edits` instead of the request's edits. Prints nothing.
     pub(crate) fn load_with(&self, edits: &Edits) -> Result<Scenario, CliError> {
         match &self.sources[..] {
             [source] => load_one_quietly(source, edits),
@@ -165,7 +168,7 @@ impl LoadRequest {
         }
     }
 
-    /// The merged scenarios, each value with its source.
+    /// Renders each scenario as merged TOML, annotating every value with its source.
     pub(crate) fn annotated_toml(&self) -> Result<String, CliError> {
         let settings = self.edits.settings();
         let mut texts = Vec::new();
@@ -224,7 +227,8 @@ fn load_many(
 
     let mut files = Vec::new();
     for (source, name) in sources.iter().zip(&names) {
-        // `--vary` makes several variants of a scenario, and adds their values to its name.
+        // `--vary` expands a scenario into several variants, each named after the scenario plus the
+        // varied values.
         let varied_prefix = format!("{name} ");
         for variant in &scenario.variants {
             if variant.name == *name || variant.name.starts_with(&varied_prefix) {
@@ -241,7 +245,7 @@ fn load_many(
     Ok(LoadedScenario::new(name, scenario, files))
 }
 
-/// The names of the scenarios. Equal ones are numbered: `kv`, `kv-2`.
+/// Returns a unique name for each source, adding a numeric suffix to duplicates (`kv`, `kv-2`).
 fn unique_names(sources: &[ScenarioSource]) -> Vec<String> {
     let mut names = Vec::new();
     for source in sources {
@@ -256,7 +260,7 @@ fn unique_names(sources: &[ScenarioSource]) -> Vec<String> {
     names
 }
 
-/// The most scenarios that the name of a comparison lists.
+/// The maximum number of scenarios listed in a comparison's name.
 const MAX_LISTED_SCENARIOS: usize = 3;
 
 fn comparison_name(names: &[String]) -> String {
@@ -268,7 +272,8 @@ fn comparison_name(names: &[String]) -> String {
     }
 }
 
-/// An invalid scenario is a user error, unless reading a file failed.
+/// Converts load errors to a `CliError`: an I/O error if any source hit an I/O failure, and a user
+/// error otherwise.
 fn load_error(errors: &LoadError, sources: &[ScenarioSource]) -> CliError {
     let rendered = errors.render_for_terminal(message_width());
     let message = format!("{}\n", rendered.trim_end());
@@ -279,15 +284,15 @@ fn load_error(errors: &LoadError, sources: &[ScenarioSource]) -> CliError {
     }
 }
 
-/// Checks that no trace has changed since the scenario was loaded.
+/// Verifies that the scenario's trace files haven't changed since it was loaded.
 ///
 /// # Errors
-/// A trace file changed or became unreadable during the run.
+/// Fails if a trace file changed or became unreadable during the run.
 pub fn check_traces(scenario: &Scenario) -> Result<(), CliError> {
     scenario.cases.iter().try_for_each(check_case_traces)
 }
 
-/// Checks that no trace of one case has changed since it was loaded.
+/// Verifies that no trace file in `case` changed or became unreadable during replay.
 pub(crate) fn check_case_traces(case: &Case) -> Result<(), CliError> {
     for client_group in &case.client_groups {
         if let Some(trace) = &client_group.trace

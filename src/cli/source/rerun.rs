@@ -1,4 +1,4 @@
-//! The command line that reproduces a run. It is stored with the results.
+//! Builds the command line that is saved with a run's results so users can reproduce them.
 
 use std::path::{Component, Path};
 
@@ -6,8 +6,8 @@ use edgelag_api::Edits;
 pub(crate) use edgelag_api::quote;
 use edgelag_scenario::{Scenario, is_scenario_file};
 
-/// `edgelag VERB SCENARIOS …` with the edits, the seed and the trials. Contains no details of the
-/// machine.
+/// Formats an `edgelag SUBCOMMAND SCENARIOS …` command line with the run's edits, seed, and trial
+/// count. Omits machine-specific details.
 pub(crate) fn command(
     subcommand: &str,
     scenarios: &[impl AsRef<Path>],
@@ -26,8 +26,10 @@ pub(crate) fn command(
     edits.command(subcommand, &arguments, scenario)
 }
 
-/// The path as given if it is below the current folder, otherwise only the file name. The result
-/// cannot be read as an option, and a file name not as standard input or as a preset.
+/// Formats `path` as a portable command-line argument, keeping only the file name if the path is
+/// absolute or contains `..`.
+///
+/// Prepends `./` if a file would otherwise be mistaken for an option, stdin, or a preset.
 fn scenario_argument(path: &Path) -> String {
     let is_under_cwd = path
         .components()

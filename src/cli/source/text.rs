@@ -1,4 +1,4 @@
-//! The text of a scenario before it is parsed, and the files that it names.
+//! Reads scenario source text and resolves the files it references.
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind, Read};
@@ -18,31 +18,31 @@ use crate::failure::CliError;
 use crate::input::{self, IoFailureFlag};
 use crate::output::display_path;
 
-/// The text of a scenario, before parsing.
+/// An unparsed scenario, plus the context needed to open the files it references.
 pub struct ScenarioSource {
-    /// The name of its results: that of the file without the extension, or that of the preset.
+    /// The file stem or preset name, used to name the results.
     pub(crate) name: String,
-    /// The path as given, or the name of a text in memory.
+    /// The path as the user typed it, or a label for an in-memory source.
     pub(crate) origin: String,
     pub(crate) bytes: Vec<u8>,
-    /// Where the files are that it names. `None` for a text that comes with all its files, and must
-    /// not open others.
+    /// The base directory for relative paths. `None` if the source is self-contained and must not
+    /// open any other files.
     base_dir: Option<PathBuf>,
-    /// The files that are stored with the results from which the text comes; opened instead of
-    /// those in the folder.
+    /// Input files saved with an earlier run's results. These take precedence over files in
+    /// `base_dir`.
     stored_inputs: Vec<ScenarioInput>,
-    /// The files opened so far, by name.
+    /// The files opened so far, keyed by name.
     file_cache: Mutex<BTreeMap<String, InputFile>>,
-    /// Whether reading a named file failed.
+    /// Set when an I/O error occurs while reading a referenced file.
     io_failure: IoFailureFlag,
 }
 
 impl ScenarioSource {
-    /// Reads a scenario file or standard input (`-`), without parsing it. `preset:NAME` stands for
-    /// the scenario that `edgelag new --on NAME` writes.
+    /// Reads a scenario without parsing it. `path` may be a file, `-` for stdin, or `preset:NAME`
+    /// for the scenario that `edgelag new --on NAME` generates.
     ///
     /// # Errors
-    /// The preset is unknown, or the text cannot be read or is too large.
+    /// Fails if the preset is unknown, or if the input is unreadable or too large.
     pub fn read(path: &Path) -> Result<ScenarioSource, CliError> {
         let origin = path.display().to_string();
         let current_dir = Path::new("");
@@ -71,7 +71,7 @@ impl ScenarioSource {
         Ok(ScenarioSource::in_dir(&name, &origin, bytes, dir))
     }
 
-    /// A text from a results folder, with the files that are stored there.
+    /// Creates a source from the scenario text and input files saved in a results directory.
     pub(crate) fn from_results(
         name: &str,
         text: &str,
@@ -84,7 +84,7 @@ impl ScenarioSource {
         }
     }
 
-    /// A text that can open these files and no others.
+    /// Creates a self-contained source that can open only `files`.
     pub(crate) fn with_files(
         name: &str,
         origin: &str,
@@ -110,7 +110,7 @@ impl ScenarioSource {
         }
     }
 
-    /// Adds a file that is only in memory.
+    /// Adds an in-memory file that the scenario can reference as `name`.
     pub fn add_file(&mut self, name: String, text: String) {
         self.stored_inputs.push(ScenarioInput {
             variant: None,
@@ -119,14 +119,14 @@ impl ScenarioSource {
         });
     }
 
-    /// The name of the results, and the text as it is.
+    /// Returns the results name and the unparsed scenario text.
     pub fn name_and_text(&self) -> (&str, String) {
         let text = String::from_utf8_lossy(&self.bytes);
         (&self.name, text.into_owned())
     }
 
-    /// Opens a file that the scenario names: the stored one, or else one relative to the folder of
-    /// the scenario. The error is a reason to show to the user.
+    /// Opens a file referenced by the scenario. Prefers a stored input, and otherwise resolves
+    /// `name` against the scenario's directory. Returns a user-facing message on failure.
     pub(crate) fn open_file(&self, name: &str) -> Result<SourceFile, String> {
         let mut cache = self.lock_file_cache();
         if let Some(file) = cache.get(name) {
@@ -151,8 +151,10 @@ impl ScenarioSource {
         Ok(content)
     }
 
-    /// The files that the scenario names. If the scenario is invalid, only other scenarios: it may
-    /// name private files by mistake.
+    /// Loads the scenario and returns the files it references, keyed by name.
+    ///
+    /// An invalid scenario may point at private files by mistake, so if loading fails, this returns
+    /// only scenario files.
     pub fn referenced_files(&self) -> BTreeMap<String, SourceFile> {
         let open = |name: &str| self.open_file(name);
         let is_valid = load(&self.origin, &self.bytes, &[], &open).is_ok();
@@ -164,7 +166,7 @@ impl ScenarioSource {
             .collect()
     }
 
-    /// The files that have been opened, including other scenarios.
+    /// Returns every file opened so far, including other scenario files.
     pub(crate) fn opened_files(&self) -> Vec<InputFile> {
         self.lock_file_cache().values().cloned().collect()
     }
@@ -184,7 +186,7 @@ impl ScenarioSource {
     }
 }
 
-/// The preset with this name. The error suggests similar ones.
+/// Looks up a preset by name. If none matches, the error suggests similar names.
 pub(crate) fn find_preset(name: &str) -> Result<&'static Preset, CliError> {
     preset_named(name).ok_or_else(|| {
         CliError::user(format!("unknown preset `{}`", name.escape_debug()))
@@ -216,7 +218,7 @@ fn read_error(path: &Path, error: &io::Error) -> CliError {
 }
 
 fn read_stdin() -> Result<Vec<u8>, CliError> {
-    // One more byte than the limit lets the parser report that the text is too long.
+    // Read one byte past the limit so the parser can detect and report oversized input.
     let mut bytes = Vec::new();
     input::stdin()
         .take(SCENARIO_BYTES as u64 + 1)

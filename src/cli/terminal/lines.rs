@@ -1,26 +1,28 @@
-//! Wraps lines of text for people, so that lists, tables and numbers stay readable.
+//! Word wrapping that keeps lists and tables aligned and never separates a number from its unit.
 
 use itertools::Itertools;
 use textwrap::core::{Word, display_width};
 use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthStr;
 
-/// A last column with less space is wrapped below the start of its line.
+/// The minimum width needed to wrap a table's last column in place. With less room, the row wraps
+/// like prose.
 const MIN_COLUMN_WIDTH: usize = 24;
-/// What separates the columns of a table.
+/// The separator between table columns.
 const COLUMN_GAP: &str = "  ";
-/// How far to the right of its start a sentence continues.
+/// The hanging indent for ordinary prose, in columns.
 const SENTENCE_INDENT: usize = 2;
 
-/// The marks before the text of list items and the lines of messages.
+/// The prefixes that introduce a list item or a diagnostic's help or note line.
 const ITEM_MARKERS: [&str; 3] = ["- ", "= help: ", "= note: "];
 
-/// Words that stay on the line of the number before them.
+/// Tokens that must stay on the same line as the preceding number.
 const UNITS: [&str; 15] = [
     "s", "ms", "µs", "min", "h", "days", "%", "points", "/s", "USD", "B", "kB", "MB", "GB", "±",
 ];
 
-/// Wraps lines that are too wide at their spaces. Longer words, such as paths, stay whole.
+/// Word-wraps `text` to `width` columns. Lines break only at spaces, so a long word such as a path
+/// may overflow.
 pub fn wrap(text: &str, width: usize) -> String {
     text.split('\n')
         .map(|line| wrap_line(line, width))
@@ -39,7 +41,8 @@ pub(super) fn wrap_line(line: &str, width: usize) -> String {
     )
 }
 
-/// Fills lines with `parts`, which include their trailing spaces. Indents all lines but the first.
+/// Greedily packs `parts` into lines of `width` columns with a hanging indent. Each part must
+/// include its trailing spaces.
 pub(super) fn fill(parts: &[&str], width: usize, indent: usize) -> String {
     let words: Vec<Word> = parts.iter().copied().map(Word::from).collect();
     let line_widths = [width as f64, width.saturating_sub(indent) as f64];
@@ -56,8 +59,10 @@ pub(super) fn fill(parts: &[&str], width: usize, indent: usize) -> String {
     lines.join(&format!("\n{}", " ".repeat(indent)))
 }
 
-/// The words of a line. Code in backticks, and a number with its unit or interval, stay together.
-/// The first part extends past `indent`, because an earlier break would gain no room.
+/// Splits `line` at each allowed break point. Never splits a code span or separates a number from
+/// its unit or `±` interval.
+///
+/// The first part extends past `indent`, since breaking any earlier wouldn't free up space.
 fn split_at_break_points(line: &str, indent: usize) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut part_start = 0;
@@ -89,8 +94,8 @@ fn is_non_breaking(word: &str, next: &str) -> bool {
     word == "±" || (is_number && UNITS.contains(&unit))
 }
 
-/// Where the rest of a line continues: below the last column of a table, below the text of a list
-/// item, or else a little to the right of the start.
+/// Returns the indent for continuation lines. Table rows align with their last column, list items
+/// align with their text, and other lines indent by an extra `SENTENCE_INDENT`.
 fn hanging_indent(line: &str, width: usize) -> usize {
     let content = line.trim_start();
     let start = line.len() - content.len();
@@ -104,7 +109,8 @@ fn hanging_indent(line: &str, width: usize) -> usize {
     start + marker_len(content).unwrap_or(SENTENCE_INDENT)
 }
 
-/// The length of the mark before the text of a list item, a footnote or a help line.
+/// Returns the length of the leading list, footnote, or help marker, including its trailing space.
+/// Returns `None` if `text` has no marker.
 fn marker_len(text: &str) -> Option<usize> {
     if let Some(marker) = ITEM_MARKERS
         .into_iter()
@@ -113,7 +119,7 @@ fn marker_len(text: &str) -> Option<usize> {
         return Some(marker.len());
     }
 
-    // A numbered item begins with `12.`, a footnote with `[3]`.
+    // Match a numbered item (`12.`) or a footnote (`[3]`).
     let first_word = text.split(' ').next()?;
     let digits = match first_word.strip_suffix('.') {
         Some(digits) => digits,
@@ -123,7 +129,6 @@ fn marker_len(text: &str) -> Option<usize> {
     is_number.then_some(first_word.len() + 1)
 }
 
-/// The text without codes for colors.
 fn strip_ansi(text: &str) -> String {
     anstream::adapter::strip_str(text).to_string()
 }
@@ -185,7 +190,7 @@ mod tests {
         );
     }
 
-    /// A wide character has two columns, and a code for a color none.
+    /// CJK characters are two columns wide, and ANSI color codes have zero width.
     #[test]
     fn wraps_by_display_width() {
         assert_eq!(wrap("東京東京 東京", 13), "東京東京 東京");

@@ -1,4 +1,4 @@
-//! The width of the terminal, and the only place that wraps lines to fit it.
+//! Detects the terminal width and wraps output to fit. All line wrapping lives here.
 
 mod lines;
 mod scenario_lines;
@@ -10,28 +10,28 @@ use console::Term;
 pub use lines::wrap;
 pub(super) use scenario_lines::wrap_scenario;
 
-/// The width of results, in columns, if they do not go to a terminal.
+/// The width for results, in columns, when stdout isn't a terminal.
 const DEFAULT_WIDTH: usize = 80;
-/// Text is not wrapped more narrowly than this.
+/// The minimum wrap width, in columns.
 const MIN_WIDTH: usize = 40;
 
-/// The width of results and explanations on standard output.
+/// Returns the width, in columns, for printing results and explanations to stdout.
 pub fn results_width() -> usize {
     output_width().unwrap_or(DEFAULT_WIDTH)
 }
 
-/// The width of the terminal on standard output; `None` if the output goes elsewhere, where lines
-/// stay whole.
+/// Returns the wrap width for stdout, or `None` if output is redirected and shouldn't be wrapped.
 pub(super) fn output_width() -> Option<usize> {
     stream_width(&Term::stdout())
 }
 
-/// The width of the terminal on standard error.
+/// Returns the wrap width for stderr, if it has one.
 pub(super) fn message_width() -> Option<usize> {
     stream_width(&Term::stderr())
 }
 
-/// Without a terminal, the environment variable `COLUMNS` can set a width, as for the help texts.
+/// Returns the terminal width for `stream`, clamped to at least `MIN_WIDTH`. Falls back to
+/// `$COLUMNS` if the stream isn't a terminal, as `--help` does.
 #[expect(
     clippy::disallowed_methods,
     reason = "the width does not affect results"
@@ -44,8 +44,8 @@ fn stream_width(stream: &Term) -> Option<usize> {
     Some(columns.max(MIN_WIDTH))
 }
 
-/// Writes escaped text, which may be colored, to standard error. There is no other place to report
-/// a failure.
+/// Wraps `text` and writes it to stderr. The text must already be escaped, but may contain color
+/// codes. Ignores write errors, since there is nowhere left to report them.
 pub fn write_message(text: &str) {
     let text = match message_width() {
         Some(width) => wrap(text, width),

@@ -1,18 +1,17 @@
-//! Wraps the lines of a scenario so that they fit a terminal. The text remains the same scenario.
+//! Wraps scenario TOML to fit the terminal without changing how it parses.
 
 use itertools::Itertools;
 use textwrap::core::display_width;
 
 use super::lines::{fill, wrap_line};
 
-/// The indentation of the further lines of a list.
+/// The indent for an array's continuation lines.
 const ARRAY_INDENT: usize = 4;
-/// What follows each item of a list, except the last.
 const ITEM_SEPARATOR: &str = ", ";
-/// The space between a value and its comment.
+/// The padding between a value and its trailing comment.
 const COMMENT_GAP: &str = "  ";
 
-/// Wraps comments and lists that are too wide. Tables and strings stay whole.
+/// Wraps TOML comments and arrays to `width` columns. Never splits inline tables or strings.
 pub(crate) fn wrap_scenario(text: &str, width: usize) -> String {
     text.split('\n')
         .map(|line| wrap_toml_line(line, width))
@@ -32,7 +31,7 @@ fn wrap_toml_line(line: &str, width: usize) -> String {
         return wrap_array(code, width);
     }
 
-    // The comment moves closer to its value if that is enough, and otherwise above it.
+    // Try shrinking the padding first. If the comment still doesn't fit, move it above the value.
     if display_width(code) + COMMENT_GAP.len() + display_width(comment) <= width {
         return format!("{code}{COMMENT_GAP}{comment}");
     }
@@ -43,7 +42,7 @@ fn wrap_toml_line(line: &str, width: usize) -> String {
     )
 }
 
-/// Each line of the comment begins with `#`.
+/// Wraps a comment, prefixing each line with `#`.
 fn wrap_comment(comment: &str, width: usize) -> String {
     let text = comment.trim_start_matches('#');
     let wrapped = wrap_line(text, width - 1);
@@ -53,13 +52,13 @@ fn wrap_comment(comment: &str, width: usize) -> String {
         .join("\n")
 }
 
-/// Writes the items of a list that is too wide over several lines.
+/// Wraps a line of TOML, breaking only between array items.
 fn wrap_array(code: &str, width: usize) -> String {
     fill(&split_items(code), width, ARRAY_INDENT)
 }
 
-/// Splits a line after each separator of a list. A table within a list stays in one piece, because
-/// TOML requires it to be on one line.
+/// Splits `code` after each array separator. Ignores commas inside inline tables, which TOML
+/// requires to be on one line.
 fn split_items(code: &str) -> Vec<&str> {
     let mut items = Vec::new();
     let mut item_start = 0;
@@ -85,7 +84,7 @@ fn split_items(code: &str) -> Vec<&str> {
     items
 }
 
-/// The code of a line, and the comment after it. Either may be empty.
+/// Splits a line into its code and trailing comment. Either part may be empty.
 fn split_comment(line: &str) -> (&str, &str) {
     for (position, c) in unquoted_chars(line) {
         if c == '#' {
@@ -95,7 +94,7 @@ fn split_comment(line: &str) -> (&str, &str) {
     (line.trim_end(), "")
 }
 
-/// The characters of a line that are not in a string, with their positions.
+/// Returns every character outside a string literal, along with its byte offset.
 fn unquoted_chars(line: &str) -> Vec<(usize, char)> {
     let mut result = Vec::new();
     let mut open_quote = None;
@@ -105,7 +104,8 @@ fn unquoted_chars(line: &str) -> Vec<(usize, char)> {
         match open_quote {
             None if c == '"' || c == '\'' => open_quote = Some(c),
             None => result.push((position, c)),
-            // Only strings in double quotes have escapes. The escaped character ends no string.
+            // Skip the escaped character so that `\"` doesn't close the string. Single-quoted
+            // strings have no escapes.
             Some('"') if c == '\\' => {
                 chars.next();
             }
@@ -120,8 +120,8 @@ fn unquoted_chars(line: &str) -> Vec<(usize, char)> {
 mod tests {
     use super::*;
 
-    /// Every preset remains the same scenario. Only tables, strings and addresses of websites may
-    /// be wider.
+    /// Every preset must parse identically after wrapping. Only inline tables, strings, and URLs
+    /// may overflow.
     #[test]
     fn wrapping_preserves_presets() {
         for preset in edgelag_scenario::presets() {

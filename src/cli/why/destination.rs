@@ -1,4 +1,5 @@
-//! The output folder of an explanation: by default the results folder that it explains.
+//! Writes `why` output to disk. By default, an explanation goes in the results directory it
+//! explains.
 
 use std::path::{Path, PathBuf};
 
@@ -16,22 +17,24 @@ use crate::report::render_page;
 use crate::results_dir::{ForeignFiles, ResultsDir, default_dir};
 use crate::source::{InputScenario, rerun};
 
-/// A results folder to which the explanation is added.
+/// The results directory that receives an explanation.
 pub(crate) struct Destination {
     path: PathBuf,
     dir: ResultsDir,
-    /// The existing manifest.
+    /// The directory's existing manifest, if it has one for this scenario.
     manifest: Option<Value>,
-    /// The folders that were created for it, innermost first.
+    /// The directories that `open` created, deepest first.
     created_dirs: Vec<PathBuf>,
 }
 
-/// The help text if the output folder cannot be used.
+/// The help text shown when the output directory is unusable.
 const OUT_DIR_HELP: &str = "choose another folder with --out";
 
 impl Destination {
-    /// Opens the folder. Before any trial runs, it checks that the folder belongs to this scenario
-    /// (unless `--force` is given) and that its page can be created.
+    /// Opens and validates the output directory, so `why` can fail before running any trials.
+    ///
+    /// Fails if the directory holds another scenario's results (unless `--force` is set) or if its
+    /// report page can't be rendered.
     pub(crate) fn open(args: &WhyArgs, input: &InputScenario) -> Result<Destination, CliError> {
         let path = match (&args.out, &input.previous_run) {
             (Some(out), _) => out.clone(),
@@ -74,7 +77,7 @@ impl Destination {
         Ok(destination)
     }
 
-    /// Checks that the page can be created from the existing manifest.
+    /// Verifies that the report page can be rendered from the existing manifest, if any.
     fn check_page(&self) -> Result<(), CliError> {
         let Some(manifest) = &self.manifest else {
             return Ok(());
@@ -88,11 +91,11 @@ impl Destination {
         })
     }
 
-    /// Abandons the folder and removes the folders that were created for it.
+    /// Releases the lock and removes any directories that `open` created.
     pub(crate) fn abandon(self) {
         drop(self.dir);
         for dir in &self.created_dirs {
-            // A folder that is no longer empty stays.
+            // Ignore errors so that a non-empty directory is simply left in place.
             let _ = std::fs::remove_dir(dir);
         }
     }
@@ -101,8 +104,8 @@ impl Destination {
         &self.path
     }
 
-    /// Replaces the files of an earlier explanation, recreates the page and returns the number of
-    /// files.
+    /// Writes the explanation, replacing any previous one, and regenerates the report page. Returns
+    /// the number of files written, excluding the manifest.
     pub(crate) fn write(
         &mut self,
         why: &WhyReport,
@@ -127,7 +130,8 @@ impl Destination {
         let page = render_page(self.dir.directory(), &manifest_json(&manifest))?;
         let new_files: Vec<ResultFile> = files.into_iter().chain([page]).collect();
 
-        // The files of another scenario keep their checksums, so that the next run replaces them.
+        // Keep the checksums for any files left by another scenario so the next run can replace
+        // them.
         let mut checksums = self.dir.checksums().clone();
         checksums.retain(|name| !is_explanation(name));
         checksums.add(&new_files);
@@ -138,7 +142,7 @@ impl Destination {
         Ok(new_files.len())
     }
 
-    /// The files of the run itself, without those of an explanation.
+    /// Returns the file names listed in the manifest, excluding explanation files.
     fn run_files(&self) -> Vec<String> {
         let entries = self
             .manifest
@@ -152,7 +156,7 @@ impl Destination {
     }
 }
 
-/// The folders that have to be created for a path, innermost first.
+/// Returns the directories that must be created for `path` to exist, deepest first.
 fn missing_dirs(path: &Path) -> Vec<PathBuf> {
     path.ancestors()
         .take_while(|dir| !dir.as_os_str().is_empty() && !dir.exists())
@@ -160,12 +164,12 @@ fn missing_dirs(path: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-/// The charts that the page of a manifest shows before its parts.
+/// Returns the run's charts, which the report page shows above the manifest's `parts`.
 fn run_charts(manifest: &Value) -> Vec<Chart> {
     serde_json::from_value(manifest["illustrations"]["charts"].clone()).unwrap_or_default()
 }
 
-/// The manifest for a folder that has no finished run.
+/// Builds a manifest for a directory that has no completed run.
 fn manifest_without_run(
     why: &WhyReport,
     input: &InputScenario,
@@ -183,7 +187,7 @@ fn manifest_without_run(
     Ok(bundle.manifest_without_run(why.trial_context.case))
 }
 
-/// Whether a manifest belongs to the explained scenario.
+/// Returns true if `manifest` records the same merged TOML as `input`, including every variant.
 fn matches_scenario(manifest: &Value, input: &InputScenario) -> bool {
     let scenario = &input.loaded.scenario;
     if manifest["resolved"].as_str().unwrap_or_default() != scenario.merged_toml {
@@ -202,7 +206,7 @@ fn matches_scenario(manifest: &Value, input: &InputScenario) -> bool {
     stored_texts.eq(texts)
 }
 
-/// The command line that explains the same reads.
+/// Builds the `edgelag why` command line that reproduces this explanation.
 fn command(input: &InputScenario, args: &WhyArgs) -> String {
     let scenario = &input.loaded.scenario;
     let mut words = vec![rerun::command(
@@ -234,7 +238,8 @@ fn command(input: &InputScenario, args: &WhyArgs) -> String {
     words.join(" ")
 }
 
-/// A time of the trial in seconds, without loss. A time as written in a trace stays as it is.
+/// Losslessly converts an `--at` time to seconds, so `1500ms` becomes `1.5s`. Returns anything
+/// else, such as a trace timestamp, unchanged.
 fn normalize_time(text: &str) -> String {
     const NANOS_PER_SECOND: u64 = 1_000_000_000;
 

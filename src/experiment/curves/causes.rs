@@ -1,4 +1,4 @@
-//! Stale reads by cause.
+//! Breaks down stale reads by cause.
 
 use edgelag_base::Duration;
 use edgelag_model::case::MetricName;
@@ -9,7 +9,7 @@ use edgelag_sim::oracle::Cause;
 use super::{CausePoint, StalestRead};
 use crate::trials::{EffectiveSample, per_trial};
 
-/// These causes need features that few scenarios have, so they are listed only if they occurred.
+/// Causes that depend on rarely used features. The breakdown omits them when their count is zero.
 const RARE_CAUSES: [Cause; 8] = [
     Cause::StaleIfError,
     Cause::LocalCache,
@@ -21,14 +21,14 @@ const RARE_CAUSES: [Cause; 8] = [
     Cause::PastRead,
 ];
 
-/// The reads of one trial.
 struct TrialReadCounts<'a> {
-    /// Stale ones, in the order of [`Cause::ALL`].
+    /// Stale read counts, indexed like [`Cause::ALL`].
     by_cause: &'a [u64; Cause::ALL.len()],
     total: u64,
 }
 
-/// The causes over all locations, also the common ones that did not occur; none without reads.
+/// Returns the namespace-wide breakdown, which lists common causes even if they never occurred. The
+/// result is empty if there were no reads.
 pub(super) fn overall(
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
@@ -44,7 +44,7 @@ pub(super) fn overall(
         .collect()
 }
 
-/// The causes that occurred at one location or in one phase.
+/// Returns only the causes that occurred, for per-location and per-phase breakdowns.
 pub(super) fn observed(
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
@@ -54,7 +54,7 @@ pub(super) fn observed(
     points
 }
 
-/// The stale read that came longest after the write that it missed.
+/// Finds the stalest read across all trials, measured from the write it missed.
 pub(super) fn stalest_read(trial_counters: &[&LocationCounters]) -> Option<StalestRead> {
     let maxima = trial_counters
         .iter()

@@ -1,4 +1,4 @@
-//! The times at which cumulative distributions of durations have their points.
+//! Picks the log-spaced times at which to evaluate a duration CDF.
 
 use edgelag_base::math::{log10, pow};
 use edgelag_sim::counters::Fraction;
@@ -8,11 +8,13 @@ use crate::trials::per_trial;
 
 const POINTS_PER_DECADE: f64 = 30.0;
 const MAX_DECADES: f64 = 6.0;
-/// Shorter times count as zero.
+/// Durations below this cutoff are treated as zero.
 const MIN_NANOS: u64 = 1_000;
 
-/// Logarithmically spaced nanoseconds from the smallest positive value to the largest, over at most
-/// six decades. They lie at the ends of histogram buckets, so cumulative counts are exact there.
+/// Returns log-spaced times, in nanoseconds, from the smallest positive value to the largest,
+/// spanning at most six decades.
+///
+/// Each time is rounded up to a histogram bucket boundary, where cumulative counts are exact.
 pub(super) fn grid(trials: &[&Histogram]) -> Vec<u64> {
     let Some(largest) = trials.iter().filter_map(|trial| trial.max()).max() else {
         return Vec::new();
@@ -44,18 +46,18 @@ fn smallest_positive(histogram: &Histogram) -> Option<u64> {
         .find(|&value| value >= MIN_NANOS)
 }
 
-/// The position of a time on the grid, on which 1 ns is step 0.
+/// Converts a duration to a fractional step on the log scale, whose origin is 1 ns.
 fn grid_step(nanos: u64) -> f64 {
     log10(nanos.max(MIN_NANOS) as f64) * POINTS_PER_DECADE
 }
 
-/// How many values are at most a time.
+/// A CDF point: the fraction of values at or below `nanos` in each trial.
 pub(super) struct GridPoint {
     pub(super) nanos: u64,
     pub(super) by_trial: Vec<Fraction>,
 }
 
-/// A point for each time of the [`grid`].
+/// Evaluates each trial's CDF at every time on the [`grid`].
 pub(super) fn counts_on_grid(trials: &[&Histogram]) -> Vec<GridPoint> {
     let times = grid(trials);
     let cumulative = per_trial(trials, |trial| {

@@ -1,4 +1,4 @@
-//! The distribution of latency, as percentiles.
+//! Builds latency percentile curves.
 
 use std::iter::zip;
 
@@ -11,7 +11,7 @@ use edgelag_stats::weighted_quantiles;
 use super::CurvePoint;
 use crate::trials::{EffectiveSample, per_trial};
 
-/// The curve of each operation that was answered, over all locations.
+/// Returns a namespace-wide latency curve for each operation kind that got at least one response.
 pub(super) fn overall(
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
@@ -21,7 +21,7 @@ pub(super) fn overall(
     by_operation(trial_counters, sample, POINTS_PER_NINE)
 }
 
-/// Like [`overall`] for one location, with fewer points.
+/// Returns one location's latency curves, at a lower resolution than `overall`.
 pub(super) fn for_location(
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
@@ -57,11 +57,13 @@ fn by_operation(
     curves
 }
 
-/// Ascending shares that are evenly spaced in nines (90%, 99%, …), and those of the summary's
-/// percentiles. They end where ten of `count` values remain, but not before the median.
+/// Returns the quantile levels to plot for `count` samples, in ascending order.
+///
+/// The levels are evenly spaced in nines (90%, 99%, …), with the summary's percentiles added. They
+/// stop when only ten samples remain in the tail, but always reach the median.
 fn quantile_levels(count: f64, points_per_nine: f64) -> Vec<f64> {
     const TAIL_VALUES: f64 = 10.0;
-    /// A share that is this near to a percentile of the summary is that percentile.
+    /// A level this close to a summary percentile is considered a duplicate.
     const TOLERANCE: f64 = 1e-12;
 
     let max_level = (1.0 - TAIL_VALUES / count).max(0.5) + TOLERANCE;

@@ -1,5 +1,7 @@
-//! Curves of a run: distributions, visibility, propagation, causes and timelines, over all
-//! locations and, with fewer points, for each location.
+//! Turns trial counters into plottable curves: latency and staleness distributions, t-visibility,
+//! write propagation, stale-read causes, and timelines.
+//!
+//! Each namespace gets one overall set of curves, plus a lower-resolution set per location.
 
 mod causes;
 mod grid;
@@ -20,42 +22,44 @@ use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 use propagation::PropagationCurves;
 
-/// The curves of one namespace of one case.
+/// The chart data for one namespace in one case.
 #[derive(Clone, Debug)]
 pub struct Curves {
-    /// The label of the case; empty if there is only one.
+    /// The case label, which is empty in a single-case run.
     pub case: String,
-    /// The name of the namespace.
+    /// The namespace name.
     pub namespace: String,
-    /// The location; `None` for all together.
+    /// The location code, or `None` if the curves aggregate all locations.
     pub location: Option<String>,
-    /// The phase that the distributions cover; `None` for the whole run.
+    /// The phase that the distributions cover, or `None` for the whole run.
     pub phase: Option<Phase>,
-    /// By operation: the latency in seconds (`estimate`) at a quantile (`at`).
+    /// One quantile curve per operation kind: `at` is the quantile level, and `estimate` is the
+    /// latency in seconds.
     pub latency: Vec<(OpKind, Vec<CurvePoint>)>,
-    /// The share of reads that are overdue by at most `at` seconds.
+    /// The fraction of reads that are fresh or at most `at` seconds stale.
     pub stale_by: Vec<CurvePoint>,
-    /// The share of reads that are at most `at` versions behind.
+    /// The fraction of reads that are at most `at` versions behind.
     pub versions_behind: Vec<CurvePoint>,
-    /// The probability that a read is fresh, by time since the commit.
+    /// The t-visibility curves, which give the probability of a fresh read by time since commit.
     pub visibility: Vec<VisibilityPoint>,
-    /// The share of (write, location) pairs for which the location serves the write `at` seconds
-    /// after its commit; for a single location, the share of writes.
+    /// The fraction of (write, location) pairs in which the location serves the write within `at`
+    /// seconds of its commit. For a single location, this is a fraction of writes.
     pub propagation: Vec<CurvePoint>,
     /// Stale reads by cause.
     pub causes: Vec<CausePoint>,
-    /// The same for each other phase; empty for single locations.
+    /// Stale reads by cause in every phase other than `phase`. Per-location curves leave this
+    /// empty.
     pub causes_by_phase: Vec<(Phase, Vec<CausePoint>)>,
-    /// `None` if no read was stale.
+    /// The stalest read in the whole run, or `None` if every read was fresh.
     pub(crate) stalest_read: Option<StalestRead>,
     /// Metrics over simulated time.
     pub timeline: Vec<TimelinePoint>,
-    /// The curves of each location with data; their own `locations` are empty.
+    /// Per-location curves, omitting locations without data. Nesting is only one level deep.
     pub locations: Vec<Curves>,
 }
 
 impl Curves {
-    /// The scope of the rows of the summary that belong to these curves.
+    /// Returns the scope for looking up this namespace and location in the summary.
     pub fn scope(&self) -> Scope {
         let scope = Scope::for_namespace(&self.namespace);
         match &self.location {
@@ -67,18 +71,19 @@ impl Curves {
 
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct CurvePoint {
-    /// The position on the horizontal axis.
+    /// The x-coordinate.
     pub at: f64,
-    /// The estimate at this position.
+    /// The y-coordinate, with its confidence interval.
     pub estimate: IntervalEstimate,
 }
 
-/// One point of t-visibility.
+/// A point on a t-visibility curve: how likely a read is to be fresh `at` seconds after a commit.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct VisibilityPoint {
-    /// The source of the estimate: `threshold`, `probe` or `reads`.
+    /// The measurement method: `threshold` (time to visibility), `probe` (probe reads), or `reads`
+    /// (client reads).
     pub source: &'static str,
-    /// The location of the read: `own` (that of the write), `elsewhere` or `*`.
+    /// The reader's location: `own` (same as the writer), `elsewhere`, or `*` (any).
     pub from: &'static str,
     /// Seconds since the commit.
     pub at: f64,
@@ -86,58 +91,62 @@ pub struct VisibilityPoint {
     pub fresh: IntervalEstimate,
 }
 
-/// The stale read that came longest after the write that it missed.
+/// The stale read with the longest time elapsed since the write it missed.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct StalestRead {
     pub(crate) seconds: f64,
     pub(crate) cause: Cause,
 }
 
-/// Stale reads of one cause.
+/// The stale reads attributed to one cause.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct CausePoint {
     /// Why these reads were stale.
     pub cause: Cause,
-    /// The share of all reads.
+    /// The stale reads with this cause, as a fraction of all reads.
     pub read_fraction: IntervalEstimate,
-    /// The share of all stale reads.
+    /// The stale reads with this cause, as a fraction of all stale reads. `None` if every read was
+    /// fresh.
     pub stale_read_fraction: Option<IntervalEstimate>,
-    /// The number of stale reads.
+    /// The number of stale reads with this cause, summed over trials.
     pub count: u64,
 }
 
 edgelag_base::named! {
-    /// A metric of `timeline.csv`. Single locations have only the first three, and servers the last
-    /// two.
+    /// A metric in `timeline.csv`.
+    ///
+    /// Per-location timelines include only the first three variants. The last two describe servers.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum TimelineMetric {
-        /// The share of answered reads that are stale.
+        /// The fraction of successful reads that were stale.
         StaleRate = "stale_rate",
-        /// The fraction of reads that any cache served.
+        /// The fraction of reads served by any cache tier.
         HitRatio = "hit_ratio",
-        /// The mean latency of reads.
+        /// Mean read latency.
         ReadLatencyMean = "read.mean",
-        /// The 99th percentile of the latency of reads.
+        /// 99th-percentile read latency.
         ReadLatencyP99 = "read.p99",
         /// Reads per second.
         ReadThroughput = "read.throughput",
         /// Writes per second.
         WriteThroughput = "write.throughput",
-        /// The share of reads that failed; only if any operation failed.
+        /// The fraction of reads that failed. Omitted if no operation failed.
         ReadErrorRate = "read.error_rate",
-        /// The share of writes, updates and deletes that failed; only if any operation failed.
+        /// The fraction of writes, updates, and deletes that failed. Omitted if no operation
+        /// failed.
         WriteErrorRate = "write.error_rate",
-        /// Reads that reached the replicas, per second; only with faults or peaks.
+        /// Reads per second that reached the replicas. Reported only for cases with faults or
+        /// peaks.
         OriginRequests = "origin_requests",
-        /// The load on a location's servers, averaged over at least a minute within its phase.
+        /// Server utilization at a location, averaged over at least a minute within the same phase.
         Utilization = "utilization",
-        /// The mean number of requests that waited for a server.
+        /// The mean number of requests waiting for a server.
         QueueLength = "queue_length",
     }
 }
 
 impl TimelineMetric {
-    /// The unit of its values.
+    /// Returns the unit that this metric is measured in.
     pub fn unit(self) -> Unit {
         match self {
             Self::StaleRate
@@ -152,26 +161,28 @@ impl TimelineMetric {
     }
 }
 
-/// One metric in one interval of simulated time.
+/// A metric's value over one interval of simulated time.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct TimelinePoint {
-    /// The start of the interval in seconds.
+    /// The interval's start time, in seconds.
     pub from: f64,
-    /// The end of the interval in seconds.
+    /// The interval's end time, in seconds.
     pub to: f64,
-    /// What was measured, which also determines the unit.
+    /// The metric, which determines the unit of `estimate`.
     pub metric: TimelineMetric,
-    /// The value.
+    /// The measured value, with its confidence interval.
     pub estimate: IntervalEstimate,
 }
 
-/// Returns each namespace's curves over whole trials.
+/// Computes each namespace's curves over the full trial duration.
 pub fn curves(trials: &CaseTrials) -> Vec<Curves> {
     curves_for_phase(trials, &Phases::new(trials), None)
 }
 
-/// Returns the curves that users see. With incidents, the distributions cover the time during them,
-/// because a mix of phases would depend on the trial length.
+/// Computes the curves shown in reports.
+///
+/// If the case has incidents, the distributions cover only the time during them. Mixing phases
+/// would make the result depend on the trial length.
 pub(crate) fn reported_curves(trials: &CaseTrials) -> Vec<Curves> {
     let phases = Phases::new(trials);
     let during = phases
@@ -201,14 +212,13 @@ fn curves_for_phase(trials: &CaseTrials, phases: &Phases, phase: Option<&Phase>)
     by_namespace
 }
 
-/// What all curves of a namespace are made from.
+/// The shared inputs for building one namespace's curves.
 struct CurveSource<'a> {
     period: &'a PhaseTrials<'a>,
-    /// The position of the namespace in its case.
     namespace_index: usize,
-    /// The counts of whole trials, which have the timelines.
+    /// Per-trial counters spanning all phases. Timelines are built from these.
     full_counters: Vec<&'a NamespaceCounters>,
-    /// The effective sample of whole trials.
+    /// The effective sample before narrowing to a phase.
     sample: EffectiveSample,
     propagation: PropagationCurves,
 }
@@ -224,7 +234,7 @@ impl<'a> CurveSource<'a> {
         }
     }
 
-    /// The curves over all locations, which contain those of each.
+    /// Builds the namespace-wide curves, with the per-location curves nested inside.
     fn overall(&self) -> Curves {
         let case = self.period.trials().case;
         let namespace = &case.namespaces[self.namespace_index];
@@ -258,7 +268,7 @@ impl<'a> CurveSource<'a> {
         }
     }
 
-    /// The curves of the location at this position; `None` if nothing was counted there.
+    /// Builds one location's curves, or returns `None` if the location has no counters.
     fn for_location(&self, location: usize) -> Option<Curves> {
         let case = self.period.trials().case;
         let namespace = &case.namespaces[self.namespace_index];

@@ -1,4 +1,5 @@
-//! How writes spread: the share that each location serves by some time.
+//! Builds propagation curves, which show the fraction of writes that a location serves within a
+//! given time of their commit.
 
 use std::collections::BTreeSet;
 
@@ -12,16 +13,18 @@ use super::grid::grid;
 use crate::incidents::phases::PhaseTrials;
 use crate::trials::{EffectiveSample, MaxStaleness, per_trial};
 
-/// The distribution of `staleness` at each location of a case. If it is partly hidden, the curves
-/// count only what is known, and stay below 100%.
+/// The `staleness` distribution at each location in a case.
+///
+/// Right-censored observations never count as propagated, so a curve that includes any stays below
+/// 100%.
 pub(super) struct PropagationCurves {
     trial_count: usize,
-    /// `None` for locations without counts.
+    /// One distribution per location, or `None` if the location has no counters.
     by_location: Vec<Option<KaplanMeier>>,
 }
 
 impl PropagationCurves {
-    /// For the namespace at this position.
+    /// Builds the distributions for the namespace at `index`.
     pub(super) fn new(period: &PhaseTrials, index: usize) -> PropagationCurves {
         let trials = period.full_trials;
         let case = trials.case;
@@ -46,7 +49,7 @@ impl PropagationCurves {
         }
     }
 
-    /// The share of the pairs of a write and a location, by the time since the commit.
+    /// Returns the propagation time CDF over all (write, location) pairs.
     pub(super) fn overall(&self, sample: &EffectiveSample) -> Vec<CurvePoint> {
         let locations: Vec<&KaplanMeier> = self.by_location.iter().flatten().collect();
 
@@ -62,7 +65,7 @@ impl PropagationCurves {
         self.curve(&locations, &times, sample)
     }
 
-    /// The share of the writes for the location at this position, with fewer points.
+    /// Returns one location's propagation time CDF, at a lower resolution than `overall`.
     pub(super) fn for_location(
         &self,
         location: usize,
@@ -77,7 +80,7 @@ impl PropagationCurves {
             durations.record_times(Duration::from_nanos(nanos), 1);
         }
 
-        // The curve changes between a step with values and the one before it.
+        // The CDF only rises across nonempty buckets, so evaluate it at both edges of each.
         let steps = durations
             .steps()
             .flat_map(|step| step.saturating_sub(1)..=step);
@@ -87,7 +90,8 @@ impl PropagationCurves {
         self.curve(&[distribution], &Vec::from_iter(times), sample)
     }
 
-    /// The shares over all `locations` at ascending `times` in nanoseconds.
+    /// Pools `locations` and evaluates their CDF at `times`, given in nanoseconds in ascending
+    /// order.
     fn curve(
         &self,
         locations: &[&KaplanMeier],

@@ -1,5 +1,6 @@
-//! How stale reads are: the share of all reads up to some age, or some number of missed versions.
-//! Each curve begins at 0 with the share of the fresh reads.
+//! Builds CDFs of how stale reads are, in seconds and in missed versions.
+//!
+//! The CDFs cover all reads, so the value at 0 is the fraction of reads that were fresh.
 
 use std::collections::BTreeSet;
 use std::iter::zip;
@@ -12,7 +13,7 @@ use super::CurvePoint;
 use super::grid::{GridPoint, counts_on_grid};
 use crate::trials::{EffectiveSample, per_trial};
 
-/// The share of the reads at all locations that are overdue by at most some seconds.
+/// Returns the namespace-wide CDF of read staleness, in seconds.
 pub(super) fn overall_stale_by(
     trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
@@ -38,7 +39,8 @@ pub(super) fn overall_stale_by(
     points
 }
 
-/// Like [`overall_stale_by`] for one location, whose histogram has wider steps.
+/// Returns one location's CDF of read staleness, in seconds. Per-location histograms are coarser
+/// than the namespace-wide one.
 pub(super) fn location_stale_by(
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
@@ -49,8 +51,8 @@ pub(super) fn location_stale_by(
     });
     let mut points = Vec::from_iter(point(0.0, &fresh, sample));
 
-    // The curve changes between a step with values and the one before it. Step 0 ends at 0 s,
-    // where only fresh reads count.
+    // The CDF only rises across nonempty buckets, so evaluate it at both edges of each. Skip bucket
+    // 0: it ends at 0 s, and that point must count only fresh reads.
     let mut steps = BTreeSet::new();
     for step in trial_counters
         .iter()
@@ -72,7 +74,7 @@ pub(super) fn location_stale_by(
     points
 }
 
-/// The share of the reads at all locations that are at most some versions behind.
+/// Returns the namespace-wide CDF of missed versions per read.
 pub(super) fn overall_versions_behind(
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
@@ -82,7 +84,8 @@ pub(super) fn overall_versions_behind(
         .collect()
 }
 
-/// Like [`overall_versions_behind`] for one location, at round numbers of versions and at the maximum.
+/// Returns one location's CDF of missed versions per read, evaluated only at round numbers and at
+/// the maximum.
 pub(super) fn location_versions_behind(
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
@@ -98,7 +101,6 @@ pub(super) fn location_versions_behind(
         .collect()
 }
 
-/// The greatest number of versions that any read was behind.
 fn max_versions_behind(trial_counters: &[&LocationCounters]) -> usize {
     trial_counters
         .iter()
@@ -122,7 +124,8 @@ fn checked_reads(counters: &LocationCounters) -> u64 {
     counters.op(OpKind::Read).checked.reads
 }
 
-/// A point from each trial's number of reads up to `at` and of all reads; `None` without reads.
+/// Estimates the CDF at `at` from per-trial (cumulative reads, total reads) pairs. Returns `None`
+/// if there were no reads.
 fn point(at: f64, counts: &[(u64, u64)], sample: &EffectiveSample) -> Option<CurvePoint> {
     let estimate = sample.fraction(MetricName::StaleRate, counts)?;
     Some(CurvePoint { at, estimate })

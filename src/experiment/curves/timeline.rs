@@ -1,4 +1,4 @@
-//! Metrics in intervals of simulated time.
+//! Builds time series that show how metrics change over a trial.
 
 use edgelag_model::case::{MetricName, OpLabel};
 use edgelag_sim::counters::{
@@ -9,12 +9,12 @@ use edgelag_stats::{IntervalEstimate, ratio_with_interval, weighted_quantiles};
 use super::{TimelineMetric, TimelinePoint};
 use crate::trials::{EffectiveSample, per_trial};
 
-/// Single locations have longer intervals: each covers this many slices.
+/// The downsampling factor for per-location timelines.
 const SLICES_PER_INTERVAL: usize = 5;
 
 const NANOS_PER_SECOND: f64 = 1e9;
 
-/// The timeline over all locations.
+/// Builds the namespace-wide timeline, with one interval per time slice.
 pub(super) fn overall(
     trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
@@ -59,7 +59,7 @@ pub(super) fn overall(
     points
 }
 
-/// The timeline of one location, with longer intervals. It has only metrics of reads.
+/// Builds one location's timeline, which is downsampled and includes only read metrics.
 pub(super) fn for_location(
     trial_counters: &[&LocationCounters],
     timeline: &Timeline,
@@ -89,18 +89,18 @@ pub(super) fn for_location(
     points
 }
 
-/// Adds the points of one interval. The methods take one element for each trial.
+/// Appends one interval's metrics to a timeline. Slice arguments hold one element per trial.
 struct IntervalPoints<'a> {
-    /// The start in seconds.
+    /// The start time, in seconds.
     from: f64,
-    /// The end in seconds.
+    /// The end time, in seconds.
     to: f64,
     sample: EffectiveSample,
     points: &'a mut Vec<TimelinePoint>,
 }
 
 impl IntervalPoints<'_> {
-    /// Adds the metrics that single locations have, too.
+    /// Adds the read metrics shared by namespace-wide and per-location timelines.
     fn add_reads(&mut self, reads: &[LocationSlice]) {
         let stale = per_trial(reads, |slice| slice.stale.as_pair());
         let stale_rate = self.sample.fraction(MetricName::StaleRate, &stale);

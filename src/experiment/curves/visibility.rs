@@ -1,4 +1,4 @@
-//! The probability that a read is fresh, by time since the commit.
+//! Estimates t-visibility: the probability that a read is fresh `t` seconds after a commit.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,8 @@ use super::VisibilityPoint;
 use super::grid::counts_on_grid;
 use crate::trials::{EffectiveSample, per_trial};
 
-/// For reads at all locations.
+/// Returns namespace-wide t-visibility points from all three sources: time to visibility, probes,
+/// and client reads.
 pub(super) fn overall(
     namespace: &Namespace,
     trial_counters: &[&NamespaceCounters],
@@ -26,7 +27,7 @@ pub(super) fn overall(
     points
 }
 
-/// For reads at one location.
+/// Returns one location's t-visibility points, from probes and client reads.
 pub(super) fn for_location(
     namespace: &Namespace,
     trial_counters: &[&LocationCounters],
@@ -39,7 +40,8 @@ pub(super) fn for_location(
     points
 }
 
-/// Points at the configured delays: first for probes where the write was made, then for the others.
+/// Estimates t-visibility from probe reads at each configured delay. Points for the writer's
+/// location come first.
 fn from_probes(
     namespace: &Namespace,
     trial_counters: &[&LocationCounters],
@@ -75,8 +77,10 @@ fn from_probes(
     points
 }
 
-/// Points from the reads of clients. `ages` has, for each trial, the same bins: an age of the
-/// newest write in seconds, and the fresh reads at that age.
+/// Estimates t-visibility from client reads.
+///
+/// `ages` holds one list of bins per trial, and all trials must use the same binning. Each bin
+/// pairs the latest write's age, in seconds, with the fraction of reads that were fresh.
 fn from_reads(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<VisibilityPoint> {
     let Some(bins) = ages.first() else {
         return Vec::new();
@@ -103,7 +107,8 @@ fn from_reads(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<Vi
     points
 }
 
-/// Points at the configured delays, with enough points between them for a curve.
+/// Evaluates the time-to-visibility CDF at the configured delays, plus enough grid points to draw a
+/// smooth curve.
 fn from_time_to_visibility(
     namespace: &Namespace,
     trial_counters: &[&NamespaceCounters],
@@ -130,7 +135,7 @@ fn from_time_to_visibility(
     points
 }
 
-/// For delays in nanoseconds: how many reads of each trial are fresh by then, and of how many.
+/// Maps each delay, in nanoseconds, to per-trial (fresh reads, total reads) pairs.
 fn fresh_by_delay(
     namespace: &Namespace,
     visibility_times: &[&TimeToVisibility],
@@ -146,7 +151,7 @@ fn fresh_by_delay(
         by_delay.insert(point.nanos, counts);
     }
 
-    // These counts are exact, so they replace those of the histogram.
+    // The configured delays have exact counts, which take precedence over the histogram's.
     for (index, delay) in namespace.visibility.delays.iter().enumerate() {
         let counts = per_trial(visibility_times, |trial| {
             (

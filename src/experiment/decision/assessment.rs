@@ -1,4 +1,4 @@
-//! How one case does against all its thresholds, its objective and the limits of its system.
+//! Evaluates one case against its thresholds, its objective, and its systems' published limits.
 
 use std::cmp::Ordering;
 
@@ -11,38 +11,39 @@ use super::metrics::{CaseMetrics, MetricValue, MissingReason};
 use crate::summary::{CaseSummary, Overload};
 use crate::trials::{CaseTrials, min_idle_fraction};
 
-/// What is known about one case for the choice among cases.
+/// The results needed to give a case a verdict and rank it against other cases.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Assessment {
-    /// The label of the case; empty if there is only one.
+    /// The case label, which is empty in a single-case run.
     pub case: String,
-    /// The number of trials behind the metrics.
+    /// The number of trials that the estimates are based on.
     pub trials: u32,
-    /// The rounds that the budget allows, given what the trials really cost.
+    /// The rounds that fit in the budget, based on the measured cost per trial.
     pub rounds: Rounds,
-    /// The fraction of the default budget that the trials took.
+    /// The fraction of the default budget spent on these trials.
     pub budgets_spent: f64,
-    /// One check for each threshold, in the order of [`Case::thresholds`].
+    /// One check per threshold, in the same order as [`Case::thresholds`].
     pub checks: Vec<Check>,
-    /// The value of the objective, if the case has one. Of several namespaces or locations, it is
-    /// the worst in the sense of the objective.
+    /// The objective's value, or `None` if the case has no objective. If the objective selects
+    /// several namespaces or locations, this is the least favorable value.
     pub objective: Option<Result<MetricValue, MissingReason>>,
-    /// The objective of the case, which `objective` is the value of.
+    /// The metric to optimize and the direction to optimize it in.
     pub objective_definition: Option<Objective>,
-    /// The published limits of its systems that the case exceeds.
+    /// The published system limits that the case exceeds.
     pub exceeded_limits: Vec<ExceededLimit>,
-    /// The servers or link that can't keep up in the long run.
+    /// The servers or link that can't sustain the offered load, if any.
     pub overloaded: Option<Overload>,
-    /// Whether servers with an assumed capacity are busy, so that the case can't pass or fail.
+    /// Whether the case has busy servers whose capacity is only assumed, which makes its thresholds
+    /// inconclusive.
     depends_on_assumed_capacity: bool,
-    /// The highest utilization of any machine in any phase, if one was measured.
+    /// The peak utilization across all machines and phases, if measured.
     pub(super) utilization: Option<f64>,
-    /// The fraction of requests that wait or are rejected, at the station where it is highest.
+    /// The fraction of requests queued or rejected at the most congested station.
     pub(super) waiting_fraction: f64,
 }
 
 impl Assessment {
-    /// Checks the thresholds of a case with these trials.
+    /// Evaluates a case's thresholds and objective from its trials.
     pub(crate) fn new(trials: &CaseTrials, summary: &CaseSummary) -> Assessment {
         let case = trials.case;
         if case.thresholds.is_empty() && case.objective.is_none() {
@@ -53,7 +54,7 @@ impl Assessment {
         Assessment::from_metrics(trials, &CaseMetrics::new(case, &summary))
     }
 
-    /// As [`Assessment::new`], given the metrics of the trials.
+    /// Assesses a case like [`Assessment::new`], but reuses precomputed metrics.
     pub(super) fn from_metrics(trials: &CaseTrials, metrics: &CaseMetrics) -> Assessment {
         let case = trials.case;
         let checks = case
@@ -93,8 +94,11 @@ impl Assessment {
         }
     }
 
-    /// The worst status of all checks. A case that is ruled out fails, whatever its metrics are; a
-    /// case without thresholds meets them.
+    /// Returns the case's verdict, which is normally the worst status among its checks, or a pass
+    /// if it has none.
+    ///
+    /// A ruled-out case always fails. Any other case that depends on an assumed capacity is
+    /// inconclusive.
     pub fn status(&self) -> Status {
         if self.is_ruled_out() {
             return Status::Fail;
@@ -105,8 +109,8 @@ impl Assessment {
         self.tightest().map_or(Status::Pass, |check| check.status)
     }
 
-    /// The status of one of its checks, as files and tests report it: a case that is ruled out
-    /// misses each of its thresholds.
+    /// Returns the status to report for `check` in output files and tests. A ruled-out case fails
+    /// every threshold.
     pub fn status_for(&self, check: &Check) -> Status {
         if self.is_ruled_out() {
             Status::Fail
@@ -115,8 +119,8 @@ impl Assessment {
         }
     }
 
-    /// Why one of its checks is inconclusive, or fails regardless of its value, as `thresholds.csv`
-    /// names it.
+    /// Returns the `thresholds.csv` reason code if `check` is inconclusive or fails regardless of
+    /// its value.
     pub fn reason_for(&self, check: &Check) -> Option<&'static str> {
         if self.is_forbidden() {
             return Some("not_allowed");
@@ -127,23 +131,25 @@ impl Assessment {
         check.inconclusive_reason.map(InconclusiveReason::name)
     }
 
-    /// Whether a system does not allow the settings, the data or the load of the case.
+    /// Returns true if the case's settings, data, or load exceed a published system limit.
     pub fn is_forbidden(&self) -> bool {
         !self.exceeded_limits.is_empty()
     }
 
-    /// Whether the case passes nothing and never wins, because it is forbidden or overloaded.
+    /// Returns true if the case is forbidden or overloaded. Such a case can't pass a threshold or
+    /// be chosen as the best.
     pub fn is_ruled_out(&self) -> bool {
         self.is_forbidden() || self.overloaded.is_some()
     }
 
-    /// Of the checks with the worst status, the check that uses most of its limit; `None` without
-    /// thresholds.
+    /// Returns the check with the worst status, breaking ties by highest limit usage. Returns
+    /// `None` if the case has no thresholds.
     pub fn tightest(&self) -> Option<&Check> {
         self.checks.iter().max_by(|a, b| a.cmp_severity(b))
     }
 
-    /// Takes over whatever is worse in a case that has the same thresholds and objective.
+    /// Merges `other` into `self`, keeping the worse result for each check and for the objective.
+    /// Both cases must have the same thresholds and objective.
     pub(super) fn merge_worst(&mut self, other: &Assessment) {
         for (current, other) in self.checks.iter_mut().zip(&other.checks) {
             if other.cmp_severity(current).is_gt() {
@@ -163,7 +169,8 @@ impl Assessment {
         }
     }
 
-    /// The greater one is ruled out, or else has the graver check.
+    /// Orders assessments from best to worst. Ruled-out cases sort last, and the tightest check
+    /// breaks ties.
     pub(super) fn cmp_severity(&self, other: &Assessment) -> Ordering {
         let by_check = match (self.tightest(), other.tightest()) {
             (Some(current), Some(other)) => current.cmp_severity(other),
@@ -174,13 +181,14 @@ impl Assessment {
             .then(by_check)
     }
 
-    /// The value of the objective, if there is one and it is known.
+    /// Returns the objective's value, or `None` if there is no objective or its value is missing.
     pub fn objective_value(&self) -> Option<&MetricValue> {
         self.objective.as_ref()?.as_ref().ok()
     }
 }
 
-/// The part with the highest cost. A part without a value may be the worst, so it comes first.
+/// Returns the highest-cost value. Fails if any value is missing, because that one could be the
+/// worst.
 fn worst_part(
     parts: Vec<Result<MetricValue, MissingReason>>,
     objective: &Objective,

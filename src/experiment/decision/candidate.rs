@@ -1,4 +1,5 @@
-//! One option that a run compares, with the values of its metrics and their causes.
+//! Groups cases into the candidates that a run compares, and attributes their metric values to
+//! causes.
 
 use itertools::Itertools;
 
@@ -14,41 +15,43 @@ use crate::curves::Curves;
 use crate::scope::Scope;
 use crate::summary::CaseSummary;
 
-/// All results of one case.
+/// A borrowed view of one case and its results.
 #[derive(Clone, Copy, Debug)]
 pub struct CaseResults<'a> {
-    /// The position of the case in the scenario.
+    /// The case's index in the scenario.
     pub position: usize,
-    /// What was simulated.
+    /// The simulated configuration.
     pub case: &'a Case,
-    /// Its estimates.
+    /// The case's metric estimates.
     pub summary: &'a CaseSummary,
-    /// One for each namespace.
+    /// One set of curves per namespace.
     pub curves: &'a [Curves],
     pub(crate) assessment: &'a Assessment,
 }
 
-/// A case or, with `any_of` in a fault, all cases that stand or fall together. It has the worst of
-/// each of their values.
+/// One of the alternatives that a run compares.
+///
+/// A candidate is usually a single case. A fault with `any_of` expands into several cases that must
+/// all pass, so they form one candidate that reports the worst value for each metric.
 #[derive(Clone, Debug)]
 pub struct Candidate<'a> {
-    /// At least one; the one that does worst against the thresholds is first.
+    /// The member cases, sorted worst first by their threshold checks. Never empty.
     pub cases: Vec<CaseResults<'a>>,
-    /// How it does against its thresholds and its objective.
+    /// The worst threshold and objective results across `cases`.
     pub assessment: Assessment,
 }
 
-/// What accounts for most of a value.
+/// The largest contributor to a metric's value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MainCause {
-    /// Of stale reads and lost writes.
+    /// A cause of stale reads or lost writes.
     Stale(Cause),
-    /// Of errors and failed flows: the statistic that counts this cause.
+    /// A cause of errors or failed flows, identified by the statistic that counts it.
     Failure(Stat),
 }
 
 impl<'a> Candidate<'a> {
-    /// `cases` must not be empty.
+    /// Combines `cases`, which must not be empty, into one candidate.
     pub(super) fn new(cases: &[CaseResults<'a>]) -> Candidate<'a> {
         let mut cases = cases.to_vec();
         cases.sort_by(|a, b| b.assessment.cmp_severity(a.assessment));
@@ -58,7 +61,8 @@ impl<'a> Candidate<'a> {
             assessment.merge_worst(other.assessment);
         }
 
-        // The case whose queue a sample can't reproduce is probably the worst of all.
+        // If sampling can't reproduce a case's queue, that case is probably the worst one, so the
+        // merged value is only a lower bound.
         for (position, check) in assessment.checks.iter_mut().enumerate() {
             let mut case_checks = cases
                 .iter()
@@ -74,20 +78,21 @@ impl<'a> Candidate<'a> {
         Candidate { cases, assessment }
     }
 
-    /// The case that does worst against the thresholds.
+    /// Returns the member case with the worst threshold results.
     pub fn case(&self) -> &'a Case {
         self.cases[0].case
     }
 
-    /// The position of [`Candidate::case`] in the scenario.
+    /// Returns the index of [`Candidate::case`] in the scenario.
     pub fn position(&self) -> usize {
         self.cases[0].position
     }
 
-    /// The value of a metric.
+    /// Returns the metric's worst value across the member cases.
     ///
     /// # Errors
-    /// Why it has none. A value that is unknown in one case may be the worst of all.
+    /// Fails if the metric applies to no case, or if it's missing from a case that it applies to,
+    /// because the missing value could be the worst.
     pub fn value(&self, selector: impl Into<MetricSelector>) -> Result<MetricValue, MissingReason> {
         let selector = selector.into();
 
@@ -108,7 +113,8 @@ impl<'a> Candidate<'a> {
         MetricValue::worst(values, |value| sign * value).ok_or(reason)
     }
 
-    /// The main cause of [`Candidate::value`]; `None` if that is zero, or the metric has no causes.
+    /// Returns the largest contributor to [`Candidate::value`], or `None` if the value is zero or
+    /// has no breakdown by cause.
     pub fn main_cause(&self, selector: &MetricSelector) -> Option<MainCause> {
         let cases = self.cases.iter();
         let (results, value) = cases
@@ -120,14 +126,15 @@ impl<'a> Candidate<'a> {
         results.main_cause(selector, &value)
     }
 
-    /// Returns the name of busy servers whose capacity is only a preset's assumption.
+    /// Returns the name of any busy servers whose capacity the preset only assumes.
     pub fn assumed_servers(&self) -> Option<&'a str> {
         self.cases
             .iter()
             .find_map(|case| case.summary.assumed_servers.as_deref())
     }
 
-    /// The queue that a sample can't reproduce, unless it is overloaded, which is a result.
+    /// Returns a queue that sampling can't reproduce, if any. Overloaded queues are skipped,
+    /// because overload is a definite result.
     pub fn unmodeled_queue(&self) -> Option<&'a UnmodeledQueue> {
         let mut queues = self
             .cases
@@ -138,7 +145,7 @@ impl<'a> Candidate<'a> {
 }
 
 impl<'a> CaseResults<'a> {
-    /// The values of its metrics.
+    /// Returns a view for querying this case's metrics.
     pub fn metrics(&self) -> CaseMetrics<'a> {
         CaseMetrics::new(self.case, self.summary)
     }
@@ -166,7 +173,7 @@ impl<'a> CaseResults<'a> {
         Some(MainCause::Stale(cause))
     }
 
-    /// The curves of the namespace and the location of a scope.
+    /// Looks up the curves for the scope's namespace and location.
     fn curves_at(&self, scope: &Scope) -> Option<&'a Curves> {
         let mut by_namespace = self.curves.iter();
         let curves = by_namespace.find(|curves| scope.namespace() == Some(&curves.namespace))?;
@@ -174,7 +181,8 @@ impl<'a> CaseResults<'a> {
         parts.find(|curves| curves.location.as_deref() == scope.location())
     }
 
-    /// Causes are counted by location or by phase, but not by both.
+    /// Returns the most common cause of stale reads in `scope`. Breakdowns exist per location and
+    /// per phase, but not for every combination of the two.
     fn stale_read_cause(&self, scope: &Scope) -> Option<Cause> {
         let curves = self.curves_at(scope)?;
         let points = match scope.phase() {
@@ -190,8 +198,10 @@ impl<'a> CaseResults<'a> {
         Some(points.iter().max_by_key(|point| point.count)?.cause)
     }
 
-    /// The longest time is also known from writes that nobody has read. If no read came near it,
-    /// it may have any cause.
+    /// Attributes the maximum staleness to the stalest read's cause.
+    ///
+    /// The maximum also covers writes that were never read, so the cause is unknown unless that
+    /// read was stale by more than half the maximum.
     fn max_staleness_cause(&self, longest: &MetricValue) -> Option<Cause> {
         let read = self.curves_at(&longest.scope())?.stalest_read?;
         (read.seconds > longest.value() / 2.0).then_some(read.cause)
@@ -216,7 +226,7 @@ impl<'a> CaseResults<'a> {
         }
     }
 
-    /// The cause that the most operations or flows of a metric fail for.
+    /// Returns the most common failure cause among the metric's operations or flows.
     fn failure_cause(&self, metric: MetricKey, scopes: &[Scope]) -> Option<Stat> {
         let aggregate = metric;
         if aggregate.stat.is_cause() {

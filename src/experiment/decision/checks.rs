@@ -1,8 +1,11 @@
-//! Checks a threshold against the values of one case.
+//! Decides whether a case meets a threshold, given that its metrics are noisy estimates.
 //!
-//! The evidence is symmetric: a threshold passes if the whole interval is within its limit, and
-//! fails if the whole interval is beyond it. The interval of a maximum reaches from the largest
-//! value observed to a derived bound. Zero is exact only if the configuration guarantees it.
+//! Passing and failing take equal evidence: the whole confidence interval must lie on one side of
+//! the limit. With an upper limit of 100 ms, 80–95 ms passes, 105–120 ms fails, and 90–110 ms is
+//! inconclusive.
+//!
+//! For a maximum, the interval runs from the largest observation to an analytic bound. An observed
+//! zero counts as exact only if the configuration guarantees it.
 
 use itertools::Itertools;
 use schemars::JsonSchema;
@@ -14,15 +17,15 @@ use super::metrics::{CaseMetrics, MetricPart, MetricValue, MissingReason, Untest
 use super::untested::untested_reason;
 
 edgelag_base::named! {
-    /// Whether a case meets a threshold. The greatest of several is the worst.
+    /// The verdict on a threshold, ordered from best to worst.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, JsonSchema)]
     #[serde(rename_all = "lowercase")]
     pub enum Status {
-        /// The whole confidence interval is within the limit.
+        /// The entire confidence interval satisfies the threshold.
         Pass = "pass",
-        /// The interval contains the limit, or there is no value.
+        /// The confidence interval straddles the limit, or the metric has no value.
         Inconclusive = "inconclusive",
-        /// The whole confidence interval is beyond the limit.
+        /// The entire confidence interval violates the threshold.
         Fail = "fail",
     }
 }
@@ -30,17 +33,17 @@ edgelag_base::named! {
 /// Why a threshold is inconclusive.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum InconclusiveReason {
-    /// The confidence interval contains the limit, or there is none.
+    /// The confidence interval straddles the limit or couldn't be computed.
     TooFewSamples,
-    /// The threshold limits a maximum or demands zero. Nothing observed violates it, but the
-    /// scenario does not guarantee it.
+    /// No trial violated the threshold, but the scenario doesn't rule out a violation. This applies
+    /// to thresholds that cap a maximum or require zero.
     NotGuaranteed,
-    /// The case has no such metric, or none that could have failed the threshold.
+    /// The metric is missing, or the run couldn't have produced a failing value.
     NoValue(MissingReason),
 }
 
 impl InconclusiveReason {
-    /// Its name in `thresholds.csv`.
+    /// Returns the reason code used in `thresholds.csv`.
     pub(crate) fn name(self) -> &'static str {
         match self {
             InconclusiveReason::TooFewSamples => "too_few_samples",
@@ -50,19 +53,20 @@ impl InconclusiveReason {
     }
 }
 
-/// How one case does against one threshold.
+/// The result of checking one case against one threshold.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Check {
-    /// The limit, and the metric that it applies to.
+    /// The threshold that was checked.
     pub threshold: Threshold,
-    /// The metric. Of several namespaces or locations, it is that of the worst status.
+    /// The measured value. If the threshold selects several namespaces or locations, this comes
+    /// from the one with the worst status.
     pub value: Result<MetricValue, MissingReason>,
     /// Whether the value meets the threshold.
     pub status: Status,
-    /// The reason if the threshold is inconclusive; otherwise `None`.
+    /// Why the check is inconclusive, or `None` if it passed or failed.
     pub inconclusive_reason: Option<InconclusiveReason>,
-    /// How much of the limit the value uses: 1 at the limit, more beyond it. Infinite without a
-    /// value.
+    /// How close the value is to the limit: 1 at the limit, and greater than 1 past it. A missing
+    /// value counts as infinity.
     pub limit_usage: f64,
 }
 
@@ -79,7 +83,8 @@ impl Check {
             .map(|part| Check::from_part(threshold, part, metrics))
             .collect();
 
-        // A namespace that is only written leaves the threshold to the others.
+        // Ignore parts that the metric doesn't apply to, such as a write-only namespace, unless
+        // nothing else is left.
         let applies =
             |check: &Check| !matches!(check.value, Err(reason) if reason.is_inapplicable());
         if checks.iter().any(applies) {
@@ -120,14 +125,16 @@ impl Check {
         }
     }
 
-    /// Returns the factor on the effort that would decide an inconclusive check if its value stayed
-    /// the same, or `None` if that would take unreasonably long.
+    /// Estimates the effort multiplier (4, 16, or 64) needed to decide an inconclusive check,
+    /// assuming that the point estimate doesn't move. Returns `None` if the value is missing or 64
+    /// isn't enough.
     pub fn effort_to_decide(&self) -> Option<f64> {
         const FACTORS: [f64; 3] = [4.0, 16.0, 64.0];
         const MIN_TRIALS: u32 = 4;
 
         let value = self.value.as_ref().ok()?;
-        // With fewer trials, most of the margin comes from Student's t, which soon shrinks.
+        // With so few trials, the Student's t critical value dominates the margin, and it drops
+        // quickly.
         if value.estimate.trials < MIN_TRIALS {
             return Some(FACTORS[0]);
         }
@@ -136,22 +143,23 @@ impl Check {
         let distance = self.threshold.limit - value.value();
         let margin = if distance > 0.0 { high } else { low } - value.value();
 
-        // The bound on an unseen event shrinks with the number of trials, and any other margin with
-        // its square root.
+        // Over n trials, the upper bound for an unobserved event shrinks as 1/n. Other margins
+        // shrink as 1/√n.
         let required_factor = (margin / distance).powi(if value.value() == 0.0 { 1 } else { 2 });
         FACTORS
             .into_iter()
             .find(|&factor| factor >= required_factor)
     }
 
-    /// The greater check has the worse status or, with the same status, uses more of its limit.
+    /// Orders checks from best to worst, by status and then by limit usage.
     pub(super) fn cmp_severity(&self, other: &Check) -> std::cmp::Ordering {
         let by_status = self.status.cmp(&other.status);
         by_status.then(self.limit_usage.total_cmp(&other.limit_usage))
     }
 }
 
-/// Merges the values of a maximum. The one with the highest bound need not be the highest observed.
+/// Merges several maxima into one, keeping the largest observation and the highest upper bound,
+/// which may come from different parts. Missing parts pass through unchanged.
 fn merge_maxima(parts: Vec<MetricPart>) -> Vec<MetricPart> {
     let (values, missing): (Vec<_>, Vec<_>) = parts.into_iter().partition_result();
     let upper_bound = |value: &MetricValue| {
@@ -171,12 +179,13 @@ fn merge_maxima(parts: Vec<MetricPart>) -> Vec<MetricPart> {
     missing.into_iter().map(Err).chain(maximum).collect()
 }
 
-/// Whether the value meets or misses the threshold, or why that is open.
+/// Returns pass or fail for `value`, or the reason that the check is inconclusive.
 fn decide(threshold: &Threshold, value: &MetricValue) -> Result<Status, InconclusiveReason> {
     let is_exact = threshold.operator == Operator::Equal
         || (threshold.operator == Operator::LessOrEqual && threshold.limit == 0.0);
     if is_exact {
-        // One event is enough to refute it, but no number of trials can prove it.
+        // A single counterexample disproves an exact threshold, but no number of trials can prove
+        // one.
         return match (threshold.allows(value.value()), value.is_guaranteed) {
             (false, _) => Ok(Status::Fail),
             (true, true) => Ok(Status::Pass),
@@ -204,9 +213,9 @@ fn decide(threshold: &Threshold, value: &MetricValue) -> Result<Status, Inconclu
     }
 }
 
-/// See [`Check::limit_usage`].
+/// Computes `Check::limit_usage` for `value`.
 fn compute_limit_usage(threshold: &Threshold, value: f64) -> f64 {
-    // These thresholds leave no room to take a share of.
+    // A ratio is meaningless here: zero limits and equality thresholds have no headroom.
     if threshold.limit == 0.0 || threshold.operator == Operator::Equal {
         if threshold.allows(value) {
             return 0.0;

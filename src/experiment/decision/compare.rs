@@ -1,5 +1,4 @@
-//! Compares variants: the difference of each estimate from that of the first variant, paired by
-//! trial.
+//! Compares each variant with the baseline (the first variant), using paired per-trial differences.
 
 use edgelag_model::case::Case;
 use edgelag_stats::{Difference, Outcomes, difference};
@@ -7,39 +6,42 @@ use edgelag_stats::{Difference, Outcomes, difference};
 use crate::summary::{CaseSummary, Summary, SummaryRow};
 use crate::trials::CaseTrials;
 
-/// The differences between the variants of a run.
+/// The metric differences between a run's variants.
 #[derive(Clone, Debug)]
 pub struct Comparison {
-    /// Each other variant compared with the first, in the order of the variants and of the first
-    /// one's estimates.
+    /// One row per non-baseline variant and metric, ordered by variant and then by the baseline's
+    /// row order.
     pub rows: Vec<MetricComparison>,
 }
 
-/// One metric of two variants.
+/// A comparison of one metric between the baseline and another variant.
 #[derive(Clone, PartialEq, Debug)]
 pub struct MetricComparison {
-    /// The estimate of the first variant.
+    /// The baseline's estimate.
     pub a: SummaryRow,
-    /// The estimate of the other variant.
+    /// The other variant's estimate.
     pub b: SummaryRow,
     /// `b` minus `a`.
     pub difference: Difference,
-    /// The verdict on the difference.
+    /// Whether the difference is significant, and in which direction.
     pub verdict: DifferenceVerdict,
 }
 
 edgelag_base::named! {
-    /// The direction of a difference. It calls neither variant better: one that fails operations
-    /// can have the lower latency and fewer stale reads.
+    /// The direction of a variant's difference from the baseline.
+    ///
+    /// The verdict deliberately avoids "better" and "worse": a variant can get lower latency and
+    /// fewer stale reads just by failing requests.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum DifferenceVerdict {
-        /// The other variant has the lower value: the interval of the difference is below 0.
+        /// The variant is significantly lower than the baseline: the difference's confidence
+        /// interval lies below 0.
         Lower = "b lower",
-        /// The other variant has the higher value.
+        /// The variant is significantly higher than the baseline.
         Higher = "b higher",
-        /// No significant difference: the interval contains 0, or there is no interval.
+        /// The difference's confidence interval contains 0 or couldn't be computed.
         NotSignificant = "no significant difference",
-        /// Equal in every trial.
+        /// The two variants had the same value in every trial.
         Identical = "identical",
     }
 }
@@ -55,15 +57,17 @@ impl DifferenceVerdict {
     }
 }
 
-/// One side of a comparison.
+/// A variant to compare, without its trial data.
 pub(crate) struct ComparisonSide<'c> {
     pub(crate) case: &'c Case,
-    /// The combined fingerprint of its trials.
+    /// The combined fingerprint of the case's trials.
     pub(crate) fingerprint: u64,
 }
 
-/// Compares each variant with the first one, in the namespaces, locations and metrics that both
-/// have. All variants must have the same trials; `summary` must be their summary.
+/// Compares each variant with the first one on every namespace, location, and metric that they have
+/// in common.
+///
+/// All variants must have run the same trials, and `summary` must be built from those trials.
 pub fn compare(variants: &[CaseTrials], summary: &Summary) -> Comparison {
     let mut sides = Vec::new();
     for trials in variants {
@@ -75,7 +79,8 @@ pub fn compare(variants: &[CaseTrials], summary: &Summary) -> Comparison {
     compare_sides(&sides, summary)
 }
 
-/// As [`compare`], without the trials themselves.
+/// Compares variants like [`compare`], but needs only their fingerprints instead of their trial
+/// data.
 pub(crate) fn compare_sides(sides: &[ComparisonSide], summary: &Summary) -> Comparison {
     let mut rows = Vec::new();
     let Some((baseline, others)) = sides.split_first() else {

@@ -1,4 +1,4 @@
-//! Whether a run passes, and which of its cases is the best.
+//! Decides a run's overall verdict and picks the best case.
 
 use itertools::Itertools;
 
@@ -11,21 +11,22 @@ use super::difference::are_different;
 use super::metrics::MetricValue;
 use super::search::{Solution, Solutions, SolvedValue};
 
-/// The conclusion of a run, as data. Its numbers of cases are positions in `candidates`.
+/// A run's verdict and winning cases. All case indices in this type refer to `candidates`.
 #[derive(Clone, Debug)]
 pub struct Decision<'a> {
-    /// The cases that have results, in the order of the scenario.
+    /// The candidates that have results, in scenario order.
     pub candidates: Vec<Candidate<'a>>,
-    /// The metric by which to choose.
+    /// The objective used to rank candidates, if any.
     pub objective: Option<&'a Objective>,
-    /// What a search for a setting has found.
+    /// The search results, if the scenario searches for a setting.
     pub solutions: Option<Solutions>,
-    /// The solutions of a search, or else the cases that pass and tie for the best objective.
+    /// The winners: a search's solutions or, without a search, the passing candidates tied for the
+    /// best objective value.
     pub chosen: Vec<usize>,
-    /// Whether the run passes; `None` without thresholds.
+    /// The overall verdict, or `None` if the run has no thresholds.
     pub verdict: Option<Status>,
-    /// Whether the cases are separate checks, so that the worst is the outcome. Otherwise they are
-    /// alternatives, and the best is.
+    /// If true, the cases are independent checks and the worst one sets the verdict. If false, they
+    /// are alternatives and the best one does.
     pub each_must_pass: bool,
 }
 
@@ -58,15 +59,16 @@ impl<'a> Decision<'a> {
         decision.chosen = decision.choose();
         decision.verdict = decision.conclude();
 
-        // The placements that are no cases have had one trial at most, which rules out none of
-        // them.
+        // Placements that missed the shortlist got at most one trial, which isn't enough to
+        // conclude that they all fail.
         if scenario.placements.is_some() && decision.verdict == Some(Status::Fail) {
             decision.verdict = Some(Status::Inconclusive);
         }
         decision
     }
 
-    /// The thresholds of all cases, each once. Variants can have their own.
+    /// Returns the distinct thresholds across all candidates, since each variant can define its
+    /// own.
     pub fn thresholds(&self) -> Vec<&'a Threshold> {
         let mut thresholds = Vec::new();
         for threshold in self
@@ -81,7 +83,7 @@ impl<'a> Decision<'a> {
         thresholds
     }
 
-    /// The metrics of `show` in all cases, each once.
+    /// Returns the distinct metrics listed under `show` across all candidates.
     pub fn shown_metrics(&self) -> Vec<&'a MetricSelector> {
         let selectors = self
             .candidates
@@ -90,12 +92,12 @@ impl<'a> Decision<'a> {
         selectors.unique().collect()
     }
 
-    /// The values that a search has found; none without a search.
+    /// Returns the values found by the search, or an empty list if there was no search.
     pub fn solved_values(&self) -> Vec<SolvedValue> {
         self.solutions.iter().flat_map(Solutions::values).collect()
     }
 
-    /// The cases with this status.
+    /// Returns the indices of candidates with the given status.
     pub fn with_status(&self, status: Status) -> Vec<usize> {
         let candidates = self.candidates.iter();
         candidates
@@ -103,7 +105,7 @@ impl<'a> Decision<'a> {
             .collect()
     }
 
-    /// The cases that would be chosen in place of the chosen ones, if only they passed.
+    /// Returns the failing or inconclusive candidates that would beat every winner if they passed.
     pub fn rivals(&self) -> Vec<usize> {
         let is_ahead_of_chosen = |&case: &usize| {
             let mut chosen = self.chosen.iter();
@@ -116,7 +118,8 @@ impl<'a> Decision<'a> {
             .collect()
     }
 
-    /// The objective of a case, negated if it is maximized; `None` if it may be arbitrarily bad.
+    /// Returns a candidate's objective value, negated when maximizing so that lower is always
+    /// better. Returns `None` if the value is missing or could be arbitrarily bad.
     pub fn cost(&self, case: usize) -> Option<f64> {
         Some(self.objective?.cost(self.ranked_value(case)?.value()))
     }
@@ -127,7 +130,7 @@ impl<'a> Decision<'a> {
         (!is_open_ended).then_some(value)
     }
 
-    /// Whether a case has a clearly better objective than another.
+    /// Returns true if `case` is significantly better than `other` on the objective.
     fn is_ahead(&self, case: usize, other: usize) -> bool {
         let values = self.ranked_value(case).zip(self.ranked_value(other));
         values
@@ -153,7 +156,8 @@ impl<'a> Decision<'a> {
         let cost = |&case: &usize| self.cost(case).unwrap_or(f64::INFINITY);
         passing.sort_by(|a, b| cost(a).total_cmp(&cost(b)));
 
-        // A wide interval must not carry a case past one that is clearly behind.
+        // Stop at the first clear loser. Otherwise, an even worse case could tie for best just by
+        // having a wide confidence interval.
         let winners = passing
             .iter()
             .take_while(|&&case| !self.is_ahead(passing[0], case));

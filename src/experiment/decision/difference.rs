@@ -1,4 +1,4 @@
-//! When two values of a metric differ.
+//! Tests whether two metric values differ, requiring both statistical and practical significance.
 
 use edgelag_model::case::{MetricKey, Polarity, Unit};
 use edgelag_stats::{Outcomes, difference};
@@ -6,7 +6,7 @@ use edgelag_stats::{Outcomes, difference};
 use super::metrics::MetricValue;
 use super::rounding::RESOLUTION;
 
-/// Two values differ only if their gap exceeds this share of the smaller one.
+/// The minimum effect size, as a fraction of the smaller value.
 const MIN_GAP: f64 = 0.05;
 
 /// Returns true if two values clearly differ: their gap exceeds 5%, and either their intervals
@@ -19,25 +19,26 @@ pub fn are_different(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> boo
     (low > 0.0 || high < 0.0 || are_disjoint) && has_gap(metric, a.value(), b.value())
 }
 
-/// Whether more trials may show that two values differ, although they do not so far.
+/// Returns true if two values aren't clearly different yet, but more trials could separate them.
 pub(super) fn may_differ(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> bool {
     let (low, high) = difference_range(metric, a, b);
     let may_have_gap = |gap: f64| has_gap(metric, a.value(), (a.value() + gap).max(0.0));
-    // The interval of a maximum ends at a bound, which no trial moves.
+    // A maximum's interval ends at an analytic bound, which more trials won't tighten.
     !metric.is_maximum()
         && !are_different(metric, a, b)
         && (may_have_gap(low) || may_have_gap(high))
 }
 
-/// The interval of `b` − `a`. Cases share their random numbers, so their trials are compared in
-/// pairs. Values that have none for each trial, such as maxima, are compared by their own
-/// intervals.
+/// Returns the confidence interval for `b` − `a`.
+///
+/// Cases use common random numbers, so their trials are paired. Metrics without per-trial values,
+/// such as maxima, fall back to interval arithmetic on the two ranges.
 fn difference_range(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> (f64, f64) {
-    /// With fewer, the trials can agree on a rare event by chance.
+    /// Below this count, all trials could agree on a rare event by coincidence.
     const MANY_TRIALS: u32 = 10;
 
-    // The bound on unseen events is far above any rare share, so it would make a cure tie with a
-    // case that has stale reads in every trial.
+    // With enough trials, drop the upper bound for unobserved events. That bound dwarfs any small
+    // rate, so a case that eliminates stale reads would tie with one that has some in every trial.
     let mut estimates = [a.sampled(), b.sampled()];
     let has_many_trials = a.estimate.trials.min(b.estimate.trials) >= MANY_TRIALS;
     if has_many_trials && a.value() != b.value() {
@@ -51,8 +52,10 @@ fn difference_range(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> (f64
     paired.interval.unwrap_or((b.0 - a.1, b.1 - a.0))
 }
 
-/// A percentile of too few operations has no interval. It is about the slowest of them, and only
-/// shows differences by a multiple. With a single trial, all values count as they are.
+/// Returns the range to use when comparing `value` with another value.
+///
+/// A percentile with too few samples has no confidence interval and is roughly the sample maximum,
+/// so it's only trusted to within a factor of two. Single-trial estimates are taken at face value.
 fn plausible_range(metric: MetricKey, value: &MetricValue) -> (f64, f64) {
     const FACTOR: f64 = 2.0;
 
@@ -63,14 +66,14 @@ fn plausible_range(metric: MetricKey, value: &MetricValue) -> (f64, f64) {
     value.range()
 }
 
-/// Whether two values are far enough apart to matter, if both are exact.
+/// Returns true if `a` and `b` are far enough apart to matter, ignoring sampling error.
 pub fn has_gap(metric: MetricKey, a: f64, b: f64) -> bool {
     let has_resolution = matches!(metric.unit(), Unit::Fraction | Unit::Seconds);
     if has_resolution && a.max(b) < RESOLUTION {
         return false;
     }
 
-    // A hit ratio of 90% means twice as many misses as one of 95%.
+    // Compare complements: a 90% hit ratio has twice as many misses as a 95% one.
     let is_complement = metric.unit() == Unit::Fraction && metric.polarity() == Polarity::Higher;
     let (a, b) = if is_complement {
         (1.0 - a, 1.0 - b)

@@ -1,22 +1,24 @@
-//! Derives the first value of a capacity search from the offered load.
+//! Seeds a capacity search with an estimate based on the offered load.
 //!
-//! If 8 machines would run at 117%, about 11 are needed. Starting there takes three runs instead of
-//! the six that doubling and bisecting would.
+//! If 8 machines would run at 117% utilization, the workload needs about 11. Starting there takes
+//! three runs, compared with six for doubling and bisection.
 
 use edgelag_model::case::{Case, MetricKey};
 use edgelag_plan::load_conditions::peak_utilization;
 use edgelag_scenario::{Search, SearchSeries};
 
-/// Latency and errors usually break their limits at about this utilization.
+/// The approximate utilization at which latency and error thresholds typically start to fail.
 const TYPICAL_MAX_UTILIZATION: f64 = 0.92;
 
-/// Returns true if the search is for the least capacity.
+/// Returns true if the search minimizes `machines` or `concurrency`.
 pub(super) fn minimizes_capacity(search: &Search) -> bool {
     search.minimize && matches!(search.name(), "machines" | "concurrency")
 }
 
-/// Returns `None` if the offered load says nothing about the setting. `cases` must include those of
-/// the series at its start.
+/// Estimates the setting at which utilization reaches its limit, or returns `None` if the offered
+/// load can't predict it.
+///
+/// `cases` must include the cases for the series' starting point.
 pub(super) fn first_guess(search: &Search, series: &SearchSeries, cases: &[Case]) -> Option<f64> {
     let start = series
         .points
@@ -37,7 +39,8 @@ pub(super) fn first_guess(search: &Search, series: &SearchSeries, cases: &[Case]
     let guess = if minimizes_capacity(search) {
         (start.value.number * utilization() / limit.unwrap_or(TYPICAL_MAX_UTILIZATION)).ceil()
     } else if !search.minimize && search.name() == "traffic" {
-        // Other thresholds may fail long before the machines are busy.
+        // Require an explicit utilization limit, because other thresholds may fail long before the
+        // machines saturate.
         start.value.number * limit? / utilization()
     } else {
         return None;

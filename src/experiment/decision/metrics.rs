@@ -1,4 +1,7 @@
-//! The metrics of a case, computed from the rows of its summary.
+//! Resolves metric selectors against a case's summary rows.
+//!
+//! A selector can match several namespaces, locations, and phases. Each match is a *part*, which
+//! holds either a value or the reason that it's missing.
 
 use indexmap::IndexMap;
 
@@ -14,73 +17,79 @@ use edgelag_stats::{InterimAnalyses, IntervalEstimate, TrialEstimate, TrialVaria
 use crate::scope::Scope;
 use crate::summary::{CaseSummary, SummaryRow};
 
-/// A time is shown as a lower bound if more than this share of it may have passed unseen.
+/// A duration is displayed as a lower bound if the true value could exceed it by more than both
+/// this fraction and `MAX_UNOBSERVED_SECONDS`.
 const MAX_UNOBSERVED_FRACTION: f64 = 0.2;
-/// Nor is it unless that is more than this many seconds: any traffic has short pauses.
+/// The unobserved time to tolerate before displaying a duration as a lower bound. Every workload
+/// has short gaps between requests.
 const MAX_UNOBSERVED_SECONDS: f64 = 1.0;
 
 #[derive(Clone, PartialEq, Debug)]
 pub struct MetricValue {
-    /// The value in the metric's unit, with its interval. That of a maximum reaches up to a
-    /// derived bound, if there is one.
+    /// The point estimate and its interval, in the metric's unit. For a maximum, the interval
+    /// extends to an analytic bound, if one exists.
     pub estimate: IntervalEstimate,
-    /// The deviations of the trials from the value.
+    /// The per-trial deviations from the point estimate.
     pub variation: TrialVariation,
-    /// Whether the true value may lie far above this one, which is then shown as a lower bound.
+    /// Whether to display the estimate as a lower bound, because the true value could be much
+    /// higher.
     pub is_lower_bound: bool,
-    /// Whether the configuration guarantees the value: "never", as opposed to "none seen".
+    /// Whether the configuration guarantees the value. This distinguishes "can't happen" from
+    /// "wasn't observed."
     pub is_guaranteed: bool,
-    /// The namespace that has this value; `None` for shared servers, for flows, and for a sum over
-    /// all namespaces.
+    /// The namespace that was measured, or `None` for shared servers, flows, and cross-namespace
+    /// totals.
     pub namespace: Option<String>,
-    /// For a flow metric, the client that has this value.
+    /// The name of the client that runs the flow, if this is a flow metric.
     pub flow: Option<String>,
-    /// The code of the location that has this value; `None` for all together.
+    /// The location code, or `None` if the value aggregates all locations.
     pub location: Option<String>,
-    /// The time that the value covers; `None` for the whole run.
+    /// The phase that was measured, or `None` for the whole run.
     pub phase: Option<Phase>,
 }
 
 /// Why a case has no value for a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MissingReason {
-    /// The case lacks what the metric describes: servers, caches, such operations, an incident.
+    /// The case doesn't include the servers, caches, operations, or incident that the metric
+    /// measures.
     NotSimulated,
-    /// A namespace has no price.
+    /// A namespace has no pricing configured.
     NoPrice,
-    /// The run could not have shown a bad value.
+    /// The run couldn't have detected a problem with this metric.
     Untested(UntestedReason),
-    /// The metric describes successful operations or flows, and there were none.
+    /// The metric covers only successful operations or flows, and none succeeded.
     NoResponses,
     /// A queue grows without bound, so the value would depend only on the trial length.
     Overloaded,
 }
 
-/// What a run lacks to test a metric.
+/// Why a run didn't exercise a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum UntestedReason {
     /// Nothing was written, so nothing could be stale.
     Writes,
     /// Nothing was read, so caches held no old values.
     Reads,
-    /// A flow requires versions, but none of the changes that could make it fail was measured.
+    /// A flow has version requirements, but no trial measured a change that could break them.
     Changes,
-    /// Neither the workload nor a fault provokes a violation of the guarantee.
+    /// Nothing in the workload or the faults could trigger a violation of the guarantee.
     NotExercised,
-    /// None of the operations that the metric describes was measured during a fault or a peak.
+    /// No trial measured a relevant operation during a fault or peak.
     Incident,
-    /// The scenario has such operations or flows, but they're so rare that no trial measured one.
+    /// The relevant operations or flows are so rare that no trial measured one.
     Samples,
-    /// The trials served too few requests to see the rare, long service times that dominate it.
+    /// Rare stalls dominate the metric, and the trials served too few requests to observe them.
     Stalls,
-    /// Incidents take up the whole trial, so no normal operation was measured.
+    /// Incidents span the whole trial, leaving no steady state to measure.
     SteadyState,
-    /// The metric depends on a queue that the sample can't reproduce, or whose capacity is assumed.
+    /// The metric depends on a queue that sampling can't reproduce or whose capacity is only
+    /// assumed.
     Queue,
 }
 
 impl MissingReason {
-    /// Its name in files, such as `not_simulated`.
+    /// Returns the reason code used in output files, such as `not_simulated`.
     pub fn name(self) -> &'static str {
         match self {
             MissingReason::NotSimulated => "not_simulated",
@@ -91,8 +100,8 @@ impl MissingReason {
         }
     }
 
-    /// Whether a namespace that lacks a metric for this reason leaves it to the others, as one that
-    /// is only read does with staleness.
+    /// Returns true if the metric doesn't apply, so aggregation can skip the missing value. For
+    /// example, staleness doesn't apply to a read-only namespace.
     pub(super) fn is_inapplicable(self) -> bool {
         matches!(
             self,
@@ -104,7 +113,7 @@ impl MissingReason {
     }
 }
 
-/// The value of a metric in one namespace, location and phase, or why there is none.
+/// A metric's value for one namespace, location, and phase, or the reason that it's missing.
 pub(super) type MetricPart = Result<MetricValue, MissingReason>;
 
 impl MetricValue {
@@ -122,12 +131,13 @@ impl MetricValue {
         }
     }
 
-    /// The point estimate.
+    /// Returns the point estimate.
     pub fn value(&self) -> f64 {
         self.estimate.value
     }
 
-    /// Its namespace as files write it, which is `client.NAME` for flows; `None` for all together.
+    /// Returns the namespace label used in output files, which is `client.NAME` for a flow. Returns
+    /// `None` if the value spans all namespaces.
     pub fn namespace_label(&self) -> Option<String> {
         match &self.flow {
             Some(client) => Some(Scope::for_flow(client).namespace_or_star().to_owned()),
@@ -135,7 +145,7 @@ impl MetricValue {
         }
     }
 
-    /// The namespace or flow, the location and the phase that it covers.
+    /// Returns the scope (namespace or flow, location, and phase) that this value covers.
     pub fn scope(&self) -> Scope {
         let subject = match (&self.flow, &self.namespace) {
             (Some(client), _) => Scope::for_flow(client),
@@ -145,12 +155,13 @@ impl MetricValue {
         narrow_scope(subject, self.location.as_deref(), self.phase.as_ref())
     }
 
-    /// Whether nothing limits how far above the estimate the true value lies.
+    /// Returns true if the interval has no finite upper bound.
     pub fn is_unbounded(&self) -> bool {
         self.range().1 == f64::INFINITY
     }
 
-    /// A maximum that the trials observed, and that cannot exceed `bound`.
+    /// Treats the value as an observed maximum, with an interval that extends up to `bound`. Marks
+    /// the value as a lower bound if the gap is large.
     pub(super) fn bounded_by(mut self, bound: f64) -> MetricValue {
         let gap = bound - self.value();
         self.estimate.interval = Some((self.value(), bound));
@@ -159,22 +170,22 @@ impl MetricValue {
         self
     }
 
-    /// Whether the intervals of two values, or the values themselves if they have none, have a
-    /// point in common.
+    /// Returns true if the two intervals overlap. A value without an interval counts as a single
+    /// point.
     pub fn overlaps(&self, other: &MetricValue) -> bool {
         let (low, high) = self.range();
         let (other_low, other_high) = other.range();
         low <= other_high && other_low <= high
     }
 
-    /// The interval, or the value alone if it has none.
+    /// Returns the interval, or `(value, value)` if there is none.
     pub fn range(&self) -> (f64, f64) {
         self.estimate
             .interval
             .unwrap_or((self.value(), self.value()))
     }
 
-    /// A copy of the estimate with its variation, as the functions of `stats` take it.
+    /// Copies the estimate and its per-trial variation into the form that `stats` functions expect.
     pub fn sampled(&self) -> TrialEstimate {
         TrialEstimate {
             estimate: self.estimate,
@@ -182,7 +193,7 @@ impl MetricValue {
         }
     }
 
-    /// The value with the highest `cost`; the first of equal ones.
+    /// Returns the value with the highest `cost`, preferring the first on ties.
     pub(super) fn worst(values: Vec<MetricValue>, cost: impl Fn(f64) -> f64) -> Option<Self> {
         let lower_bounds = values.iter().filter(|value| value.is_lower_bound);
         let ceiling = lower_bounds.map(|value| value.range().1).reduce(f64::max);
@@ -193,7 +204,8 @@ impl MetricValue {
         let mut worst = values.into_iter().rev().max_by(by_cost)?;
         worst.is_guaranteed = all_guaranteed;
 
-        // A lower bound may actually exceed all other values.
+        // A value that is only a lower bound could be the true worst, so widen the interval to
+        // cover it.
         let higher_is_worse = cost(1.0) > cost(0.0);
         match ceiling {
             Some(ceiling) if higher_is_worse && ceiling > worst.range().1 => {
@@ -204,7 +216,7 @@ impl MetricValue {
     }
 }
 
-/// The metrics of one case. This is only a view: each request reads the summary.
+/// A view for querying one case's metrics. Nothing is cached, so every query reads the summary.
 #[derive(Clone, Copy, Debug)]
 pub struct CaseMetrics<'a> {
     case: &'a Case,
@@ -212,7 +224,7 @@ pub struct CaseMetrics<'a> {
 }
 
 impl<'a> CaseMetrics<'a> {
-    /// The metrics of `case`, whose estimates are in `summary`.
+    /// Creates a view over `summary`, which must belong to `case`.
     pub fn new(case: &'a Case, summary: &'a CaseSummary) -> CaseMetrics<'a> {
         CaseMetrics { case, summary }
     }
@@ -221,25 +233,27 @@ impl<'a> CaseMetrics<'a> {
         self.summary
     }
 
-    /// The case that they describe.
+    /// Returns the case that these metrics describe.
     pub fn case(&self) -> &'a Case {
         self.case
     }
 
-    /// One metric. Of several namespaces, flows, locations or incidents, it is the worst value.
+    /// Returns the metric's worst value across the selected namespaces, flows, locations, and
+    /// incidents.
     ///
     /// # Errors
-    /// No selected namespace or location has a value, or the worst one may lack it.
+    /// Fails if nothing selected has a value, or if a missing value could be the worst one.
     pub fn get(&self, selector: impl Into<MetricSelector>) -> Result<MetricValue, MissingReason> {
         let selector = selector.into();
         let mut parts = self.parts(&selector);
 
-        // An untested flow must not look good, but neither may it hide that another one fails.
+        // An untested flow normally makes the result unknown, so that it doesn't look healthy.
+        // However, it must not mask another flow's failures.
         if parts.iter().flatten().any(|value| value.value() > 0.0) {
             parts.retain(|part| *part != Err(MissingReason::Untested(UntestedReason::Changes)));
         }
 
-        // Nor may a phase in which everything fails hide a harm in another one.
+        // Likewise, a phase with no responses must not mask an alert in another phase.
         if let Some(alert) = selector.metric.alert_level()
             && parts
                 .iter()
@@ -265,7 +279,8 @@ impl<'a> CaseMetrics<'a> {
         let worst = MetricValue::worst(values, |value| sign * value);
 
         match (worst, missing) {
-            // Only a threshold makes a claim about the incidents and clients that went unmeasured.
+            // Ignore unmeasured incidents and clients here. Only threshold checks have to account
+            // for them.
             (
                 Some(worst),
                 None
@@ -275,7 +290,8 @@ impl<'a> CaseMetrics<'a> {
         }
     }
 
-    /// The metric in each location that has a value, in the order of the case's locations.
+    /// Returns the metric's value per location, in the case's location order, skipping locations
+    /// without one.
     pub fn by_location(&self, selector: impl Into<MetricSelector>) -> Vec<MetricValue> {
         let selector = selector.into();
         let mut values = Vec::new();
@@ -289,9 +305,11 @@ impl<'a> CaseMetrics<'a> {
         values
     }
 
-    /// Widens the interval of a location of a sample, so that it holds even if the location was
-    /// picked for its value. Each of many locations has few simulated operations, so one of them is
-    /// far off.
+    /// Widens a per-location interval in a sampled case to correct for multiple comparisons.
+    ///
+    /// Sampling leaves few operations per location, so one of many locations is likely to be an
+    /// outlier. The wider interval stays valid even if the location was picked for its extreme
+    /// value.
     pub(super) fn correct_for_selection(
         &self,
         mut value: MetricValue,
@@ -311,8 +329,9 @@ impl<'a> CaseMetrics<'a> {
         value
     }
 
-    /// The metric in each selected namespace, location and phase; at least one part. Those to which
-    /// the metric does not apply are left out, unless it applies to none.
+    /// Evaluates the metric in each selected namespace, location, and phase.
+    ///
+    /// Inapplicable parts are dropped unless every part is inapplicable. The result is never empty.
     pub(super) fn parts(&self, selector: &MetricSelector) -> Vec<MetricPart> {
         if self.summary.is_invalid(selector.metric) {
             return vec![Err(MissingReason::Overloaded)];
@@ -342,7 +361,7 @@ impl<'a> CaseMetrics<'a> {
         if parts.iter().any(applies) {
             parts.retain(applies);
         }
-        // Any other reason says more.
+        // `NotSimulated` is the least informative reason, so use it only as a fallback.
         parts.retain(|part| !matches!(part, Err(MissingReason::NotSimulated)));
         if parts.is_empty() {
             parts.push(Err(MissingReason::NotSimulated));
@@ -350,7 +369,7 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    /// The codes of the selected locations; `None` stands for all together.
+    /// Returns the selected location codes, where `None` is the aggregate over all locations.
     fn selected_locations<'s>(&'s self, selector: &'s MetricSelector) -> Vec<Option<&'s str>> {
         match &selector.locations {
             LocationFilter::One(code) if selector.metric.is_server_metric() => {
@@ -393,7 +412,7 @@ impl<'a> CaseMetrics<'a> {
 
         match phase {
             Some(phase) if metric.coverage() != TimeCoverage::Incident => vec![Some(phase)],
-            // The worst value per incident is stored without a phase.
+            // The summary stores the worst value across incidents without a phase.
             Some(phase) if phase.stage == Stage::During => {
                 vec![phase.incident.is_some().then_some(phase)]
             }
@@ -468,13 +487,14 @@ impl<'a> CaseMetrics<'a> {
         }
     }
 
-    /// Percentiles can't be pooled after the fact, so a mix of operations has its own row.
+    /// Looks up a percentile for an operation mix. Percentiles can't be merged after the fact, so
+    /// this uses the mix's own summary row and falls back to one part per operation kind.
     fn pooled_percentile(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         if let Some(row) = self.row(scope, metric) {
             return vec![Ok(MetricValue::new(row.to_trial_estimate(), scope))];
         }
 
-        // A kind of write that's too rare to be seen doesn't change the whole mix.
+        // A write kind that's too rare to be sampled has a negligible effect on the mix.
         let mut parts = self.row_parts(metric, scope);
         if parts.iter().any(Result::is_ok) {
             parts.retain(|part| *part != Err(MissingReason::Untested(UntestedReason::Samples)));
@@ -491,7 +511,7 @@ impl<'a> CaseMetrics<'a> {
         parts.map(|part| part.map(with_bound)).collect()
     }
 
-    /// The metric at each station of a location that works for a selected namespace.
+    /// Evaluates the metric for each station at `location` that serves a selected namespace.
     fn station_parts(
         &self,
         selector: &MetricSelector,
@@ -523,7 +543,7 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    /// One part for each measure of the metric.
+    /// Returns one part for each summary row that makes up the metric.
     fn row_parts(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         let mut parts = Vec::new();
         for key in metric.row_keys() {
@@ -538,7 +558,7 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    /// The share of the metric's operations that got no response.
+    /// Returns the fraction of operations that failed, pooled over the metric's operation kinds.
     fn pooled_error_rate(
         &self,
         metric: MetricKey,
@@ -563,7 +583,8 @@ impl<'a> CaseMetrics<'a> {
             return Some(row.to_trial_estimate());
         }
 
-        // The summary has no error rate if nothing failed or can fail.
+        // The summary omits the error rate if nothing failed or could fail, so derive a zero rate
+        // from the throughput row.
         let throughput = MetricKey {
             name: MetricName::Throughput,
             stat: Stat::Rate,
@@ -628,7 +649,8 @@ impl<'a> CaseMetrics<'a> {
         }
     }
 
-    /// Tells operations that the case does not have from those that only missed an incident.
+    /// Determines why `scope` has no measured operations: they were too rare to sample, none
+    /// coincided with an incident, or the case doesn't have any.
     fn missing_ops_reason(&self, scope: &Scope, keys: &[MetricKey]) -> MissingReason {
         if keys.iter().any(|key| self.is_unsampled(scope, key.op)) {
             return MissingReason::Untested(UntestedReason::Samples);
@@ -650,7 +672,7 @@ impl<'a> CaseMetrics<'a> {
         }
     }
 
-    /// Returns true if the scenario sends such operations, but no trial measured any.
+    /// Returns true if the workload includes `op`, but no trial measured one.
     fn is_unsampled(&self, scope: &Scope, op: OpLabel) -> bool {
         let kinds: &[OpKind] = match op {
             OpLabel::Op(kind) => &[kind],
@@ -673,7 +695,8 @@ impl<'a> CaseMetrics<'a> {
             .any(|clients| self.has_random_arrivals(clients, scope))
     }
 
-    /// Returns true if more trials would bring operations of these clients at the scope's location.
+    /// Returns true if `clients` sends random traffic from the scope's location, so that more
+    /// trials would eventually sample it.
     fn has_random_arrivals(&self, clients: &ClientGroup, scope: &Scope) -> bool {
         let is_replayed = self
             .case
@@ -694,7 +717,7 @@ impl<'a> CaseMetrics<'a> {
                 .any(|stream| stream.per_second > 0.0 && is_in_scope(stream))
     }
 
-    /// Whether the measure is about staleness, and the scenario never writes to the namespace.
+    /// Returns true if `key` is a staleness metric and the scope's namespace is never written.
     fn lacks_writes(&self, scope: &Scope, key: MetricKey) -> bool {
         let mut namespaces = (0..self.case.namespaces.len()).map(NamespaceIx::from_position);
         let is_named =
@@ -705,7 +728,7 @@ impl<'a> CaseMetrics<'a> {
                 .is_some_and(|index| self.case.write_rate(index) == 0.0)
     }
 
-    /// Whether any operation of this kind succeeded.
+    /// Returns true if any operation of this kind succeeded in `scope`.
     pub(super) fn has_responses(&self, scope: &Scope, kind: OpKind) -> bool {
         self.row(scope, MetricKey::rate(kind, MetricName::Throughput))
             .is_some_and(|row| row.estimate.value > 0.0)
@@ -723,8 +746,11 @@ impl<'a> CaseMetrics<'a> {
 
 /// Flow metrics.
 impl CaseMetrics<'_> {
-    /// One part for each selected flow. A flow that only writes, such as a deployment, is mostly
-    /// the cause of what others experience. Beside them it counts only if it is named, or fails.
+    /// Evaluates the metric for each selected flow.
+    ///
+    /// A write-only flow, such as a deployment, mainly exists to affect other flows. If any
+    /// selected flow reads, write-only flows are included only to report their failures. Selecting
+    /// one by name always includes it.
     fn flow_parts(
         &self,
         selector: &MetricSelector,
@@ -762,7 +788,8 @@ impl CaseMetrics<'_> {
         Ok(MetricValue::new(row.to_trial_estimate(), scope))
     }
 
-    /// Whether the metric depends on changes, and none has put the flows of a client to the test.
+    /// Returns true if the metric depends on changes, but no measured change exercised this
+    /// client's flow.
     pub(super) fn lacks_changes(&self, metric: MetricKey, client: &str) -> bool {
         let changes = self.row(&Scope::for_flow(client), MetricKey::FLOW_CHANGES);
         metric.definition().independence_unit == IndependenceUnit::Changes
@@ -819,8 +846,8 @@ fn narrow_scope(mut scope: Scope, location: Option<&str>, phase: Option<&Phase>)
     scope
 }
 
-/// The share over all locations, in each namespace and phase. A location without a value has no
-/// operations to add.
+/// Pools per-location rates into one value per namespace and phase. Locations without a value are
+/// skipped, because they have no operations to contribute.
 fn pool_locations(parts: Vec<MetricPart>) -> Vec<MetricPart> {
     if parts.iter().all(Result::is_err) {
         return parts;
@@ -834,7 +861,8 @@ fn pool_locations(parts: Vec<MetricPart>) -> Vec<MetricPart> {
             continue;
         };
 
-        // A guarantee holds for the whole namespace.
+        // A guarantee covers the whole namespace, so other locations can't change a guaranteed
+        // value.
         if !pool.is_guaranteed {
             let combined = pool.sampled().pooled_with(&value.sampled());
             pool.estimate = combined.estimate;
@@ -844,8 +872,8 @@ fn pool_locations(parts: Vec<MetricPart>) -> Vec<MetricPart> {
     pools.into_values().map(Ok).collect()
 }
 
-/// The sum of rates or costs. What is not simulated adds nothing, but a missing price makes the
-/// whole bill unknown.
+/// Sums rates or costs, skipping parts that aren't simulated. Any other missing part, such as a
+/// namespace without a price, makes the total unknown.
 fn sum_parts(parts: Vec<MetricPart>) -> MetricPart {
     let mut total: Option<MetricValue> = None;
     for part in parts {

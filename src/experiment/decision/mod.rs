@@ -1,5 +1,7 @@
-//! What follows from the estimates: the values of metrics, checks of thresholds, which cases need
-//! more trials, and which case is the best. All of it is data; `report` puts it into words.
+//! Turns estimates into decisions: resolves metric values, checks thresholds, finds the cases that
+//! need more trials, and picks the best case.
+//!
+//! This module only produces data. `report` renders it.
 
 pub(crate) mod assessment;
 pub(crate) mod candidate;

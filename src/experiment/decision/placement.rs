@@ -1,8 +1,8 @@
-//! Searches among more placements of replicas than can be run as cases.
+//! Finds good replica placements when there are too many to run each one as a case.
 //!
-//! It is a best-first local search: each step moves one replica of the best placement that still
-//! has an untried move to every other location. It does not stop at a local optimum, because an
-//! objective such as the latency of the worst location often improves only after two moves.
+//! The algorithm is a best-first local search. Each step takes the best placement that still has
+//! untried moves and tries one of its replicas at every free location. The search continues past
+//! local optima, because objectives such as worst-location latency often take two moves to improve.
 
 use std::cmp::Ordering;
 
@@ -13,23 +13,25 @@ use edgelag_scenario::{Placements, Scenario, Shortlist};
 
 use super::assessment::Assessment;
 
-/// The best placements that become the cases of the run.
+/// The number of top-ranked placements to promote to full cases.
 const FINALISTS: usize = 8;
-/// Those may all have passed their one trial by luck. So the run also gets the best ones that used
-/// at most these shares of their limits; for 0, the one that used the least.
+/// Limit usage caps for picking fallback finalists.
+///
+/// The top placements may all have passed their single trial by luck, so the shortlist also
+/// includes the best placement under each cap. A cap of 0 picks the one with the most headroom.
 const FALLBACK_USAGE_CAPS: [f64; 4] = [0.97, 0.9, 0.75, 0.0];
 
-/// A search for the best placement, between its steps.
+/// The state of an incremental search for the best replica placement.
 #[derive(Debug)]
 pub struct PlacementSearch {
     placements: Placements,
     scores: IndexMap<Vec<usize>, Score>,
 }
 
-/// How a placement has fared in one trial. Lower is better.
+/// A placement's result from a single trial. Lower is better.
 #[derive(Clone, Copy, Debug)]
 struct Score {
-    /// How much of its tightest limit it uses.
+    /// The limit usage of the placement's tightest check, where 1 is exactly at the limit.
     limit_usage: f64,
     cost: f64,
 }
@@ -51,7 +53,7 @@ impl Score {
         }
     }
 
-    /// Up to the `allowed` share of the limits, only the cost counts.
+    /// Orders scores by how far their limit usage exceeds `usage_cap`, and then by cost.
     fn compare(&self, other: &Score, usage_cap: f64) -> Ordering {
         let by_excess = self
             .limit_usage
@@ -62,10 +64,10 @@ impl Score {
 }
 
 impl PlacementSearch {
-    /// It tries at most this many placements.
+    /// The maximum number of placements to evaluate.
     pub const BUDGET: usize = 400;
 
-    /// A search that has tried nothing yet.
+    /// Starts a search over `placements`.
     pub fn new(placements: &Placements) -> PlacementSearch {
         PlacementSearch {
             placements: placements.clone(),
@@ -73,7 +75,8 @@ impl PlacementSearch {
         }
     }
 
-    /// The placements to try next; `None` if the search is over.
+    /// Returns the next batch of placements to evaluate, or `None` once the budget or the untried
+    /// moves run out.
     pub fn next_step(&self) -> Option<Shortlist> {
         let remaining_budget = Self::BUDGET
             .checked_sub(self.scores.len())
@@ -94,7 +97,7 @@ impl PlacementSearch {
         })
     }
 
-    /// Adds the results of a step, with one assessment for each case of its scenario.
+    /// Records a step's results. `assessments` must hold one entry per case in `scenario`.
     pub fn record_step(
         &mut self,
         step: Shortlist,
@@ -102,7 +105,8 @@ impl PlacementSearch {
         assessments: &[Assessment],
     ) {
         for (position, placement) in step.placements.into_iter().enumerate() {
-            // With `any_of` in a fault, a placement has several cases, and the worst one counts.
+            // A fault with `any_of` expands a placement into several cases, so take the worst
+            // score.
             let cases = scenario
                 .axes
                 .iter()
@@ -124,7 +128,7 @@ impl PlacementSearch {
         }
     }
 
-    /// The best placements so far.
+    /// Returns the best placements so far, plus fallbacks with more headroom.
     pub fn finalists(&self) -> Shortlist {
         let best = self.ranked(1.0).take(FINALISTS);
         let fallbacks = FALLBACK_USAGE_CAPS
@@ -144,7 +148,7 @@ impl PlacementSearch {
         sorted.map(|(placement, _)| placement)
     }
 
-    /// The new placements that differ from another only in the replica at this position.
+    /// Returns the untried placements reachable by moving `from[replica]` to a free location.
     fn untried_moves(&self, from: &[usize], replica: usize) -> Vec<Vec<usize>> {
         let free_locations =
             (0..self.placements.locations).filter(|location| !from.contains(location));

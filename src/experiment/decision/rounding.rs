@@ -1,41 +1,44 @@
-//! The digits of a value that a reader gets to see. Values with the same digits are tied, so
-//! rounding is part of the decision.
+//! Rounds metric values to their displayed precision.
+//!
+//! Rounding affects decisions because values that print the same count as a tie. For example, 12.1
+//! ms and 12.4 ms both print as 12 ms.
 
 use edgelag_base::math::{log10, pow};
 use edgelag_model::case::{MetricKey, MetricName, Unit};
 
-/// Shares and seconds below this are too small to show: 0.01% and 0.1 ms.
+/// The smallest fraction or duration displayed by default: 0.01% or 0.1 ms.
 pub(super) const RESOLUTION: f64 = 1e-4;
-/// Shares above this are rounded by their distance from 100%.
+/// Above this fraction, the distance to 100% sets the precision, so 99.95% doesn't round to 100%.
 const NINES_CUTOFF: f64 = 0.99;
-/// A value gets at most this many more digits to distinguish it from a limit.
+/// The maximum number of digits added to distinguish a value from its limit.
 pub const MAX_EXTRA_DIGITS: u8 = 3;
 
-/// A value in its natural unit with two significant digits, or three from 100 on.
+/// A value scaled to a readable unit and rounded to two significant digits (three at 100 and
+/// above).
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Rounded {
-    /// The value in multiples of `scale`.
+    /// The rounded value, in units of `scale`.
     pub number: f64,
-    /// Whether the value is so close to 0 or to 100% that `number` is only a bound.
+    /// Set if `number` is only a bound because the value is too close to 0 or 100%, as in `<0.01%`.
     pub bound: Option<Bound>,
     pub scale: UnitScale,
 }
 
-/// On which side of a number a value lies.
+/// The direction of a displayed bound, such as `<0.01%` or `>99.99%`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Bound {
-    /// The value is smaller.
+    /// The actual value is less than the displayed number.
     Below,
-    /// The value is greater.
+    /// The actual value is greater than the displayed number.
     Above,
 }
 
-/// A multiple of a metric's base unit, such as milliseconds or megabytes.
+/// A display unit, such as milliseconds or megabytes.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct UnitScale {
-    /// The text after the digits, including any space.
+    /// The unit suffix, including any leading space.
     pub suffix: &'static str,
-    /// The size of one such unit, in base units.
+    /// The conversion factor to base units, such as 0.001 for milliseconds.
     pub size: f64,
     /// The smallest value that uses this scale, in base units.
     min_value: f64,
@@ -73,7 +76,7 @@ impl UnitScale {
         }
     }
 
-    /// Picks the scale in which `value` is easiest to read. Zero keeps the base unit.
+    /// Picks the most readable scale for `value`. Zero uses the base unit.
     pub fn for_value(unit: Unit, value: f64) -> UnitScale {
         let scales: &[UnitScale] = match unit {
             Unit::Seconds => &UnitScale::TIMES,
@@ -90,9 +93,11 @@ impl UnitScale {
 }
 
 impl Rounded {
-    /// Rounds a metric value. With `extra_digits`, no value is too small to show.
+    /// Rounds a metric value for display. Nonzero `extra_digits` shows tiny values as numbers
+    /// instead of bounds.
     pub fn from_metric(metric: MetricKey, value: f64, extra_digits: u8) -> Rounded {
-        // No response is instant; the model merely leaves out what happens within a location.
+        // Show zero latency as `<0.1 ms`. It's only zero because the model ignores delays within a
+        // location.
         let is_latency = matches!(metric.name, MetricName::FlowTime | MetricName::Latency);
         if is_latency && value == 0.0 {
             return Rounded::new(Unit::Seconds, f64::MIN_POSITIVE, 0);
@@ -100,7 +105,7 @@ impl Rounded {
         Rounded::new(metric.unit(), value, extra_digits)
     }
 
-    /// Rounds a value in seconds, a share from 0 to 1, or any other number.
+    /// Rounds `value` for display. Expects base units, such as seconds or a fraction from 0 to 1.
     pub fn new(unit: Unit, value: f64, extra_digits: u8) -> Rounded {
         let is_too_small = |value: f64| extra_digits == 0 && value > 0.0 && value < RESOLUTION;
         let has_resolution = matches!(unit, Unit::Fraction | Unit::Seconds);
@@ -118,7 +123,7 @@ impl Rounded {
         }
 
         let scale = match unit {
-            // Measured rates are easier to compare in one unit, for as long as that stays readable.
+            // Keep rates in `/s` down to 0.01, since a common unit makes them easier to compare.
             Unit::PerSecond if value >= 0.01 => UnitScale::for_value(unit, 1.0),
             _ => UnitScale::for_value(unit, value),
         };
@@ -138,7 +143,8 @@ impl Rounded {
     }
 }
 
-/// The extra digits that a value needs, so that it does not read the same as its limit.
+/// Returns the number of extra digits needed for `value` and `limit` to print differently, or 0 if
+/// `MAX_EXTRA_DIGITS` isn't enough.
 pub fn digits_to_distinguish(metric: MetricKey, value: f64, limit: f64) -> u8 {
     let differ_with = |&digits: &u8| {
         Rounded::from_metric(metric, value, digits) != Rounded::from_metric(metric, limit, digits)
@@ -153,7 +159,8 @@ fn round(number: f64, extra_digits: u8) -> f64 {
     round_to(number, decimal_places(number, extra_digits))
 }
 
-/// The decimals of the last significant digit; negative for tens, hundreds and so on.
+/// Returns the number of decimal places to keep. A negative result rounds to tens, hundreds, and so
+/// on.
 fn decimal_places(number: f64, extra_digits: u8) -> i32 {
     let digits = if number.abs() >= 100.0 { 3 } else { 2 };
     let exponent = log10(number.abs()).floor() as i32;
@@ -161,7 +168,7 @@ fn decimal_places(number: f64, extra_digits: u8) -> i32 {
 }
 
 fn round_to(number: f64, decimals: i32) -> f64 {
-    // Powers of ten are exact only with a positive exponent.
+    // Avoid negative powers of ten, which aren't exact in floating point.
     let scale = pow(10.0, f64::from(decimals.abs()));
     if decimals >= 0 {
         (number * scale).round() / scale

@@ -1,7 +1,7 @@
-//! Decides which cases need another round of trials.
+//! Decides which cases need another round of trials (sequential stopping).
 //!
-//! A case goes on while more trials can decide one of its thresholds, or tell it from the best
-//! case. Merely narrowing its main metrics is worth only a part of the budget.
+//! A case keeps running while more trials could decide a threshold or separate it from the best
+//! case. A case that only needs tighter confidence intervals gets a fraction of its trial budget.
 
 use edgelag_base::Duration;
 use edgelag_model::case::{
@@ -17,8 +17,10 @@ use super::untested::namespace_index;
 use crate::summary::CaseSummary;
 use crate::trials::CaseTrials;
 
-/// The metrics that every summary leads with. The median latency is left out: it is either precise
-/// at once, or it lies between the latencies of two locations, where no number of trials helps.
+/// The headline metrics in every summary.
+///
+/// Median latency is excluded because extra trials don't help it. It either converges immediately
+/// or falls in the gap between two locations' latencies.
 const MAIN_METRICS: [MetricKey; 4] = [
     MetricKey::DOWNTIME,
     MetricKey::FLOW_FAILURES,
@@ -26,27 +28,27 @@ const MAIN_METRICS: [MetricKey; 4] = [
     MetricKey::READ_P99,
 ];
 
-/// A value is precise if its interval stays within this share of it, so that its first digit holds.
+/// The target relative margin of error, tight enough to trust the leading digit.
 const TARGET_RELATIVE_MARGIN: f64 = 0.2;
 
-/// Summaries print smaller shares as "<0.01%".
+/// Summaries print any smaller fraction as `<0.01%`.
 const MIN_DISPLAYED_FRACTION: f64 = 1e-4;
 
-/// The part of the budget that a case may spend without an open question.
+/// The fraction of its trial budget that a case may spend just to improve precision.
 const PRECISION_BUDGET_FRACTION: f64 = 0.25;
 
-/// What the trials so far say about a case.
+/// A case's results so far, used to decide whether it runs another round.
 #[derive(Clone, Debug)]
 pub struct InterimResult {
-    /// How it does against its thresholds and its objective.
+    /// The case's performance against its thresholds and objective.
     pub assessment: Assessment,
-    /// For its thresholds.
+    /// The budget justified by undecided thresholds.
     threshold_need: TrialNeed,
-    /// Whether its main metrics are worth more trials.
+    /// Whether the main metrics are noisy enough to justify more trials.
     is_imprecise: bool,
 }
 
-/// How much more work is worthwhile.
+/// How much of its trial budget a case should be allowed to spend.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum TrialNeed {
     Nothing,
@@ -55,7 +57,7 @@ enum TrialNeed {
 }
 
 impl InterimResult {
-    /// Analyzes the trials of a case.
+    /// Analyzes the trials that a case has completed so far.
     pub fn new(trials: &CaseTrials) -> InterimResult {
         let summary = CaseSummary::for_thresholds(trials);
         let metrics = CaseMetrics::new(trials.case, &summary);
@@ -67,7 +69,7 @@ impl InterimResult {
             need = checks.fold(need, |need, check| need.max(trial_need(check, &metrics)));
         }
 
-        // The interval of a maximum ends at a bound, which no trial moves.
+        // Skip maximums. Their intervals end at a fixed bound, which more trials can't tighten.
         let shown = trials.case.featured_metrics.iter();
         let mut main = shown
             .filter(|selector| !selector.metric.is_maximum())
@@ -81,7 +83,7 @@ impl InterimResult {
         }
     }
 
-    /// The same for a case of which only the verdict matters, such as a step of a search.
+    /// Drops the precision target. Use this when only the verdict matters, as in a search step.
     #[must_use]
     pub fn for_verdict_only(self) -> InterimResult {
         InterimResult {
@@ -98,8 +100,10 @@ impl InterimResult {
     }
 }
 
-/// The number of trials that each case should have after the next round; `None` if the run is over.
-/// `standings` has one element for each case of the scenario.
+/// Returns each case's cumulative trial count after the next round, or `None` if no case needs more
+/// trials.
+///
+/// `results` must have one entry per case in `scenario`.
 pub fn next_round(scenario: &Scenario, results: &[InterimResult]) -> Option<Vec<u32>> {
     let cases = &scenario.cases;
     let mut results = results.to_vec();
@@ -112,7 +116,7 @@ pub fn next_round(scenario: &Scenario, results: &[InterimResult]) -> Option<Vec<
         focus_on_objective(&results, &mut needs);
     }
 
-    // Variants are few and chosen by hand, so even one that can't be the best gets its verdict.
+    // Variants are few and hand-picked, so run each to a verdict even if it can't win.
     if !scenario.variants.is_empty() {
         for (need, result) in needs.iter_mut().zip(&results) {
             *need = result.threshold_need.max(*need);
@@ -145,7 +149,8 @@ pub fn next_round(scenario: &Scenario, results: &[InterimResult]) -> Option<Vec<
         .then_some(trials)
 }
 
-/// The cases of one `any_of` stand or fall together. Once one fails, no other needs a verdict.
+/// Propagates the worst results across an `any_of` group, which passes or fails as a unit. After
+/// one case fails, the others need no verdict.
 fn propagate_worst(group: &mut [InterimResult]) {
     let assessments: Vec<Assessment> = group
         .iter()
@@ -161,7 +166,8 @@ fn propagate_worst(group: &mut [InterimResult]) {
     }
 }
 
-/// Stops the cases that cannot be the best one, and continues those that may still overtake it.
+/// Stops cases that can't win on the objective, and gives the full budget to those that could still
+/// overtake the leader.
 fn focus_on_objective(results: &[InterimResult], needs: &mut [TrialNeed]) {
     let Some(objective) = &results[0].assessment.objective_definition else {
         return;
@@ -195,8 +201,8 @@ fn focus_on_objective(results: &[InterimResult], needs: &mut [TrialNeed]) {
 fn is_precise(selection: &MetricSelector, metrics: &CaseMetrics) -> bool {
     let mut values = metrics.parts(selection).into_iter().flatten();
     values.all(|value| {
-        // Summaries lead with the incident, and more trials can't sharpen a lower bound or a zero
-        // time.
+        // Skip phases outside the incident, which summaries don't highlight. Also skip lower bounds
+        // and zero durations, which more trials can't refine.
         let is_secondary = value
             .phase
             .as_ref()
@@ -217,7 +223,7 @@ fn is_precise(selection: &MetricSelector, metrics: &CaseMetrics) -> bool {
     })
 }
 
-/// What more trials can do for a check.
+/// Returns how much of the trial budget is worth spending to decide `check`.
 fn trial_need(check: &Check, metrics: &CaseMetrics) -> TrialNeed {
     match (check.inconclusive_reason, &check.value) {
         (
@@ -237,7 +243,8 @@ fn trial_need(check: &Check, metrics: &CaseMetrics) -> TrialNeed {
         {
             TrialNeed::FullBudget
         }
-        // A rare event or a percentile of rare operations may still turn up.
+        // More trials may still hit a rare event, or sample a rare operation enough to yield a
+        // percentile.
         (
             Some(
                 InconclusiveReason::NotGuaranteed
@@ -249,13 +256,14 @@ fn trial_need(check: &Check, metrics: &CaseMetrics) -> TrialNeed {
     }
 }
 
-/// Whether the writes that the budget allows can plausibly exceed a limit on the longest staleness.
+/// Returns true if a max staleness threshold could plausibly be violated within the number of
+/// writes that the trial budget covers.
 fn is_violation_reachable(
     threshold: &Threshold,
     value: &MetricValue,
     metrics: &CaseMetrics,
 ) -> bool {
-    /// Heavier traffic is sampled, so a budget never covers many more writes than this.
+    /// The approximate cap on simulated writes per trial budget, since heavier traffic is sampled.
     const MAX_SIMULATED_WRITES: f64 = 1e6;
 
     let Some(index) = namespace_index(value, metrics) else {

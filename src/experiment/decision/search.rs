@@ -1,7 +1,11 @@
-//! Solves for a setting: brackets the limit from a first guess, then bisects.
+//! Finds the lowest or highest value of a setting that passes all thresholds.
 //!
-//! Each value runs as an ordinary case, so a solution has always been simulated, and has passed.
-//! "Better" means in the direction of the objective; thresholds usually pass on the other side.
+//! The search brackets the pass/fail boundary from an initial guess, then bisects on a log scale.
+//! For example, if a 20 s TTL passes and 40 s fails, it tries about 28 s next. Every value runs as
+//! an ordinary case, so a solution is always a simulated pass.
+//!
+//! "Better" and "worse" refer to the objective. Thresholds are usually easier to pass on the worse
+//! side.
 
 use std::ops::RangeInclusive;
 
@@ -18,59 +22,59 @@ use super::checks::Status;
 use crate::decision::first_guess::{first_guess, minimizes_capacity};
 use crate::decision::metrics::{MissingReason, UntestedReason};
 
-/// Bisection ends when two values are within this factor.
+/// Bisection stops once the bracket's endpoints are within this ratio.
 const RESOLUTION: f64 = 1.02;
 
-/// How far the search moves from its start, as a factor. Beyond the limit, values tend to get
-/// expensive, while on the safe side they are the only chance of a result.
+/// The maximum factor by which the search can improve on its starting value. Values past the
+/// boundary tend to be expensive to simulate. The worse side gets more range because it may hold
+/// the only passing values.
 const MAX_BETTER_FACTOR: f64 = 4_096.0;
 const MAX_WORSE_FACTOR: f64 = 1e6;
 
-/// The first step is short, because the scenario's value is usually a good guess.
+/// The initial step factor. It's small because the scenario's value is usually a good guess.
 const MIN_STEP: f64 = 2.0;
 const MAX_STEP: f64 = 4.0;
 
-/// A guess from the offered load is closer still.
+/// The initial step factor for a guess derived from offered load, which is more accurate.
 const MIN_STEP_FROM_LOAD: f64 = 1.08;
-/// The factor by which a step may miss its target, so that it ends on a round number.
+/// A step may deviate from its target by this factor to land on a round number.
 const STEP_TOLERANCE: f64 = 1.1;
 
-/// After this many values that stay inconclusive with their whole budget, the limit is as well
-/// known as the effort allows.
+/// The search stops after this many values exhaust their trial budget without a verdict, since the
+/// budget can't resolve the boundary any further.
 const MAX_EXHAUSTED: usize = 3;
 
-/// All values of a series together may take the budget of this many cases.
+/// The total trial budget per series, as a multiple of one case's budget.
 const MAX_BUDGETS: f64 = 10.0;
 const MAX_VALUES: usize = 40;
 
-/// A value of the setting, and how it fared.
+/// A setting value that the search tried, with its outcome.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SearchAttempt {
-    /// The value.
+    /// The setting's value in this attempt.
     pub value: SearchNumber,
-    /// Its result, or why the scenario or its system does not allow it.
+    /// The simulation result, or the reason the scenario or modeled system rejects the value.
     pub outcome: Result<TestedValue, String>,
-    /// Whether edgelag can't simulate it, although the real system might pass.
+    /// Whether edgelag is unable to simulate the value. The real system might still pass.
     is_untestable: bool,
 }
 
-/// The result of a value that was simulated.
+/// The simulation result for one setting value.
 #[derive(Clone, PartialEq, Debug)]
 pub struct TestedValue {
-    /// Its case; of several, the worst.
+    /// The index of the simulated case, or of the worst case if the value has several.
     pub case: usize,
-    /// Whether it passes all thresholds.
+    /// The verdict across all thresholds.
     pub status: Status,
-    /// The thresholds that it does not pass, as the user wrote them, and `None` if it is
-    /// overloaded.
+    /// The source text of each threshold that didn't pass. A `None` entry represents overload.
     unmet: Vec<Option<String>>,
-    /// See [`Check::limit_usage`](super::checks::Check::limit_usage).
+    /// The tightest check's usage of its limit: 1 at the limit, and greater beyond it.
     limit_usage: f64,
-    /// Whether it is inconclusive although it has spent its whole budget.
+    /// Whether the case exhausted its trial budget and is still inconclusive.
     is_exhausted: bool,
-    /// The fraction of a case's budget that it took. Zero with a fixed number of trials.
+    /// The fraction of the case's trial budget spent, or zero if the trial count is fixed.
     budget_spent: f64,
-    /// Whether it is inconclusive because a sample can't reproduce a queue.
+    /// Whether the case is inconclusive because sampling can't reproduce a queue.
     has_unknown_queue: bool,
     utilization: Option<f64>,
     waiting_fraction: f64,
@@ -81,14 +85,15 @@ impl SearchAttempt {
         self.outcome.as_ref().ok()
     }
 
-    /// Whether it was simulated, with this result.
+    /// Returns true if the value was simulated and its verdict is `status`.
     pub fn has_status(&self, status: Status) -> bool {
         self.tested().is_some_and(|result| result.status == status)
     }
 }
 
 impl TestedValue {
-    /// `position` is what the result calls the case. Fails if its system does not allow it.
+    /// Summarizes the assessment of the case at `case_index`. Fails if the case exceeds a limit of
+    /// the modeled system.
     fn new(case_index: usize, case: &Case, assessment: &Assessment) -> Result<TestedValue, String> {
         if let Some(limit) = assessment.exceeded_limits.first() {
             return Err(limit.text.clone());
@@ -129,22 +134,23 @@ impl TestedValue {
         })
     }
 
-    /// Whether it is far within its limit, and inconclusive only because it has too few events for
-    /// a narrow interval. Values closer to the limit have more, and may pass.
+    /// Returns true if the result is well within its limit, and inconclusive only because too few
+    /// events leave the interval wide. Values nearer the limit produce more events and may pass.
     fn is_inconclusive_with_headroom(&self) -> bool {
         const MAX_LIMIT_USAGE: f64 = 0.5;
 
         self.is_exhausted && self.limit_usage < MAX_LIMIT_USAGE
     }
 
-    /// Returns true if the two results are practically the same.
+    /// Returns true if both results miss the same thresholds and have nearly equal limit usage.
     fn is_similar_to(&self, other: &TestedValue) -> bool {
         self.unmet == other.unmet && are_close(self.limit_usage, other.limit_usage)
     }
 
-    /// Whether both fail, but this one fails another threshold, too, or by far more.
+    /// Returns true if both results fail, and `self` misses an additional threshold or fails by a
+    /// much wider margin.
     fn is_clearly_worse(&self, other: &TestedValue) -> bool {
-        /// Steps change a setting by a factor of at least 2, so less than this may be chance.
+        /// A step typically changes the setting by 2x or more, so a ratio below this may be noise.
         const FACTOR: f64 = 1.5;
 
         let both_fail = self.status == Status::Fail && other.status == Status::Fail;
@@ -162,24 +168,24 @@ fn are_close(a: f64, b: f64) -> bool {
     a.max(b) <= TOLERANCE * a.min(b)
 }
 
-/// The assessment of a case, with the position by which results refer to it.
+/// A case's index in the results, paired with its assessment.
 pub(super) type AssessedCase<'a> = (usize, &'a Assessment);
 
-/// All values that one series has tried, from the worst to the best.
+/// The search state for one series. Attempts are sorted from worst to best value.
 #[derive(Clone, Debug)]
 struct TriedValues {
     minimize: bool,
     scale: SettingScale,
-    /// The start of the search, or 1 if that is zero.
+    /// The starting value, or 1 if the search starts at zero.
     reference: f64,
-    /// How far it may move from there toward better values, as a factor.
+    /// The maximum factor by which the search can improve on `reference`.
     max_better_factor: f64,
     min_step: f64,
     minimizes_capacity: bool,
     attempts: Vec<SearchAttempt>,
 }
 
-/// A side of a [`TriedValues`].
+/// A search direction, relative to the objective.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ComparisonSide {
     Worse,
@@ -200,8 +206,8 @@ impl TriedValues {
         }
     }
 
-    /// Adds the points of a series that are rejected or have results. `assessed` finds those of a
-    /// case.
+    /// Records every point in `series` that was rejected or has results. `assessment_for` looks up
+    /// results by case index.
     fn record_series<'a>(
         &mut self,
         series: &SearchSeries,
@@ -243,19 +249,19 @@ impl TriedValues {
         self.attempts.insert(position, attempt);
     }
 
-    /// The position of the best value that passes.
+    /// Returns the index of the best passing attempt.
     fn best(&self) -> Option<usize> {
         self.attempts
             .iter()
             .rposition(|attempt| attempt.has_status(Status::Pass))
     }
 
-    /// The simulated value that comes closest to a pass, with its position.
+    /// Returns the index and result of the simulated attempt that came closest to passing.
     fn closest(&self) -> Option<(usize, &TestedValue)> {
         let indexed_attempts = self.attempts.iter().enumerate();
         let tested =
             indexed_attempts.filter_map(|(position, attempt)| Some((position, attempt.tested()?)));
-        // Of equal ones, `min_by` takes the first. That should be the best value that may pass.
+        // `min_by` keeps the first of equal elements, so put the best non-failing value first.
         let may_pass = |(_, result): &(usize, &TestedValue)| result.status != Status::Fail;
         let (non_failing, failing): (Vec<_>, Vec<_>) = tested.partition(may_pass);
         let tested = non_failing.into_iter().rev().chain(failing);
@@ -266,7 +272,7 @@ impl TriedValues {
         })
     }
 
-    /// The value to try next; `None` if the search is over.
+    /// Returns the next value to try, or `None` if the search is done.
     fn next_value(&self) -> Option<String> {
         let tested = self.attempts.iter().filter_map(SearchAttempt::tested);
         let spent: f64 = tested.clone().map(|tested| tested.budget_spent).sum();
@@ -283,14 +289,14 @@ impl TriedValues {
         }
     }
 
-    /// The next value while none has passed.
+    /// Picks the next value to try when no attempt has passed yet.
     fn next_without_pass(&self) -> Option<String> {
         let indexed_attempts = self.attempts.iter().enumerate();
         let tested: Vec<(usize, &TestedValue)> = indexed_attempts
             .filter_map(|(position, attempt)| Some((position, attempt.tested()?)))
             .collect();
         let (Some(&(first, worst)), Some(&(last, best))) = (tested.first(), tested.last()) else {
-            // A guess may be more capacity than the system allows.
+            // The initial guess may exceed the system's maximum capacity, so try less.
             if self.minimizes_capacity {
                 return self.expand(ComparisonSide::Better);
             }
@@ -318,7 +324,8 @@ impl TriedValues {
             self.bisect_or_expand(position, side)
         };
 
-        // Opposing thresholds, such as on hits and on stale reads, can pass in between.
+        // Opposing thresholds, such as hit ratio and stale rate, can leave a passing range between
+        // two failures.
         between(|a, b| !a.unmet.iter().any(|threshold| b.unmet.contains(threshold)))
             .or_else(|| beyond(first, worst, tested.get(1), ComparisonSide::Worse))
             .or_else(|| {
@@ -337,8 +344,8 @@ impl TriedValues {
             })
     }
 
-    /// Returns the outermost result on a side, and the nearest one at half or twice its value, if the
-    /// two are alike.
+    /// Detects a plateau on `side`. Returns the outermost result and the nearest one roughly 2x or
+    /// more away, if they're similar.
     fn plateau(&self, side: ComparisonSide) -> Option<(&TestedValue, &TestedValue)> {
         let mut inward: Vec<&SearchAttempt> = self.attempts.iter().collect();
         if side == ComparisonSide::Better {
@@ -356,10 +363,10 @@ impl TriedValues {
             .filter(|(outer, inner)| outer.is_similar_to(inner))
     }
 
-    /// Returns true if doubling the capacity changed nothing, because no request waits anymore, or
-    /// because a hot key or another station is the bottleneck.
+    /// Returns true if doubling capacity had no effect, either because requests no longer queue or
+    /// because the bottleneck is a hot key or another station.
     fn is_extra_capacity_useless(&self) -> bool {
-        /// Too few to affect even a p99.9.
+        /// A waiting fraction too small to affect even p99.9.
         const NEGLIGIBLE_WAITING: f64 = 1e-4;
 
         let Some((more, less)) = self.plateau(ComparisonSide::Worse) else {
@@ -375,8 +382,8 @@ impl TriedValues {
                 .is_some_and(is_futile)
     }
 
-    /// A new value on one side of an attempt: halfway to its neighbor, or a step further if it has
-    /// none. `None` if there is no room.
+    /// Picks a value on `side` of the attempt at `position`, bisecting toward its neighbor or
+    /// stepping outward if it has none. Returns `None` if no room is left.
     fn bisect_or_expand(&self, position: usize, side: ComparisonSide) -> Option<String> {
         let neighbor = match side {
             ComparisonSide::Worse => position.checked_sub(1),
@@ -398,11 +405,13 @@ impl TriedValues {
             return self.untried_value_near(high / MAX_STEP, STEP_TOLERANCE);
         }
 
-        // Anywhere in the middle quarter is nearly as good as the geometric mean.
+        // Accept any round number in the bracket's middle quarter. It bisects nearly as well as the
+        // geometric mean.
         self.untried_value_near((low * high).sqrt(), (high / low).sqrt().sqrt().sqrt())
     }
 
-    /// A value beyond all attempts on one side; `None` if that is out of reach.
+    /// Returns a new value one step past the outermost attempt on `side`, or `None` if the search
+    /// range is exhausted.
     fn expand(&self, side: ComparisonSide) -> Option<String> {
         let (end, max_factor) = match side {
             ComparisonSide::Worse => (self.attempts.first()?, MAX_WORSE_FACTOR),
@@ -417,8 +426,8 @@ impl TriedValues {
             end / self.reference
         };
 
-        // A plateau can end in a cliff, as when a TTL finally lifts the hit ratio above 99%. So it's
-        // crossed in a few long steps instead of ending the search.
+        // Cross a plateau in a few long steps instead of giving up. It can end in a cliff, as when
+        // a TTL finally lifts the hit ratio above 99%.
         let max_step = match self.plateau(side) {
             Some((outer, _)) if outer.status == Status::Fail && !self.minimizes_capacity => {
                 MAX_STEP.max(max_factor / distance)
@@ -444,7 +453,8 @@ impl TriedValues {
         self.untried_value_near(target, STEP_TOLERANCE.min(step.sqrt().sqrt()))
     }
 
-    /// A round value near a number; `None` if it has been tried.
+    /// Formats a round value near `number`. Returns `None` if that value was already tried or isn't
+    /// finite.
     fn untried_value_near(&self, number: f64, tolerance: f64) -> Option<String> {
         let text = self.scale.format_rounded(number, tolerance);
         let is_new = self
@@ -454,7 +464,7 @@ impl TriedValues {
         (is_new && number.is_finite()).then_some(text)
     }
 
-    /// `None` without any attempt.
+    /// Builds the solution for `series`, or returns `None` if nothing was tried.
     fn into_solution(self, series: &SearchSeries) -> Option<Solution> {
         let attempts = &self.attempts;
         let best = self.best();
@@ -502,15 +512,16 @@ impl TriedValues {
     }
 }
 
-/// A search between its steps.
+/// The state that a search carries from one step to the next.
 #[derive(Debug)]
 pub struct SearchProgress {
-    /// One for each series.
+    /// The attempts so far, indexed by series.
     tried: Vec<TriedValues>,
 }
 
 impl SearchProgress {
-    /// Starts a search whose series were loaded as these `cases`, and returns its first values.
+    /// Starts a search and returns the first value to try for each series. `cases` holds the cases
+    /// that the series expanded into.
     pub fn start(search: &Search, cases: &[Case]) -> (SearchProgress, Vec<SearchValue>) {
         let mut progress = SearchProgress { tried: Vec::new() };
         let mut values = Vec::new();
@@ -532,7 +543,7 @@ impl SearchProgress {
         (progress, values)
     }
 
-    /// Adds the results of a step, with one assessment for each of its cases.
+    /// Records the results of a search step. `assessments` has one entry per case in `step`.
     pub fn record_step(&mut self, step: &Scenario, assessments: &[Assessment]) {
         let all_series = step.search.iter().flat_map(|search| &search.series);
         for (tried, series) in self.tried.iter_mut().zip(all_series) {
@@ -542,7 +553,7 @@ impl SearchProgress {
         }
     }
 
-    /// One value for each series that is not solved yet.
+    /// Returns the next value to try for each unfinished series.
     pub fn next_values(&self) -> Vec<SearchValue> {
         let mut values = Vec::new();
         for (series, tried) in self.tried.iter().enumerate() {
@@ -552,7 +563,8 @@ impl SearchProgress {
     }
 }
 
-/// The same search for a time that the caller puts into the scenario, at any number of keys.
+/// A bisection search over a duration. The caller applies each candidate to the scenario, so one
+/// duration can drive several settings.
 #[derive(Debug)]
 pub struct TimeSearch {
     tried: TriedValues,
@@ -561,13 +573,14 @@ pub struct TimeSearch {
 }
 
 impl TimeSearch {
-    /// A search for the shortest or longest time that passes. `range` must contain `start`.
+    /// Creates a search for the shortest (if `minimize`) or longest passing duration. `range` must
+    /// contain `start`.
     pub fn new(minimize: bool, start: Duration, range: RangeInclusive<Duration>) -> TimeSearch {
         let tried = TriedValues {
             minimize,
             scale: SettingScale::Duration,
             reference: start.as_secs_f64(),
-            // The start is only a guess, and the range limits the search.
+            // `start` is only a guess, so rely on `range` to bound the search.
             max_better_factor: f64::INFINITY,
             min_step: MIN_STEP,
             minimizes_capacity: false,
@@ -580,7 +593,7 @@ impl TimeSearch {
         }
     }
 
-    /// The time to try next; `None` if the search is over.
+    /// Returns the next duration to try, or `None` if the search is done.
     pub fn next_time(&self) -> Option<Duration> {
         if self.tried.attempts.is_empty() {
             return Some(self.start);
@@ -594,7 +607,7 @@ impl TimeSearch {
             .then_some(time)
     }
 
-    /// Adds the result of a time.
+    /// Records the simulation result for `time`.
     pub fn record(&mut self, time: Duration, case: &Case, assessment: &Assessment) {
         self.tried.insert(SearchAttempt {
             value: to_search_number(time),
@@ -603,7 +616,8 @@ impl TimeSearch {
         });
     }
 
-    /// Adds a time whose result is this share of a limit, without a threshold to check it.
+    /// Records a result for `time` as a fraction of a limit, for callers that have no threshold.
+    /// Values up to 1 pass.
     pub fn record_limit_usage(&mut self, time: Duration, limit_usage: f64) {
         let passes = limit_usage <= 1.0;
         let tested = TestedValue {
@@ -624,7 +638,7 @@ impl TimeSearch {
         });
     }
 
-    /// Adds a time that the scenario does not allow.
+    /// Records that the scenario rejects `time`.
     pub fn reject(&mut self, time: Duration, reason: String) {
         self.tried.insert(SearchAttempt {
             value: to_search_number(time),
@@ -633,7 +647,8 @@ impl TimeSearch {
         });
     }
 
-    /// The best time that passes, or else the one that comes closest, or else the start.
+    /// Returns the best passing duration. Falls back to the closest miss, then to the starting
+    /// value.
     pub fn solution(&self) -> Duration {
         let closest = self.tried.closest().map(|(position, _)| position);
         match self.tried.best().or(closest) {
@@ -654,41 +669,41 @@ fn to_search_number(time: Duration) -> SearchNumber {
     }
 }
 
-/// What a search has found. Its cases are positions among the candidates of a decision.
+/// The search results for all series. Case indices refer to the decision's candidate list.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Solutions {
-    /// The last key of the setting, such as `ttl`.
+    /// The last component of the setting's key path, such as `ttl`.
     pub name: String,
-    /// Whether the lowest value was sought; otherwise the highest was.
+    /// Whether the search minimizes the setting rather than maximizing it.
     pub minimize: bool,
-    /// One for each series that has results.
+    /// One solution per series that has results.
     pub all: Vec<Solution>,
 }
 
-/// What a search has found for one system, variant or point of a sweep.
+/// The search result for one system, variant, or sweep point.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Solution {
     /// See [`SearchSeries::label`].
     pub series: String,
-    /// Whether some value passes, may pass, or none does. If the next better value can't be
-    /// simulated, the limit is unknown, and the search is inconclusive.
+    /// The best verdict that any value reached. Inconclusive if the next better value can't be
+    /// simulated, since the boundary is then unknown.
     pub status: Status,
-    /// The best value that passes.
+    /// The best passing attempt, if any.
     pub best: Option<SearchAttempt>,
-    /// The next better value; `None` if the search found no limit. If no value passes, the one that
-    /// comes closest.
+    /// The attempt just beyond `best`, or `None` if the search found no boundary. If nothing
+    /// passed, this is the closest miss.
     pub obstacle: Option<SearchAttempt>,
-    /// A value that is worse than the best one and yet fails. If no value passes, one that might
-    /// but is not allowed.
+    /// A failing attempt on the worse side of `best`. If nothing passed, this is a rejected value
+    /// that might have.
     pub worse_side_obstacle: Option<SearchAttempt>,
-    /// The lowest value that was simulated or, if none was allowed, tried.
+    /// The lowest value simulated, or the lowest tried if all were rejected.
     pub lowest: SearchNumber,
-    /// The highest such value.
+    /// The highest value simulated, or the highest tried if all were rejected.
     pub highest: SearchNumber,
 }
 
 impl Solution {
-    /// The case that a table shows for it.
+    /// Returns the index of the case that represents this solution in tables.
     pub fn case(&self) -> Option<usize> {
         let attempt = self.best.as_ref().or(self.obstacle.as_ref())?;
         Some(attempt.tested()?.case)
@@ -696,7 +711,8 @@ impl Solution {
 }
 
 impl Solutions {
-    /// `None` if the scenario has no search. `assessed` finds the results of a case.
+    /// Collects each series' solution, or returns `None` if the scenario has no search.
+    /// `assessment_for` looks up results by case index.
     pub(super) fn new<'a>(
         scenario: &Scenario,
         assessment_for: impl Fn(usize) -> Option<AssessedCase<'a>>,
@@ -717,7 +733,7 @@ impl Solutions {
         })
     }
 
-    /// The solutions as files and the library give them.
+    /// Converts the solutions to the form used by output files and the library API.
     pub fn values(&self) -> Vec<SolvedValue> {
         let value = |solution: &Solution| {
             let best = match solution.status {
@@ -743,20 +759,21 @@ impl Solutions {
 #[derive(Clone, PartialEq, Debug, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct SolvedValue {
-    /// The system, variant or sweep point it applies to; empty if there is only one.
+    /// The system, variant, or sweep point that this result applies to. Empty if there is only one.
     pub case: String,
-    /// The last key of the setting, such as `ttl`.
+    /// The last component of the setting's key path, such as `ttl`.
     pub setting: String,
-    /// Whether some value passes, may pass, or none does.
+    /// The search verdict: pass if a value meets all thresholds, fail if none does, or
+    /// inconclusive.
     pub status: Status,
-    /// The value as `--set` takes it, such as `29.8s`; absent unless one passes.
+    /// The solution in `--set` syntax, such as `29.8s`. Absent unless the search passes.
     pub text: Option<String>,
-    /// The same as a number in `unit`.
+    /// The solution as a number, measured in `unit`.
     pub value: Option<f64>,
-    /// The nearest tested value beyond it, which fails, is inconclusive or is not allowed. If there
-    /// is none, the search has found no limit.
+    /// The nearest value tried beyond the solution. That value failed, was inconclusive, or was
+    /// rejected. Absent if the search found no limit.
     pub next_value: Option<f64>,
-    /// `s`, `1/s`, `B` or `1`.
+    /// The unit for `value` and `next_value`: `s`, `1/s`, `B`, or `1`.
     pub unit: &'static str,
 }
 
@@ -764,7 +781,8 @@ pub struct SolvedValue {
 mod tests {
     use super::*;
 
-    /// Searches with an oracle that has the thresholds `used < 1`, or `None` for a rejected value.
+    /// Runs a search against a fake simulator. `evaluate` returns the limit usage for two
+    /// thresholds, which pass below 1, or `None` to reject the value.
     fn search(
         minimize: bool,
         scale: &SettingScale,
@@ -891,7 +909,7 @@ mod tests {
         }
     }
 
-    /// Servers behind short TTLs are all equally saturated.
+    /// The plateau models short TTLs, which all saturate the servers equally.
     #[test]
     fn finds_pass_beyond_plateau_and_against_objective() {
         let saturated = |value: f64| Some([(30.0 / value).min(1.4), value / 60.0]);
@@ -910,7 +928,8 @@ mod tests {
         );
     }
 
-    /// With rare deployments, a generous `keep` has no failed flows, and so a wide interval.
+    /// When deployments are rare, a long `keep` produces no failed flows, which leaves the
+    /// confidence interval wide.
     #[test]
     fn finds_pass_beyond_values_with_too_few_events() {
         for start in STARTS {

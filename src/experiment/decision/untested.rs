@@ -1,4 +1,4 @@
-//! Values that are within their limit only because the run never put them to the test.
+//! Detects vacuous passes: thresholds that hold only because the run never exercised them.
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{
@@ -10,8 +10,8 @@ use edgelag_model::workload::OpKind;
 use super::metrics::{CaseMetrics, MetricValue, UntestedReason};
 use crate::scope::Scope;
 
-/// What the run lacks to test a threshold in the namespace of `value`; `None` if it tests the
-/// threshold.
+/// Returns the reason the run didn't exercise `threshold` in `value`'s namespace, or `None` if it
+/// did.
 pub(super) fn untested_reason(
     threshold: &Threshold,
     value: &MetricValue,
@@ -57,13 +57,14 @@ pub(super) fn untested_reason(
         IncidentTiming::Fixed(_) if names.contains(&incident.name) => {
             !is_measured(&incident.name, metrics)
         }
-        // It lies outside the measured time, unless it spans all of it.
+        // This incident either misses the measurement window or spans all of it.
         IncidentTiming::Fixed(_) => !incident
             .periods()
             .iter()
             .any(|period| period.end > case.warmup),
         IncidentTiming::Constant => false,
-        // The intervals of rates allow for random faults that never struck, but not those of times.
+        // Confidence intervals for rates account for random faults that never fired. Intervals for
+        // durations don't.
         IncidentTiming::Random => {
             metric.unit() == Unit::Seconds
                 && !metrics.summary().observed_faults.contains(&incident.name)
@@ -97,9 +98,9 @@ fn has_unread_caches(namespace: &Namespace, metrics: &CaseMetrics) -> bool {
     namespace.has_caches() && !is_read
 }
 
-/// Whether a measured operation began during the incidents of this name.
+/// Returns true if any measured operation started during the named incident.
 fn is_measured(incident: &str, metrics: &CaseMetrics) -> bool {
-    // Of very many incidents, only all together have rows.
+    // Fall back to the combined phase, since cases with many incidents have no per-incident rows.
     let phase = metrics.case().phase(Stage::During, incident);
     metrics.has_operations_in(&phase.unwrap_or(Phase::for_all(Stage::During)))
 }
@@ -112,7 +113,8 @@ fn depends_on_unseen_stall(metric: MetricKey, value: &MetricValue, metrics: &Cas
     metrics.summary().unseen_stalls.iter().any(|&station| {
         let station = &metrics.case().stations[station];
 
-        // Without a queue, a stall delays only its own request, which no percentile notices.
+        // Without a queue there is no head-of-line blocking. A stall delays one request, which
+        // moves the mean but not the percentiles.
         let is_affected = match station.concurrency {
             Some(_) => depends_on_queue,
             None => is_time && metric.stat == Stat::Mean,

@@ -1,4 +1,4 @@
-//! The times of faults, and their labels.
+//! Extracts fault intervals from trial results and labels them for display.
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, Namespace};
@@ -11,25 +11,25 @@ use crate::trials::{CaseTrials, per_trial};
 /// One occurrence of a fault.
 #[derive(Clone, PartialEq, Debug)]
 pub struct FaultInterval {
-    /// The trial; `None` if it occurs in all trials.
+    /// The trial number, or `None` if the interval is the same in every trial.
     pub trial: Option<u32>,
-    /// A location, several locations, or the ends of a link.
+    /// A label for the affected locations or link endpoints.
     pub location: String,
-    /// The kind: `outage`, `site-down`, …
+    /// The fault kind, such as `outage` or `site-down`.
     pub kind: &'static str,
-    /// The start, in simulated seconds since the start of the trial.
+    /// The start time, in simulated seconds into the trial.
     pub from: f64,
-    /// The end, in simulated seconds since the start of the trial.
+    /// The end time, in simulated seconds into the trial.
     pub to: f64,
 }
 
-/// The maximum number of locations in a label.
+/// A label lists this many locations before truncating to "and N more".
 const MAX_LABEL_LOCATIONS: usize = 3;
 
-/// Stands in labels for all locations.
+/// The label for a link endpoint that matches every location.
 const ANY_LOCATION: &str = "any";
 
-/// What a fault does, with its locations, such as `FRA down`.
+/// Describes a fault's location and effect in a short label, such as `FRA down`.
 pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     let location = format_fault_location(case, fault, namespace);
     match fault.kind {
@@ -48,13 +48,14 @@ pub fn fault_label(case: &Case, fault: &Fault, namespace: &Namespace) -> String 
     }
 }
 
-/// Whether a namespace has several replicas, and the fault strikes all of them.
+/// Returns true if `namespace` has multiple replicas and `fault` affects all of them.
 fn affects_all_replicas(case: &Case, fault: &Fault, namespace: &Namespace) -> bool {
     let affected_locations = fault_locations(case, fault, namespace);
     affected_locations.len() > 1 && affected_locations == namespace.placement.at
 }
 
-/// The occurrences of the faults that affect a namespace.
+/// Lists every fault occurrence that affects `namespace`. A fault with a fixed period appears once
+/// rather than per trial.
 pub(crate) fn fault_intervals(trials: &CaseTrials, namespace: NamespaceIx) -> Vec<FaultInterval> {
     let case = trials.case;
 
@@ -87,7 +88,7 @@ pub(crate) fn fault_intervals(trials: &CaseTrials, namespace: NamespaceIx) -> Ve
     intervals
 }
 
-/// The periods of the fault at this position in a trial.
+/// Returns the periods in `trial` during which the given fault was active.
 fn fault_periods(trial: &TrialResult, fault_index: usize) -> Vec<FaultPeriod> {
     trial
         .faults
@@ -97,7 +98,7 @@ fn fault_periods(trial: &TrialResult, fault_index: usize) -> Vec<FaultPeriod> {
         .collect()
 }
 
-/// The location of a fault in words.
+/// Formats the locations or link that a fault affects, such as `FRA → IAD`.
 fn format_fault_location(case: &Case, fault: &Fault, namespace: &Namespace) -> String {
     match &fault.effect {
         FaultEffect::Link { ends, .. } if fault.kind == FaultKind::Partition => {
@@ -113,7 +114,7 @@ fn format_fault_location(case: &Case, fault: &Fault, namespace: &Namespace) -> S
     }
 }
 
-/// One end of links in words. `is_at_end` has an element for each location.
+/// Formats one endpoint of a link fault. `mask` is indexed by location.
 fn format_endpoint(case: &Case, mask: &[bool]) -> String {
     if !mask.contains(&false) {
         return ANY_LOCATION.to_owned();
@@ -138,8 +139,8 @@ fn format_locations(case: &Case, locations: &[LocationIx]) -> String {
     }
 }
 
-/// The locations that a fault strikes, as one namespace sees it: a fault of several stores
-/// strikes only the replicas of this one.
+/// Returns the locations that `fault` affects. For a fault that spans multiple stores, only
+/// `namespace`'s replicas are included.
 pub fn fault_locations(case: &Case, fault: &Fault, namespace: &Namespace) -> Vec<LocationIx> {
     match &fault.effect {
         FaultEffect::Replicas { at, .. } => {

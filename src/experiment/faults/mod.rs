@@ -1,4 +1,4 @@
-//! Faults in the results: when and where they occur.
+//! Reports when and where faults occurred.
 
 pub(crate) mod intervals;
 
@@ -10,16 +10,16 @@ use intervals::{FaultInterval, fault_intervals};
 /// The faults that affect one namespace in one case.
 #[derive(Clone, Debug)]
 pub struct NamespaceFaults {
-    /// The label of the case; empty if there is only one.
+    /// The case label. Empty if the scenario has only one case.
     pub case: String,
-    /// The name of the namespace.
+    /// The affected namespace's name.
     pub namespace: String,
-    /// When each fault occurs.
+    /// One interval per fault occurrence.
     pub intervals: Vec<FaultInterval>,
 }
 
 impl NamespaceFaults {
-    /// For each namespace of a case.
+    /// Collects the fault intervals for each namespace in a case.
     pub(crate) fn new(trials: &CaseTrials) -> Vec<NamespaceFaults> {
         let mut faults = Vec::new();
         for (position, namespace) in trials.case.namespaces.iter().enumerate() {

@@ -1,8 +1,9 @@
-//! Measures downtime: how long an incident makes over 5% of the requests fail or stall.
+//! Measures downtime: how long an incident causes more than 5% of requests to fail or stall.
 //!
-//! Incidents strike at the same time in every trial, so the trials are pooled. That way, even one
-//! write per minute eventually traces a 30-second outage. The pooled series is split into runs of
-//! constant error rate, and the runs above the limit are timed by their first and last error.
+//! Sparse traffic can miss an outage in any one trial. Incidents occur at the same time in every
+//! trial, so pooling enough trials resolves a 30-second outage even at one write per minute.
+//! Change-point detection splits the pooled series into runs with a constant error rate. Each run
+//! above the limit is timed from its first error to its last.
 
 use std::ops::Range;
 
@@ -19,14 +20,14 @@ use crate::trials::CaseTrials;
 /// Service is down while the fraction of disrupted requests exceeds its baseline by this much.
 const MAX_DISRUPTED_FRACTION: f64 = 0.05;
 
-/// The log-likelihood ratio that places a run on one side of that limit.
+/// The log-likelihood ratio needed to confidently classify a run as up or down.
 const MIN_EVIDENCE: f64 = 4.0;
 
-/// The rule of three: with 95% confidence, an outage that no request hit is shorter than this many
-/// mean gaps between requests.
+/// The 95% upper bound on an outage that no request hit, in mean interarrival times (the rule of
+/// three).
 const UNSEEN_GAPS: f64 = 3.0;
 
-/// What one episode did to a namespace's reads or writes.
+/// The downtime that one episode caused for a namespace's reads or writes.
 #[derive(Clone, Debug)]
 pub struct Outage {
     pub namespace: NamespaceIx,
@@ -36,35 +37,37 @@ pub struct Outage {
     pub incidents: Vec<String>,
     /// The downtime at the worst location.
     pub worst: Downtime,
-    /// Every location that sent such requests.
+    /// The downtime at each location that sent `op` requests.
     pub locations: Vec<(LocationIx, Downtime)>,
-    /// The downtime of all locations' requests taken together.
+    /// The downtime with requests pooled across all locations.
     pub combined: Downtime,
-    /// Whether a fault without an end is involved.
+    /// Whether the episode includes a permanent fault.
     pub is_permanent: bool,
-    /// When the first of its incidents started.
+    /// The start time of the earliest incident.
     pub(crate) start: Time,
-    /// The position of the last episode that it covers.
+    /// The index of the last episode that this outage spans.
     pub(crate) last_episode: usize,
 }
 
 /// The downtime at one location, or at all of them combined.
 #[derive(Clone, Copy, Debug)]
 pub struct Downtime {
-    /// A lower bound if service was still down when the trial ended.
+    /// The estimated duration. Right-censored (a lower bound) if service was still down when the
+    /// trial ended.
     pub seconds: IntervalEstimate,
-    /// The requests that started during that time, in all trials.
+    /// The number of requests started during the downtime, summed over all trials.
     pub requests: f64,
-    /// How many of them failed.
+    /// The number of requests that failed during the downtime.
     pub failed: u64,
-    /// How many of them succeeded, but stalled.
+    /// The number of requests that stalled but eventually succeeded.
     pub stalled: u64,
-    /// When service was last down, or [`Time::MIN`].
+    /// The end of the last disruption, or [`Time::MIN`] if there was none.
     pub(crate) until: Time,
 }
 
 impl Downtime {
-    /// Returns the confidence interval in seconds, or the value twice if it has none.
+    /// Returns the confidence interval in seconds, or a zero-width interval at the point estimate
+    /// if there is none.
     pub fn range(&self) -> (f64, f64) {
         self.seconds
             .interval
@@ -72,8 +75,8 @@ impl Downtime {
     }
 }
 
-/// Returns one outage per episode, or none if the namespace has no such requests. Episodes share an
-/// outage that lasts from one into the next.
+/// Returns one outage per episode, or an empty list if the namespace had no `op` requests. An
+/// outage that spans several episodes is repeated for each.
 pub(crate) fn outages(
     trials: &CaseTrials,
     phases: &Phases,
@@ -159,7 +162,7 @@ fn election_timeout(case: &Case, namespace: NamespaceIx, episode: &Episode) -> O
     (can_remove_leader && !election.is_promotion()).then(|| election.timeout.as_secs_f64())
 }
 
-/// Returns each trial's series, for every location that sent such requests.
+/// Returns the per-trial request series for each location that sent `op` requests.
 fn series_by_location<'a>(
     trials: &'a CaseTrials,
     namespace: NamespaceIx,
@@ -187,14 +190,17 @@ fn series_by_location<'a>(
     by_location
 }
 
-/// Picks the location with the highest lower bound, because the highest point estimate would
-/// usually be noise from a quiet location. The interval still covers the other locations.
+/// Estimates the downtime at the worst location.
+///
+/// Ranks locations by lower confidence bound, because the highest point estimate is usually noise
+/// from a low-traffic location. The upper bound is widened to cover the other locations.
 fn worst_downtime(
     combined: Downtime,
     locations: &[(LocationIx, Downtime)],
     incidents: &[Incident],
 ) -> Downtime {
-    // Combining helps with sparse traffic, but adds up outages that hit locations in turn.
+    // Pooling locations helps with sparse traffic, but overstates downtime when they fail one after
+    // another.
     let longest = locations
         .iter()
         .map(|&(_, local)| local)
@@ -225,38 +231,41 @@ fn worst_downtime(
     worst
 }
 
-/// Measures downtime in one episode and the calm after it.
+/// Measures downtime during one episode and the calm period that follows it.
 struct OutageTimer<'a> {
     grid: &'a TimeGrid,
     episode: &'a Episode,
     baseline: &'a [usize],
     has_closed_loop: bool,
-    /// How many requests a typical simulated one stands for.
+    /// The typical sampling weight: real requests per simulated request.
     weight: f64,
     analyses: InterimAnalyses,
-    /// In seconds, if the episode can cause an election. That takes one to two timeouts, at random.
+    /// The election timeout in seconds, if the episode can trigger an election. Elections take a
+    /// random one to two timeouts.
     election_timeout: Option<f64>,
 }
 
-/// The downtime in one pooled series.
+/// The downtime measured from one pooled request series.
 #[derive(Default)]
 struct TimedOutage {
     seconds: f64,
-    /// The bounds that the spacing and the number of requests allow.
+    /// Bounds on `seconds`, given the request count and spacing.
     min_seconds: f64,
     max_seconds: f64,
-    /// The requests during the downtime.
+    /// The number of requests started during the downtime.
     requests: f64,
     disruption: Option<Disruption>,
-    /// Whether service is still down when the calm ends.
+    /// Whether service is still down at the end of the calm period.
     is_ongoing: bool,
-    /// If it includes an election: how much longer than `seconds` an unlucky one could make it.
+    /// The time that a worst-case election could add to `seconds`, if the outage includes an
+    /// election.
     election_margin: Option<f64>,
 }
 
 impl OutageTimer<'_> {
     fn estimate(&self, trials: &[&RequestSeries]) -> Downtime {
-        /// Where requests are normally slow, only this many times their usual latency is a stall.
+        /// If requests are slow even at baseline, a stall must last this multiple of the baseline
+        /// latency to count.
         const MIN_SLOWDOWN: f64 = 3.0;
 
         let baseline_stall = self.baseline_stall_seconds(trials);
@@ -272,7 +281,8 @@ impl OutageTimer<'_> {
                 {
                     disruption.stalled = 0;
                 }
-                // A blocked client sends no further requests that would reveal the outage.
+                // Correct for coordinated omission: a blocked closed-loop client stops sending the
+                // requests that would reveal the outage.
                 if self.has_closed_loop {
                     disruption.until = disruption.ended;
                 }
@@ -282,7 +292,8 @@ impl OutageTimer<'_> {
         self.estimate_disruptions(&Vec::from_iter(&adjusted))
     }
 
-    /// Returns the mean length of a stall, if most requests stall even before the incident.
+    /// Returns the mean stall duration before the incident, or `None` unless most requests were
+    /// already stalling.
     fn baseline_stall_seconds(&self, trials: &[&RequestSeries]) -> Option<f64> {
         let (mut started, mut stalled, mut seconds) = (0, 0, 0.0);
         for series in trials {
@@ -309,7 +320,8 @@ impl OutageTimer<'_> {
             }
         }
 
-        // If the errors end with the incident, variation between trials can't exceed its length.
+        // If the errors stop when the incident does, cap the between-trial margin at the incident's
+        // duration.
         let until = outage
             .disruption
             .map_or(Time::MIN, |disruption| disruption.until);
@@ -364,7 +376,7 @@ impl OutageTimer<'_> {
             let is_down = run.counts.rate() > limit;
             let is_certain = run.counts.evidence_against(limit) >= MIN_EVIDENCE;
 
-            // Faults lift at the end of a trial, so its last requests have no time to stall.
+            // Faults clear when the trial ends, so the final requests don't have time to stall.
             let last_bin = self.grid.bin_at(calm_until.earlier_by(STALL_TIME));
             let reaches_end = run.times.end >= self.grid.bin_times(last_bin).start;
             outage.is_ongoing |= is_down && is_certain && reaches_end;
@@ -390,9 +402,9 @@ impl OutageTimer<'_> {
             .collect()
     }
 
-    /// Returns how much downtime could hide in a run that looks healthy.
+    /// Returns an upper bound on undetected downtime in a run that looks healthy.
     fn max_undetected_seconds(&self, run: &Run, is_certain: bool) -> f64 {
-        // A calm without any errors gives no reason to suspect an outage.
+        // An error-free calm period gives no reason to suspect an outage.
         let is_calm = run.times.start >= self.episode.active.end
             && !self.episode.is_step_change
             && !self.episode.is_nested();
@@ -408,9 +420,10 @@ impl OutageTimer<'_> {
         fraction * run.seconds()
     }
 
-    /// Returns the bins in which one trial has the outage that the pooled `run` found.
+    /// Returns the bins that the pooled outage `run` covers in a single trial.
     ///
-    /// The run ends once fewer than 5% of the trials are down, which cuts off the slowest elections.
+    /// The pooled run ends once fewer than 5% of trials are down, which truncates the slowest
+    /// elections. The range is extended to include them.
     fn outage_bins(&self, series: &RequestSeries, run: &Run) -> Range<usize> {
         let mut bins = self.grid.bins_in(run.times.clone());
         let Some(timeout) = self.election_timeout else {
@@ -438,7 +451,7 @@ impl OutageTimer<'_> {
         run: &Run,
         is_certain: bool,
     ) {
-        /// A trial with this many simulated errors can be timed on its own.
+        /// The number of simulated errors needed to time an outage from a single trial.
         const MIN_ERRORS_PER_TRIAL: f64 = 10.0;
 
         let by_trial: Vec<Disruption> = trials
@@ -449,12 +462,13 @@ impl OutageTimer<'_> {
             return;
         };
 
-        // On average, an outage extends one gap beyond its first error and one beyond its last.
+        // On average, an outage starts one interarrival gap before its first error and ends one gap
+        // after its last.
         let gap = run.seconds() / (run.counts.events + 1.0);
         let envelope = (pooled.seconds() + 2.0 * gap).min(run.seconds().max(pooled.seconds()));
 
-        // The envelope is the longest outage of any trial. An election has a worst case that it
-        // approaches, but a backlog has none, so that gets its mean.
+        // The envelope is the longest outage in any trial. For an election, it converges to the
+        // worst case. A backlog has no worst case, so use the mean instead.
         let errors_per_trial = run.counts.events / by_trial.len() as f64;
         let mut seconds = envelope;
         if let Some(timeout) = self.election_timeout.filter(|&timeout| envelope >= timeout) {
@@ -491,7 +505,7 @@ impl OutageTimer<'_> {
     }
 }
 
-/// Consecutive bins, with their disrupted and total requests.
+/// A span of consecutive bins, with its disrupted and total request counts.
 struct Run {
     times: Range<Time>,
     counts: Counts,

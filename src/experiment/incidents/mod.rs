@@ -1,10 +1,11 @@
-//! Measures what incidents do, in terms that don't depend on the trial length.
+//! Measures incident impact independently of trial length.
 //!
-//! A 30-second outage is 25% errors in a two-minute trial and 5% in a ten-minute one. So a case
-//! with incidents reports durations and counts per incident, and everything else per phase.
+//! A 30-second outage is a 25% error rate in a two-minute trial, but 5% in a ten-minute one. Cases
+//! with incidents therefore report durations and counts per incident, and all other metrics per
+//! phase.
 //!
-//! `recovery.rs` finds when the system is back to normal, `phases.rs` splits the measurements at
-//! that point, and `downtime.rs` finds when clients couldn't get service.
+//! `recovery` detects when the system returns to normal, `phases` splits the measurements at that
+//! point, and `downtime` measures how long clients went without service.
 
 pub(crate) mod downtime;
 pub(crate) mod phases;
@@ -15,7 +16,7 @@ use edgelag_sim::counters::Merge;
 /// Trials are pooled into at most this many batches, which bounds the cost of the jackknife.
 const MAX_BATCHES: usize = 10;
 
-/// Deals trials into batches round-robin, and merges each batch.
+/// Assigns trials to batches round-robin and merges each batch.
 fn into_batches<'a, T: Merge + Clone + 'a>(trials: impl Iterator<Item = &'a T>) -> Vec<T> {
     let mut batches: Vec<T> = Vec::new();
     for (position, trial) in trials.enumerate() {

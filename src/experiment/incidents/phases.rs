@@ -1,4 +1,5 @@
-//! Groups the segments of a case's trials into phases.
+//! Splits trials into phases (before, during, recovery, and after), so that normal operation
+//! doesn't dilute an incident's metrics.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +10,12 @@ use super::recovery::{Aftermath, analyze_episodes};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample};
 
-/// The phases of a case, as its trials revealed them.
+/// A case's phases, with boundaries derived from its trial results.
 pub(crate) struct Phases {
     pub(crate) grid: TimeGrid,
-    /// One for each episode of the grid.
+    /// The recovery analysis for each episode in `grid`.
     pub(crate) aftermaths: Vec<Aftermath>,
-    /// The segments of each phase. Phases that take no time are absent.
+    /// The segment indices for each phase. Zero-length phases are omitted.
     segments: BTreeMap<Phase, Vec<usize>>,
 }
 
@@ -61,7 +62,7 @@ impl Phases {
         }
     }
 
-    /// Iterates over the phases in the order of `summary.csv`.
+    /// Iterates over the phases in `summary.csv` order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Phase> {
         self.segments.keys()
     }
@@ -70,12 +71,12 @@ impl Phases {
         !self.aftermaths.is_empty()
     }
 
-    /// Returns the segments of a phase, or none if the case lacks it.
+    /// Returns the segment indices for `phase`, or an empty slice if the case has no such phase.
     pub(crate) fn segments(&self, phase: &Phase) -> &[usize] {
         self.segments.get(phase).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns how long errors or a backlog last, if a cold start is the only incident.
+    /// Returns how long errors or backlog persist after a cold start, if that is the only incident.
     pub(crate) fn cold_start_time(&self) -> Option<Duration> {
         let ([episode], [aftermath]) = (self.grid.episodes(), &self.aftermaths[..]) else {
             return None;
@@ -85,7 +86,7 @@ impl Phases {
             .filter(|&time| is_cold_start && Duration::ZERO < time && time < Duration::MAX)
     }
 
-    /// Returns the phase that shows normal operation in a case with incidents.
+    /// Returns the phase that represents normal operation in a case with incidents.
     pub(crate) fn normal(&self) -> Phase {
         let before = Phase::for_all(Stage::Before);
         if self.segments.contains_key(&before) {
@@ -95,9 +96,9 @@ impl Phases {
         }
     }
 
-    /// Lists the phases in which thresholds must hold, where `None` is the whole run.
+    /// Lists the phases in which thresholds must hold. `None` represents the whole run.
     ///
-    /// Each incident counts separately, so that a long peak can't dilute a short outage.
+    /// Each incident is checked separately, so a long peak can't dilute a short outage.
     pub(crate) fn threshold_phases(&self) -> Vec<Option<Phase>> {
         let is_split = |phase: &Phase| {
             phase.incident.is_none()
@@ -117,7 +118,7 @@ impl Phases {
         phases
     }
 
-    /// Returns the bins of a phase, or of all the measured time for `None`.
+    /// Returns the bins in `phase`, or in the whole measurement window if `phase` is `None`.
     pub(crate) fn measured_bins(&self, case: &Case, phase: Option<&Phase>) -> Vec<usize> {
         match phase {
             Some(phase) => self.bins(self.segments(phase)),
@@ -125,7 +126,7 @@ impl Phases {
         }
     }
 
-    /// Returns the bins of these segments in time order.
+    /// Returns the bins in `segments`, in chronological order.
     pub(crate) fn bins(&self, segments: &[usize]) -> Vec<usize> {
         (0..self.grid.bin_count())
             .filter(|&bin| {
@@ -148,7 +149,8 @@ fn segment_stages(grid: &TimeGrid, aftermaths: &[Aftermath]) -> Vec<Stage> {
                 }
                 SegmentPosition::BeforeFirst | SegmentPosition::Active => Stage::During,
             };
-            // Repeats of an incident share their segments, so the slowest recovery decides.
+            // A recurring incident reuses its segments, so the slowest recovery determines the
+            // stage.
             stages[segment] = Some(stages[segment].map_or(stage, |other| other.min(stage)));
         }
     }
@@ -178,12 +180,14 @@ fn calm_stage(
         };
     }
 
-    // Origin load can take minutes to settle, which must not dilute the initial damage.
+    // Origin load can take minutes to settle. Count that tail as recovery so it doesn't dilute the
+    // initial impact.
     if !is_settled && error_time > Duration::ZERO && elapsed >= error_time {
         return Stage::Recovery;
     }
 
-    // A permanent fault without a transient is one steady phase, which more time can't dilute.
+    // A permanent fault with no transient is a single steady phase, so a longer trial can't dilute
+    // it.
     let is_uniform = episode.has_permanent_fault && settling_time == Duration::ZERO;
     if !is_settled || is_uniform || elapsed == Duration::ZERO {
         Stage::During
@@ -194,18 +198,18 @@ fn calm_stage(
     }
 }
 
-/// The measurements of one phase, or of whole trials.
+/// A view of a case's trial results, optionally restricted to one phase.
 pub(crate) struct PhaseTrials<'a> {
     pub(crate) full_trials: &'a CaseTrials<'a>,
     pub(crate) grid: &'a TimeGrid,
     pub(crate) phase: Option<Phase>,
-    /// In time order.
+    /// The selected bins, in chronological order.
     pub(crate) bins: Vec<usize>,
     restricted: Option<CaseTrials<'a>>,
 }
 
 impl<'a> PhaseTrials<'a> {
-    /// Selects a phase, or all of the measured time for `None`.
+    /// Creates a view of `phase`, or of the whole measurement window if `phase` is `None`.
     pub(crate) fn new(
         full_trials: &'a CaseTrials<'a>,
         phases: &'a Phases,
@@ -247,12 +251,12 @@ impl<'a> PhaseTrials<'a> {
                 }))
     }
 
-    /// Adds the phase to a scope.
+    /// Restricts `scope` to this phase.
     pub(crate) fn scope(&self, scope: Scope) -> Scope {
         scope.with_phase(self.phase.clone())
     }
 
-    /// Scales the effective sample of whole trials down to the phase.
+    /// Scales a full-trial effective sample size down to this phase.
     pub(crate) fn scale_sample(&self, sample: EffectiveSample) -> EffectiveSample {
         let Some(phase) = &self.phase else {
             return sample;

@@ -1,7 +1,7 @@
-//! Detects results that depend on a capacity that a preset only assumes.
+//! Detects results that hinge on a preset's guess at server capacity.
 //!
-//! A preset can't know the user's hardware. That's harmless while its machines are mostly idle, but
-//! once requests queue, a verdict would be about the guess rather than the user's system.
+//! A preset can't know the user's hardware. That's harmless while the servers are mostly idle, but
+//! once requests queue, the verdict reflects the guess rather than the user's system.
 
 use edgelag_model::case::{Case, MetricKey, Resource};
 
@@ -9,10 +9,10 @@ use super::overload::Overload;
 use super::row::SummaryRow;
 use crate::scope::Scope;
 
-/// From here on, machines that are half as large as assumed would be overloaded.
+/// Above this utilization, servers with half the assumed capacity would be overloaded.
 const BUSY_UTILIZATION: f64 = 0.5;
 
-/// Returns the name of the first busy servers whose capacity is assumed.
+/// Returns the name of the first station that has an assumed capacity and is busy or overloaded.
 pub(super) fn busy_assumed_servers(
     case: &Case,
     rows: &[SummaryRow],

@@ -1,4 +1,4 @@
-//! Caches: their hits, purges and capacity, and the load that they leave to the replicas.
+//! Cache metrics: hit ratios, purges, occupancy, and origin load.
 
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, MetricKey, MetricName, Namespace, OpLabel, Stat};
@@ -8,7 +8,8 @@ use edgelag_sim::counters::{BoundedCacheCounters, LocationCounters, Merge, Names
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
-/// Adds the hit ratio of each tier, and the reads that no tier answered.
+/// Adds the overall and per-tier hit ratios, the request coalescing ratio, and the origin traffic
+/// from reads that missed every tier.
 pub(super) fn add_hits(
     table: &mut ScopeTable,
     namespace: &Namespace,
@@ -60,13 +61,13 @@ pub(super) fn add_hits(
     );
 }
 
-/// Adds the requests that timers sent to the replicas.
+/// Adds the rate of timer-driven polls to the replicas.
 pub(super) fn add_polls(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     let polls = per_trial(counters, |trial| trial.polls);
     table.add_per_second(MetricKey::rate(OpKind::Read, MetricName::Polls), &polls);
 }
 
-/// Adds the purges of edge caches, if there were any.
+/// Adds the edge purge rate, unless no trial sent a purge.
 pub(super) fn add_purges(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     let purges = per_trial(counters, |trial| trial.edge_purges);
     if purges.iter().any(|&sent| sent > 0) {
@@ -77,7 +78,8 @@ pub(super) fn add_purges(table: &mut ScopeTable, counters: &[&NamespaceCounters]
     }
 }
 
-/// Adds the metrics of edge caches with a limited capacity at one location, or at all for `None`.
+/// Adds the byte hit ratio, eviction rate, and occupancy of bounded edge caches. A `location` of
+/// `None` aggregates all locations.
 pub(super) fn add_capacity(
     table: &mut ScopeTable,
     case: &Case,
@@ -121,7 +123,7 @@ pub(super) fn add_capacity(
     );
 }
 
-/// The counts of the cache at one location, or the sum over all locations for `None`.
+/// Returns the cache counters for `location`, or the total across locations if it is `None`.
 fn cache_at(caches: &[BoundedCacheCounters], location: Option<usize>) -> BoundedCacheCounters {
     if let Some(location) = location {
         return caches.get(location).copied().unwrap_or_default();

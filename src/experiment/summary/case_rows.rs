@@ -1,5 +1,4 @@
-//! Which rows a case has, in the order of `summary.csv`. A subject adds no row where nothing was
-//! counted.
+//! Assembles a case's rows in `summary.csv` order. Metrics with no data are omitted.
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{MetricName, Namespace};
@@ -18,16 +17,16 @@ use crate::incidents::phases::{PhaseTrials, Phases};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, MaxStaleness, per_trial};
 
-/// The scopes that get rows.
+/// Controls how finely a summary is broken down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum RowDetail {
-    /// Only all locations together, in each phase.
+    /// Aggregates across locations only, still split by phase.
     Overall,
-    /// Also each single location and each station.
+    /// Aggregates plus per-location and per-station rows.
     Full,
 }
 
-/// Returns the rows of whole trials, followed by those of each phase.
+/// Builds the whole-run rows, followed by the rows for each phase.
 pub(super) fn case_rows(
     trials: &CaseTrials,
     phases: &Phases,
@@ -73,10 +72,10 @@ fn period_rows(
     rows
 }
 
-/// What all rows of a namespace are made from.
+/// One namespace's trial data, for either a single phase or the whole run.
 struct NamespaceTrials<'a> {
     period: &'a PhaseTrials<'a>,
-    /// The position of the namespace in its case.
+    /// Index into `Case::namespaces`.
     index: usize,
     namespace: &'a Namespace,
     counters: Vec<&'a NamespaceCounters>,
@@ -109,7 +108,7 @@ impl<'a> NamespaceTrials<'a> {
         }
     }
 
-    /// The rows over all locations.
+    /// Builds the rows aggregated across locations.
     fn overall_rows(&self) -> Vec<SummaryRow> {
         let case = self.period.trials().case;
         let counters = &self.counters;
@@ -137,7 +136,7 @@ impl<'a> NamespaceTrials<'a> {
         table.into_rows()
     }
 
-    /// The rows of the location at this position.
+    /// Builds the rows for one location, given its index in the case.
     fn location_rows(&self, location: usize) -> Vec<SummaryRow> {
         let Some(counters) = self.period.trials().location_counters(self.index, location) else {
             return Vec::new();
@@ -155,7 +154,8 @@ impl<'a> NamespaceTrials<'a> {
         table.into_rows()
     }
 
-    /// Adds the rows that exist both for a single location and, with `None`, for all together.
+    /// Adds the metrics that are reported both per location and in aggregate (`location` is
+    /// `None`).
     fn add_common_rows(
         &self,
         table: &mut ScopeTable,
@@ -196,7 +196,7 @@ impl<'a> NamespaceTrials<'a> {
         let case = self.period.trials().case;
         let overall_longest = self.longest_stale;
 
-        // Without writes, 0 s would say nothing about the system.
+        // A read-only workload is trivially fresh, so reporting 0 s would be misleading.
         let has_writes = case.write_rate(NamespaceIx::from_position(self.index)) > 0.0;
         if !has_writes && overall_longest.nanos == 0 {
             return;

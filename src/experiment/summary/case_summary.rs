@@ -1,4 +1,4 @@
-//! The estimates of one case, with an index.
+//! Builds a case's summary rows and indexes them for constant-time lookup.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -21,51 +21,54 @@ use crate::summary::assumed_capacity::busy_assumed_servers;
 use crate::summary::sampled_queues::{cover_model_error, remove_unmodeled};
 use crate::trials::CaseTrials;
 
-/// The estimates of one case.
+/// The estimates and diagnostics for one case.
 #[derive(Clone, Debug)]
 pub struct CaseSummary {
-    /// The label of the case; empty if there is only one.
+    /// The case label. Empty in a single-case run.
     pub label: String,
-    /// The load of servers over simulated time.
+    /// Per-station load over simulated time.
     pub server_timelines: Vec<ServerTimeline>,
-    /// The values of single trials; empty unless they were requested.
+    /// Per-trial values. Empty until `Summary::add_trials` fills them in.
     pub trials: Vec<TrialRows>,
-    /// The queue because of which rows are missing, if any.
+    /// A queue that sampling can't reproduce. Rows that depend on it are omitted.
     pub(crate) unmodeled_queue: Option<UnmodeledQueue>,
-    /// The downtime of each namespace in each incident.
+    /// Downtime per namespace and incident.
     pub outages: Vec<Outage>,
-    /// How long errors or a backlog last after a cold start, if they occur and then end.
+    /// How long errors or a backlog persist after a cold start. `None` if they never appear or
+    /// never clear.
     pub cold_start_time: Option<Duration>,
     pub(crate) overload: Option<Overload>,
-    /// The name of busy servers whose capacity is only assumed, which makes the case inconclusive.
+    /// The name of a busy station whose capacity is a preset's guess. If set, the case is
+    /// inconclusive.
     pub(crate) assumed_servers: Option<String>,
-    /// The names of the faults that struck in any trial after the warm-up.
+    /// Names of the faults that were active after warm-up in at least one trial.
     pub(crate) observed_faults: FxHashSet<String>,
-    /// The stations whose [`Stall`](edgelag_model::station::Stall) the trials may have missed.
+    /// Stations that served too few requests to reliably hit their
+    /// [`Stall`](edgelag_model::station::Stall).
     pub(crate) unseen_stalls: Vec<StationIx>,
-    /// The phases in which thresholds must hold, where `None` is the whole run.
+    /// The phases that thresholds are checked in. A `None` entry means the whole run.
     pub checked_phases: Vec<Option<Phase>>,
-    /// The phase that shows normal operation. `None` if the case has no incidents.
+    /// The phase that represents normal operation, or `None` if the case has no incidents.
     pub normal_phase: Option<Phase>,
-    /// First the rows of the whole run, then those of phases.
+    /// The first `whole_run_count` rows cover the whole run. The rest are per-phase.
     rows: Vec<SummaryRow>,
     whole_run_count: usize,
     position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>>,
     positions_by_metric: FxHashMap<MetricName, Vec<usize>>,
 }
 
-/// The values of one trial alone.
+/// Summary rows computed from a single trial.
 #[derive(Clone, Debug)]
 pub struct TrialRows {
-    /// The number of the trial, from 0.
+    /// The zero-based trial number.
     pub number: u32,
-    /// Its values, in the order of the estimates.
+    /// The trial's values, in the same order as the case's rows.
     pub rows: Vec<SummaryRow>,
 }
 
 impl CaseSummary {
-    /// Everything that reports show. `failure_metrics` must cover all cases of the run, so that all
-    /// of them report the same metrics.
+    /// Builds a full summary for reporting. `failure_metrics` must cover the entire run so that
+    /// every case reports the same metrics.
     pub fn new(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let phases = Phases::new(trials);
         CaseSummary {
@@ -74,8 +77,8 @@ impl CaseSummary {
         }
     }
 
-    /// Only the rows, for thresholds and objectives. They contain all failure metrics, so a failure
-    /// that never occurred has the value 0.
+    /// Builds a summary without timelines, for evaluating thresholds and objectives. Every failure
+    /// metric is included, so a failure that never occurred reads as 0.
     pub(crate) fn for_thresholds(trials: &CaseTrials) -> CaseSummary {
         CaseSummary::build(
             trials,
@@ -85,7 +88,7 @@ impl CaseSummary {
         )
     }
 
-    /// Only the rows over all locations.
+    /// Builds a summary with only the rows aggregated across locations.
     pub(super) fn without_locations(
         trials: &CaseTrials,
         failure_metrics: &FailureMetrics,
@@ -163,7 +166,7 @@ impl CaseSummary {
         for trial in trials.split_by_trial() {
             let mut rows =
                 CaseSummary::build(&trial, &phases, failure_metrics, RowDetail::Full).rows;
-            // Recovery is detected in all trials together.
+            // Recovery detection pools all trials, so there is no per-trial recovery time.
             rows.retain(|row| self.is_reported(row) && row.metric_key() != MetricKey::RECOVERY);
             self.trials.push(TrialRows {
                 number: trial.numbers[0],
@@ -172,13 +175,14 @@ impl CaseSummary {
         }
     }
 
-    /// Returns the estimates over whole trials, for comparison with a formula or a measurement that
-    /// covers the same time. Users see [`CaseSummary::reported_rows`] instead.
+    /// Returns the unfiltered whole-run rows, for validation against a formula or measurement over
+    /// the same time span. For user-facing output, use [`CaseSummary::reported_rows`].
     pub fn rows(&self) -> &[SummaryRow] {
         &self.rows[..self.whole_run_count]
     }
 
-    /// Returns the rows of `summary.csv`, which omit whatever depends on the trial length.
+    /// Iterates over the rows written to `summary.csv`. Values that depend on trial length, such as
+    /// a whole-run average that dilutes an incident, are skipped.
     pub fn reported_rows(&self) -> impl Iterator<Item = &SummaryRow> {
         self.rows.iter().filter(|row| self.is_reported(row))
     }
@@ -194,27 +198,27 @@ impl CaseSummary {
         !is_diluted && !self.is_invalid(row.metric_key())
     }
 
-    /// Returns true if an overload leaves the metric without a meaningful value.
+    /// Returns true if an overload makes this metric meaningless.
     pub(crate) fn is_invalid(&self, key: MetricKey) -> bool {
         self.overload
             .as_ref()
             .is_some_and(|overload| overload.invalidates(key))
     }
 
-    /// One estimate, in constant time; `None` if nothing was measured for it.
+    /// Looks up a row in constant time. Returns `None` if the metric wasn't measured in `scope`.
     pub fn get(&self, scope: &Scope, key: MetricKey) -> Option<&SummaryRow> {
         let &position = self.position_by_key.get(scope)?.get(&key)?;
         Some(&self.rows[position])
     }
 
-    /// The estimates of a metric over the whole run, for all operations and statistics. Like the
-    /// following methods, it keeps the order of [`CaseSummary::rows`] and reads no other metric.
+    /// Iterates over the whole-run rows for `metric`, across all operations and statistics, in
+    /// [`CaseSummary::rows`] order. An index avoids scanning other metrics.
     pub fn metric_rows(&self, metric: MetricName) -> impl Iterator<Item = &SummaryRow> {
         self.metric_rows_with_phases(metric)
             .filter(|row| row.scope().phase().is_none())
     }
 
-    /// [`CaseSummary::metric_rows`], followed by the estimates of the metric in all phases.
+    /// Iterates over [`CaseSummary::metric_rows`], then over the metric's per-phase rows.
     pub fn metric_rows_with_phases(&self, metric: MetricName) -> impl Iterator<Item = &SummaryRow> {
         self.positions_by_metric
             .get(&metric)
@@ -224,7 +228,8 @@ impl CaseSummary {
     }
 }
 
-/// Makes guaranteed zeros exact, and widens the other intervals for the run's interim analyses.
+/// Marks structural zeros (events that the case rules out) as exact, and widens all other intervals
+/// to correct for repeated interim analyses.
 fn finalize_intervals(rows: &mut [SummaryRow], trials: &CaseTrials) {
     let case = trials.case;
     let namespaces: FxHashMap<&str, NamespaceIx> = case
@@ -263,10 +268,10 @@ fn observed_faults(trials: &CaseTrials) -> FxHashSet<String> {
         .collect()
 }
 
-/// Lists the stations that served too few requests for their stall to show. The stations of one
-/// owner are counted together, because most of them may be nearly idle.
+/// Finds stations that served too few requests to reliably hit a rare stall. Request counts are
+/// pooled by owner, because most of an owner's stations may be nearly idle.
 fn unseen_stalls(trials: &CaseTrials) -> Vec<StationIx> {
-    /// With this many expected, only one run in 3,000 has none.
+    /// At this expected count, only about 1 run in 3,000 (e^-8) sees no stall.
     const MIN_EXPECTED_STALLS: f64 = 8.0;
 
     let case = trials.case;

@@ -1,4 +1,4 @@
-//! Concurrent writes: lost updates, siblings, and timestamps in the wrong order.
+//! Write conflict metrics: lost updates, siblings, and timestamp inversions.
 
 use edgelag_model::case::{MetricKey, MetricName, Namespace, Stat};
 use edgelag_model::workload::OpKind;
@@ -8,8 +8,8 @@ use edgelag_stats::IntervalEstimate;
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
-/// Adds lost and overwritten updates. If replicas merge, an update of an old value is not lost: its
-/// version is kept as a sibling of those it had not seen.
+/// Adds the lost and overwritten update rates. An update based on a stale read counts as lost
+/// unless replicas merge conflicts, in which case the concurrent versions survive as siblings.
 pub(super) fn add_updates(
     table: &mut ScopeTable,
     namespace: &Namespace,
@@ -31,7 +31,7 @@ pub(super) fn add_updates(
     );
 }
 
-/// Adds the number of siblings that reads and the gets of updates returned.
+/// Adds sibling count statistics for reads and for the read step of updates.
 pub(super) fn add_siblings(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     for (index, op) in [OpKind::Read, OpKind::Update].into_iter().enumerate() {
         let siblings = per_trial(counters, |trial| trial.siblings[index]);
@@ -56,7 +56,8 @@ pub(super) fn add_siblings(table: &mut ScopeTable, counters: &[&NamespaceCounter
     }
 }
 
-/// Adds the share of the committed updates that a counter would still contain.
+/// Adds the fraction of committed updates that survive in the final value, treating each update as
+/// a counter increment.
 pub(super) fn add_increments_kept(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     let kept = per_trial(counters, |trial| trial.updates_kept.as_fraction());
     table.add_fraction(
@@ -65,7 +66,8 @@ pub(super) fn add_increments_kept(table: &mut ScopeTable, counters: &[&Namespace
     );
 }
 
-/// Adds the share of writes that lost against an earlier one because of their timestamps.
+/// Adds the fraction of writes that last-write-wins discarded because an earlier write had a higher
+/// timestamp.
 pub(super) fn add_superseded_writes(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     let superseded = per_trial(counters, |trial| trial.superseded.as_pair());
     table.add_fraction(

@@ -1,4 +1,4 @@
-//! Extrapolates the monthly cost from the normal traffic in each trial.
+//! Estimates the monthly bill by extrapolating each trial's normal traffic.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,13 +18,13 @@ use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
-/// Locations within this distance of each other count as zones of one region.
+/// Locations at most this far apart are treated as zones in the same region.
 const REGION_KM: f64 = 100.0;
 
-/// The monthly cost of each item in US dollars, extrapolated from one trial.
+/// Monthly cost per line item in US dollars, extrapolated from one trial.
 type Bill = BTreeMap<CostItem, f64>;
 
-/// Returns the cost of each priced namespace, and their total if there are several.
+/// Builds cost rows for each priced namespace, plus a total if there is more than one.
 pub(super) fn rows(whole_run: &CaseTrials, phases: &Phases) -> Vec<SummaryRow> {
     let case = whole_run.case;
     let priced_namespaces = case
@@ -84,10 +84,10 @@ pub(super) fn rows(whole_run: &CaseTrials, phases: &Phases) -> Vec<SummaryRow> {
     rows
 }
 
-/// Returns the segments that represent an ordinary month in a case with incidents.
+/// Selects the time segments that represent a typical month when the case has incidents.
 fn normal_segments(case: &Case, phases: &Phases) -> Vec<usize> {
     let mut segments = phases.segments(&phases.normal()).to_vec();
-    // A daily curve needs as much of the day as possible.
+    // Traffic varies by time of day, so cover as much of the day as possible.
     if case.has_daily_curve()
         && !phases
             .grid
@@ -100,8 +100,8 @@ fn normal_segments(case: &Case, phases: &Phases) -> Vec<usize> {
     segments.into_iter().unique().collect()
 }
 
-/// Returns the mean traffic in `segments` relative to the whole trial. It's below 1 if an incident
-/// takes up the busy hours of a daily curve.
+/// Returns the ratio of the mean request rate in `segments` to the whole-trial mean. The ratio
+/// falls below 1 when an incident overlaps the daily peak.
 fn relative_traffic(case: &Case, phases: &Phases, segments: &[usize]) -> f64 {
     if !phases.has_incidents() || !case.has_daily_curve() {
         return 1.0;
@@ -121,7 +121,7 @@ fn relative_traffic(case: &Case, phases: &Phases, segments: &[usize]) -> f64 {
     if ratio.is_normal() { ratio } else { 1.0 }
 }
 
-/// Adds the total and each item, from the bill of each trial.
+/// Adds the mean total cost and a row per line item. `bills` has one entry per trial.
 fn add_bills(table: &mut ScopeTable, bills: &[Bill]) {
     let Some(first) = bills.first().filter(|bill| !bill.is_empty()) else {
         return;
@@ -136,8 +136,8 @@ fn add_bills(table: &mut ScopeTable, bills: &[Bill]) {
     }
 }
 
-/// The mean over trials. If all trials have the same cost, the result is exactly this cost, without
-/// rounding errors.
+/// Averages `costs` across trials. Identical costs are special-cased so that a fixed price picks up
+/// no floating-point error.
 fn mean_cost(costs: &[f64]) -> Option<TrialEstimate> {
     let mut mean = estimate_ratio(&per_trial(costs, |&cost| (cost, 1)))?;
 
@@ -150,8 +150,8 @@ fn mean_cost(costs: &[f64]) -> Option<TrialEstimate> {
     Some(mean)
 }
 
-/// The bill of the namespace at this position. Scales the counts of `seconds` to a month before
-/// applying prices, because free allowances are monthly.
+/// Computes the monthly bill for namespace `index` from `seconds` of usage. Usage is scaled to a
+/// month before pricing, because free tiers are monthly.
 fn monthly_bill(case: &Case, index: usize, counters: &NamespaceCounters, seconds: f64) -> Bill {
     let namespace = &case.namespaces[index];
     let mut bill = Bill::new();
@@ -175,7 +175,7 @@ fn monthly_bill(case: &Case, index: usize, counters: &NamespaceCounters, seconds
                 CostItem::Reads | CostItem::Writes | CostItem::Deletes | CostItem::Storage => {
                     mean_price_factor(namespace, price)
                 }
-                // The quantity of machines is weighted already.
+                // `billed_machines` has already applied the regional factors.
                 CostItem::Machines
                 | CostItem::OriginBytes
                 | CostItem::Egress
@@ -188,9 +188,8 @@ fn monthly_bill(case: &Case, index: usize, counters: &NamespaceCounters, seconds
     bill
 }
 
-/// The machines at the replicas of the namespace at this position, each weighted by the factor of
-/// its region. Of namespaces that share machines and have the same price for them, only the first
-/// one pays.
+/// Counts the replica machines billed to namespace `index`, weighted by regional price factor. When
+/// namespaces share machines at the same price, only the first namespace is charged.
 fn billed_machines(case: &Case, index: usize, price: &Price) -> f64 {
     let mut billed_pools = BTreeSet::new();
     for earlier in &case.namespaces[..index] {
@@ -201,16 +200,18 @@ fn billed_machines(case: &Case, index: usize, price: &Price) -> f64 {
     claim_machines(case, &case.namespaces[index], price, &mut billed_pools)
 }
 
-/// Machines that are billed together: a station, or the one machine of replicas without any.
+/// A group of machines that is billed once. A replica location with no station counts as a single
+/// machine.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct BilledPool {
     at: LocationIx,
     station: Option<StationIx>,
-    /// The bits of the price of one machine.
+    /// The per-machine price, stored as bits because `f64` isn't `Ord`.
     price_bits: u64,
 }
 
-/// The weighted machines of a namespace that are not `paid` yet. Adds them to that set.
+/// Inserts the namespace's pools into `billed_pools` and returns the number of newly billed
+/// machines, weighted by regional price factor.
 fn claim_machines(
     case: &Case,
     namespace: &Namespace,
@@ -242,7 +243,7 @@ fn claim_machines(
     machines
 }
 
-/// The mean factor of the regions of the replicas.
+/// Averages the regional price factor over the distinct replica locations.
 fn mean_price_factor(namespace: &Namespace, price: &Price) -> f64 {
     let placement = &namespace.placement;
     let locations = placement
@@ -254,8 +255,8 @@ fn mean_price_factor(namespace: &Namespace, price: &Price) -> f64 {
     factors.iter().sum::<f64>() / factors.len() as f64
 }
 
-/// The mean factor of the reads that were sent to the replicas. Each has that of the replica
-/// nearest to its location.
+/// Averages the regional price factor over origin requests, pricing each request at its nearest
+/// replica.
 fn origin_price_factor(namespace: &Namespace, price: &Price, counters: &NamespaceCounters) -> f64 {
     let mut requests = 0.0;
     let mut weighted_sum = 0.0;
@@ -279,7 +280,7 @@ fn origin_price_factor(namespace: &Namespace, price: &Price, counters: &Namespac
     }
 }
 
-/// How many operations or bytes one trial is billed for; 1 for items that do not depend on it.
+/// Returns a trial's billable usage in operations or bytes, or 1 for fixed-cost items.
 fn billed_quantity(
     item: CostItem,
     case: &Case,
@@ -291,7 +292,7 @@ fn billed_quantity(
     let successes = |op| u128::from(all.op(op).latency.count());
 
     match item {
-        // Nobody bills a read that does not leave the application.
+        // Reads served by the in-process cache are free.
         CostItem::Reads if namespace.local.is_some() => {
             u128::from(counters.local_fetches) + counters.polls
         }
@@ -300,7 +301,7 @@ fn billed_quantity(
                 all.op(OpKind::Read).checked.reads + all.op(OpKind::Update).checked.reads;
             u128::from(client_reads) + counters.polls
         }
-        // Changes from another namespace; deletes are billed like writes.
+        // A change stream from another namespace bills every commit as a write, including deletes.
         CostItem::Writes if namespace.change_stream.is_some() => {
             u128::from(counters.commits) + extra_units.writes
         }
@@ -317,7 +318,7 @@ fn billed_quantity(
     }
 }
 
-/// To how many regions a written value is sent, besides the first one that stores it.
+/// Counts the regions that each write is replicated to, excluding the first.
 fn remote_region_count(case: &Case, namespace: &Namespace) -> u128 {
     let mut regions: Vec<&Location> = Vec::new();
     for replica in namespace

@@ -1,7 +1,7 @@
-//! Latency, and the statistics of any duration: mean, percentiles and maximum.
+//! Summarizes latency and other durations as a mean, percentiles, and a maximum.
 //!
-//! The functions take one histogram of nanoseconds for each trial. The table of metrics says which
-//! percentiles a metric has.
+//! Inputs are nanosecond histograms, one per trial. Each metric's definition lists the percentiles
+//! to report.
 
 use std::iter::zip;
 
@@ -13,19 +13,19 @@ use edgelag_stats::{Histogram, IntervalEstimate, TrialEstimate, weighted_quantil
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
 
-/// An estimated percentile.
 pub(super) struct Percentile {
     pub(super) stat: Stat,
     pub(super) nanos: TrialEstimate,
 }
 
-/// Adds all statistics of the latency of an operation.
+/// Adds the mean, percentile, and maximum latency for `op`.
 pub(super) fn add_latency(table: &mut ScopeTable, op: OpKind, counters: &[&LocationCounters]) {
     let latencies = per_trial(counters, |trial| &trial.op(op).latency);
     add_distribution(table, OpLabel::Op(op), MetricName::Latency, &latencies);
 }
 
-/// Adds the latency of writes, updates and deletes together, if more than one kind was answered.
+/// Adds the pooled latency of writes, updates, and deletes, provided at least two of these kinds
+/// have successful operations.
 pub(super) fn add_combined_write_latency<T>(
     table: &mut ScopeTable,
     trials: &[&T],
@@ -52,7 +52,7 @@ pub(super) fn add_combined_write_latency<T>(
     add_distribution(table, OpLabel::AllWrites, MetricName::Latency, &trials);
 }
 
-/// Adds the mean, the percentiles and the maximum.
+/// Adds mean, percentile, and maximum rows for `metric`.
 pub(super) fn add_distribution(
     table: &mut ScopeTable,
     op: OpLabel,
@@ -92,7 +92,8 @@ pub(super) fn add_percentiles(
     add_weighted_percentiles(table, op, metric, trials, table.metric_weight(op, metric));
 }
 
-/// Adds the percentiles of values that are not those of operations, with their typical `weight`.
+/// Adds percentile rows using an explicit typical sampling `weight`, for values that aren't sampled
+/// per operation.
 pub(super) fn add_weighted_percentiles(
     table: &mut ScopeTable,
     op: OpLabel,
@@ -112,7 +113,7 @@ pub(super) fn add_weighted_percentiles(
     }
 }
 
-/// Adds the longest duration of all trials.
+/// Adds the longest duration observed in any trial.
 pub(super) fn add_maximum(
     table: &mut ScopeTable,
     op: OpLabel,
@@ -136,8 +137,8 @@ pub(super) fn add_maximum(
     );
 }
 
-/// The percentiles that a metric has in the scope of a table, the lowest first; none without
-/// values. A typical value was counted `weight` times.
+/// Estimates the percentiles that `metric` reports in the table's scope, in ascending order.
+/// `weight` is a typical value's sampling weight. Empty histograms yield an empty vector.
 pub(super) fn percentiles(
     table: &ScopeTable,
     weight: f64,

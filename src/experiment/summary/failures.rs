@@ -1,5 +1,5 @@
-//! Answered and failed operations, the consequences of faults, and which kinds of failures a
-//! summary contains.
+//! Throughput, error, and data loss metrics, plus the logic that selects which failure kinds to
+//! report.
 
 use std::collections::BTreeMap;
 
@@ -11,28 +11,26 @@ use edgelag_sim::counters::{LocationCounters, NamespaceCounters, OpCounters};
 use super::scope_table::ScopeTable;
 use crate::trials::{CaseTrials, per_trial};
 
-/// Which failure metrics each namespace reports. They are the same in all cases of a run, so that
-/// cases can be compared.
+/// The failure metrics to report for each namespace. All cases in a run share one set so that their
+/// rows are comparable.
 #[derive(Clone, Debug, Default)]
 pub struct FailureMetrics {
     by_namespace: BTreeMap<String, NamespaceFailures>,
 }
 
-/// The failure metrics of one namespace.
+/// Flags that select which failure rows a namespace reports.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct NamespaceFailures {
-    /// Whether operations failed or can fail in any case.
+    /// True if at least one case saw a failure or is configured to allow one.
     pub(super) may_fail: bool,
-    /// Whether each kind of failure is reported, in the order of [`Failure::ALL`].
+    /// The failure kinds to report, indexed like [`Failure::ALL`].
     pub(super) kinds: [bool; Failure::ALL.len()],
-    /// Whether any operation was retried.
     has_retries: bool,
-    /// Whether any read was hedged.
     has_hedges: bool,
 }
 
 impl FailureMetrics {
-    /// The kinds of failures observed in several cases.
+    /// Collects the failure kinds observed in any of `cases`.
     pub fn new(cases: &[CaseTrials]) -> FailureMetrics {
         let mut failure_metrics = FailureMetrics::default();
         for trials in cases {
@@ -41,7 +39,7 @@ impl FailureMetrics {
         failure_metrics
     }
 
-    /// All kinds of failures, whether observed or not.
+    /// Enables every failure metric for the case's namespaces, whether or not the failure occurred.
     pub(super) fn all_enabled(case: &Case) -> FailureMetrics {
         let mut by_namespace = BTreeMap::new();
         for namespace in &case.namespaces {
@@ -50,7 +48,7 @@ impl FailureMetrics {
         FailureMetrics { by_namespace }
     }
 
-    /// Adds the failures of a case or of some of its trials.
+    /// Records the failure kinds seen in `trials`, which may be a subset of a case's trials.
     pub fn add(&mut self, trials: &CaseTrials) {
         for (index, namespace) in trials.case.namespaces.iter().enumerate() {
             let failures = self.by_namespace.entry(namespace.name.clone()).or_default();
@@ -90,7 +88,8 @@ impl NamespaceFailures {
     }
 }
 
-/// Adds the successful operations per second, which is 0 if all that started failed.
+/// Adds goodput: successful operations per second. The value is 0 if every operation failed, and
+/// the row is omitted if none started.
 pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, counters: &[&LocationCounters]) {
     if counters.iter().all(|trial| trial.op(op).started() == 0) {
         return;
@@ -100,7 +99,7 @@ pub(super) fn add_throughput(table: &mut ScopeTable, op: OpKind, counters: &[&Lo
     table.add_per_second(MetricKey::rate(op, MetricName::Throughput), &successes);
 }
 
-/// Adds hedges, the error rate, retries and the failures by reason, as far as they are `reported`.
+/// Adds the hedge, retry, and error rows (total and per cause) that `flags` enables.
 pub(super) fn add_failures(
     table: &mut ScopeTable,
     op: OpKind,
@@ -139,7 +138,7 @@ pub(super) fn add_failures(
     }
 }
 
-/// Adds the share of committed writes that faults destroyed.
+/// Adds the fraction of committed writes lost to faults.
 pub(super) fn add_lost_writes(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     let lost = per_trial(counters, |trial| (trial.lost_writes, trial.commits));
     table.add_fraction(

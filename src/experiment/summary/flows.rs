@@ -1,5 +1,4 @@
-//! The flows of each client with steps: how many fail and why, how long they take, and how often
-//! they repeat a step.
+//! Metrics for flows (scripted user journeys): failure rate by cause, duration, and step retries.
 
 use edgelag_model::case::{Flow, FlowFailure, MetricKey, MetricName, OpLabel, Stat};
 use edgelag_sim::counters::{FlowCounters, FlowOutcomes, WeightSums};
@@ -12,26 +11,27 @@ use crate::incidents::phases::PhaseTrials;
 use crate::scope::Scope;
 use crate::trials::{EffectiveSample, changes_per_trial, per_trial};
 
-/// The rows of all flows over all locations.
+/// Builds each flow's rows, aggregated across locations.
 pub(super) fn overall_rows(period: &PhaseTrials) -> Vec<SummaryRow> {
     let flows = FlowTrials::all(period);
     flows.flat_map(|flow| flow.overall_rows()).collect()
 }
 
-/// The rows of all flows at each location where they begin.
+/// Builds each flow's failure rows, broken down by starting location.
 pub(super) fn location_rows(period: &PhaseTrials) -> Vec<SummaryRow> {
     let flows = FlowTrials::all(period);
     flows.flat_map(|flow| flow.location_rows()).collect()
 }
 
-/// What all rows of a flow are made from.
+/// One flow's trial data, for either a single phase or the whole run.
 struct FlowTrials<'a> {
     period: &'a PhaseTrials<'a>,
     flow: &'a Flow,
     counters: Vec<&'a FlowCounters>,
-    /// See [`changes_per_trial`].
+    /// Per-trial change counts for the keys that the flow compares. See [`changes_per_trial`].
     changes: Option<Vec<u64>>,
-    /// The causes that are possible. A share of 0 for any other would say nothing about the system.
+    /// The ways this flow can fail. Impossible causes get no row, because their 0% rate would be
+    /// uninformative.
     causes: Vec<FlowFailure>,
     sample: EffectiveSample,
 }
@@ -126,7 +126,7 @@ impl<'a> FlowTrials<'a> {
         rows
     }
 
-    /// Adds the share of failed flows, and its parts by cause; nothing if no flow can fail.
+    /// Adds the total and per-cause failure rates, unless the flow can't fail.
     fn add_failure_rates(&self, table: &mut ScopeTable, trials: &[FlowOutcomes]) {
         if self.causes.is_empty() {
             return;
@@ -144,7 +144,7 @@ impl<'a> FlowTrials<'a> {
     }
 }
 
-/// Adds how often successful flows repeated a step: the mean, and the most.
+/// Adds the mean and maximum number of step retries per successful flow.
 fn add_retries(table: &mut ScopeTable, counters: &[&FlowCounters]) {
     let counts: Vec<(u64, u64)> = per_trial(counters, |trial| {
         let histogram = trial.retries.iter().zip(0u64..);

@@ -1,8 +1,8 @@
-//! Builds the rows that have one value per incident: downtime, failed requests, lost writes, and
-//! recovery time.
+//! Measures each incident's impact: downtime, failed requests, lost writes, and recovery time.
 //!
-//! Overlapping incidents share their values, unless errors stop in between. The row without a phase
-//! has the worst episode, and `during:NAME` has the worst one that involves that incident.
+//! Overlapping incidents report the same values unless errors stop between them. The whole-run row
+//! reports the worst episode overall, and a `during:NAME` row reports the worst episode involving
+//! that incident.
 
 use indexmap::IndexMap;
 
@@ -18,7 +18,7 @@ use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
-/// Returns the rows of all namespaces, and the outages behind them.
+/// Builds the incident rows for every namespace and returns them with the underlying outages.
 pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<SummaryRow>, Vec<Outage>) {
     let (mut rows, mut all_outages) = (Vec::new(), Vec::new());
     if !phases.has_incidents() {
@@ -52,7 +52,8 @@ pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<SummaryRow>, Ve
             }
         }
 
-        // Random faults strike at different times in each trial, so their outages go unmeasured.
+        // Random faults don't line up across trials, so their outages aren't measured. The longest
+        // measured outage is then only a lower bound.
         for mut row in worst.into_values() {
             if has_random_faults
                 && row.key.scope.phase().is_none()
@@ -67,7 +68,8 @@ pub(super) fn rows(trials: &CaseTrials, phases: &Phases) -> (Vec<SummaryRow>, Ve
     (rows, all_outages)
 }
 
-/// Keeps the higher value, with an upper bound that covers both.
+/// Merges `row` into `worst` under `phase`, keeping the larger value and the larger upper
+/// confidence bound.
 fn keep_worst(worst: &mut IndexMap<RowKey, SummaryRow>, row: &SummaryRow, phase: Option<Phase>) {
     let mut other = row.clone();
     other.key.scope = other.key.scope.with_phase(phase);
@@ -83,7 +85,7 @@ fn keep_worst(worst: &mut IndexMap<RowKey, SummaryRow>, row: &SummaryRow, phase:
         && other_high > *high
     {
         *high = other_high;
-        // The deviations no longer describe the interval.
+        // The widened interval can no longer be derived from the per-trial deviations.
         entry.variation.deviations.clear();
     }
     if other.estimate.is_lower_bound() && entry.estimate.value.is_finite() {
@@ -97,7 +99,7 @@ struct NamespaceIncidents<'a> {
     index: NamespaceIx,
     health: Vec<&'a HealthSeries>,
     sample: EffectiveSample,
-    /// For reads and for writes, indexed by episode.
+    /// `[reads, writes]`, each indexed by episode.
     outages: [Vec<Outage>; 2],
 }
 
@@ -147,7 +149,8 @@ impl<'a> NamespaceIncidents<'a> {
                 ));
             }
 
-            // Without a steady state before the episode, a lasting outage looks like the baseline.
+            // An outage that never ends means no recovery. Recovery detection can mistake it for
+            // the baseline if no steady state precedes the episode.
             if outage.worst.seconds.is_lower_bound() {
                 recovery_time.value = f64::INFINITY;
                 recovery_time.interval = Some((
@@ -207,7 +210,8 @@ impl<'a> NamespaceIncidents<'a> {
         )
     }
 
-    /// Counts the writes that an episode loses, which mostly committed since the previous one.
+    /// Estimates the number of writes lost in the episode at `position`. Most of them committed
+    /// after the previous episode ended.
     fn lost_writes(&self, position: usize) -> Option<TrialEstimate> {
         const QUIET_PERIOD: Duration = Duration::from_secs(1);
 
@@ -227,8 +231,9 @@ impl<'a> NamespaceIncidents<'a> {
 
         let has_losses = |times| lost_in(times).iter().any(|&count| count > 0);
 
-        // Losses can reach back into earlier episodes, so the count starts where they pause. Under
-        // an ongoing fault, a pause could be just a gap between writes.
+        // Lost writes may date from earlier episodes, so scan backward for an episode followed by a
+        // loss-free period. Skip episodes with an ongoing fault, where that period could just be a
+        // gap between writes.
         let is_fault = |name: &String| case.faults.iter().any(|fault| fault.name == *name);
         let mut earlier_ends = episodes[..position]
             .iter()
@@ -239,7 +244,7 @@ impl<'a> NamespaceIncidents<'a> {
             .find(|&time| !has_losses(time..time + QUIET_PERIOD))
             .unwrap_or(case.warmup);
 
-        // A split brain keeps losing writes through later episodes.
+        // Scan forward too, because a split brain can keep losing writes during later episodes.
         let mut later_ends = episodes[position..episodes.len() - 1]
             .iter()
             .map(|later| later.active.end);
@@ -247,7 +252,8 @@ impl<'a> NamespaceIncidents<'a> {
             .find(|&time| !has_losses(time..time + QUIET_PERIOD))
             .unwrap_or(case.duration);
 
-        // If the trial's first or last writes are gone, a longer trial would have lost more.
+        // Losses near either end of the trial mean the count is censored: a longer trial would have
+        // lost more.
         let episode = &episodes[position];
         let lead_time = episodes[0].active.start.since(case.warmup);
         let final_window = case
@@ -278,8 +284,8 @@ impl<'a> NamespaceIncidents<'a> {
     }
 }
 
-/// Estimates a count per incident. If no trial saw any, the upper bound allows for rare events that
-/// each add `event_size`.
+/// Estimates the mean per-incident count across trials. If every count is zero, the upper
+/// confidence bound still allows for unobserved events of size `event_size`.
 fn mean_count(counts: &[u64], event_size: f64, is_lower_bound: bool) -> Option<TrialEstimate> {
     let mut mean = estimate_ratio(&per_trial(counts, |&count| (count as f64, 1)))?;
     if mean.estimate.value == 0.0 {

@@ -1,7 +1,7 @@
-//! The estimates of a run, indexed by case.
+//! Reduces raw trial counters to the per-case estimates that reports and thresholds use.
 //!
-//! `case_rows.rs` lists the rows of a case in their order. It takes them from one file for each
-//! subject, which adds them to a `ScopeTable`.
+//! Start with `case_rows.rs`, which defines the row order. It calls one module per topic (caches,
+//! failures, and so on) to append rows to a `ScopeTable`.
 
 mod assumed_capacity;
 mod caches;
@@ -38,14 +38,14 @@ pub use overload::Overload;
 pub use row::{RowKey, SummaryRow};
 pub use servers::ServerTimeline;
 
-/// The estimates of all cases that have trials.
+/// A run's estimates, grouped by case.
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
     cases: Vec<CaseSummary>,
     position_by_label: FxHashMap<String, usize>,
 }
 
-/// The estimates of all outcomes.
+/// Computes the full set of estimates for every case.
 pub fn summarize(cases: &[CaseTrials]) -> Summary {
     let failure_metrics = FailureMetrics::new(cases);
 
@@ -56,8 +56,8 @@ pub fn summarize(cases: &[CaseTrials]) -> Summary {
     summary
 }
 
-/// Only the estimates over all locations, which is fast enough to repeat while a run is in
-/// progress. Outcomes without trials are skipped.
+/// Computes only the estimates aggregated across locations, skipping cases with no trials. This is
+/// cheap enough to call repeatedly during a run.
 pub fn summarize_overall(cases: &[CaseTrials]) -> Summary {
     let failure_metrics = FailureMetrics::new(cases);
 
@@ -71,41 +71,41 @@ pub fn summarize_overall(cases: &[CaseTrials]) -> Summary {
 }
 
 impl Summary {
-    /// The cases, in the order of the scenario.
+    /// Returns the case summaries in scenario order.
     pub fn cases(&self) -> &[CaseSummary] {
         &self.cases
     }
 
-    /// The case with this label, in constant time.
+    /// Looks up a case by label in constant time.
     pub fn case(&self, label: &str) -> Option<&CaseSummary> {
         let &position = self.position_by_label.get(label)?;
         Some(&self.cases[position])
     }
 
-    /// One estimate of the case with this label, in constant time.
+    /// Looks up a row by case label, scope, and metric in constant time.
     pub fn get(&self, label: &str, scope: &Scope, key: MetricKey) -> Option<&SummaryRow> {
         self.case(label)?.get(scope, key)
     }
 
-    /// All estimates including those of phases, in the order of `summary.csv`.
+    /// Iterates over the rows of `summary.csv` in file order, including per-phase rows.
     pub fn reported_rows(&self) -> impl Iterator<Item = &SummaryRow> {
         self.cases.iter().flat_map(CaseSummary::reported_rows)
     }
 
-    /// All estimates of the whole run. Use it to list them, not to search.
+    /// Iterates over every case's whole-run rows. To find a specific row, use `get`.
     pub fn rows(&self) -> impl Iterator<Item = &SummaryRow> {
         self.cases.iter().flat_map(CaseSummary::rows)
     }
 
-    /// [`CaseSummary::metric_rows`] of each case.
+    /// Chains [`CaseSummary::metric_rows`] across all cases.
     pub fn metric_rows(&self, metric: MetricName) -> impl Iterator<Item = &SummaryRow> {
         self.cases
             .iter()
             .flat_map(move |case| case.metric_rows(metric))
     }
 
-    /// Adds the values of each trial alone to the case of `outcome`, if the summary has that case.
-    /// `failure_metrics` must be those of the estimates.
+    /// Attaches per-trial rows to the matching case, if there is one. Pass the same
+    /// `failure_metrics` that the summary was built with.
     pub fn add_trials(&mut self, trials: &CaseTrials, failure_metrics: &FailureMetrics) {
         if let Some(&position) = self.position_by_label.get(&trials.case.label) {
             self.cases[position].add_trials(trials, failure_metrics);

@@ -1,6 +1,7 @@
-//! Detects demand at or above capacity in a steady state, which fails a case outright.
+//! Detects sustained overload, where steady-state demand meets or exceeds capacity.
 //!
-//! A temporary overload is left to the thresholds.
+//! Sustained overload fails a case outright. A transient overload only fails a case if it violates
+//! a threshold.
 
 use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::{MetricKey, MetricName, Phase, QueueImpact, Resource, Stage};
@@ -11,27 +12,28 @@ use crate::incidents::phases::Phases;
 use crate::incidents::recovery::final_bins;
 use crate::trials::CaseTrials;
 
-/// A queue that grows steadily from the start is 7/5 as long in the last quarter of a trial as in
-/// the third. One that has grown since a warm-up of the same length is still 15/13 as long.
+/// A queue counts as growing if its mean length rises by more than this factor from a trial's third
+/// quarter to its fourth. Linear growth from zero gives 7/5, or 15/13 after a warm-up as long as
+/// the measured period.
 const MIN_GROWTH: f64 = 1.1;
 
-/// An overloaded resource is hardly ever idle.
+/// The utilization at which a resource counts as saturated.
 const MIN_UTILIZATION: f64 = 0.995;
 
-/// Servers or a link that can't keep up in the long run.
+/// Sustained overload on a station or network link.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Overload {
-    /// Such as "the servers of `kv` in FRA".
+    /// The resource's display name, such as "the servers of `kv` in FRA".
     pub resource: String,
-    /// Demand divided by capacity, if the trials measured it.
+    /// The demand-to-capacity ratio, or `None` if the trials didn't measure it.
     pub demand: Option<f64>,
-    /// Whether an incident triggered it, as in a retry storm.
+    /// True if an incident triggered the overload, as in a retry storm.
     pub follows_incident: bool,
     has_unbounded_queue: bool,
 }
 
 impl Overload {
-    /// Returns true if the metric would only show how far the queue grew before the trial ended.
+    /// Returns true if unbounded queue growth makes this metric an artifact of the trial length.
     pub(crate) fn invalidates(&self, key: MetricKey) -> bool {
         let depends_only_on_demand =
             self.demand.is_some() && matches!(key.name, MetricName::Utilization | MetricName::Cost);
@@ -72,7 +74,8 @@ pub(super) fn find_overload(trials: &CaseTrials, phases: &Phases) -> Option<Over
     })
 }
 
-/// Checks the steady state before the first incident, then the state after the last one.
+/// Finds the most overloaded station. Checks the steady state before the first incident, then the
+/// final state after the last one.
 fn overloaded_servers(trials: &CaseTrials, phases: &Phases) -> Option<Overload> {
     let case = trials.case;
     let grid = &phases.grid;
@@ -93,7 +96,7 @@ fn overloaded_servers(trials: &CaseTrials, phases: &Phases) -> Option<Overload> 
         return busiest_in(grid.bins_in(case.warmup..case.duration).collect(), false);
     };
     let stage_bins = |stage| phases.bins(phases.segments(&Phase::for_all(stage)));
-    // Under a daily curve, no part of the day is a steady state by itself.
+    // With a daily traffic curve, neither stage is a steady state on its own, so pool them.
     if case.has_daily_curve() {
         return busiest_in(
             [Stage::Before, Stage::After].map(stage_bins).concat(),
@@ -104,7 +107,7 @@ fn overloaded_servers(trials: &CaseTrials, phases: &Phases) -> Option<Overload> 
         .or_else(|| busiest_in(final_bins(grid, last).collect(), true))
 }
 
-/// Returns the utilization in `bins` if the station is overloaded throughout them.
+/// Returns the station's utilization over `bins`, or `None` if there is no sustained overload.
 fn excess_demand(
     trials: &CaseTrials,
     phases: &Phases,
@@ -121,8 +124,9 @@ fn excess_demand(
     Some(series.utilization(None)?.estimate.value)
 }
 
-/// Detects an offered load of exactly 100%, at which a queue has no steady state but grows too
-/// slowly for a trial to show it. The offered load is an estimate, so the trials must confirm it.
+/// Detects a critically loaded station (100% offered load). Such a queue is unstable but grows too
+/// slowly for a trial to reveal the trend. Offered load is only an estimate, so the measured load
+/// must agree.
 fn is_critically_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSeries) -> bool {
     const MIN_DEMAND: f64 = 0.98;
 
@@ -142,8 +146,9 @@ fn is_critically_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSe
     (FULL_LOAD..1.0 / MIN_UTILIZATION).contains(&offered_load)
 }
 
-/// Detects a demand so close to capacity that only its queue gives it away. The `waiting_clients`
-/// of closed loops can gather in one queue, but never make it any longer.
+/// Detects marginal overload that shows up only as queue growth. The queue must exceed
+/// `closed_loop_clients`, since those clients can all pile up in one queue without making it
+/// unstable.
 fn is_growing(series: &LoadSeries, closed_loop_clients: f64) -> bool {
     let end = series.all().end;
     let eighths = |from: usize, to: usize| series.load(&(end * from / 8..end * to / 8));
@@ -157,7 +162,8 @@ fn is_growing(series: &LoadSeries, closed_loop_clients: f64) -> bool {
         && whole.demand >= MIN_UTILIZATION * whole.length
 }
 
-/// Returns true if a link was in use all the time. Closed loops can't overload it.
+/// Returns true if the egress link at `at` is saturated. Always returns false if the case has
+/// closed-loop clients, which throttle themselves.
 fn is_link_saturated(trials: &CaseTrials, at: LocationIx) -> bool {
     let Some(bandwidth) = trials.case.bandwidth(at) else {
         return false;

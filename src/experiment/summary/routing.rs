@@ -1,4 +1,4 @@
-//! The price of fresh reads at replicas: reads that go to the primary, and reads that wait.
+//! Measures what fresh reads cost: how often a read goes to the primary or waits at a replica.
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{MetricKey, MetricName};
@@ -8,8 +8,8 @@ use edgelag_sim::counters::LocationCounters;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
 
-/// Adds both shares, also if they cannot be above 0, so that a fix can be compared with the case
-/// without it.
+/// Adds the primary read fraction, the waiting read fraction, and the mean wait. The fractions are
+/// reported even when they must be 0, which gives a fix a baseline to compare against.
 pub(super) fn add_routing(
     table: &mut ScopeTable,
     index: NamespaceIx,

@@ -1,30 +1,27 @@
-//! One estimate of the summary, and what identifies it.
+//! Summary rows and their lookup keys.
 
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, Unit};
 use edgelag_stats::{IntervalEstimate, TrialEstimate, TrialVariation};
 
 use crate::scope::Scope;
 
-/// Identifies an estimate within a case. Estimates of different cases with the same key can be
-/// compared.
+/// Uniquely identifies a row within a case. Rows with equal keys are comparable across cases.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct RowKey {
-    /// Where it was measured.
     pub(crate) scope: Scope,
-    /// What was measured.
     pub(crate) metric_key: MetricKey,
 }
 
-/// One estimate: a row of `summary.csv`.
+/// A single metric estimate, corresponding to one row of `summary.csv`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SummaryRow {
-    /// The label of the case; empty if there is only one.
+    /// The case label. Empty in a single-case run.
     pub case: String,
-    /// What was measured, and where.
+    /// The scope and metric that identify this row within its case.
     pub key: RowKey,
-    /// The value with its confidence interval, in [`SummaryRow::unit`].
+    /// The point estimate and confidence interval, expressed in [`SummaryRow::unit`].
     pub estimate: IntervalEstimate,
-    /// The deviations of the trials from the value.
+    /// Per-trial deviations from the point estimate.
     pub variation: TrialVariation,
 }
 
@@ -43,52 +40,52 @@ impl SummaryRow {
         }
     }
 
-    /// Where it was measured.
+    /// Returns the scope that this row covers, such as a namespace at one location.
     pub fn scope(&self) -> &Scope {
         &self.key.scope
     }
 
-    /// The name of the namespace; `None` for all together, and for flows.
+    /// Returns the namespace name, or `None` for flow rows and cross-namespace rows.
     pub fn namespace(&self) -> Option<&str> {
         self.key.scope.namespace()
     }
 
-    /// The name of the location; `None` for all together.
+    /// Returns the location name, or `None` if the row aggregates all locations.
     pub fn location(&self) -> Option<&str> {
         self.key.scope.location()
     }
 
-    /// See `Scope::is_overall`.
+    /// Returns true if the row isn't restricted to a location or phase.
     pub fn is_overall(&self) -> bool {
         self.key.scope.is_overall()
     }
 
-    /// What was measured.
+    /// Returns the operation, metric name, and statistic as one key.
     pub fn metric_key(&self) -> MetricKey {
         self.key.metric_key
     }
 
-    /// The operation, or the item of a bill.
+    /// Returns the operation label, or the line item for a cost row.
     pub fn op(&self) -> OpLabel {
         self.key.metric_key.op
     }
 
-    /// The metric of its measure.
+    /// Returns the metric name, such as `latency`.
     pub fn metric(&self) -> MetricName {
         self.key.metric_key.name
     }
 
-    /// The statistic of its measure.
+    /// Returns the statistic, such as the mean or p99.
     pub fn stat(&self) -> Stat {
         self.key.metric_key.stat
     }
 
-    /// The unit of the value and the interval.
+    /// Returns the unit for both the point estimate and its confidence interval.
     pub fn unit(&self) -> Unit {
         self.key.metric_key.unit()
     }
 
-    /// A copy of the estimate with its variation, as the functions of `stats` take it.
+    /// Clones the estimate and per-trial variation into the form that `stats` functions expect.
     pub(crate) fn to_trial_estimate(&self) -> TrialEstimate {
         TrialEstimate {
             estimate: self.estimate,
@@ -96,7 +93,7 @@ impl SummaryRow {
         }
     }
 
-    /// Replaces the estimate and its variation.
+    /// Transforms the estimate and its per-trial variation in place.
     pub(super) fn update_estimate(&mut self, change: impl FnOnce(TrialEstimate) -> TrialEstimate) {
         let updated = change(TrialEstimate {
             estimate: self.estimate,

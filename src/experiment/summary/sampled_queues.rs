@@ -1,4 +1,4 @@
-//! Limits a sample's results to what its queue model supports.
+//! Accounts for queue model error in sampled runs, which can only approximate queueing.
 
 use rustc_hash::FxHashMap;
 
@@ -10,8 +10,9 @@ use edgelag_stats::{IntervalEstimate, TrialEstimate};
 use crate::summary::row::SummaryRow;
 use crate::trials::CaseTrials;
 
-/// Widens each interval to include what the optimistic trials and the pessimistic trials give on
-/// their own. More trials would otherwise shrink it around a value between the two.
+/// Widens each confidence interval to include both the optimistic-only and pessimistic-only
+/// estimates. Otherwise, adding trials would shrink the interval around a point in between and hide
+/// the model error.
 pub(super) fn cover_model_error(
     rows: &mut [SummaryRow],
     trials: &CaseTrials,
@@ -42,7 +43,8 @@ pub(super) fn cover_model_error(
             continue;
         };
 
-        // A percentile whose whole tail comes from one half has no interval of its own.
+        // A pooled percentile has no interval if one half supplies its entire tail. Fall back to
+        // the hull of the two halves' intervals.
         let hull = best_case
             .interval
             .zip(worst_case.interval)
@@ -56,14 +58,14 @@ pub(super) fn cover_model_error(
     }
 }
 
-/// Removes the rows that depend on an unknown queue. Utilization remains as a lower bound, because
-/// the offered load reaches the servers however they queue.
+/// Drops the rows that an unmodeled queue affects. Where possible, utilization is kept as a lower
+/// bound, because offered load doesn't depend on queueing behavior.
 pub(super) fn remove_unmodeled(rows: &mut Vec<SummaryRow>, case: &Case, queue: &UnmodeledQueue) {
     rows.retain(|row| {
         row.metric_key() == MetricKey::UTILIZATION || !queue.affects(row.metric_key())
     });
 
-    // Quotas and links could keep part of that load away.
+    // A quota or link could throttle the load upstream, so even that bound is unsafe.
     if case.resources().len() > case.limited_stations().count() {
         rows.retain(|row| !queue.affects(row.metric_key()));
     }

@@ -1,4 +1,4 @@
-//! Turns the counts of trials into the rows of one scope.
+//! Converts per-trial counts into summary rows, accounting for sampling weights.
 
 use edgelag_model::case::{Case, MetricKey, MetricName, OpLabel, Stat, TimeCoverage};
 use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_ratio};
@@ -7,18 +7,17 @@ use super::row::SummaryRow;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample};
 
-/// Trials count time in nanoseconds; rows have seconds.
+/// Trials record nanoseconds, but summary rows report seconds.
 pub(super) const NANOS_PER_SECOND: f64 = 1e9;
 
-/// The rows of one scope, in the order in which they are added.
+/// A builder that collects one scope's rows in insertion order.
 ///
-/// The methods take one element for each trial. They add no row if there is nothing to estimate
-/// from, such as for a share of no operations.
+/// Slice arguments have one element per trial. The `add_*` methods skip the row if there is no
+/// data, such as a fraction with a zero denominator.
 pub(super) struct ScopeTable<'a> {
     case: &'a Case,
     scope: Scope,
     sample: EffectiveSample,
-    /// The measured time of each trial.
     measured_seconds: Vec<f64>,
     rows: Vec<SummaryRow>,
 }
@@ -46,24 +45,26 @@ impl<'a> ScopeTable<'a> {
         self.case
     }
 
-    /// The weight of a typical operation of this kind; 1 without a sample.
+    /// Returns the typical sampling weight for `op`, or 1 if sampling is off.
     pub(super) fn op_weight(&self, op: OpLabel) -> f64 {
         self.sample.for_op(op).weight()
     }
 
-    /// The weight of a typical value of a metric; 1 without a sample.
+    /// Returns the typical sampling weight for one observation of `metric`, or 1 if sampling is
+    /// off.
     pub(super) fn metric_weight(&self, op: OpLabel, metric: MetricName) -> f64 {
         self.sample.for_metric(op, metric).weight()
     }
 
-    /// The statistics that the table of metrics declares for a metric in this scope.
+    /// Returns the statistics that `metric` reports in this scope.
     pub(super) fn stats_for(&self, metric: MetricName) -> &'static [Stat] {
         metric.definition().stats_at(self.scope.location())
     }
 
-    /// Adds an estimate in the unit of its metric.
+    /// Adds a row, unless `estimate` is `None` or this scope doesn't report `key`. The estimate
+    /// must already be in the metric's unit.
     pub(super) fn add(&mut self, key: MetricKey, estimate: Option<TrialEstimate>) {
-        // Some counts exist only for whole trials, and read as zero in a phase.
+        // Some counters aren't tracked per phase and would show up as false zeros.
         let is_in_scope = self.scope.phase().is_none() || key.coverage() == TimeCoverage::Phase;
         if let Some(estimate) = estimate
             && is_in_scope
@@ -78,24 +79,24 @@ impl<'a> ScopeTable<'a> {
         }
     }
 
-    /// Adds an observed value that has no confidence interval, such as a maximum.
+    /// Adds a directly observed value, such as a maximum, with no per-trial variation.
     pub(super) fn add_observed(&mut self, key: MetricKey, estimate: IntervalEstimate) {
         self.add(key, Some(TrialEstimate::without_variation(estimate)));
     }
 
-    /// Adds a share, from the hits and the total.
+    /// Adds a fraction estimated from per-trial `(hits, total)` pairs.
     pub(super) fn add_fraction<N: Copy + Into<u128>>(&mut self, key: MetricKey, counts: &[(N, N)]) {
         let sample = self.sample.for_metric(key.op, key.name);
         self.add(key, sample.estimate_fraction(key.name, counts));
     }
 
-    /// Adds a mean, from the sum and the number of the values.
+    /// Adds a mean estimated from per-trial `(sum, count)` pairs.
     pub(super) fn add_mean(&mut self, key: MetricKey, sums: &[(f64, u64)]) {
         self.add(key, estimate_ratio(sums));
     }
 
-    /// Adds the mean number of events per operation, from the numbers of both. Unlike
-    /// [`ScopeTable::add_mean`], it gives an upper bound for events that never occurred.
+    /// Adds the mean events per operation from per-trial `(events, operations)` pairs. Unlike
+    /// [`ScopeTable::add_mean`], this yields an upper confidence bound even if no event occurred.
     pub(super) fn add_per_operation<N: Copy + Into<u128>>(
         &mut self,
         key: MetricKey,
@@ -105,7 +106,7 @@ impl<'a> ScopeTable<'a> {
         self.add(key, sample.estimate_mean(key.name, counts));
     }
 
-    /// Adds a rate per second. Its `n` is the sum of the counts.
+    /// Adds a per-second rate from per-trial event counts. The estimate's `n` is the total count.
     pub(super) fn add_per_second<N: Copy + Into<u128>>(&mut self, key: MetricKey, counts: &[N]) {
         let ratios: Vec<(f64, u64)> = counts
             .iter()
@@ -123,7 +124,8 @@ impl<'a> ScopeTable<'a> {
         let total: u128 = counts.iter().map(|&count| count.into()).sum();
         rate.estimate.n = u64::try_from(total).unwrap_or(u64::MAX);
 
-        // Other events, such as fetches, are not thinned, so they are lighter than operations.
+        // The operation weight applies only to throughput. Sampling doesn't thin other events, such
+        // as fetches, so their weights are lower.
         if self.case.sample.is_some() && key.name == MetricName::Throughput {
             rate = rate.with_event_weight(
                 self.op_weight(key.op) / self.measured_seconds.iter().sum::<f64>(),

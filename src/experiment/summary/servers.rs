@@ -1,4 +1,4 @@
-//! The servers of each station, and the outgoing link of each location.
+//! Server load metrics: per-station utilization and queueing, and per-location egress.
 
 use edgelag_base::{StationIx, Time};
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, TimeGrid, slice_width};
@@ -15,16 +15,16 @@ use crate::incidents::phases::{PhaseTrials, Phases};
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
-/// The load of the servers of one station over simulated time.
+/// A station's load over simulated time.
 #[derive(Clone, Debug)]
 pub struct ServerTimeline {
-    /// The station; see [`Scope::from_station`].
+    /// Identifies the station. See [`Scope::from_station`].
     pub scope: Scope,
-    /// The utilization and the mean length of the queue in each interval.
+    /// Utilization and mean queue length per time slice.
     pub points: Vec<TimelinePoint>,
 }
 
-/// The estimates of all stations with limited servers, and of all links.
+/// Builds the rows for every concurrency-limited station and every egress link.
 pub(super) fn rows(period: &PhaseTrials) -> Vec<SummaryRow> {
     let trials = period.trials();
     let case = trials.case;
@@ -109,7 +109,8 @@ fn add_queue(
     }
 }
 
-/// The timelines of all stations with limited servers.
+/// Builds a load timeline for each concurrency-limited station. Returns no timelines if the case
+/// has an unmodeled queue.
 pub(super) fn server_timelines(trials: &CaseTrials, phases: &Phases) -> Vec<ServerTimeline> {
     let case = trials.case;
 
@@ -154,7 +155,8 @@ fn timeline_points(trials: &CaseTrials, phases: &Phases, station: StationIx) -> 
     points
 }
 
-/// Overlays the profiles of all phases, so that the chart peaks at the value in the table.
+/// Takes the per-bin maximum across the phases' utilization profiles, so that the chart's peak
+/// matches the summary table.
 fn utilization_by_bin(
     trials: &CaseTrials,
     phases: &Phases,
@@ -178,7 +180,8 @@ fn max_estimate(
     levels.flatten().max_by(|a, b| a.value.total_cmp(&b.value))
 }
 
-/// Returns each trial's mean queue length per machine in `bins`, as one observation.
+/// Computes each trial's time-averaged queue length per machine over `bins`. Returns `(mean, 1)`
+/// pairs so that each trial counts as one observation.
 fn queue_lengths(
     trials: &CaseTrials,
     grid: &TimeGrid,

@@ -1,4 +1,4 @@
-//! Session guarantees.
+//! Violation rates for session guarantees such as read-your-writes.
 
 use edgelag_model::case::{MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
@@ -8,7 +8,7 @@ use edgelag_sim::oracle::Guarantee;
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
-/// Adds the shares of reads and writes of sessions that violated each guarantee.
+/// Adds each session guarantee's violation rate, separately for reads and writes.
 pub(super) fn add_violations(table: &mut ScopeTable, counters: &[&LocationCounters]) {
     let sessions = per_trial(counters, |trial| &trial.sessions);
 

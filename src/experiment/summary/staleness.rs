@@ -1,4 +1,4 @@
-//! What reads return: how many are stale, and by how many versions.
+//! Version-based staleness metrics: how often reads are stale, and by how many versions.
 
 use edgelag_model::case::{MetricKey, MetricName};
 use edgelag_model::workload::OpKind;
@@ -7,7 +7,8 @@ use edgelag_sim::counters::{LocationCounters, NamespaceCounters};
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
-/// Adds how the versions that an operation returned compare with the commits.
+/// Adds the oracle's results for `op`: the fractions of reads that were stale or ahead of the
+/// commit history, and the mean version lag.
 pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, counters: &[&LocationCounters]) {
     let read_checks = per_trial(counters, |trial| trial.op(op).checked);
 
@@ -21,7 +22,7 @@ pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, counters: &[&Loc
     table.add_per_operation(MetricKey::mean(op, MetricName::Behind), &behind);
 }
 
-/// Adds the share of reads that found no value.
+/// Adds the fraction of reads that returned "not found."
 pub(super) fn add_not_found(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     let not_found = per_trial(counters, |trial| {
         (trial.not_found, trial.all.op(OpKind::Read).checked.reads)

@@ -1,4 +1,8 @@
-//! How long values stay stale.
+//! Time-based staleness metrics: staleness windows and t-visibility.
+//!
+//! A window that is still open when observation stops is right-censored: after 10 s, all we know is
+//! that it lasts at least 10 s. The Kaplan-Meier estimator corrects for this where it can.
+//! Statistics that still depend on the censored tail are reported as lower bounds.
 
 use edgelag_base::Duration;
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
@@ -10,10 +14,11 @@ use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::{MaxStaleness, per_trial};
 
-/// Percentiles that are closer than this factor may lie in the same bucket of a histogram.
+/// Two percentiles within this ratio may differ only by histogram bucketing.
 const BUCKET_TOLERANCE: f64 = 1.01;
 
-/// Adds the maximum staleness, unless nothing was read or tracked.
+/// Adds the maximum observed staleness, with an interval that extends to the scenario's theoretical
+/// bound. Skips the row if there are no observations.
 pub(super) fn add_max_staleness(
     table: &mut ScopeTable,
     counters: &[&LocationCounters],
@@ -25,7 +30,8 @@ pub(super) fn add_max_staleness(
     }
 
     let seconds = longest.nanos as f64 / NANOS_PER_SECOND;
-    // A bound may be exceeded by one delay in a million, and then bounds nothing.
+    // A one-in-a-million delay can exceed the theoretical bound. Discard the bound if that
+    // happened.
     let bound = match longest.bound {
         bound if bound < Duration::MAX && bound.as_nanos() >= longest.nanos => {
             bound.as_nanos() as f64 / NANOS_PER_SECOND
@@ -39,8 +45,8 @@ pub(super) fn add_max_staleness(
     table.add_observed(MetricKey::MAX_STALENESS, maximum);
 }
 
-/// Adds the mean and percentiles of staleness windows. `longest` is their maximum over whole
-/// trials.
+/// Adds mean and percentile rows for staleness windows. `longest` must be the whole-run maximum,
+/// even if `windows` covers only one phase.
 pub(super) fn add_windows(
     table: &mut ScopeTable,
     metric: MetricName,
@@ -60,7 +66,7 @@ pub(super) fn add_windows(
     durations::add_weighted_percentiles(table, OpLabel::READ, metric, &times, longest.weight);
 }
 
-/// The number of reads, probes and followed writes that could have shown an old value.
+/// Counts the reads, probes, and tracked writes that could have revealed staleness.
 fn observation_count(counters: &LocationCounters) -> u64 {
     let reads = counters.op(OpKind::Read).checked.reads + counters.op(OpKind::Update).checked.reads;
     let probes: u64 = counters.probes.iter().flatten().map(|fresh| fresh.of).sum();
@@ -69,8 +75,9 @@ fn observation_count(counters: &LocationCounters) -> u64 {
     reads + probes + tracked_writes.ended.count() + tracked_writes.censored.count()
 }
 
-/// Adds the mean and the percentiles of times of which some may be far longer than was seen. A
-/// statistic that depends on their length is a lower bound.
+/// Adds mean and percentile rows for a distribution with a right-censored tail. The mean is always
+/// a lower bound. A percentile becomes one if extending the censored windows to twice the observed
+/// maximum pushes it above its confidence interval.
 fn add_censored_windows(
     table: &mut ScopeTable,
     metric: MetricName,
@@ -117,7 +124,8 @@ fn percentiles(
     durations::percentiles(table, weight, metric, &trials)
 }
 
-/// Adds t-visibility: the time after a commit from which a read is fresh with a given probability.
+/// Adds t-visibility: how long after a commit it takes for reads to be fresh with a given
+/// probability.
 pub(super) fn add_visibility(
     table: &mut ScopeTable,
     counters: &[&NamespaceCounters],
@@ -136,8 +144,8 @@ pub(super) fn add_visibility(
         &fresh_at_commit,
     );
 
-    // Writes that are visible immediately count as zeros, because their share varies between
-    // trials.
+    // Include immediately visible writes as zeros, so that the interval reflects how their fraction
+    // varies across trials.
     let weight = WeightSums::typical(counters.iter().map(|trial| trial.followed_weights));
     let with_zeros = per_trial(&visibility_times, |trial| trial.all());
     let times: Vec<&Histogram> = with_zeros.iter().collect();
@@ -147,7 +155,7 @@ pub(super) fn add_visibility(
     {
         let key = MetricKey::new(OpKind::Read, MetricName::TVisibility, stat);
 
-        // A percentile that is 0 in all trials has no interval.
+        // Omit the degenerate interval when the percentile is 0 in every trial.
         if nanos.estimate.interval.is_some_and(|(_, high)| high > 0.0) {
             table.add(key, Some(nanos.in_unit(NANOS_PER_SECOND)));
         } else {
@@ -160,8 +168,8 @@ pub(super) fn add_visibility(
     }
 }
 
-/// Derives t-visibility from each location's staleness windows, for reads that pass through caches,
-/// logs, or faults. If a location's reads can take several paths, the stalest one counts.
+/// Derives t-visibility by pooling per-location staleness windows. This is the fallback when
+/// caches, logs, or faults affect reads. A location with several read paths uses the stalest one.
 fn add_visibility_from_windows(
     table: &mut ScopeTable,
     counters: &[&NamespaceCounters],

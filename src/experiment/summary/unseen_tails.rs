@@ -1,7 +1,8 @@
-//! Widens the intervals of mean times to cover delays that are too rare for a run to draw.
+//! Accounts for heavy-tailed delays that are too rare to show up in a run.
 //!
-//! If one request in a million waits 1,000 s, that adds 1 ms to the mean latency. A run of 100,000
-//! requests usually has no such request, so its trials agree closely on a mean that's too low.
+//! If one request in a million waits 1,000 s, that adds 1 ms to the mean latency. A 100,000-request
+//! run usually misses that request, so its trials agree closely on a mean that's too low. This
+//! module raises the upper confidence bound to compensate.
 
 use edgelag_base::Duration;
 use edgelag_base::dist::{Dist, PointMass};
@@ -9,28 +10,28 @@ use edgelag_model::case::{Case, Delays, MetricName, Stat, TypicalWeights};
 
 use super::SummaryRow;
 
-/// With 95% confidence, an event that never occurred was expected at most this often.
+/// The 95% upper confidence bound on the expected count of an event that was never observed.
 const RULE_OF_THREE: f64 = 3.0;
 
-/// More frequent delays show up in the variation between trials.
+/// Caps the tail probability. Between-trial variance already captures more frequent delays.
 const MAX_PROBABILITY: f64 = 1e-3;
 
-/// A tail matters if it carries more than this fraction of its distribution's mean. An exponential
-/// tail never does.
+/// A tail is ignored unless it contributes more than this fraction of the distribution's mean.
+/// Exponential tails always fall below this cutoff.
 const MIN_FRACTION_OF_MEAN: f64 = 0.02;
 
-/// The tail of one of the delays that a time consists of.
+/// A heavy-tailed delay distribution that contributes to latency or flow time.
 struct Tail {
-    /// In nanoseconds, largest first.
+    /// The discretized distribution in nanoseconds, sorted by descending value.
     points: Vec<PointMass>,
-    /// The mean of the whole distribution, in nanoseconds.
+    /// The full distribution's mean, in nanoseconds.
     mean: f64,
-    /// The most draws from the distribution that one operation or flow waits for.
+    /// The maximum number of times a single operation or flow incurs this delay.
     draws: f64,
 }
 
 impl Tail {
-    /// Returns `None` if the tail is too light to matter.
+    /// Discretizes `delay`. Returns `None` if its tail is negligible.
     fn new(delay: &Dist<Duration>, draws: f64) -> Option<Tail> {
         let points = delay.discretized();
         let mean = points
@@ -45,7 +46,8 @@ impl Tail {
         (tail.unseen_seconds(1.0) > 0.0).then_some(tail)
     }
 
-    /// Returns what the longest delays that this many operations may have missed add to their mean.
+    /// Estimates how much unobserved tail delays could add to the mean, given the number of
+    /// simulated `operations`.
     fn unseen_seconds(&self, operations: f64) -> f64 {
         let mut remaining = (RULE_OF_THREE / (self.draws * operations)).min(MAX_PROBABILITY);
         let mut nanos = 0.0;
@@ -63,7 +65,8 @@ impl Tail {
     }
 }
 
-/// Widens the intervals of all mean latencies and mean flow times.
+/// Raises the upper confidence bound on each mean latency and mean flow time to cover unobserved
+/// tail delays.
 pub(super) fn cover_unseen_tails(rows: &mut [SummaryRow], case: &Case) {
     let network_tails = |requests: usize| {
         case.network.random_delays().filter_map(move |delay| {

@@ -1,8 +1,9 @@
-//! Estimates a station's utilization: its expected load in the busiest minute.
+//! Estimates a station's utilization, defined as its expected load in the busiest minute.
 //!
-//! Taking the highest minute would mostly pick noise. Instead, windows of a minute and longer
-//! compete, and the highest lower confidence bound wins. A steady load then reports its mean, and a
-//! shorter window wins only if it's significantly busier.
+//! The maximum over all minutes is biased upward, because it mostly selects noise. This module
+//! instead scans windows of a minute or longer and picks the one with the highest lower confidence
+//! bound. A steady load therefore reports its mean, and a short window wins only if it's
+//! significantly busier.
 
 use std::ops::Range;
 
@@ -16,40 +17,40 @@ use crate::trials::{CaseTrials, per_trial};
 
 const MINUTE: f64 = 60.0 * NANOS_PER_SECOND;
 
-/// A backlog is sustained if it lasts this many nanoseconds.
+/// Minimum duration of a sustained backlog, in nanoseconds.
 const MIN_BACKLOG_NANOS: f64 = 5.0 * NANOS_PER_SECOND;
 
-/// A lower bound lies this many standard errors below the estimate. The margin is wide because
-/// hundreds of windows compete.
+/// Distance from an estimate to its lower confidence bound. The wide margin corrects for multiple
+/// comparisons across hundreds of windows.
 const STANDARD_ERRORS: f64 = 5.0;
 
-/// A station's load over a sequence of bins. Windows are ranges of positions in that sequence.
+/// A time series of one station's load. A window is a range of indices into `bins`.
 pub(super) struct LoadSeries<'a> {
     trial_counters: Vec<&'a StationCounters>,
     servers: f64,
     bins: &'a [usize],
-    /// The totals before each position, and after the last.
+    /// Element `i` is the total load in `bins[..i]`.
     prefix_sums: Vec<Load>,
-    /// The variance of the mean busy time per server, divided by that mean.
+    /// Variance-to-mean ratio of the per-server busy time, averaged across trials.
     dispersion: f64,
-    /// The most work per server that closed-loop clients can queue up, in nanoseconds.
+    /// Maximum work that closed-loop clients can enqueue, in nanoseconds per server.
     max_closed_loop_backlog: f64,
     is_sampled: bool,
 }
 
-/// Totals for a window in nanoseconds, averaged over the trials.
+/// One window's load totals in nanoseconds, averaged across trials.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Load {
     pub(super) length: f64,
-    /// Per server.
+    /// Time spent serving requests, per server.
     pub(super) busy: f64,
-    /// Per server.
+    /// Offered load per server: the busy time if no request were delayed or rejected.
     pub(super) demand: f64,
-    /// Per machine.
+    /// Total queueing time, per machine.
     pub(super) queued: f64,
-    /// Per server.
+    /// Time spent on background catch-up, per server.
     background: f64,
-    /// The length times the weight of its sampling window, which scales the variance.
+    /// `length` multiplied by the time-sampling weight. Used to scale the variance.
     weighted_length: f64,
 }
 
@@ -62,8 +63,8 @@ impl Load {
         }
     }
 
-    /// Returns true if busy time understates the load, because it stops at 100% and omits the
-    /// writes that queue behind a catch-up.
+    /// Returns true if busy time underestimates the load. Busy time saturates at 100%, and it
+    /// excludes writes queued behind a catch-up.
     fn has_deferred_work(self) -> bool {
         self.demand > self.length || self.background > 0.0
     }
@@ -121,7 +122,8 @@ impl<'a> LoadSeries<'a> {
         let (start, end) = (self.prefix_sums[window.start], self.prefix_sums[window.end]);
         let length = end.length - start.length;
 
-        // Closed-loop clients fill a queue once, and then slow down with the servers.
+        // Closed-loop clients are subject to backpressure, so their one-time backlog isn't an
+        // overload.
         let mut demand = end.demand - start.demand;
         if demand <= length + self.max_closed_loop_backlog {
             demand = demand.min(length);
@@ -137,14 +139,14 @@ impl<'a> LoadSeries<'a> {
         }
     }
 
-    /// Returns a utilization that the window reaches beyond doubt.
+    /// Returns a conservative lower confidence bound on the utilization in `window`.
     pub(super) fn lower_bound(&self, window: &Range<usize>) -> f64 {
         let load = self.load(window);
         let variance = load.work() * self.dispersion * load.weighted_length / load.length;
         (load.work() - STANDARD_ERRORS * variance.sqrt()) / load.length
     }
 
-    /// Estimates the utilization of the whole series, which covers a phase of this `stage`.
+    /// Estimates utilization over the whole series, which must cover one phase in `stage`.
     pub(super) fn utilization(&self, stage: Option<Stage>) -> Option<TrialEstimate> {
         let busiest = self.estimate(&self.busiest_window(self.all()))?;
         let backlogs = self.backlogs(stage);
@@ -157,7 +159,7 @@ impl<'a> LoadSeries<'a> {
             return Some(saturated);
         }
 
-        // Sampling noise can look like a backlog, so the interval reaches down to what is certain.
+        // The backlog may be sampling noise, so extend the interval down to the best lower bound.
         let (low, _) = busiest.estimate.interval.unwrap_or_default();
         let best_lower_bound = backlogs
             .iter()
@@ -166,8 +168,7 @@ impl<'a> LoadSeries<'a> {
         Some(saturated.covering(best_lower_bound.min(1.0)))
     }
 
-    /// Returns the utilization at each position, as a step function that peaks at
-    /// [`LoadSeries::utilization`].
+    /// Returns per-bin utilization as a step function whose maximum is [`LoadSeries::utilization`].
     pub(super) fn profile(&self, stage: Option<Stage>) -> Vec<Option<IntervalEstimate>> {
         let mut levels = vec![None; self.bins.len()];
         let mut pending: Vec<(Range<usize>, Option<IntervalEstimate>)> = vec![(self.all(), None)];
@@ -177,7 +178,8 @@ impl<'a> LoadSeries<'a> {
                 continue;
             };
 
-            // What is left beside a window can be shorter than a minute, and higher by chance.
+            // A leftover range can be shorter than a minute and therefore noisy, so cap it at its
+            // parent's level.
             let level = ceiling
                 .filter(|ceiling| ceiling.value < peak.estimate.value)
                 .or(Some(peak.estimate));
@@ -201,8 +203,9 @@ impl<'a> LoadSeries<'a> {
         estimate_ratio(&vec![(1.0, 1); self.trial_counters.len()])
     }
 
-    /// Finds the sustained backlogs that an incident causes, which a one-minute average would hide.
-    /// In a steady state, a backlog is a random excursion and not part of the expected load.
+    /// Finds windows in which an incident causes a sustained backlog, since one-minute averages
+    /// would hide them. Ignores steady-state backlogs, which are random excursions rather than
+    /// expected load.
     fn backlogs(&self, stage: Option<Stage>) -> Vec<Range<usize>> {
         const MIN_BUSY: f64 = 0.99;
         const MIN_QUEUE_LENGTH: f64 = 10.0;
@@ -231,7 +234,8 @@ impl<'a> LoadSeries<'a> {
 
         let mut busiest = range.clone();
         for window in windows {
-            // With few requests, every bound is negative except that of an idle window.
+            // Under light traffic, only idle windows have a nonnegative bound. Keep them from
+            // winning.
             let load = self.load(&window);
             let is_above_mean = load.work() / load.length > total.work() / total.length;
             if is_above_mean && self.lower_bound(&window) > self.lower_bound(&busiest) {
@@ -241,7 +245,8 @@ impl<'a> LoadSeries<'a> {
         busiest
     }
 
-    /// Yields the shortest window from each position that spans at least `length` nanoseconds.
+    /// Yields sliding windows over `range`, each with just enough bins to span `length`
+    /// nanoseconds.
     fn windows(&self, range: Range<usize>, length: f64) -> impl Iterator<Item = Range<usize>> {
         range.clone().map_while(move |start| {
             let target = self.prefix_sums[start].length + length;
@@ -274,10 +279,10 @@ impl<'a> LoadSeries<'a> {
     }
 }
 
-/// Returns the variance of a trial's busy time divided by its mean, in nanoseconds.
+/// Returns the index of dispersion (variance over mean) of a trial's busy time, in nanoseconds.
 ///
-/// With Poisson arrivals and service times S, the work in a window is a compound Poisson sum, so
-/// this is E(S²) / E(S). In a sample, the weights of keys and thinned reads are factors on S.
+/// Under Poisson arrivals with service time S, total work is a compound Poisson sum, so the index
+/// is E(S²) / E(S). With sampling, S is scaled by the key and read-thinning weights.
 fn dispersion(trial_counters: &[&StationCounters]) -> f64 {
     const SQUARE_NANOS_PER_SQUARE_MICRO: f64 = 1e6;
 

@@ -1,4 +1,4 @@
-//! The finished trials of a case, from which all estimates are made.
+//! Collects a case's trial results, which are the input to every estimate.
 
 use std::cmp::Reverse;
 
@@ -12,21 +12,21 @@ use edgelag_stats::InterimAnalyses;
 use super::plan::TrialPlan;
 use crate::trials::saved::empty_trial;
 
-/// The finished trials of one case, in order.
+/// One case's completed trials, sorted by trial number.
 pub struct CaseTrials<'a> {
     pub case: &'a Case,
-    /// How the trials are simulated.
+    /// The execution strategy used for these trials.
     pub execution: Execution,
-    /// The trials; fewer than requested only after an interruption.
+    /// The trial results. Shorter than requested only if the run was interrupted.
     pub trials: Vec<TrialResult>,
-    /// The numbers of the trials, from 0.
+    /// The zero-based trial number for each entry in `trials`.
     pub numbers: Vec<u32>,
-    /// How often the trials may have been analyzed while more were added.
+    /// The number of interim analyses that may have run as trials accumulated.
     pub analyses: InterimAnalyses,
 }
 
 impl<'a> CaseTrials<'a> {
-    /// A case of a plan, without any trial yet.
+    /// Creates an empty collection for one of the cases in `plan`.
     pub fn new(case: &'a Case, plan: &TrialPlan) -> CaseTrials<'a> {
         CaseTrials {
             case,
@@ -37,14 +37,14 @@ impl<'a> CaseTrials<'a> {
         }
     }
 
-    /// Inserts a trial in order of its number.
+    /// Inserts a trial in sorted order. If an overload stopped any trial, that trial replaces all
+    /// results.
     pub fn insert(&mut self, number: u32, trial: TrialResult) {
         let position = self.numbers.partition_point(|&other| other < number);
         self.numbers.insert(position, number);
         self.trials.insert(position, trial);
 
-        // The trials that happened to finish are no fair sample, so a stopped one replaces them
-        // all.
+        // Keeping the trials that happened to finish would introduce survivorship bias.
         if let Some(stopped) = self
             .trials
             .iter()
@@ -55,7 +55,8 @@ impl<'a> CaseTrials<'a> {
         }
     }
 
-    /// The queue that a sample can't reproduce; of several, the first with the widest reach.
+    /// Returns a queue that sampling can't model, if any. Picks the first one with the widest
+    /// reach.
     pub fn unmodeled_queue(&self) -> Option<&UnmodeledQueue> {
         let queues = self
             .trials
@@ -64,7 +65,7 @@ impl<'a> CaseTrials<'a> {
         queues.min_by_key(|queue| Reverse(queue.reach))
     }
 
-    /// Returns how many trials fit into the default budget, going by the pilot's events.
+    /// Estimates how many trials the default budget allows, based on the pilot's mean event count.
     pub(crate) fn affordable_trial_count(&self) -> f64 {
         let pilot = self.trials.iter().take(self.case.rounds.pilot() as usize);
         let count = pilot.len() as f64;
@@ -74,7 +75,7 @@ impl<'a> CaseTrials<'a> {
         )
     }
 
-    /// The same number of trials, in which nothing was counted.
+    /// Returns a copy with every trial replaced by an empty result.
     pub(crate) fn emptied(&self) -> CaseTrials<'a> {
         CaseTrials {
             trials: vec![empty_trial(self.case); self.trials.len()],
@@ -83,7 +84,7 @@ impl<'a> CaseTrials<'a> {
         }
     }
 
-    /// Returns the same trials with only the measurements of these segments.
+    /// Returns a copy that keeps only the measurements in `segments`.
     pub(crate) fn restricted_to(&self, segments: &[usize]) -> CaseTrials<'a> {
         CaseTrials {
             trials: per_trial(&self.trials, |trial| trial.restricted_to(segments)),
@@ -97,7 +98,7 @@ impl<'a> CaseTrials<'a> {
         per_trial(&self.trials, |trial| trial.exposure.total as f64 / 1e9)
     }
 
-    /// The fingerprints of the trials, combined in their order.
+    /// Combines the trial fingerprints into one order-dependent hash.
     pub(crate) fn fingerprint(&self) -> u64 {
         let mut fingerprint: u64 = 0;
         for trial in &self.trials {
@@ -106,7 +107,7 @@ impl<'a> CaseTrials<'a> {
         fingerprint
     }
 
-    /// Returns the trials whose sampled queues have this bias.
+    /// Returns the subset of trials that simulate sampled queues with the given `bias`.
     pub(crate) fn with_bias(&self, bias: QueueBias) -> CaseTrials<'a> {
         let (numbers, trials) = self
             .numbers
@@ -122,7 +123,7 @@ impl<'a> CaseTrials<'a> {
         }
     }
 
-    /// Each trial alone.
+    /// Yields a separate `CaseTrials` for each trial.
     pub(crate) fn split_by_trial(&self) -> impl Iterator<Item = CaseTrials<'a>> {
         let numbered = self.numbers.iter().zip(&self.trials);
         numbered.map(|(&number, trial)| CaseTrials {
@@ -134,13 +135,13 @@ impl<'a> CaseTrials<'a> {
         })
     }
 
-    /// What each trial counted in the namespace at this position.
+    /// Returns each trial's counters for the namespace at index `namespace`.
     pub(crate) fn namespace_counters(&self, namespace: usize) -> Vec<&NamespaceCounters> {
         per_trial(&self.trials, |trial| &trial.namespaces[namespace].total)
     }
 
-    /// What each trial counted in a namespace at one location; `None` unless all trials have counts
-    /// there.
+    /// Returns each trial's counters for `namespace` at `location`, or `None` if any trial lacks
+    /// them.
     pub fn location_counters(
         &self,
         namespace: usize,
@@ -152,7 +153,7 @@ impl<'a> CaseTrials<'a> {
             .collect()
     }
 
-    /// The longest time that a request has waited for a server.
+    /// Returns the maximum queueing delay across all stations and trials.
     pub fn longest_queue_wait(&self) -> Duration {
         let stations = self.trials.iter().flat_map(|trial| &trial.stations);
         Duration::from_nanos(
@@ -163,13 +164,13 @@ impl<'a> CaseTrials<'a> {
         )
     }
 
-    /// What each trial counted at a station.
+    /// Returns each trial's counters for `station`.
     pub(crate) fn station_counters(&self, station: StationIx) -> Vec<&StationCounters> {
         per_trial(&self.trials, |trial| &trial.stations[station].total)
     }
 }
 
-/// One value for each trial, from what was counted in it.
+/// Maps each trial to a value and collects the results.
 pub fn per_trial<'t, T, V>(trials: &'t [T], value: impl FnMut(&'t T) -> V) -> Vec<V> {
     trials.iter().map(value).collect()
 }

@@ -1,7 +1,10 @@
-//! The number of independent observations behind a share. All shares in summaries, curves and
-//! thresholds get their intervals here. Operations that depend on a common event are not counted as
-//! independent, because the bound for an event that never occurred would otherwise be too tight.
-//! For the same reason, an operation of a weighted sample does not count with its weight here.
+//! Estimates the effective sample size behind every rate's confidence interval in summaries,
+//! curves, and thresholds.
+//!
+//! Operations are often correlated, and treating them as independent makes intervals too narrow,
+//! especially for events that never occurred. For example, a million fresh reads after 10 writes
+//! test replication only 10 times. Likewise, a sampled operation counts once, regardless of its
+//! weight.
 
 use edgelag_base::dist::{Dist, LagCycles};
 use edgelag_base::{Duration, NamespaceIx, Time};
@@ -14,51 +17,56 @@ use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_fraction, estimate
 
 use super::case_trials::{CaseTrials, per_trial};
 
-/// The counts of independent events over all trials.
+/// Counts of independent events across all trials, from which each metric's effective sample size
+/// is derived.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct EffectiveSample {
     trials: f64,
-    /// Commits, or the changes that test a flow; infinite if there can be none, because then
-    /// nothing can be stale.
+    /// Number of commits or, for a flow, changes that exercise it. Infinite if none are possible,
+    /// since no read can then be stale.
     commits: f64,
-    /// The expected number of equally important writes; see [`Case::effective_write_rate`].
+    /// Expected write count, adjusted for unequal impact. See [`Case::effective_write_rate`].
     effective_writes: Option<f64>,
-    /// See [`Case::write_enrichment`].
+    /// The oversampling factor for writes. See [`Case::write_enrichment`].
     enrichment: f64,
-    /// `None` if nothing limits how many reads one write can make stale.
+    /// `None` if a single write can cause any number of stale reads.
     stale_limit: Option<StaleLimit>,
-    /// Read requests to the replicas.
+    /// Number of read requests sent to replicas.
     fetches: f64,
-    /// The measured time divided by the duration of a random fault; `None` without random faults.
+    /// Measured time divided by the random fault duration, or `None` if no faults are random.
     fault_windows: Option<f64>,
-    /// The measured time divided by the time whose writes one failover may lose by chance.
+    /// Measured time divided by one failover's random data-loss window.
     burst_windows: f64,
-    /// The measured time divided by that for which a high lag lasts; infinite except for flows.
+    /// Measured time divided by the duration of a high-lag episode. Finite only for flows.
     lag_windows: f64,
-    /// The share of requests that find a free server, at the location where it is lowest. Such a
-    /// request starts a new busy period; all requests that queue behind it depend on it.
+    /// Fraction of requests served without queueing, at the most congested station. Each such
+    /// request starts a busy period, within which requests are correlated.
     idle_fraction: f64,
-    /// The requests that show that no queue was long enough to fail a write.
+    /// Number of independent requests showing that queues stayed too short to fail a write.
     queue_observations: f64,
     weights: TypicalWeights,
-    /// The operations that shares and percentiles are taken of.
+    /// The operation type that rates and percentiles describe.
     op: OpLabel,
-    /// Observers choose their writes by weight, and so have typical weights of their own.
+    /// Typical weight of a tracked write. Observers select writes by weight, so this differs from
+    /// `weights`.
     tracked_write_weight: f64,
     probe_weight: f64,
-    /// One of these two, if shares and percentiles are taken of observations instead of `op`.
+    /// Replaces the weight of `op` when a metric describes tracked writes, probes, or oversampled
+    /// flows.
     weight_override: Option<f64>,
 }
 
-/// What a staleness bound implies for the stale-read rate.
+/// A cap on the stale-read rate, derived from the staleness bound.
 ///
-/// After 1,000 writes without a stale read, up to 0.3% of writes may still cause some. But if only
-/// 1% of reads follow a write closely enough to be stale, the rate is below 0.003%.
+/// If 1,000 writes cause no stale reads, the rule of three says that up to 0.3% of writes still
+/// might. If only 1% of reads fall within the bound after a write, the stale-read rate is below
+/// 0.003%.
 #[derive(Clone, Copy, PartialEq, Debug)]
 struct StaleLimit {
-    /// The stale-read rate if every write stayed invisible for the whole bound.
+    /// Worst-case stale-read rate, reached if every write stays invisible for the full bound.
     rate: f64,
-    /// The simulated time divided by the bound. One stall can delay all writes in such a window.
+    /// Simulated time divided by the bound. Writes within a window are correlated, since one stall
+    /// can delay them all.
     windows: f64,
 }
 
@@ -80,7 +88,7 @@ impl StaleLimit {
 }
 
 impl EffectiveSample {
-    /// For a namespace over all locations.
+    /// Computes the effective sample for a namespace across all locations.
     pub(crate) fn new(trials: &CaseTrials, namespace: usize) -> EffectiveSample {
         let case = trials.case;
         let index = NamespaceIx::from_position(namespace);
@@ -128,8 +136,8 @@ impl EffectiveSample {
         }
     }
 
-    /// For a flow that this number of `changes` has put to the test; `None` if none can make it
-    /// fail.
+    /// Computes the effective sample for `flow`. `changes` counts the changes that exercised it,
+    /// and is `None` if no change can make it fail.
     pub(crate) fn for_flow(
         trials: &CaseTrials,
         flow: &Flow,
@@ -153,11 +161,12 @@ impl EffectiveSample {
         }
     }
 
-    /// Adapts a flow's sample to its oversampled flows, which have this typical `weight`.
+    /// Adjusts for oversampling of `flow`. `weight` is the typical weight of one flow execution.
     pub(crate) fn oversampled(mut self, flow: &Flow, weight: f64) -> EffectiveSample {
         self.weight_override = Some(weight);
 
-        // A flow that reads only its own writes brings along the change that tests it.
+        // A flow that reads only its own writes supplies its own changes, so they don't limit the
+        // sample size.
         let mut steps = flow.steps.iter().enumerate();
         if steps
             .all(|(position, step)| step.requirement.is_none() || flow.requires_own_write(position))
@@ -167,7 +176,7 @@ impl EffectiveSample {
         self
     }
 
-    /// For a number of trials without further information.
+    /// Creates a baseline effective sample from the trial count alone.
     pub(crate) fn from_trial_count(trial_count: usize) -> EffectiveSample {
         EffectiveSample {
             trials: trial_count as f64,
@@ -189,7 +198,7 @@ impl EffectiveSample {
         }
     }
 
-    /// For the servers of one station.
+    /// Computes the effective sample for a station from its per-trial counters.
     pub(crate) fn for_station(case: &Case, trial_counters: &[&StationCounters]) -> EffectiveSample {
         EffectiveSample {
             weights: case.max_typical_weights(),
@@ -198,7 +207,7 @@ impl EffectiveSample {
         }
     }
 
-    /// For the link of one location.
+    /// Computes the effective sample for a location's network link.
     pub(crate) fn for_link(trials: &CaseTrials) -> EffectiveSample {
         EffectiveSample {
             weights: trials.case.max_typical_weights(),
@@ -206,7 +215,7 @@ impl EffectiveSample {
         }
     }
 
-    /// Narrows the sample to one location.
+    /// Restricts the sample to one location, given that location's counters.
     pub(crate) fn at_location(self, trial_counters: &[&LocationCounters]) -> EffectiveSample {
         EffectiveSample {
             fetches: count_fetches(trial_counters),
@@ -214,7 +223,8 @@ impl EffectiveSample {
         }
     }
 
-    /// For isolated writes, which meet no other write, fault or outage; `per_trial` in each trial.
+    /// Returns the effective sample for isolated writes, which overlap no other write, fault, or
+    /// outage.
     pub(crate) fn for_isolated_writes(self, writes_per_trial: u64) -> EffectiveSample {
         EffectiveSample {
             commits: writes_per_trial as f64 * self.trials,
@@ -225,7 +235,7 @@ impl EffectiveSample {
         }
     }
 
-    /// Narrows the sample to a fraction of the time.
+    /// Scales the sample down to `fraction` of the measured time.
     pub(crate) fn during(self, fraction: f64) -> EffectiveSample {
         EffectiveSample {
             commits: self.commits * fraction,
@@ -241,7 +251,8 @@ impl EffectiveSample {
         }
     }
 
-    /// The effective sample for the time of an incident, which a sample simulates without gaps.
+    /// Removes the time-sampling weights if `stage` is an incident or its recovery, since those are
+    /// simulated without gaps.
     pub(crate) fn in_stage(self, stage: Stage) -> EffectiveSample {
         if !matches!(stage, Stage::During | Stage::Recovery) {
             return self;
@@ -252,10 +263,10 @@ impl EffectiveSample {
         }
     }
 
-    /// Counts reads as evidence about write errors, in `trials` without any active fault.
+    /// Adds reads as evidence for the write error rate. `trials` must have no active faults.
     ///
-    /// If only a long queue can make a write fail, every request through that queue tests it. So 200
-    /// writes among 50,000 reads can show an error rate below 0.1%.
+    /// When writes can fail only because of queueing, any request through the same queue is a valid
+    /// observation. For example, 200 writes among 50,000 reads can bound the error rate below 0.1%.
     pub(crate) fn with_queue_evidence(
         self,
         trials: &CaseTrials,
@@ -298,7 +309,7 @@ impl EffectiveSample {
         }
     }
 
-    /// Adapts the sample to a time in which all traffic is simulated.
+    /// Removes the sampling weights, for periods that simulate all traffic.
     pub(crate) fn unweighted(self) -> EffectiveSample {
         EffectiveSample {
             weights: TypicalWeights::ONE,
@@ -306,12 +317,12 @@ impl EffectiveSample {
         }
     }
 
-    /// The effective sample of operations other than reads.
+    /// Returns the effective sample for `op` instead of the default, reads.
     pub(crate) fn for_op(self, op: OpLabel) -> EffectiveSample {
         EffectiveSample { op, ..self }
     }
 
-    /// The effective sample of followed writes, and the thresholds that are drawn from them.
+    /// Returns the effective sample for tracked writes and their times to visibility.
     pub(crate) fn for_tracked_writes(self) -> EffectiveSample {
         EffectiveSample {
             weight_override: Some(self.tracked_write_weight),
@@ -326,7 +337,8 @@ impl EffectiveSample {
         }
     }
 
-    /// The effective sample of the observations behind a metric of these operations.
+    /// Returns the effective sample behind `metric`: tracked writes for visibility metrics, and
+    /// `op` otherwise.
     pub(crate) fn for_metric(self, op: OpLabel, metric: MetricName) -> EffectiveSample {
         match metric {
             MetricName::Staleness | MetricName::TVisibility | MetricName::FreshAtCommit => {
@@ -336,7 +348,7 @@ impl EffectiveSample {
         }
     }
 
-    /// Returns how many writes one unlucky failover would lose together.
+    /// Estimates how many writes a single failover could lose at once.
     pub(crate) fn writes_per_burst(&self) -> f64 {
         let burst = self.commits / self.burst_windows.max(self.trials);
         if burst.is_finite() {
@@ -346,13 +358,13 @@ impl EffectiveSample {
         }
     }
 
-    /// The weight of a typical operation; 1 without a sample.
+    /// Returns a typical operation's sampling weight, or 1 if sampling is off.
     pub(crate) fn weight(&self) -> f64 {
         self.weight_override
             .unwrap_or_else(|| self.weights.weight_for(self.op))
     }
 
-    /// Estimates the share of a metric from the hits and the total of each trial.
+    /// Estimates a fraction-valued metric from per-trial `(hits, total)` counts.
     pub(crate) fn estimate_fraction<N: Copy + Into<u128>>(
         &self,
         metric: MetricName,
@@ -380,7 +392,7 @@ impl EffectiveSample {
         }
         let is_write_driven = matches!(metric, MetricName::StaleRate | MetricName::Behind);
 
-        // `as` saturates, so infinity becomes the greatest integer.
+        // The cast saturates, so infinity becomes `u64::MAX`.
         let mut fraction = estimate_fraction(counts, sample_size as u64)?;
         if let Some(writes) = self.effective_writes
             && is_write_driven
@@ -391,7 +403,7 @@ impl EffectiveSample {
             return Some(fraction);
         }
 
-        // Stale reads follow writes, and a sample may have far more than its share of such times.
+        // Stale reads cluster after writes, and those periods may be heavily oversampled.
         let enrichment = if is_write_driven {
             self.enrichment
         } else {
@@ -400,9 +412,8 @@ impl EffectiveSample {
         Some(fraction.with_effective_count((enrichment * operations as f64 / self.weight()) as u64))
     }
 
-    /// Estimates the mean number of events per operation, from the events and operations of each
-    /// trial. A mean below 1 gets the interval of a share, because operations with several events
-    /// are then rare.
+    /// Estimates mean events per operation from per-trial `(events, operations)` counts. Treats a
+    /// mean confidently below 1 as a fraction, since operations then rarely have multiple events.
     pub(crate) fn estimate_mean<N: Copy + Into<u128>>(
         &self,
         metric: MetricName,
@@ -425,7 +436,7 @@ impl EffectiveSample {
         }
     }
 
-    /// The same as [`EffectiveSample::estimate_fraction`] without the deviations of the trials.
+    /// Calls `estimate_fraction` and discards the per-trial deviations.
     pub(crate) fn fraction(
         &self,
         metric: MetricName,
@@ -435,7 +446,9 @@ impl EffectiveSample {
             .map(|fraction| fraction.estimate)
     }
 
-    /// If anything was tested, the count is at least the number of trials, which are independent.
+    /// Returns the effective sample size for `operations` that are correlated within each `unit`.
+    /// Trials are independent, so the size is at least the trial count, unless no change exercised
+    /// the flow.
     fn sample_size(&self, unit: IndependenceUnit, operations: f64) -> f64 {
         let fault_windows = self.fault_windows.unwrap_or(f64::INFINITY);
         let simulated_ops = operations / self.weight();
@@ -446,7 +459,7 @@ impl EffectiveSample {
             IndependenceUnit::Fetches => {
                 (self.fetches / self.weights.write_weight()).min(fault_windows)
             }
-            // Replicas may lack what a fault has blocked until the trial ends.
+            // One fault can leave replicas missing writes for the rest of the trial.
             IndependenceUnit::Writes
                 if self.fault_windows.is_some() && self.commits.is_finite() =>
             {
@@ -457,9 +470,9 @@ impl EffectiveSample {
                 simulated_writes.min(self.effective_writes.unwrap_or(f64::INFINITY))
             }
             IndependenceUnit::Bursts => operations.min(self.burst_windows).min(fault_windows),
-            // Trials without any change say nothing about changes.
+            // Without any changes, additional trials provide no evidence.
             IndependenceUnit::Changes if self.commits == 0.0 => return 1.0,
-            // A flow also fails if an operation fails.
+            // Operation errors also fail a flow, so both limits apply.
             IndependenceUnit::Changes => {
                 let writes = self
                     .sample_size(IndependenceUnit::Writes, operations)
@@ -471,7 +484,7 @@ impl EffectiveSample {
     }
 }
 
-/// The measured seconds of a trial that are simulated, and not stood in for by others.
+/// Returns the measured seconds per trial, excluding the time that sampling skips.
 fn simulated_seconds(case: &Case, weights: &TypicalWeights) -> f64 {
     case.duration.since(case.warmup).as_secs_f64() / weights.time.typical
 }
@@ -492,7 +505,7 @@ pub(crate) fn min_idle_fraction(trials: &CaseTrials) -> f64 {
         .fold(1.0, f64::min)
 }
 
-/// The share of requests that find a free server; `None` without requests.
+/// Returns the fraction of requests served without queueing, or `None` if there were no requests.
 fn idle_fraction(trial_counters: &[&StationCounters]) -> Option<f64> {
     let mut served_immediately = 0;
     let mut requests = 0;
@@ -507,12 +520,12 @@ fn idle_fraction(trial_counters: &[&StationCounters]) -> Option<f64> {
     Some(served_immediately as f64 / requests as f64)
 }
 
-/// The measured time divided by the time whose writes one failover may lose by chance.
+/// Returns the measured time divided by one failover's random data-loss window.
 ///
-/// If no trial of T loses a write, fewer than 3 / T bursts are lost per trial, with 95%
-/// confidence. Faults at fixed times lose the same period in each trial, except for what is random:
-/// how far replicas lag, and what a lossy link delays. Faults at random times can also wipe
-/// everything.
+/// By the rule of three, T trials without a lost write imply fewer than 3 / T lost bursts per trial
+/// at 95% confidence. A scheduled fault hits the same period in every trial, so only replication
+/// lag and lossy-link delays are random. A randomly timed fault may wipe all data, making the whole
+/// trial one window.
 fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
     let namespace = &case.namespaces[index];
     let measured = case.duration.since(case.warmup);
@@ -539,11 +552,11 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
     measured.as_nanos() as f64 / (burst.as_nanos() as f64).max(1.0)
 }
 
-/// The measured time divided by that for which a high lag lasts in the namespaces whose versions
-/// the flow compares; infinite if each write draws its own lag.
+/// Returns the measured time divided by the longest high-lag episode in the namespaces that `flow`
+/// compares. Returns infinity if lag is independent per write.
 ///
-/// In a log, the lag is a state, and makes all flows fail while it is high. So such episodes count
-/// as random faults do in [`fault_windows`].
+/// Lag in an ordered log is autocorrelated: while it's high, every flow fails. An episode therefore
+/// counts as one observation, like a random fault in [`fault_windows`].
 fn lag_windows(case: &Case, flow: &Flow) -> f64 {
     let mut namespaces = Vec::new();
     for (index, step) in flow.steps.iter().enumerate() {
@@ -565,12 +578,13 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
     }
 }
 
-/// The measured time divided by the duration of a random fault; `None` without random faults.
+/// Returns the measured time divided by the longest mean random-fault duration, or `None` if no
+/// faults are random.
 ///
-/// Faults with rate r and mean duration d affect a share r d of the time. If none occurs in a time
-/// T, then r < 3 / T with 95% confidence and the share is below 3 d / T: the bound for T / d
-/// independent observations. Operations that wait when the fault starts fail as well, so the
-/// timeout is added to d.
+/// Faults with rate r and mean duration d cover a fraction r·d of the time. Seeing none in time T
+/// gives r < 3 / T at 95% confidence (the rule of three). The fraction is then below 3d / T, which
+/// matches the bound for T / d independent observations. The duration includes the timeout, because
+/// in-flight operations fail too.
 fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
     let mut mean_durations = Vec::new();
     for (_, fault) in case.faults_affecting(namespace) {
@@ -589,7 +603,8 @@ fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
     Some(measured / (longest + timeout).max(1.0))
 }
 
-/// Lists the lags that hold up all of a namespace's writes together, because those travel in order.
+/// Returns the lag distributions that cause head-of-line blocking, because they delay writes
+/// delivered in order.
 fn ordered_lags(case: &Case, index: NamespaceIx) -> Vec<&Dist<Duration>> {
     let policy = &case.namespaces[index].policy;
     let mut lags = Vec::new();
@@ -604,9 +619,11 @@ fn ordered_lags(case: &Case, index: NamespaceIx) -> Vec<&Dist<Duration>> {
     lags
 }
 
-/// Returns how often per second an ordered lag spikes, if such spikes cause most stale reads, and
-/// otherwise infinity. A lag that's an hour long 0.05% of the time spikes once in 2,000 hours, and
-/// a million writes in between say nothing about it.
+/// Returns the per-second rate of rare spikes in ordered replication lag, or infinity unless they
+/// cause most stale reads.
+///
+/// For example, a lag that is one hour 0.05% of the time spikes once every 2,000 hours. A million
+/// writes between spikes provide no evidence about them.
 fn lag_spike_rate(case: &Case, index: NamespaceIx) -> f64 {
     const MAX_PROBABILITY: f64 = 0.005;
 

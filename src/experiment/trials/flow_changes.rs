@@ -1,13 +1,13 @@
-//! Counts the changes that put a flow to the test. A read can miss the version that it requires
-//! only after one, however many flows there are.
+//! Counts the data changes that exercise a flow. A read can miss its required version only after a
+//! change, so the change count caps the effective sample size, no matter how often the flow runs.
 
 use edgelag_model::case::{Case, Flow, ItemKey};
 use edgelag_sim::counters::{FlowCounters, TrialResult};
 
 use super::case_trials::{CaseTrials, per_trial};
 
-/// For each trial, the measured changes of the keys whose versions the flow compares. Of several
-/// comparisons, that with the fewest changes counts. `None` if it compares nothing that changes.
+/// Counts each trial's measured changes to the keys that `flow` compares, using the least-changed
+/// key pair. Returns `None` if the flow compares no keys that can change.
 pub(crate) fn changes_per_trial(trials: &CaseTrials, flow: &Flow) -> Option<Vec<u64>> {
     let case = trials.case;
 
@@ -17,10 +17,10 @@ pub(crate) fn changes_per_trial(trials: &CaseTrials, flow: &Flow) -> Option<Vec<
         .min_by_key(|counts| counts.iter().sum::<u64>())
 }
 
-/// How often both keys were written together. They may be the same key.
+/// Counts the changes that wrote both `first` and `second`, which may be the same key.
 fn count_changes(case: &Case, trial: &TrialResult, [first, second]: [ItemKey; 2]) -> u64 {
     if first == second && case.has_non_flow_writers(first.origin) {
-        // Their writes go to all keys of an item.
+        // Non-flow writers spread their writes across all of an item's keys.
         return trial.namespaces[first.origin].commits / u64::from(first.keys_per_item);
     }
 
@@ -36,7 +36,7 @@ fn count_changes(case: &Case, trial: &TrialResult, [first, second]: [ItemKey; 2]
     changes
 }
 
-/// The number of flows for which the step at this position succeeded.
+/// Counts the flows that successfully completed the step at index `step`.
 fn count_flows_past_step(counters: &FlowCounters, step: usize) -> u64 {
     let failed_later: u64 = counters.steps[step + 1..]
         .iter()

@@ -1,4 +1,7 @@
-//! The longest time for which an old value could be read, from all that the trials saw.
+//! Estimates maximum staleness: the longest time an overwritten value stayed readable.
+//!
+//! Values that are still readable when a trial ends are right-censored, so this module also decides
+//! whether to trust their projected lifetimes.
 
 use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, Namespace, TailAssumption};
@@ -8,20 +11,20 @@ use edgelag_stats::KaplanMeier;
 
 use super::case_trials::{CaseTrials, per_trial};
 
-/// The maximum of `staleness`.
+/// The maximum of the `staleness` metric across all trials.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MaxStaleness {
     pub(crate) nanos: u64,
-    /// The longest time that the scenario allows; [`Duration::MAX`] if nothing limits it.
+    /// The scenario's staleness bound, or [`Duration::MAX`] if unbounded.
     pub(crate) bound: Duration,
-    /// Whether old values outlived the trials, so that the followed writes are no fair sample.
+    /// Whether stale values outlived the trials enough to bias the tracked-write sample.
     is_censored: bool,
-    /// How often a typical followed write was counted; 1 without a sample.
+    /// A typical tracked write's sampling weight, or 1 if sampling is off.
     pub(crate) weight: f64,
 }
 
 impl MaxStaleness {
-    /// At any location.
+    /// Computes a namespace's maximum staleness across all locations.
     pub(crate) fn for_namespace(trials: &CaseTrials, index: NamespaceIx) -> MaxStaleness {
         let case = trials.case;
         let trial_counters = trials.namespace_counters(index.index());
@@ -47,14 +50,15 @@ impl MaxStaleness {
         }
     }
 
-    /// At one location, if `self` is the overall maximum.
+    /// Restricts this namespace-wide maximum to one location.
     pub(crate) fn at_location(
         self,
         case: &Case,
         namespace: &Namespace,
         trial_counters: &[&LocationCounters],
     ) -> MaxStaleness {
-        // A location has fewer observations, so by chance they may look as if they were cut short.
+        // One location's smaller sample can look censored by chance, so the whole namespace must
+        // agree.
         let evidence = Evidence::new(namespace, trial_counters);
         let is_censored = self.is_censored && evidence.is_censored(case);
         MaxStaleness {
@@ -64,7 +68,7 @@ impl MaxStaleness {
         }
     }
 
-    /// Narrows the maximum to what `tallies` saw in one phase.
+    /// Restricts the maximum to one phase, given that phase's counters.
     pub(crate) fn in_phase(
         self,
         namespace: &Namespace,
@@ -76,7 +80,8 @@ impl MaxStaleness {
         }
     }
 
-    /// The distribution of the times of followed writes, if `self` is their maximum.
+    /// Builds the Kaplan-Meier staleness distribution for tracked writes. `self` must be the
+    /// maximum for the same `trials`.
     pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> KaplanMeier {
         let distribution = KaplanMeier::new(&per_trial(trials, |times| &times.sample), self.weight);
         if self.is_censored {
@@ -87,16 +92,17 @@ impl MaxStaleness {
     }
 }
 
-/// The longest times that each kind of observation showed, in nanoseconds; 0 if it showed none.
+/// Maximum staleness by observation type, in nanoseconds. A field is 0 if it has no observations.
 #[derive(Default)]
 struct Evidence {
-    /// The age of a stale read or a stale probe. How much longer its value lasted is not known.
+    /// Staleness seen by a read or probe. This is a lower bound, since the value may have lasted
+    /// longer.
     read: u64,
-    /// A time whose end was seen.
+    /// Longest stale period whose end was observed.
     ended: u64,
-    /// The age of an old value at the end of the trial.
+    /// Age of the oldest stale value still readable when a trial ended.
     at_trial_end: u64,
-    /// How long such a value would last without further traffic.
+    /// Longest projected lifetime among those remaining values, assuming no further traffic.
     projected: u64,
 }
 
@@ -117,16 +123,17 @@ impl Evidence {
         self.read.max(self.ended).max(self.at_trial_end)
     }
 
-    /// Whether longer trials may show much longer times.
+    /// Returns true if longer trials might reveal much higher staleness.
     ///
-    /// Old values of the last writes nearly always outlive a trial. That matters only if they would
-    /// not end like the earlier ones did.
+    /// The last few writes almost always leave stale values behind. That censoring is harmless
+    /// unless those values would outlast the earlier ones.
     fn is_censored(&self, case: &Case) -> bool {
-        // Faults end with the trial, so the projection of such a value says nothing.
+        // A fault may be keeping this value alive. Faults end with the trial, so the projection is
+        // unreliable.
         let outlasts_all_others = self.at_trial_end > self.ended;
         let would_last_longer = is_clearly_longer(self.projected, self.max_observed());
 
-        // Nothing tells when the old value of a write that was not followed ends.
+        // For an untracked write, the end of the stale period is never observed.
         let has_long_untracked_staleness = is_clearly_longer(self.read, self.ended)
             && self.read as f64 / 1e9 > case.duration.as_secs_f64() / 2.0;
 
@@ -142,12 +149,12 @@ impl Evidence {
     }
 }
 
-/// Whether a time exceeds another by more than a fifth.
+/// Returns true if `nanos` exceeds `other` by more than 20%.
 fn is_clearly_longer(nanos: u64, other: u64) -> bool {
     nanos as f64 > 1.2 * other as f64
 }
 
-/// The greatest age of a stale read, of a stale get of an update, or of a stale probe.
+/// Returns the maximum staleness seen by any read, update get, or probe, in nanoseconds.
 fn max_read_staleness(namespace: &Namespace, counters: &LocationCounters) -> u64 {
     let mut oldest = 0;
     for op in [OpKind::Read, OpKind::Update] {

@@ -1,4 +1,4 @@
-//! Trials: which ones a run needs, how they are simulated and saved, and what they contain.
+//! Plans, runs, and saves trials, and aggregates their results.
 
 mod case_trials;
 mod effective_sample;

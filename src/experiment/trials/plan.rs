@@ -1,28 +1,28 @@
-//! Which trials a run needs.
+//! Enumerates the trials to run.
 
 use edgelag_model::case::Case;
 use edgelag_sim::Execution;
 
-/// Cases, and how their trials are simulated.
+/// The cases to simulate and their execution strategy.
 #[derive(Clone, Copy, Debug)]
 pub struct TrialPlan<'a> {
-    /// The points of a sweep or the variants, or a single case.
+    /// One case per sweep point or variant, or a single case if there are none.
     pub cases: &'a [Case],
-    /// How trials are simulated; results do not depend on it.
+    /// The execution strategy, which never affects results.
     pub execution: Execution,
 }
 
-/// One trial of one case.
+/// Identifies a trial within a plan.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct TrialId {
-    /// The position of the case.
+    /// Index into the plan's cases.
     pub case: usize,
-    /// The number of the trial, from 0.
+    /// The zero-based trial number.
     pub trial: u32,
 }
 
 impl TrialPlan<'_> {
-    /// The trials of the first round, ordered by case.
+    /// Yields the first round's trials, ordered by case.
     pub fn first_round(&self) -> impl Iterator<Item = TrialId> {
         self.cases.iter().enumerate().flat_map(|(position, case)| {
             (0..case.rounds.first()).map(move |trial| TrialId {

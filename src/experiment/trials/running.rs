@@ -1,4 +1,4 @@
-//! Simulates trials in parallel.
+//! Runs trials in parallel on a thread pool.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -12,22 +12,22 @@ use edgelag_sim::{Execution, OnProgress, Overrun, TrialError, run_trial};
 use super::plan::{TrialId, TrialPlan};
 use super::saved::empty_trial;
 
-/// An error that prevents a run.
+/// An error that aborts a run.
 #[derive(Debug, Error)]
 pub enum RunError {
-    /// Threads cannot be started.
+    /// The worker threads failed to start.
     #[error("cannot start threads: {0}")]
     Threads(#[from] ThreadError),
-    /// A trial exceeds a limit.
+    /// A trial exceeded a resource limit.
     #[error("{0}")]
     Overrun(#[from] Box<Overrun>),
 }
 
-/// Runs the given trials on `threads` threads and calls `on_finished` with each finished trial,
-/// from any thread. `on_progress` is as in [`run`](crate::run()).
+/// Runs `jobs` on `threads` threads and passes each result to `on_finished`, which may be called
+/// from any thread. See [`run`](crate::run()) for `on_progress`.
 ///
 /// # Errors
-/// If threads cannot be started, or a trial exceeds a limit.
+/// Fails if the worker threads can't start or a trial exceeds a resource limit.
 pub fn for_each_trial(
     plan: &TrialPlan,
     jobs: &[TrialId],
@@ -37,8 +37,8 @@ pub fn for_each_trial(
 ) -> Result<(), RunError> {
     let pool = Pool::new(threads)?;
 
-    // As long as there are at least as many trials as threads, each trial has one. The last, fewer
-    // trials share all threads.
+    // Use one thread per trial while that keeps the pool full. Then split the pool among the
+    // remaining trials.
     let (single_threaded, remaining) = jobs.split_at(jobs.len() - jobs.len() % threads.max(1));
 
     let first_overrun = FirstOverrun::default();
@@ -52,7 +52,8 @@ pub fn for_each_trial(
                 Ok(result) => on_finished(job, result),
                 Err(TrialError::Canceled) => {}
                 Err(TrialError::Overrun(overrun)) => match overrun.overloaded_resource() {
-                    // The backlog of an incident might drain, but must not abort other cases.
+                    // An incident's backlog might still drain, so its overrun is an error, unless
+                    // that would abort other cases.
                     stopped_by @ Some(_) if plan.cases.len() > 1 || case.incidents().is_empty() => {
                         let empty = empty_trial(case);
                         on_finished(
@@ -76,8 +77,8 @@ pub fn for_each_trial(
     }
 }
 
-/// The first trial that has exceeded a limit. It cancels only the trials after it, so that the
-/// reported overrun does not depend on the number of threads.
+/// Tracks the lowest trial ID that exceeded a limit. Earlier trials keep running, so the reported
+/// overrun doesn't depend on the thread count.
 #[derive(Default)]
 struct FirstOverrun(Mutex<Option<(TrialId, Box<Overrun>)>>);
 
@@ -103,10 +104,11 @@ impl FirstOverrun {
     }
 }
 
-/// The threads of each trial, if `trials` of them share `threads`.
+/// Returns each trial's thread count when `trials` concurrent trials share the pool.
 fn threads_per_trial(case: &Case, threads: usize, trials: usize) -> usize {
     if case.needs_time_order() {
-        // Each group of keys draws all arrivals, so more groups than threads would take longer.
+        // Round down: every key partition generates all arrivals, so oversubscribing the pool only
+        // adds work.
         (threads / trials).max(1)
     } else {
         threads.div_ceil(trials)
@@ -127,7 +129,7 @@ fn run_job(
     run_trial(case, trial, execution, threads, on_progress)
 }
 
-/// Prints the seed, case and trial after a panic, so that the bug can be reproduced.
+/// A drop guard that prints the seed, case, and trial needed to reproduce a panic.
 struct PanicContext<'a> {
     case: &'a Case,
     trial: u32,

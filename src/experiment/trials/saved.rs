@@ -1,4 +1,4 @@
-//! Serializes finished trials, so that a run can be resumed.
+//! Serializes completed trials so that an interrupted run can resume.
 
 use std::io::Read;
 use std::ops::Range;
@@ -13,13 +13,13 @@ use edgelag_model::case::{Case, TimeGrid};
 use edgelag_scenario::{ContentHash, Scenario};
 use edgelag_sim::counters::{FlowCounters, Segmented, StationCounters, TrialResult};
 
-/// Identifies a case by a hash of the scenario, the case number and the program version. Cases with
-/// equal ids give equal trials.
+/// A hash of the scenario, case index, and edgelag version. Cases with the same ID produce
+/// identical trials.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct CaseId([u8; 32]);
 
 impl CaseId {
-    /// The ids of the cases of a scenario. Those of a search are the same in each of its steps.
+    /// Returns the ID of every case in `scenario`. IDs are stable across search steps.
     pub fn all(scenario: &Scenario) -> Vec<CaseId> {
         let Some(search) = &scenario.search else {
             let positions = 0..scenario.cases.len();
@@ -43,8 +43,8 @@ impl CaseId {
     }
 }
 
-/// A serialized trial: its case and number, the uncompressed size in bytes, and the compressed
-/// data.
+/// A trial's on-disk record. `packed` is the DEFLATE-compressed result, and `length` is its
+/// uncompressed size in bytes.
 #[derive(Serialize, Deserialize)]
 struct SerializedTrial<'b> {
     case: CaseId,
@@ -54,14 +54,13 @@ struct SerializedTrial<'b> {
     packed: &'b [u8],
 }
 
-/// The compression level. Most bytes are zeros of histograms, so the fastest level is nearly the
-/// best.
+/// Trial data is mostly empty histogram buckets, so slower levels barely improve compression.
 const COMPRESSION_LEVEL: Compression = Compression::fast();
 
-/// Serializes a trial.
+/// Serializes and compresses a trial result.
 ///
 /// # Panics
-/// Only by a bug: postcard can serialize every field of the record.
+/// Panics if postcard can't serialize the record, which would be a bug.
 pub fn encode(case: CaseId, trial: u32, result: &TrialResult) -> Vec<u8> {
     let bytes = result.to_bytes();
     let mut packed = Vec::new();
@@ -78,13 +77,13 @@ pub fn encode(case: CaseId, trial: u32, result: &TrialResult) -> Vec<u8> {
     postcard::to_stdvec(&record).expect("bytes can be written into memory")
 }
 
-/// Whether the dimensions of a trial from a file match its case; otherwise results cannot be
-/// computed.
+/// Returns true if a loaded trial has the dimensions that `case` requires. A mismatched trial can't
+/// be summarized.
 pub fn matches_case(result: &TrialResult, case: &Case) -> bool {
     result.is_compatible_with(&empty_trial(case), case.faults.len())
 }
 
-/// A trial with the dimensions of a case, in which nothing was counted.
+/// Creates a trial result sized for `case`, with all counters at zero.
 pub(super) fn empty_trial(case: &Case) -> TrialResult {
     let grid = Arc::new(TimeGrid::new(case));
     let namespace = Segmented::for_namespace(case, &grid, std::iter::empty());
@@ -109,19 +108,18 @@ pub(super) fn empty_trial(case: &Case) -> TrialResult {
     }
 }
 
-/// The size limit of an uncompressed trial in bytes.
 const MAX_UNCOMPRESSED_BYTES: u64 = 1 << 30;
 
-/// What [`encode`] has saved.
+/// A trial restored from the output of [`encode`].
 #[derive(Debug)]
 pub struct DecodedTrial {
     pub case: CaseId,
-    /// The number of the trial within its case.
+    /// The trial number within the case.
     pub trial: u32,
     pub result: TrialResult,
 }
 
-/// Deserializes a trial with its case and number; `None` if the data is invalid.
+/// Deserializes a trial written by `encode`, or returns `None` if `bytes` is invalid.
 pub fn decode(bytes: &[u8]) -> Option<DecodedTrial> {
     let record: SerializedTrial = postcard::from_bytes(bytes).ok()?;
 

@@ -1,4 +1,4 @@
-//! Why a question about stale reads has no answer.
+//! Errors returned by `why` queries.
 
 use thiserror::Error;
 
@@ -6,119 +6,121 @@ use edgelag_base::format_memory;
 use edgelag_base::words::pluralize;
 use edgelag_scenario::text::{escape, nearest};
 
-/// The most names that a help lists.
+/// Maximum number of names listed in a help message.
 const MAX_LISTED_NAMES: usize = 20;
 
 edgelag_base::named! {
-    /// What a name in a query refers to.
+    /// The kind of entity that a query refers to by name.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum NameKind {
-        /// A case, by its label.
+        /// A case label.
         Case = "case",
-        /// A namespace.
+        /// A namespace name.
         Namespace = "namespace",
-        /// A location of clients.
+        /// A client location.
         Location = "location",
-        /// A client with steps.
+        /// A client that runs a flow (one with `steps`).
         Client = "client with steps",
     }
 }
 
-/// The query selects something that the scenario lacks, or its trial cannot be recorded.
+/// An error from resolving a query or recording its trial.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[non_exhaustive]
 pub enum WhyError {
-    /// The scenario has nothing with this name.
+    /// The query uses a name that the scenario doesn't define.
     #[error("unknown {} `{}`", kind.name(), escape(name))]
     UnknownName {
-        /// What was looked for.
+        /// The kind of entity being looked up.
         kind: NameKind,
-        /// The name in the query.
+        /// The unrecognized name.
         name: String,
-        /// The names that the scenario has.
+        /// The valid names of this kind.
         known: Vec<String>,
     },
-    /// The scenario searches for a placement, which only a run does.
+    /// Replica placement is unresolved, because the placement search requires a full run.
     #[error("the locations of the replicas have not been chosen yet")]
     OpenPlacement,
-    /// The case has fewer trials.
+    /// The trial number is out of range.
     #[error(
         "trial {trial} does not exist: the scenario has {}, numbered from 0",
         pluralize(*trials as usize, "trial")
     )]
     UnknownTrial {
-        /// The number in the query.
+        /// The requested trial number.
         trial: u32,
-        /// The number of trials of the case.
+        /// The case's trial count.
         trials: u32,
     },
-    /// The key is not a valid key number.
+    /// The key isn't a number within the keyspace.
     #[error(
         "key {} does not exist: there are {}, numbered from 0 by decreasing popularity",
         escape(key),
         pluralize(*keys, "key")
     )]
     UnknownKey {
-        /// The key in the query.
+        /// The requested key.
         key: String,
-        /// The number of keys.
+        /// The keyspace size.
         keys: usize,
     },
     /// The key does not appear in the trace.
     #[error("key {} does not exist: it is not in the trace", escape(key))]
     KeyNotInTrace {
-        /// The key in the query.
+        /// The requested key.
         key: String,
     },
-    /// The traces of several namespaces have a key with this name.
+    /// The key appears in more than one namespace's trace.
     #[error("several namespaces have a key {}", escape(key))]
     AmbiguousKey {
-        /// The key in the query.
+        /// The requested key.
         key: String,
     },
-    /// The time is not a valid trial time or trace timestamp.
+    /// The `--at` value is neither a valid trial time nor a trace timestamp.
     #[error("--at {}: {problem}", escape(time))]
     InvalidTime {
-        /// The time in the query.
+        /// The rejected value.
         time: String,
-        /// What is wrong with it.
+        /// The reason the value is invalid.
         problem: String,
-        /// Whether the selected clients replay a trace, whose notation could be used instead.
+        /// Whether to suggest the trace's timestamp format. Set if the selected clients replay a
+        /// trace.
         suggests_trace: bool,
     },
-    /// No answered read has the namespace, key and location of the query.
+    /// No successful read matches the query's namespace, key, and location.
     #[error("no measured read{criteria} succeeded in trial {trial}")]
     NoMatchingRead {
-        /// The criteria in words, such as ` of key 3 in FRA`.
+        /// The filters as a message fragment, such as ` of key 3 in FRA`.
         criteria: String,
-        /// The number of the trial.
+        /// The trial that was searched.
         trial: u32,
     },
-    /// No request has waited in the sample, so its reads are not those of the system.
+    /// Sampling can't model a queue, so the sampled reads skip it and aren't representative.
     #[error("a sample can't reproduce {queue}")]
     UnknownQueue {
-        /// The name of the queue, followed by the reason.
+        /// The queue's name, followed by the reason it can't be modeled.
         queue: String,
     },
-    /// The query names a key that the sample of the trial does not contain.
+    /// Sampling excluded the requested key from this trial.
     #[error("the weighted sample of trial {trial} has no read{criteria}")]
     NotInSample {
-        /// The criteria in words, such as ` of key 3 in FRA`.
+        /// The filters as a message fragment, such as ` of key 3 in FRA`.
         criteria: String,
-        /// The number of the trial.
+        /// The trial that was searched.
         trial: u32,
     },
 
-    /// Replicas merge concurrent versions, so there is no first missed write.
+    /// Replicas merge concurrent versions. Without a total order, the first missed write is
+    /// undefined.
     #[error(
         "a history needs totally ordered versions for each key, but the replicas of namespace \
          `{namespace}` merge concurrent versions"
     )]
     UnorderedVersions {
-        /// The first such namespace.
+        /// The first namespace that merges versions.
         namespace: String,
     },
-    /// The operations of the trial do not fit into the memory that the scenario allows.
+    /// The trial's history would exceed the scenario's memory limit.
     #[error(
         "the history would have about {:.1e} operations and need {} of memory; the limit is {}",
         *operations as f64, format_memory(*needed as f64), format_memory(*limit as f64)
@@ -126,21 +128,21 @@ pub enum WhyError {
     TooLarge {
         /// The expected number of operations.
         operations: u64,
-        /// The memory for them, in bytes.
+        /// The estimated memory required, in bytes.
         needed: u64,
-        /// The memory that is allowed, in bytes.
+        /// The memory limit, in bytes.
         limit: u64,
     },
-    /// The queues of the trial exceed their limit.
+    /// A queue exceeded its limit during the trial.
     #[error("{message}")]
     Overrun {
-        /// Which queue, when, and what to do about it.
+        /// A message with the queue, the time, and a suggested fix.
         message: String,
     },
 }
 
 impl WhyError {
-    /// What to do about it, if the message does not say so.
+    /// Returns a hint for fixing the error, or `None` if the error message is sufficient.
     pub fn help(&self) -> Option<String> {
         let help = match self {
             WhyError::UnknownName {

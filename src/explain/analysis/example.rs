@@ -1,4 +1,4 @@
-//! The three kinds of anomaly that get a story.
+//! Defines the three kinds of anomaly that `why` can explain.
 
 use edgelag_sim::Record;
 
@@ -6,7 +6,7 @@ use super::explanation::Explanation;
 use super::flow_explanation::FlowExplanation;
 use super::lost_update::LostUpdate;
 
-/// One explained anomaly from a trial.
+/// An anomaly from a trial, along with its explanation.
 #[derive(Debug)]
 pub enum Example {
     StaleRead(Box<Explanation>),
@@ -15,7 +15,7 @@ pub enum Example {
 }
 
 impl Example {
-    /// Returns the operation that went wrong.
+    /// Returns the operation that exhibited the anomaly.
     pub(crate) fn operation(&self) -> &Record {
         match self {
             Example::StaleRead(read) => &read.facts.read,

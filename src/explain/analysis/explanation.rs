@@ -1,4 +1,4 @@
-//! The explanation of one stale read, and the trial that it belongs to.
+//! Explains a single stale read by replaying its trial.
 
 use edgelag_model::case::Case;
 use edgelag_scenario::SingleCase;
@@ -7,31 +7,31 @@ use edgelag_sim::{History, HypotheticalRead, Record, WhatIfQuery, run_what_if, t
 use super::facts::ReadHistory;
 use super::selection::SelectedRead;
 
-/// The trial whose reads are explained.
+/// Identifies the trial being explained.
 #[derive(Clone, Copy)]
 pub struct TrialContext<'a> {
-    /// The case that the trial simulates.
+    /// The simulated case.
     pub case: &'a Case,
-    /// The same case as a scenario that can be changed.
+    /// The same case as an editable scenario.
     pub single_case: &'a SingleCase,
-    /// The number of the trial, from 0.
+    /// The zero-based trial number.
     pub trial: u32,
 }
 
-/// The story of one stale read.
+/// A stale read and the events that caused it.
 #[derive(Debug)]
 pub struct Explanation {
-    /// The read and the reason for its selection.
+    /// The selected read and why it was chosen.
     pub(crate) pick: SelectedRead,
-    /// The reconstructed events.
+    /// The events reconstructed from the key's trace.
     pub facts: ReadHistory,
 }
 
 impl Explanation {
-    /// Explains a selected read by repeating the trial with a trace of its key.
+    /// Explains the selected read by replaying the trial with tracing enabled for its key.
     ///
     /// # Panics
-    /// If the history belongs to another trial.
+    /// Panics if `history` comes from a different trial.
     pub fn new(context: &TrialContext, history: &History, pick: SelectedRead) -> Explanation {
         let read = &history.records[pick.record];
         let replay = trace_key(context.case, context.trial, read.namespace, read.key)
@@ -45,7 +45,7 @@ impl Explanation {
     }
 }
 
-/// Repeats the trial to learn what a read would have returned at every other location.
+/// Replays the trial to find what `read` would have returned at each of the other reader locations.
 pub(crate) fn probe_other_locations(
     context: &TrialContext,
     read: &Record,

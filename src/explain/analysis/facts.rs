@@ -1,5 +1,4 @@
-//! Reconstructs what happened to a stale read, from the trace of its key and the history of its
-//! trial.
+//! Reconstructs the events behind a stale read from the key's trace and the trial's history.
 
 use edgelag_base::{Duration, Time, Version};
 use edgelag_model::cache::ReadResponse;
@@ -14,40 +13,38 @@ use super::routing::ServingLocation;
 use super::timeline::{HeldVersion, KeyTimeline, NodeId};
 use super::value_path::{ServedValue, ValuePath};
 
-/// The reconstructed events.
+/// The reconstructed events behind one stale read.
 #[derive(Clone, Debug)]
 pub struct ReadHistory {
-    /// The read, or the get of an update.
+    /// The stale read, which may be the get in a read-modify-write update.
     pub read: Record,
     pub key_name: String,
     pub(crate) served: ServingLocation,
-    /// The source of the response: cache, fetch or coalesced fetch.
+    /// Whether the response came from a cache, a fetch, or a coalesced fetch.
     pub(crate) source: ResponseSource,
-    /// The returned value.
     pub(crate) response: ReadResponse,
-    /// The cause of staleness.
+    /// The reason the read was stale.
     pub cause: Cause,
-    /// The number of versions behind.
+    /// The number of committed versions that the read missed.
     pub behind: u32,
-    /// The time between the commit of the first missed write and the start of the read.
+    /// Time from the first missed commit until the read started.
     pub(crate) stale_by: Duration,
-    /// The first missed write, or the one that a flow required.
+    /// The first write that the read missed or, in a flow, the write it was required to see.
     pub missed: MissedWrite,
-    /// The newest version that was committed when the read started.
+    /// The newest committed version when the read started.
     pub(crate) newest: Version,
     /// The replicas that may store the key.
     pub(crate) replicas: Vec<NodeId>,
-    /// The path of the value from the replicas to the read.
+    /// The path that the stale value took from the replicas to the client.
     pub value_path: ValuePath,
-    /// The first later read of the key at the same location that returned the missed write or a
-    /// newer one.
+    /// The next read with the same key and location that saw the missed write or a newer one.
     pub(crate) later_read: Option<Record>,
     pub(crate) timeline: KeyTimeline,
-    /// The numbers by which the story calls the versions.
+    /// Display numbers for the key's versions.
     pub numbers: VersionNumbers,
 }
 
-/// The missed version, with the order in which to compare it.
+/// A missed version and the numbering needed to compare other versions against it.
 #[derive(Clone, Copy)]
 struct MissedVersion<'a> {
     numbers: &'a VersionNumbers,
@@ -55,7 +52,7 @@ struct MissedVersion<'a> {
 }
 
 impl ReadHistory {
-    /// Yields a node's copies of the missed write and of newer ones.
+    /// Yields the versions held by `node` that are at least as new as the missed write.
     pub(crate) fn new_values_at(&self, node: NodeId) -> impl Iterator<Item = &HeldVersion> {
         self.timeline.nodes[&node]
             .versions
@@ -70,8 +67,8 @@ impl ReadHistory {
             .all(|&replica| self.new_values_at(replica).next().is_some())
     }
 
-    /// Returns the last time before the response that a replica went back to an old value, as what
-    /// it held before and after.
+    /// Finds the last time `replica` rolled back past the missed write before the read completed.
+    /// Returns the versions it held as `[before, after]`.
     pub(crate) fn last_rollback_at(&self, replica: NodeId) -> Option<&[HeldVersion; 2]> {
         self.timeline.nodes[&replica]
             .versions
@@ -83,12 +80,13 @@ impl ReadHistory {
             })
     }
 
-    /// Whether a read that returns this version does not miss the write.
+    /// Returns true if `version` is at least as new as the missed write.
     pub(crate) fn reflects_missed_write(&self, version: Version) -> bool {
         self.numbers.sees(version, self.missed.record.version())
     }
 
-    /// Reconstructs a stale read of a history. `steps` is the trace of its key.
+    /// Reconstructs a stale read, focusing on the first write it missed. `steps` is the key's
+    /// trace.
     pub(super) fn new(
         case: &Case,
         single_case: &SingleCase,
@@ -100,8 +98,7 @@ impl ReadHistory {
         ReadHistory::for_missed_write(case, single_case, history, read, first_missed, steps)
     }
 
-    /// Reconstructs a stale read with respect to any of the writes that the read missed, given by
-    /// the time of its commit.
+    /// Reconstructs a stale read, focusing on the missed write that committed at `committed_at`.
     pub(super) fn for_missed_write(
         case: &Case,
         single_case: &SingleCase,
@@ -187,8 +184,8 @@ pub(super) fn find_served_value(read: &Record, steps: &[TraceStep]) -> ServedVal
     unreachable!("tracing does not change a trial")
 }
 
-/// The newest version that had committed when a read began, which was `behind` by this many. It
-/// is at least the missed version.
+/// Returns the newest version committed when `read` started, given that it missed `behind`
+/// versions. The result is never older than `miss`.
 fn newest_before(read: &Record, behind: u32, key_ops: &[&Record], miss: MissedVersion) -> Version {
     let number = |version: Version| miss.numbers.get(version);
     let mut missed_writes: Vec<&Record> = key_ops.to_vec();
@@ -199,7 +196,7 @@ fn newest_before(read: &Record, behind: u32, key_ops: &[&Record], miss: MissedVe
             && number(write.version()) > number(read.version())
     });
 
-    // Others may have committed at the same instant, but after the response.
+    // Drop writes that committed at the same timestamp but were ordered after the response.
     missed_writes.sort_by_key(|write| write.committed_at());
     missed_writes.truncate(behind as usize);
 

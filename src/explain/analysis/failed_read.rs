@@ -1,4 +1,4 @@
-//! What is known about a read that failed.
+//! Selects a failed read and finds the faults that overlapped it.
 
 use edgelag_base::{Duration, Time};
 use edgelag_sim::counters::FaultPeriod;
@@ -6,37 +6,35 @@ use edgelag_sim::{History, Record};
 
 use super::selection::{ReadSelector, TIME_TOLERANCE};
 
-/// One of the failed reads of a trial.
+/// A failed read, with the context needed to explain it.
 #[derive(Clone, Debug)]
 pub(crate) struct FailedRead {
-    /// The read; its `failure` is set.
+    /// The read's record, which always has a `failure`.
     pub(crate) read: Record,
-    /// Whether it began at the time that was asked for.
+    /// Whether the read started at the requested time, within `TIME_TOLERANCE`.
     pub(crate) is_at_requested_time: bool,
-    /// The number of selected reads that failed; of a sample, those that it stands for.
+    /// Number of matching reads that failed, scaled by sampling weight.
     pub(crate) failed_reads: u64,
-    /// The number of selected reads, answered or not.
+    /// Weighted number of matching reads, including failures.
     pub(crate) total_reads: u64,
-    /// The faults that were active while it waited.
+    /// Faults active while the read was in flight.
     pub(crate) faults: Vec<ActiveFault>,
-    /// The start of the next answered read of the key at the same location, if there is one.
+    /// Start time of the next successful read with the same key and location.
     pub(crate) next_success_at: Option<Time>,
 }
 
-/// A period in which a fault was active.
+/// One active period of a fault.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ActiveFault {
-    /// The position of the fault in the case's list.
+    /// Index into the case's faults.
     pub(crate) fault: usize,
-    /// When it began.
     pub(crate) from: Time,
-    /// When it ended.
     pub(crate) until: Time,
 }
 
 impl FailedRead {
-    /// The failed read that began nearest to the selected time, or else the one in the middle of
-    /// all; `None` if no selected read failed.
+    /// Selects the failed read that started closest to `selector.at`, or the middle one if no time
+    /// is given. Returns `None` if no matching read failed.
     pub(super) fn select(
         history: &History,
         selector: &ReadSelector,
@@ -84,7 +82,7 @@ impl FailedRead {
     }
 }
 
-/// The faults that were active while an operation waited.
+/// Returns the faults that were active while `operation` was in flight.
 pub(super) fn faults_during(operation: &Record, periods: &[FaultPeriod]) -> Vec<ActiveFault> {
     periods
         .iter()

@@ -1,5 +1,5 @@
-//! Reconstructs why a flow failed: the write that only one of two steps saw, and why the other one
-//! did not.
+//! Explains a failed flow. When two steps disagree, this module finds the write that one step saw
+//! and traces why the other missed it.
 
 use edgelag_base::{Time, Version};
 use edgelag_model::case::{Case, FlowFailure};
@@ -12,47 +12,47 @@ use super::failed_read::{ActiveFault, faults_during};
 use super::flow_selection::SelectedFlow;
 use super::numbers::VersionNumbers;
 
-/// The story of one failed flow.
+/// A failed flow and the events that caused the failure.
 #[derive(Debug)]
 pub struct FlowExplanation {
-    /// The flow and the reason for its selection.
+    /// The selected flow and why it was chosen.
     pub pick: SelectedFlow,
-    /// The step against which the last one is held; `None` if the flow has failed.
+    /// The step that `last` is checked against, or `None` if an operation error failed the flow.
     pub earlier: Option<StepFacts>,
     /// The step that failed.
     pub last: StepFacts,
-    /// If the flow has failed: the faults that were active during its last attempt.
+    /// Faults active during the last attempt. Empty unless an operation error failed the flow.
     pub(crate) faults: Vec<ActiveFault>,
 }
 
-/// A step of a failed flow, and the write to its key that matters.
+/// One step in a failed flow, along with the decisive write to its key.
 #[derive(Debug)]
 pub struct StepFacts {
-    /// Its position in the flow, from 0.
+    /// The zero-based step index.
     pub(crate) step: usize,
-    /// Its last attempt.
+    /// The step's final attempt.
     pub operation: Record,
-    /// The numbers by which the story calls the versions of its key.
+    /// Display numbers for the key's versions.
     pub(crate) numbers: VersionNumbers,
-    /// The write that only one of the two steps saw, or the part of such a change that has this
-    /// key. `None` if it never committed.
+    /// The write that only one of the two steps saw, or `None` if it never committed. For a
+    /// multi-key change, this is the write to this step's key.
     pub write: Option<DecisiveWrite>,
-    /// Why the step missed that write, if it is a read that began after the commit.
+    /// The reason this step missed `write`. Set only for a stale read that started after the
+    /// commit.
     pub stale: Option<ReadHistory>,
 }
 
-/// A write that only one of two steps saw.
+/// The write that broke a flow, because one step saw it and another didn't.
 #[derive(Clone, Copy, Debug)]
 pub struct DecisiveWrite {
-    /// The write.
     pub(crate) record: Record,
-    /// When it committed.
+    /// The write's commit time.
     pub committed_at: Time,
-    /// Whether it is not the write of the change, but a later one that has committed first.
+    /// Whether this is a later write that committed ahead of the change's own write.
     pub(crate) has_overtaken: bool,
 }
 
-/// A trial that was recorded.
+/// A borrowed view of a recorded trial, with the inputs needed to replay it.
 #[derive(Clone, Copy)]
 pub(super) struct TrialRecording<'a> {
     pub(super) case: &'a Case,
@@ -60,12 +60,12 @@ pub(super) struct TrialRecording<'a> {
     pub(super) trial: u32,
     pub(super) history: &'a History,
     pub(super) faults: &'a [FaultPeriod],
-    /// When the recording ends; [`Time::NEVER`] for the whole trial.
+    /// The recording's end time, or [`Time::NEVER`] if it covers the whole trial.
     pub(super) until: Time,
 }
 
 impl TrialRecording<'_> {
-    /// Repeats the trial to find out why a stale read missed the write with this commit time.
+    /// Replays the trial to trace why `read` missed the write that committed at `committed_at`.
     pub(super) fn trace_miss(&self, read: &Record, committed_at: Time) -> ReadHistory {
         let replay = trace_key_until(self.case, self.trial, read.namespace, read.key, self.until);
         ReadHistory::for_missed_write(
@@ -79,17 +79,17 @@ impl TrialRecording<'_> {
     }
 }
 
-/// The writes to a key among which the first to commit is decisive.
+/// Candidates for a key's decisive write. The earliest commit wins.
 #[derive(Clone, Copy)]
 enum Candidates<'a> {
     Versions(&'a [Version]),
-    /// These versions, which are in order, and all later ones.
+    /// The listed versions, which must be sorted, plus any newer ones.
     VersionsOrLater(&'a [Version]),
     NewerThan(Version),
 }
 
 impl FlowExplanation {
-    /// Explains a selected flow. If a read of it is stale, repeats the trial to trace its key.
+    /// Explains the selected flow. Replays the trial with key tracing if a stale read is involved.
     pub(super) fn new(recording: TrialRecording, pick: SelectedFlow) -> FlowExplanation {
         let flow = &pick.record;
         let last_step = flow.last_step();
@@ -109,9 +109,9 @@ impl FlowExplanation {
 
         let seen = [flow.last_attempt(requirement.step).version()];
         let (earlier_candidates, last_candidates) = match &flow.change {
-            // Both steps saw the same change.
+            // Both steps saw the same change, so no write is decisive.
             _ if flow.was_removed => (Candidates::Versions(&[]), Candidates::Versions(&[])),
-            // Whichever commits first replaces the required version.
+            // A later write can also overwrite the required version, if it commits first.
             Some(change) if flow.cause == FlowFailure::TooNew => (
                 Candidates::Versions(&change.earlier_key),
                 Candidates::VersionsOrLater(&change.last_key),
@@ -141,17 +141,17 @@ impl FlowExplanation {
         }
     }
 
-    /// What the trial has recorded of the flow.
+    /// Returns the failed flow's record.
     pub fn flow(&self) -> &FailedFlow {
         &self.pick.record
     }
 
-    /// The step against which the last one is held, if any, and the last one.
+    /// Yields the earlier step, if any, followed by the failing step.
     pub fn steps(&self) -> impl Iterator<Item = &StepFacts> {
         self.earlier.iter().chain([&self.last])
     }
 
-    /// Whether the step at this position is the one of the two that has the older version.
+    /// Returns true if `step` is the compared step that saw the older version.
     pub(crate) fn is_behind(&self, step: usize) -> bool {
         match (&self.earlier, self.flow().cause) {
             (None, _) => false,
@@ -160,7 +160,7 @@ impl FlowExplanation {
         }
     }
 
-    /// The one of [`FlowExplanation::steps`] with this position, if any.
+    /// Looks up a step by flow index among [`FlowExplanation::steps`].
     pub(crate) fn step_facts(&self, step: usize) -> Option<&StepFacts> {
         self.steps().find(|facts| facts.step == step)
     }
@@ -222,7 +222,7 @@ impl StepFacts {
         }
     }
 
-    /// Whether a version of its key is that of the decisive write, or newer.
+    /// Returns true if `version` is at least as new as the decisive write.
     pub fn is_new(&self, version: Version) -> bool {
         let number = self.numbers.get(version);
         self.write

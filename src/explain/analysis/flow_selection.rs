@@ -9,18 +9,18 @@ use edgelag_sim::counters::{FlowCounters, Segmented};
 
 use super::selection::{ReadSelector, weighted_median};
 
-/// A selected failed flow.
+/// A failed flow chosen for explanation.
 #[derive(Clone, Debug)]
 pub struct SelectedFlow {
-    /// What the trial has recorded of it.
     pub(crate) record: FailedFlow,
-    /// Whether it began nearest to a requested time. Otherwise it is typical of its cause.
+    /// True if the flow was chosen as closest to a requested time, and false if chosen as typical
+    /// of its cause.
     pub(crate) is_nearest: bool,
-    /// The number of flows that it was selected from; of a sample, those that it stands for.
+    /// The number of flows this one was chosen from, scaled by sampling weight.
     pub candidate_count: u64,
 }
 
-/// The client with the greatest share of failed flows; `None` if none failed.
+/// Returns the flow with the highest failure rate, or `None` if no flow failed.
 pub(super) fn worst_flow(flow_counters: &[Segmented<FlowCounters>]) -> Option<FlowIx> {
     let mut failure_rates = Vec::new();
     for (position, counters) in flow_counters.iter().enumerate() {
@@ -37,7 +37,8 @@ pub(super) fn worst_flow(flow_counters: &[Segmented<FlowCounters>]) -> Option<Fl
     worst.map(|(flow, _)| flow)
 }
 
-/// Picks the failed flow that illustrates a trial's headline, or returns `None` if none failed.
+/// Picks a typical failure from the flow with the highest failure rate, or returns `None` if no
+/// flow failed.
 pub fn pick_typical_flow(
     failures: &[FailedFlow],
     flow_counters: &[Segmented<FlowCounters>],
@@ -50,8 +51,8 @@ pub fn pick_typical_flow(
     picks.into_iter().next().map(|pick| pick.record)
 }
 
-/// Selects from the failed flows of a client: the one nearest to the time of `selector`, or else a
-/// typical one for each cause, the most frequent cause first.
+/// Selects which of `client`'s failed flows to explain. Returns the one closest to `selector.at` if
+/// set. Otherwise, returns the median failure for each cause, most frequent cause first.
 pub(super) fn pick_flows(
     failures: &[FailedFlow],
     client: FlowIx,
@@ -95,7 +96,7 @@ pub(super) fn pick_flows(
     picks
 }
 
-/// Whether one of the steps of a flow has the selected namespace, location and key.
+/// Returns true if any operation in `flow` matches the selector's namespace, location, and key.
 fn matches_selector(flow: &FailedFlow, selector: &ReadSelector) -> bool {
     flow.attempts
         .iter()
@@ -103,7 +104,8 @@ fn matches_selector(flow: &FailedFlow, selector: &ReadSelector) -> bool {
         .any(|operation| selector.matches_filters(operation))
 }
 
-/// For how long the version had been replaced that a flow needed, or else that it got.
+/// Returns how long ago the flow's required version was overwritten, falling back to the last
+/// read's staleness.
 fn lateness(flow: &FailedFlow) -> Option<Duration> {
     flow.required_retention.or_else(|| flow.last().stale_by())
 }

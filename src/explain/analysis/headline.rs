@@ -1,9 +1,9 @@
-//! Decides which anomaly a scenario is about, so that the example illustrates its summary.
+//! Determines a scenario's main anomaly, so that the chosen example matches the summary's headline.
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{Case, MetricKey, MetricName, Threshold};
 
-/// Returns true if a metric measures reads that miss a write.
+/// Returns true if the metric measures reads that miss a write.
 pub(crate) fn measures_staleness(name: MetricName) -> bool {
     matches!(
         name,
@@ -21,7 +21,7 @@ pub(crate) fn measures_lost_updates(name: MetricName) -> bool {
     matches!(name, MetricName::LostUpdates | MetricName::IncrementsKept)
 }
 
-/// Returns true if this rate of lost updates in a namespace matters more than any stale reads.
+/// Returns true if lost updates at `rate` in `namespace` should take priority over stale reads.
 pub(crate) fn leads_with_lost_updates(case: &Case, namespace: &str, rate: f64) -> bool {
     let is_violated = |threshold: &Threshold| {
         let selection = &threshold.selector;
@@ -50,7 +50,7 @@ pub(crate) fn leads_with_lost_updates(case: &Case, namespace: &str, rate: f64) -
     rate > 0.0 && (is_default_topic || case.thresholds.iter().any(is_violated))
 }
 
-/// Yields the namespaces that a threshold on stale reads names.
+/// Yields the namespaces explicitly named by a staleness threshold.
 pub(super) fn watched_namespaces(case: &Case) -> impl Iterator<Item = NamespaceIx> {
     case.namespace_indices().filter(|&index| {
         case.thresholds

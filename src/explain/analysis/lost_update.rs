@@ -1,4 +1,4 @@
-//! Finds a get-modify-put that overwrote another one without having seen it.
+//! Finds lost updates, where one read-modify-write overwrites another that it never saw.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use super::flow_explanation::TrialRecording;
 use super::headline::leads_with_lost_updates;
 use super::selection::weighted_median;
 
-/// Two consecutive updates of a key, of which the second erases the first.
+/// Two consecutive updates to a key, where the second (`get` and `put`) clobbers the first.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Overwrite {
     /// The first update's put.
@@ -24,16 +24,17 @@ pub(crate) struct Overwrite {
     weight: u64,
 }
 
-/// An explained overwrite.
+/// A lost update and its cause.
 #[derive(Debug)]
 pub struct LostUpdate {
     pub(crate) overwrite: Overwrite,
-    /// Why the get missed the first update, or `None` if the two updates were concurrent.
+    /// The reason the get missed the first update, or `None` if the updates were concurrent.
     pub(crate) stale: Option<ReadHistory>,
 }
 
 impl Overwrite {
-    /// Picks a typical overwrite, if lost updates are the trial's headline.
+    /// Picks a typical overwrite, or returns `None` unless lost updates are the trial's main
+    /// anomaly.
     pub(super) fn pick(case: &Case, history: &History) -> Option<Overwrite> {
         let total_weight =
             |group: &[Overwrite]| group.iter().map(|overwrite| overwrite.weight).sum::<u64>();
@@ -66,7 +67,7 @@ impl Overwrite {
         self.get.staleness().is_some() && self.lost.committed_at() <= Some(self.get.started_at)
     }
 
-    /// Repeats the trial to trace the key if the get was stale.
+    /// Explains this overwrite. Replays the trial with key tracing if the get was stale.
     pub(super) fn explain(self, recording: TrialRecording) -> LostUpdate {
         let stale = match self.lost.committed_at() {
             Some(committed_at) if self.has_stale_get() => {
@@ -81,7 +82,7 @@ impl Overwrite {
     }
 }
 
-/// Returns the measured overwrites, and the weight of all measured updates.
+/// Returns the measured overwrites in `namespace` and the weighted count of measured updates.
 fn find_overwrites(history: &History, namespace: NamespaceIx) -> (Vec<Overwrite>, u64) {
     let mut last_gets = FxHashMap::default();
     let mut commits: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -109,7 +110,7 @@ fn find_overwrites(history: &History, namespace: NamespaceIx) -> (Vec<Overwrite>
         updates += writes.iter().map(|&(.., weight)| weight).sum::<u64>();
 
         for &[(&lost, ..), (&put, get, weight)] in writes.array_windows() {
-            // A put that timed out and was repeated doesn't lose its own change.
+            // Skip failed puts: a retry that overwrites its own timed-out attempt loses nothing.
             if let Some(&get) = get
                 && weight > 0
                 && lost.is_part_of_update

@@ -1,4 +1,4 @@
-//! The write that a stale read missed.
+//! Traces the write that a stale read missed, including its acknowledgments and cache purges.
 
 use std::collections::BTreeSet;
 
@@ -11,27 +11,26 @@ use edgelag_sim::{Payload, Record, StepKind, Tier, TraceId, TraceStep};
 use super::numbers::VersionNumbers;
 use super::value_path::ValuePath;
 
-/// The first write that a read missed.
+/// A committed write that a stale read failed to see.
 #[derive(Clone, Debug)]
 pub struct MissedWrite {
-    /// The write.
+    /// The write's history record.
     pub record: Record,
-    /// The trace id of the write.
     pub(crate) trace_id: TraceId,
     pub(crate) coordinator: LocationIx,
-    /// The time of commit.
+    /// The write's commit time.
     pub committed_at: Time,
-    /// The purges to the caches that answered the read: tier and time of arrival; `None` if
-    /// dropped.
+    /// Tier and arrival time for each purge sent to a cache that served the read. The time is
+    /// `None` if the purge was dropped.
     pub(crate) purges: Vec<(Tier, Option<Time>)>,
-    /// The locations whose acknowledgments the coordinator had received at the commit, in order.
+    /// Locations whose acknowledgments reached the coordinator by commit time, in arrival order.
     pub(crate) acknowledged_by: Vec<LocationIx>,
-    /// The locations to which a network fault dropped one of its messages.
+    /// Locations that missed one of this write's messages because of a network fault.
     pub(crate) unreachable: BTreeSet<LocationIx>,
 }
 
-/// The number of replies that an operation waits for, if fixed. Further replies at the same instant
-/// do not count.
+/// Read and write quorum sizes, where fixed. Used to discard surplus replies that arrive at the
+/// instant the quorum completes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequiredReplies {
     pub(super) responses: Option<u16>,
@@ -73,8 +72,8 @@ impl RequiredReplies {
     }
 }
 
-/// Keeps the first item of each replica, up to `needed` replicas. Simultaneous items are in the
-/// order of sending.
+/// Deduplicates `items` by replica and keeps the first `quorum`. Does nothing if `quorum` is
+/// `None`. Simultaneous items must be in send order.
 pub(super) fn truncate_to_quorum<T>(
     items: &mut Vec<T>,
     replica: impl Fn(&T) -> ReplicaIx,
@@ -87,8 +86,8 @@ pub(super) fn truncate_to_quorum<T>(
 }
 
 impl MissedWrite {
-    /// Finds the write that committed at the time `first_missed`.
-    /// `of_key` are the operations on the key of the read. Acknowledgments and purges stay empty.
+    /// Finds the missed write that committed at `committed_at` among `key_ops`, the operations on
+    /// the read's key. Leaves the acknowledgments and purges empty.
     pub(super) fn find(
         key_ops: &[&Record],
         read: &Record,
@@ -155,7 +154,7 @@ impl MissedWrite {
         self.acknowledged_by = acks.into_iter().map(|(_, from, _)| from).collect();
     }
 
-    /// Finds the purges to the caches on the path of the stale value.
+    /// Records the purges that this write sent to caches along the stale value's `path`.
     pub(super) fn find_purges(&mut self, steps: &[TraceStep], path: &ValuePath) {
         for step in steps {
             let StepKind::Sent {

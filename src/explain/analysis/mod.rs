@@ -1,4 +1,4 @@
-//! Picks examples from one trial, and reconstructs what happened to each. Start at
+//! Selects example anomalies from a trial and reconstructs their causes. Start with
 //! [`RecordedTrial`].
 
 mod error;

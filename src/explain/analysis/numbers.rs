@@ -1,5 +1,5 @@
-//! Numbers for the versions of a key, in the order of writes. Versions that clocks order contain
-//! time stamps, which are hard to read and not always in that order.
+//! Numbers a key's versions sequentially for display. Clock-ordered versions contain timestamps,
+//! which are hard to read and may not match write order.
 
 use rustc_hash::FxHashMap;
 
@@ -8,17 +8,17 @@ use edgelag_model::case::Case;
 use edgelag_sim::oracle::Ordinal;
 use edgelag_sim::{History, Record};
 
-/// The numbers by which a story calls the versions of its key: 0 for the initial value, then 1, 2,
-/// 3, …
+/// Maps a key's versions to the numbers shown in a narrative: 0 for the initial value, then 1, 2,
+/// 3, and so on.
 #[derive(Clone, Debug, Default)]
 pub struct VersionNumbers {
-    /// The ordinals of all writes in ascending order; empty unless clocks order them.
+    /// Sorted write ordinals. Empty unless versions are clock-ordered.
     ordinals: Vec<Ordinal>,
     by_timestamp: FxHashMap<u32, u32>,
 }
 
 impl VersionNumbers {
-    /// `of_key` are all operations on a key of the namespace.
+    /// Builds the numbering from `key_ops`, which must contain every operation on one key.
     pub(super) fn new(
         case: &Case,
         namespace: NamespaceIx,
@@ -47,7 +47,7 @@ impl VersionNumbers {
         }
     }
 
-    /// The number of a version. A greater number is newer.
+    /// Returns the display number for `version`. Newer versions have higher numbers.
     pub fn get(&self, version: Version) -> u32 {
         if self.ordinals.is_empty() {
             return version.number();
@@ -61,13 +61,14 @@ impl VersionNumbers {
         }
     }
 
-    /// Whether `returned` is the version `written`, that version after its expiry, or newer.
+    /// Returns true if `returned` is `written`, its expired form, or a newer version.
     pub(super) fn sees(&self, returned: Version, written: Version) -> bool {
         (self.get(returned), returned) >= (self.get(written), written)
     }
 }
 
-/// Whether clocks order the writes of a namespace, or of the one from which they come.
+/// Returns true if the namespace's writes are clock-ordered, following change streams back to their
+/// source.
 fn uses_timestamps(case: &Case, namespace: NamespaceIx) -> bool {
     let mut origin = &case.namespaces[namespace];
     while let Some(stream) = &origin.change_stream {

@@ -1,4 +1,4 @@
-//! Which reads or flows to explain, by the names that a user knows.
+//! Resolves the user-facing names and times in a `why` query against a scenario.
 
 use std::ops::Range;
 
@@ -11,36 +11,40 @@ use edgelag_scenario::text::{escape, parse_quantity};
 use super::error::{NameKind, WhyError};
 use super::selection::ReadSelector;
 
-/// Which stale reads or failed flows to explain. The default is a typical failed flow in the first
-/// trial of the first case that has any, or else a lost update or stale read. Fixes are tested
-/// for the client of the first flow, or for the namespace of the first read.
+/// Specifies which stale reads or failed flows to explain.
+///
+/// The default query picks a typical failed flow from the first case that has one in trial 0, and
+/// falls back to a lost update or a stale read. Fixes target the first flow's client or the first
+/// read's namespace.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct WhyQuery {
-    /// The label of a point of a sweep, or the name of a variant.
+    /// A sweep point label or variant name.
     pub case: Option<String>,
-    /// The number of the trial, from 0.
+    /// The zero-based trial number.
     pub trial: u32,
-    /// Explains failed flows of the client with this name. The other criteria then select among
-    /// them; without it, any criterion selects reads.
+    /// The client whose failed flows to explain. When this is set, the other filters apply to those
+    /// flows. Otherwise, they apply to reads.
     pub client: Option<String>,
-    /// Only reads of this namespace.
+    /// Restricts the query to one namespace.
     pub namespace: Option<String>,
-    /// Only reads from this location, given by its code or its city.
+    /// Restricts the query to one client location, by code or city name.
     pub location: Option<String>,
-    /// Only reads of this key: its name in a trace, or its number, from 0.
+    /// Restricts the query to one key, by zero-based index or by its name in a trace file.
     pub key: Option<String>,
-    /// The start of the read, in the trial (`322.5s`) or as written in the trace. If no read
-    /// started then, the nearest stale one is explained.
+    /// The read's start time, as a trial offset (`322.5s`) or a trace file timestamp. If no read
+    /// started then, the query picks the nearest stale read.
     pub at: Option<String>,
-    /// Selects one typical read for each cause, instead of a typical read, the most overdue one,
-    /// and one for each other cause.
+    /// Selects one typical read per cause. The default selection is a typical read, the stalest
+    /// read, and one read per remaining cause.
     pub each_cause: bool,
-    /// How many of the selected reads are explained; by default one, or all with `each_cause`.
+    /// The maximum number of examples to explain. Defaults to one, or to no limit with
+    /// `each_cause`.
     pub count: Option<usize>,
 }
 
 impl WhyQuery {
-    /// The namespace, key and location in words, such as ` of key 3 in FRA`; empty without any.
+    /// Formats the namespace, key, and location filters as a message suffix, such as
+    /// ` of key 3 in FRA`. Returns an empty string if none is set.
     pub fn describe_filters(&self) -> String {
         let mut suffix = String::new();
         if let Some(namespace) = &self.namespace {
@@ -55,7 +59,7 @@ impl WhyQuery {
         suffix
     }
 
-    /// The positions of the cases in which to look for stale reads.
+    /// Returns the range of case indices to search.
     pub(super) fn cases(&self, scenario: &Scenario) -> Result<Range<usize>, WhyError> {
         let Some(label) = &self.case else {
             return Ok(0..scenario.cases.len());
@@ -65,7 +69,7 @@ impl WhyQuery {
         Ok(position..position + 1)
     }
 
-    /// Whether it asks for failed flows, if there are any.
+    /// Returns true if the query prefers failed flows to stale reads.
     pub(super) fn prefers_flows(&self) -> bool {
         let criteria = [&self.namespace, &self.location, &self.key, &self.at];
         let selects_reads = criteria.iter().any(|criterion| criterion.is_some())
@@ -74,7 +78,7 @@ impl WhyQuery {
         self.client.is_some() || !selects_reads
     }
 
-    /// The flow that it names, if any.
+    /// Looks up the flow for `client`, if set.
     pub(super) fn named_flow(&self, case: &Case) -> Result<Option<FlowIx>, WhyError> {
         let Some(name) = &self.client else {
             return Ok(None);
@@ -86,7 +90,7 @@ impl WhyQuery {
         Ok(Some(flows[find_name(NameKind::Client, name, &names)?]))
     }
 
-    /// Looks up the names in a case.
+    /// Builds a read selector by resolving the query's filters against `case`.
     pub(super) fn selector(&self, case: &Case) -> Result<ReadSelector, WhyError> {
         let mut selector = ReadSelector {
             each_cause: self.each_cause,
@@ -124,7 +128,7 @@ fn find_name(kind: NameKind, name: &str, known: &[&str]) -> Result<usize, WhyErr
     })
 }
 
-/// The location with this name, or that of a city, a metropolitan area or another airport.
+/// Looks up a location by name or alias (a city, metro area, or alternate airport).
 fn find_location(name: &str, case: &Case) -> Result<LocationIx, WhyError> {
     if let Some(location) = topology::find_location(&case.locations, name) {
         return Ok(location);
@@ -138,8 +142,8 @@ fn find_location(name: &str, case: &Case) -> Result<LocationIx, WhyError> {
     find_name(NameKind::Location, name, &codes).map(LocationIx::from_position)
 }
 
-/// Selects the key with this name and, if only one namespace has it, that namespace. Traces name
-/// their keys; other keys have numbers.
+/// Sets the selector's key, and also its namespace if only one contains that key. Keys from trace
+/// files match by name, and all others by index.
 fn select_key(name: &str, case: &Case, selector: &mut ReadSelector) -> Result<(), WhyError> {
     let mut matches = Vec::new();
     let mut all_numbered = true;
@@ -182,7 +186,8 @@ fn select_key(name: &str, case: &Case, selector: &mut ReadSelector) -> Result<()
     }
 }
 
-/// Selects a time of the trial, or one as written in the trace of the clients that are selected.
+/// Sets the selector's time. Parses `text` as a trial offset first, then as a timestamp in the
+/// selected clients' trace files.
 fn select_time(text: &str, case: &Case, selector: &mut ReadSelector) -> Result<(), WhyError> {
     let duration_error = match parse_quantity::<Duration>(text) {
         Ok(since_start) => {

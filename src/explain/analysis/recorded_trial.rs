@@ -1,5 +1,7 @@
-//! From a query to its answer: repeats a trial, selects reads or flows of it, and explains them.
-//! The command and the library both take this way.
+//! Runs a `why` query for both the CLI and the library.
+//!
+//! An explanation needs the full operation history, so this module replays a trial with recording
+//! on, then picks the reads or flows to explain.
 
 use edgelag_base::{FlowIx, Time};
 use edgelag_model::case::Case;
@@ -19,24 +21,23 @@ use super::lost_update::Overwrite;
 use super::query::WhyQuery;
 use super::selection::{ReadSelector, SelectedRead, SelectedReads, pick};
 
-/// Memory for each operation of a trial while it is recorded, in bytes.
+/// Estimated memory cost of recording one operation.
 const BYTES_PER_OPERATION: f64 = 300.0;
 
-/// A trial with all its operations, and the reads or flows that a query selects from them.
+/// A trial's full operation history, plus the reads or flows that matched a query.
 pub struct RecordedTrial<'a> {
-    /// The case that the trial simulates.
+    /// The simulated case.
     pub case: &'a Case,
-    /// The position of the case in the scenario.
+    /// The case's index in the scenario.
     pub case_index: usize,
-    /// The fingerprint of the trial, to compare it with that of an earlier run.
+    /// The trial's fingerprint, used to check the replay against an earlier run.
     pub fingerprint: u64,
-    /// The events that the trial handled, which measure its cost.
+    /// The number of events processed, a proxy for simulation cost.
     pub events: u64,
-    /// What the query selects.
     pub(crate) query_match: QueryMatch,
-    /// One of the selected reads that failed, if any did.
+    /// A failed read that matches the query, if there is one.
     pub(crate) failed_read: Option<FailedRead>,
-    /// How the flows ended, in the order of the case; empty if the query asks for reads.
+    /// Outcome counters for each flow in the case. Empty if the query targets reads.
     pub(crate) flows: Vec<Segmented<FlowCounters>>,
     faults: Vec<FaultPeriod>,
     single_case: SingleCase,
@@ -44,36 +45,39 @@ pub struct RecordedTrial<'a> {
     pub(crate) history: History,
 }
 
-/// What a query selects in a trial.
+/// The result of running a query against one trial.
 #[derive(Clone, Debug)]
 pub(crate) enum QueryMatch {
-    /// Failed flows of one client; at least one.
+    /// One client's failed flows. Never empty.
     FailedFlows(Vec<SelectedFlow>),
     LostUpdate(Box<Overwrite>),
-    /// Stale reads; at least one.
+    /// The selected stale reads. Never empty.
     Stale(Vec<SelectedRead>),
     /// The read at the requested time is fresh.
     Fresh {
         read: Record,
-        /// The last read of the key that had returned a newer version before it began, if any.
+        /// The latest read that returned a newer version of the key before `read` started.
         ahead: Option<Record>,
     },
-    /// The read at the requested time failed, or all selected reads did.
+    /// Either the read at the requested time failed, or every matching read did.
     Failed,
-    /// No selected read is stale.
+    /// None of the matching reads is stale.
     NoneStale {
-        /// The number of selected reads that were simulated and answered.
+        /// The number of matching reads that were simulated and succeeded.
         reads: usize,
     },
 }
 
 impl<'a> RecordedTrial<'a> {
-    /// Records the trial of the case that the query names, or else of one case after another until
-    /// one has failed flows. If none has, or the query asks for reads, returns the first case with
-    /// stale reads, or else the last.
+    /// Finds the best case for `query` and records its trial.
+    ///
+    /// Unless the query names a case, the search prefers the first case with failed flows, then the
+    /// first with a stale read or lost update, then the last case. Read queries ignore failed
+    /// flows.
     ///
     /// # Errors
-    /// The query selects something that the scenario lacks, or the trial cannot be recorded.
+    /// Fails if the query refers to something that isn't in the scenario, or if the trial can't be
+    /// recorded.
     pub fn find(scenario: &'a Scenario, query: &WhyQuery) -> Result<RecordedTrial<'a>, WhyError> {
         let positions = query.cases(scenario)?;
 
@@ -89,7 +93,7 @@ impl<'a> RecordedTrial<'a> {
             }
             let has_flows = !scenario.cases[position].flows.is_empty();
             if first_stale.is_none() || has_flows && query.prefers_flows() {
-                // Two histories may not fit into the memory.
+                // Free the old history first, since two may not fit in memory.
                 drop(recorded);
                 recorded = RecordedTrial::for_case(scenario, position, query)?;
             }
@@ -175,7 +179,7 @@ impl<'a> RecordedTrial<'a> {
         })
     }
 
-    /// The case and the number of the trial.
+    /// Returns the case and trial number needed to replay this trial.
     pub fn context(&self) -> TrialContext<'_> {
         TrialContext {
             case: self.case,
@@ -184,7 +188,8 @@ impl<'a> RecordedTrial<'a> {
         }
     }
 
-    /// Explains what the query selected. Each example with a stale read repeats the trial.
+    /// Builds an explanation for each match. Every example that involves a stale read costs one
+    /// more replay.
     pub fn examples(&self) -> Vec<Example> {
         let recording = TrialRecording {
             case: self.case,
@@ -217,11 +222,11 @@ impl<'a> RecordedTrial<'a> {
     }
 }
 
-/// Checks that a trial of a case can be recorded with all its operations.
+/// Checks that a trial's full history can be recorded.
 ///
 /// # Errors
-/// The case has no such trial, its versions have no total order, or its operations do not fit into
-/// the memory that the scenario allows.
+/// Fails if `trial` is out of range, a namespace's versions aren't totally ordered, or the history
+/// would exceed the scenario's memory limit.
 pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<(), WhyError> {
     if trial >= case.rounds.last() {
         return Err(WhyError::UnknownTrial {
@@ -253,7 +258,7 @@ pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<
     Ok(())
 }
 
-/// `None` without a client, or if none of its selected flows failed.
+/// Selects `client`'s failed flows. Returns `None` if there is no client or no matching failure.
 fn find_flows(
     history: &History,
     client: Option<FlowIx>,
@@ -266,7 +271,8 @@ fn find_flows(
     Some(QueryMatch::FailedFlows(picks))
 }
 
-/// Finds a lost update or a namespace's stale reads, if the scenario is about one of those.
+/// Finds an example of the scenario's headline anomaly: a lost update, or stale reads in a
+/// namespace that a threshold names.
 fn find_headline(case: &Case, history: &History) -> Option<QueryMatch> {
     if let Some(overwrite) = Overwrite::pick(case, history) {
         return Some(QueryMatch::LostUpdate(Box::new(overwrite)));

@@ -1,51 +1,51 @@
-//! Determines where a read was served, and how it was routed there.
+//! Reconstructs a read's route, since hedging and outages can send it away from the client's
+//! location.
 
 use edgelag_base::{LocationIx, Time};
 use edgelag_sim::{Record, StepKind, TraceId, TraceStep};
 
-/// The serving location of a read.
+/// The location that served a read, and the route the read took to get there.
 #[derive(Clone, Debug)]
 pub(crate) struct ServingLocation {
-    /// The trace id of the read or of its hedged copy that was answered first.
+    /// The request that won: either the original read or its hedge.
     pub(crate) trace_id: TraceId,
     pub(crate) at: LocationIx,
-    /// When the read arrived.
+    /// When the request reached this location.
     pub(crate) arrived: Time,
     /// When the response was sent.
     pub(crate) left: Time,
-    /// The redirections on the way.
+    /// The hedges and outage redirects that led here, in time order.
     pub(crate) redirections: Vec<Redirection>,
 }
 
-/// A redirection of a read to another location.
+/// One extra hop in a read's route.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Redirection {
-    /// The original location.
     pub(crate) from: LocationIx,
-    /// The new location; the same if the client has no other.
+    /// The destination. Equals `from` if the client has no alternative.
     pub(crate) to: LocationIx,
-    /// When the read left the original location.
+    /// When the request left `from`.
     pub(crate) sent: Time,
-    /// When it arrived at the new location.
+    /// When the request reached `to`.
     pub(crate) arrived: Time,
     pub(crate) reason: RedirectionReason,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum RedirectionReason {
-    /// The client sent a hedged copy because there was no response yet.
+    /// The response was slow, so the client sent a hedged request.
     Hedged,
-    /// The location was down because of a fault.
+    /// A fault had taken the location down.
     Down {
-        /// The position of the fault in the case's list.
+        /// An index into the case's faults.
         fault: u16,
-        /// The start of the fault.
+        /// When the fault started.
         since: Time,
     },
 }
 
 impl ServingLocation {
-    /// Determines the serving location from the trace.
+    /// Reconstructs `read`'s route from the trace steps.
     pub(super) fn new(read: &Record, read_id: TraceId, steps: &[TraceStep]) -> ServingLocation {
         let winning_hedge = steps.iter().find_map(|step| match step.kind {
             StepKind::HedgeWon { trace_id, copy } if trace_id == read_id => Some(copy),
@@ -78,7 +78,7 @@ impl ServingLocation {
         });
         let (at, arrived) = entered.unwrap_or((direct.at, direct.arrived));
 
-        // Each detour ends when the next one begins.
+        // Walk backward, using each hop's departure time as the previous hop's arrival time.
         let mut end = arrived;
         for hop in redirections.iter_mut().rev() {
             hop.arrived = end;
@@ -95,7 +95,8 @@ impl ServingLocation {
     }
 }
 
-/// The redirection in a trace step, if any. The time of arrival is filled in later.
+/// Extracts `request`'s redirection from `step`, if it has one. The caller fills in the arrival
+/// time.
 fn redirection(request: TraceId, step: &TraceStep) -> Option<Redirection> {
     let sent = step.at;
     match step.kind {

@@ -1,4 +1,7 @@
-//! Selects the reads to explain.
+//! Picks a few representative stale reads from a trial that may have thousands.
+//!
+//! Counts and percentiles use sampling weights. For example, if three reads are stale by 5, 30, and
+//! 50 ms and have weights 100, 1, and 1, the median is the 5 ms read.
 
 use std::cmp::Reverse;
 
@@ -6,63 +9,63 @@ use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_sim::oracle::Cause;
 use edgelag_sim::{History, Record};
 
-/// The criteria of selection.
+/// Filters and options for choosing which reads to explain.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ReadSelector {
-    /// Only reads of this namespace.
+    /// Restricts the selection to one namespace.
     pub namespace: Option<NamespaceIx>,
-    /// Only reads from this location.
+    /// Restricts the selection to one client location.
     pub location: Option<LocationIx>,
-    /// Only reads of this key.
+    /// Restricts the selection to one key.
     pub key: Option<KeyId>,
-    /// The read that started at this time, or else the nearest stale read.
+    /// Selects the read that started at this time, falling back to the nearest stale read.
     pub at: Option<Time>,
-    /// Reads that started less than this later also match, because a trace may contain whole
-    /// seconds only.
+    /// Widens `at` to the range `at..at + resolution`, since a trace file may only have one-second
+    /// timestamps.
     pub resolution: Duration,
-    /// One typical read for each cause, instead of a typical one, the most overdue one and one for
-    /// each other cause.
+    /// Selects one typical read per cause. The default selection is a typical read, the stalest
+    /// read, and one read per remaining cause.
     pub each_cause: bool,
 }
 
-/// The reason for the selection of a read.
+/// Why a read was selected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SelectionReason {
-    /// The most overdue read.
+    /// The stalest read.
     Worst,
-    /// See [`pick_typical`].
+    /// A typical read for the main cause. See [`pick_typical`].
     Typical,
-    /// The same among the reads with this cause.
+    /// A typical read for the given cause.
     ForCause(Cause),
-    /// Selected by its time.
+    /// The read started at the requested time.
     Requested,
-    /// The one nearest to the requested time, at which no matching read started.
+    /// No matching read started at the requested time, and this stale read is the closest.
     Nearest,
 }
 
-/// A selected stale read.
+/// A stale read chosen for explanation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SelectedRead {
-    /// The position in the history.
+    /// An index into the history's records.
     pub record: usize,
-    /// The reason for the selection.
+    /// Why this read was chosen.
     pub reason: SelectionReason,
-    /// The number of stale reads that it was selected from; of a sample, those that it stands for.
+    /// The number of stale reads this one was chosen from, scaled by their sampling weights.
     pub among: u64,
 }
 
-/// The result of the selection.
+/// The result of applying a selector to a history.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum SelectedReads {
-    /// Stale reads.
+    /// The stale reads to explain.
     Stale(Vec<SelectedRead>),
-    /// The read at the requested time is not stale; its position in the history.
+    /// The history index of the read at the requested time, which turned out to be fresh.
     Fresh(usize),
-    /// No matching read is stale; the number of matching reads.
+    /// The number of matching reads, none of which is stale.
     NoneStale(usize),
 }
 
-/// The tolerance for a requested time, which covers the rounding of printed times.
+/// Slack for matching a requested time, since printed times are rounded.
 pub(super) const TIME_TOLERANCE: Duration = Duration::from_nanos(500_000);
 
 impl SelectedRead {
@@ -76,7 +79,7 @@ impl SelectedRead {
 }
 
 impl ReadSelector {
-    /// The answered reads that it covers, with their positions in the history.
+    /// Yields each successful matching read with its history index. Skips zero-weight reads.
     fn matching<'h>(&self, history: &'h History) -> impl Iterator<Item = (usize, &'h Record)> {
         history
             .records
@@ -87,7 +90,8 @@ impl ReadSelector {
             })
     }
 
-    /// How far from a time a read began; zero within the resolution after it.
+    /// Returns the gap between `time` and the read's start, or zero if the read started less than
+    /// `resolution` after `time`.
     fn distance(&self, read: &Record, time: Time) -> Duration {
         if read.started_at < time {
             return time.since(read.started_at);
@@ -101,7 +105,8 @@ impl ReadSelector {
         }
     }
 
-    /// Whether a finished read meets all criteria but its time.
+    /// Returns true if `record` is a completed, measured read that passes every filter. Ignores
+    /// `at`.
     pub(super) fn covers(&self, record: &Record) -> bool {
         !record.is_write()
             && !record.is_pending()
@@ -109,7 +114,7 @@ impl ReadSelector {
             && self.matches_filters(record)
     }
 
-    /// Whether an operation has the selected namespace, location and key.
+    /// Returns true if `record` passes the namespace, location, and key filters.
     pub(super) fn matches_filters(&self, record: &Record) -> bool {
         self.namespace
             .is_none_or(|namespace| namespace == record.namespace)
@@ -120,16 +125,16 @@ impl ReadSelector {
     }
 }
 
-/// A stale read of a history. The order is by age of staleness.
+/// A weighted stale read that sorts by staleness.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct StaleRecord {
     stale_by: Duration,
-    /// The position in the history.
+    /// An index into the history's records.
     record: usize,
     weight: u64,
 }
 
-/// The stale reads that a selector covers, sorted.
+/// Returns the stale reads that match `selector`, least stale first.
 fn stale_records(history: &History, selector: &ReadSelector) -> Vec<StaleRecord> {
     let mut stale = Vec::new();
     for (record, read) in selector.matching(history) {
@@ -146,7 +151,7 @@ fn stale_records(history: &History, selector: &ReadSelector) -> Vec<StaleRecord>
     stale
 }
 
-/// Selects the reads to explain from a history.
+/// Chooses which reads in `history` to explain.
 pub fn pick(history: &History, selector: &ReadSelector) -> SelectedReads {
     let stale = stale_records(history, selector);
 
@@ -160,10 +165,10 @@ pub fn pick(history: &History, selector: &ReadSelector) -> SelectedReads {
     selection.unwrap_or_else(|| SelectedReads::NoneStale(selector.matching(history).count()))
 }
 
-/// Picks a stale read that illustrates the headline, or returns `None` if no read is stale.
+/// Picks a representative stale read, or returns `None` if no read is stale.
 ///
-/// The candidates have the main cause, and their staleness lies between the quartiles. The one
-/// with the lowest `penalty` wins, so each caller can prefer what its picture shows best.
+/// Candidates have the main cause and fall within its interquartile range of staleness. The lowest
+/// `penalty` wins, which lets each caller favor reads that suit its chart.
 pub fn pick_typical<P: Ord>(
     history: &History,
     penalty: impl Fn(&Record) -> P,
@@ -177,7 +182,8 @@ pub fn pick_typical<P: Ord>(
     ))
 }
 
-/// Groups sorted reads by cause. As in a summary, lost writes come first, then frequent causes.
+/// Groups reads by cause, keeping each group sorted. As in the summary, lost writes come first,
+/// then the other causes by descending frequency.
 fn group_by_cause(history: &History, stale: &[StaleRecord]) -> Vec<(Cause, Vec<StaleRecord>)> {
     let mut groups = Vec::new();
     for cause in Cause::ALL {
@@ -191,7 +197,8 @@ fn group_by_cause(history: &History, stale: &[StaleRecord]) -> Vec<(Cause, Vec<S
     groups
 }
 
-/// Returns the history position of the best read between the quartiles. Ties go to the median.
+/// Returns the history index of the lowest-penalty read in the weighted interquartile range. Ties
+/// go to the read closest to the median.
 fn typical<P: Ord>(
     history: &History,
     sorted: &[StaleRecord],
@@ -217,7 +224,8 @@ fn typical<P: Ord>(
     record
 }
 
-/// The stale read that began at a time, or else the fresh one, or else the nearest stale read.
+/// Selects a read that started at `time`, preferring a stale one. Falls back to the nearest stale
+/// read.
 fn select_by_time(
     history: &History,
     stale: &[StaleRecord],
@@ -258,13 +266,14 @@ fn select_by_time(
     )]))
 }
 
-/// Selects from stale reads, which are sorted and not empty.
+/// Selects a typical read per cause, plus the stalest read unless `each_cause` is set. `stale` must
+/// be sorted and nonempty.
 fn select_stale(
     history: &History,
     stale: &[StaleRecord],
     selector: &ReadSelector,
 ) -> Vec<SelectedRead> {
-    // A read that missed only one write makes the simplest story.
+    // Prefer reads that missed only one write, since they are the easiest to explain.
     let pick_for_cause = |(cause, reads): (Cause, Vec<StaleRecord>)| {
         SelectedRead::new(
             typical(history, &reads, |read| read.versions_behind() > 1),
@@ -281,7 +290,7 @@ fn select_stale(
     }
     picks[0] = SelectedRead::new(picks[0].record, SelectionReason::Typical, stale);
 
-    // The first of several equally overdue reads.
+    // If several reads tie for stalest, take the first.
     let max_staleness = stale[stale.len() - 1].stale_by;
     let worst = stale[stale.partition_point(|read| read.stale_by < max_staleness)].record;
     if picks.iter().all(|pick| pick.record != worst) {
@@ -294,7 +303,8 @@ fn total_weight<'a>(reads: impl IntoIterator<Item = &'a StaleRecord>) -> u64 {
     reads.into_iter().map(|read| read.weight).sum()
 }
 
-/// The position of the lower median of sorted items with these weights; 0 without any.
+/// Returns the index of the lower weighted median, given the weights of a sorted sequence. Returns
+/// 0 for empty input.
 pub(super) fn weighted_median(mut weights: impl Iterator<Item = u64> + Clone) -> usize {
     let half = weights.clone().sum::<u64>().div_ceil(2);
     let mut sum = 0;
@@ -375,7 +385,7 @@ mod tests {
         }
     }
 
-    /// The cache's reads are overdue by 30, 50, and 50 ms, so their median is also the worst.
+    /// The edge cache reads are stale by 30, 50, and 50 ms, so the median read is also the stalest.
     #[test]
     fn picks_typical_read_per_cause() {
         let replica = (4, SelectionReason::ForCause(Cause::ReplicaBehind));
@@ -393,8 +403,8 @@ mod tests {
         );
     }
 
-    /// The reads that are 5, 30 and 50 ms overdue weigh 100, 1 and 1; the other one lies in a
-    /// margin.
+    /// The reads that are stale by 5, 30, and 50 ms have weights 100, 1, and 1. The other 50 ms
+    /// read falls in a sampling margin, so its weight is 0.
     #[test]
     fn sampled_trial_picks_weighted_median_first() {
         let sample = History {

@@ -8,49 +8,52 @@ use edgelag_model::case::Namespace;
 use edgelag_sim::oracle::LossCause;
 use edgelag_sim::{ReplicaChange, StepKind, Tier, TraceId, TraceStep};
 
-/// The contents of every node over time. Stories, charts, and replays all draw from it.
+/// The version of one key at every node over time. Narratives, charts, and replays all use this
+/// data.
 #[derive(Clone, Debug, Default)]
 pub struct KeyTimeline {
-    /// Every replica, and each cache that ever stored the key.
+    /// All replicas, plus any cache that stored the key.
     pub nodes: BTreeMap<NodeId, NodeHistory>,
     /// The failovers, in time order.
     pub promotions: Vec<Promotion>,
 }
 
-/// A replica or a cache.
+/// Identifies a replica or a cache.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct NodeId {
-    /// `None` for a replica.
+    /// The cache tier, or `None` for a replica.
     pub tier: Option<Tier>,
     pub location: LocationIx,
     /// The replica's index, or the sub-cache's index at its location.
     pub number: u16,
 }
 
-/// One node's part of a [`KeyTimeline`], in time order. Open ends are [`Time::NEVER`].
+/// One node's events in a [`KeyTimeline`], in time order. Unfinished intervals end at
+/// [`Time::NEVER`].
 #[derive(Clone, Debug, Default)]
 pub struct NodeHistory {
     pub versions: Vec<HeldVersion>,
-    /// When a replica was down.
+    /// Downtime intervals. Only replicas record these.
     pub outages: Vec<Range<Time>>,
-    /// When each version entered the log of a replica that replays it later.
+    /// When each version reached the replica's log, if the replica applies writes after a delay.
     pub(crate) received: Vec<(Version, Time)>,
 }
 
-/// A version during its stay at one node.
+/// A version and the interval during which one node held it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct HeldVersion {
     pub version: Version,
-    /// [`Time::MIN`] for a replica's initial value.
+    /// When the node stored the version, or [`Time::MIN`] for a replica's initial value.
     pub since: Time,
-    /// When it was replaced or removed. An expired entry stays, and may still be served.
+    /// When the version was replaced or removed. Expiration doesn't count, since a cache may still
+    /// serve an expired entry.
     pub until: Time,
-    /// When a cache entry reaches its TTL.
+    /// When the TTL runs out, for a cache entry.
     pub expires: Time,
     pub(crate) removal: Option<RemovalReason>,
-    /// When the value left the replicas.
+    /// When the value was read from a replica.
     pub(crate) read_at: Time,
-    /// The request that filled the cache, unless a write did.
+    /// The fetch that filled the cache. `None` for replicas and write-through entries.
     pub(crate) fetch: Option<TraceId>,
 }
 
@@ -102,14 +105,14 @@ impl HeldVersion {
         }
     }
 
-    /// Returns when it expires or is removed, whichever comes first.
+    /// Returns the expiration time or the removal time, whichever is earlier.
     pub(crate) fn valid_until(&self) -> Time {
         self.until.min(self.expires)
     }
 }
 
 impl KeyTimeline {
-    /// Replays the trace of one of the namespace's keys.
+    /// Builds the timeline by replaying one key's trace steps.
     pub fn new(namespace: &Namespace, steps: &[TraceStep]) -> KeyTimeline {
         let mut timeline = KeyTimeline::default();
         for replica in namespace.placement.replicas() {

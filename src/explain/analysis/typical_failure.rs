@@ -1,5 +1,7 @@
-//! Explains a typical failed flow or lost update for a run's report. To add little to the run's
-//! time, it tests no fixes, and may repeat only the beginning of a trial.
+//! Finds and explains a typical failed flow or lost update for the run report.
+//!
+//! To keep the overhead low, this module skips fix testing and may replay only a prefix of the
+//! trial.
 
 use edgelag_base::{Duration, FlowIx, KeyId, Time};
 use edgelag_experiment::CaseTrials;
@@ -15,27 +17,26 @@ use super::lost_update::Overwrite;
 use super::selection::ReadSelector;
 use super::typical_read::{MAX_SAMPLED_OPERATIONS, trace_limit};
 
-/// The explanation may simulate this share of the operations of the run.
+/// The replay budget, as a fraction of the run's operations.
 const BUDGET_FRACTION: f64 = 0.1;
-/// It may always simulate this many operations, which take about a tenth of a second.
+/// The minimum replay budget, in operations (about 100 ms of work).
 const MIN_BUDGET: f64 = 100_000.0;
-/// One run records the flows, and one traces a key.
+/// An explanation takes one replay to record the flows and another to trace a key.
 const REPLAYS: f64 = 2.0;
 
-/// A finished trial in which to look for a failed flow or a lost update.
+/// A completed trial to search for a failed flow or lost update.
 #[derive(Clone, Debug)]
 pub(crate) struct FailingTrial {
-    /// The label of the case.
     case_label: String,
-    /// The number of the trial.
     trial: u32,
-    /// The client with the greatest share of failed flows, if any failed.
+    /// The flow with the highest failure rate, or `None` if no flow failed.
     pub(crate) flow: Option<FlowIx>,
     faults: Vec<FaultPeriod>,
 }
 
 impl FailingTrial {
-    /// Returns the first trial with a failed flow, or else the first. `None` if replicas merge.
+    /// Picks the first trial with a failed flow, falling back to the first trial. Returns `None` if
+    /// any namespace merges conflicting writes.
     pub(crate) fn new(trials: &CaseTrials) -> Option<FailingTrial> {
         let has_merging = trials
             .case
@@ -60,8 +61,8 @@ impl FailingTrial {
         })
     }
 
-    /// Returns an example and the position of its case, unless that would take too long for a run
-    /// with this many operations.
+    /// Replays the trial and returns the case index and an example. Returns `None` if it finds no
+    /// example within the budget, which scales with `run_operations`.
     pub(crate) fn explain(
         &self,
         scenario: &Scenario,
@@ -79,7 +80,7 @@ impl FailingTrial {
         let replay_fraction =
             (run_operations * BUDGET_FRACTION).max(MIN_BUDGET) / (REPLAYS * case.operations());
 
-        // The beginning of a sampled trial may have no measured flows.
+        // Don't truncate a sampled trial, since the prefix may contain no measured flows.
         let mut until = if replay_fraction < 1.0 && case.sample.is_none() {
             let nanos = case.simulated_span().as_nanos() as f64 * replay_fraction;
             case.starts_at() + Duration::from_nanos_f64(nanos)
@@ -88,7 +89,8 @@ impl FailingTrial {
         };
 
         if self.flow.is_none() {
-            // Updates mostly collide on the hottest key, whose trace grows fastest.
+            // Most update conflicts hit the hottest key, which also reaches the trace size limit
+            // first.
             until = case
                 .namespace_indices()
                 .map(|index| trace_limit(case, index, KeyId(0)))
@@ -117,8 +119,9 @@ impl FailingTrial {
     }
 }
 
-/// Whether the decisive writes have committed, and all replicas have the one that a read missed.
-/// Otherwise the recording may have ended too early to say that they never do.
+/// Returns true if the relevant writes committed and every missed write reached all replicas. A
+/// truncated recording can't distinguish a late write from one that never arrives
+/// (right-censoring).
 fn is_complete(explanation: &FlowExplanation) -> bool {
     explanation.earlier.is_none()
         || explanation.steps().all(|step| {

@@ -1,5 +1,7 @@
-//! Explains one typical stale read for the report page of a run. It takes little time compared with
-//! the run: it tests no fixes, and simulates one key until a write to it was visible everywhere.
+//! Finds and explains a typical stale read for the run's report page.
+//!
+//! To keep the overhead low, this module skips fix testing, traces a single key, and tries to stop
+//! once a write to that key is visible everywhere.
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
 use edgelag_experiment::CaseTrials;
@@ -13,55 +15,57 @@ use super::explanation::Explanation;
 use super::facts::{ReadHistory, find_served_value};
 use super::selection::{pick_typical, weighted_median};
 
-/// A key of a finished trial that probably has stale reads.
+/// A key that likely had stale reads in a completed trial.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StaleKey {
-    /// The label of the case.
     case_label: String,
-    /// The number of the trial.
     trial: u32,
     namespace: NamespaceIx,
     key: KeyId,
-    /// By this time, the reads that missed a write to the key usually have a successor that
-    /// returned it.
+    /// The replay cutoff. By this time, a later read has usually returned the write that the stale
+    /// reads missed.
     until: Time,
-    /// The cause of most stale reads of the namespace in that trial.
+    /// The namespace's most common staleness cause in this trial.
     main_cause: Cause,
 }
 
-/// An explained read.
+/// A representative stale read and its explanation.
 #[derive(Debug)]
 pub struct TypicalRead {
-    /// The position of its case in the scenario.
+    /// The case's index in the scenario.
     pub case: usize,
-    /// The number of its trial.
+    /// The trial that contains the read.
     pub trial: u32,
-    /// Its story.
+    /// Why the read was stale.
     pub explanation: Explanation,
 }
 
-/// The explanation may simulate this share of the operations of the run.
+/// The replay budget, as a fraction of the run's operations.
 const BUDGET_FRACTION: f64 = 0.03;
-/// It may always simulate this many operations, which take about a hundredth of a second.
+/// The minimum replay budget, in operations (about 10 ms of work).
 const MIN_BUDGET: f64 = 6_000.0;
-/// A sampled trial has to be repeated in full, which takes a few seconds at this size.
+/// The largest sampled trial to replay. Sampled trials must be replayed in full, which takes a few
+/// seconds at this size.
 pub(super) const MAX_SAMPLED_OPERATIONS: f64 = 1.5e6;
 
-/// The trace ends when it has about this size, so that memory does not grow with the duration.
+/// An approximate cap on trace size, so memory use doesn't grow with trial duration.
 const MAX_TRACE_BYTES: f64 = 16e6;
-/// The size of the steps of an operation on the traced key.
+/// Estimated trace growth per operation on the traced key.
 const TRACE_BYTES_PER_OPERATION: f64 = 400.0;
-/// The cost of a trial in which only one key is read, relative to the whole trial.
+/// The cost of replaying only one key's reads, as a fraction of a full trial.
 const SINGLE_KEY_COST: f64 = 0.3;
-/// Among writes that probably caused this many stale reads, the first one is explained.
+/// A write with this many expected stale reads is a good enough example, so the earliest such write
+/// wins.
 const ENOUGH_STALE_READS: f64 = 10.0;
-/// A sample tries this many of the hottest keys, because each may have no measured write.
+/// How many hot keys to try in a sampled trial, where any one key may have no measured write.
 const HOT_KEYS: u32 = 4;
 
 impl StaleKey {
-    /// Selects the key of the first sampled write that probably caused enough stale reads, or else
-    /// of the write that caused most; `None` if no read is stale, or no write was followed until
-    /// all locations served it.
+    /// Picks a key from the first trial's tracked writes.
+    ///
+    /// Prefers the earliest write with enough expected stale reads, then the write with the most.
+    /// Sampled trials use the weighted median instead. Returns `None` if no read was stale or no
+    /// tracked write became visible everywhere.
     pub fn new(trials: &CaseTrials) -> Option<StaleKey> {
         let case = trials.case;
         let trial = trials.trials.first()?;
@@ -108,8 +112,8 @@ impl StaleKey {
         })
     }
 
-    /// Explains a typical stale read of the key; `None` if it has none, or if this would take too
-    /// long for a run with this many operations, or too much memory.
+    /// Explains a typical stale read for this key. Returns `None` if there is none, or if the
+    /// replay would exceed its memory or time budget. The time budget scales with `run_operations`.
     pub fn explain(&self, scenario: &Scenario, run_operations: f64) -> Option<TypicalRead> {
         let index = scenario
             .cases
@@ -145,8 +149,11 @@ impl StaleKey {
         explanation.facts.cause == self.main_cause
     }
 
-    /// Nearly all writes of a large service go to keys that are hardly read. So the followed ones
-    /// can miss the hot keys, which have most stale reads, and for another cause.
+    /// Searches the hottest keys for a stale read with the main cause.
+    ///
+    /// In a large service, almost all writes go to rarely read keys. Tracked writes can therefore
+    /// miss the hot keys, which account for most stale reads and may be stale for a different
+    /// reason.
     fn explain_hot_key(
         &self,
         scenario: &Scenario,
@@ -171,7 +178,7 @@ impl StaleKey {
         None
     }
 
-    /// Explains the read in the case at a position, simulated only until a time.
+    /// Replays the case at `index` up to `until` and explains one of the key's stale reads.
     fn explain_until(
         &self,
         scenario: &Scenario,
@@ -185,7 +192,8 @@ impl StaleKey {
             return None;
         }
 
-        // Loading the servers and caches would take a whole sampled trial.
+        // Trace the key in isolation. Reproducing server and cache load would cost a full sampled
+        // trial.
         let traced = if case.sample.is_some() {
             trace_key_alone(case, self.trial, self.namespace, self.key, until)
         } else {
@@ -211,17 +219,17 @@ impl StaleKey {
     }
 }
 
-/// A write that a trial followed until all locations served it.
+/// A write that the trial tracked until it was visible at every location.
 struct TrackedWrite {
     namespace: NamespaceIx,
     key: KeyId,
-    /// The expected number of reads that missed it.
+    /// The expected number of reads that missed this write.
     stale_reads: f64,
     complete_by: Time,
 }
 
-/// The write that the median stale read has missed, if writes are ordered by the stale reads that
-/// each causes. A sample has chosen them by their weights, so they stand for all writes alike.
+/// Returns the median write, using expected stale reads as both the sort key and the weight.
+/// Tracked writes were already drawn by sampling weight, so they need no further correction.
 fn weighted_median_write(writes: &[TrackedWrite]) -> Option<&TrackedWrite> {
     let mut writes: Vec<&TrackedWrite> = writes.iter().collect();
     writes.sort_by(|a, b| a.stale_reads.total_cmp(&b.stale_reads));
@@ -230,8 +238,8 @@ fn weighted_median_write(writes: &[TrackedWrite]) -> Option<&TrackedWrite> {
     writes.get(weighted_median(reads)).copied()
 }
 
-/// The expected number of reads of the key between the commit of a write and the time at which
-/// their location serves it.
+/// Estimates how many reads missed `write` by summing the key's read rate times the time to
+/// visibility over all locations.
 fn expected_stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 {
     let spec = &case.namespaces[namespace];
 
@@ -245,20 +253,21 @@ fn expected_stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite
     popularity.fraction(write.key, write.committed) * total_reads
 }
 
-/// The time of a write's commit plus twice the time that it took until all locations served it.
+/// Returns the replay cutoff for `write`: its commit time plus twice its longest time to
+/// visibility.
 fn complete_by(write: &SpreadWrite) -> Time {
     let visible_at = write.since.iter().copied().max().unwrap_or(write.committed);
     visible_at + visible_at.since(write.committed)
 }
 
-/// Whether all replicas and the location of the read have received the missed write. Otherwise the
-/// trace ended too early, or they never received it.
+/// Returns true if the missed write reached every replica and the reader's location. If not, either
+/// the trace ended too early or the write never arrives.
 fn is_complete(facts: &ReadHistory) -> bool {
     facts.later_read.is_some() && facts.is_fully_replicated()
 }
 
-/// Whether an explanation takes little time compared with a run with this many operations. It
-/// simulates the trial until the given time.
+/// Returns true if replaying `case` up to `until` fits the budget for a run of `run_operations`
+/// operations.
 fn is_affordable(case: &Case, until: Time, run_operations: f64) -> bool {
     if let Some(sample) = &case.sample {
         return sample.operations <= MAX_SAMPLED_OPERATIONS;
@@ -275,8 +284,8 @@ fn is_affordable(case: &Case, until: Time, run_operations: f64) -> bool {
         <= (run_operations * BUDGET_FRACTION).max(MIN_BUDGET)
 }
 
-/// When the trace reaches [`MAX_TRACE_BYTES`]; [`Time::NEVER`] if the trial ends before, or is
-/// as short as a sample.
+/// Estimates when `key`'s trace will reach [`MAX_TRACE_BYTES`]. Returns [`Time::NEVER`] if the
+/// trial ends first or is sampled, since sampled trials are already short.
 pub(super) fn trace_limit(case: &Case, namespace: NamespaceIx, key: KeyId) -> Time {
     if case.sample.is_some() {
         return Time::NEVER;

@@ -1,4 +1,7 @@
-//! Follows the value that a read returned back through the caches to the replicas.
+//! Traces a read's value back through the cache tiers to the replicas.
+//!
+//! On a cache hit, the value came from an earlier request, which may itself have hit another cache.
+//! Each entry records the fetch that filled it, so we can follow the chain.
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::cache::ReadResponse;
@@ -10,21 +13,21 @@ use edgelag_sim::{Payload, StepKind, Tier, TraceId, TraceStep};
 use super::routing::ServingLocation;
 use super::timeline::{HeldVersion, KeyTimeline, NodeId};
 
-/// The path of a value from the replicas to a read.
+/// The caches and replicas that a value passed through on its way to a reader.
 #[derive(Clone, Debug, Default)]
 pub struct ValuePath {
-    /// The entry of the local cache, if that answered the read.
+    /// The local cache entry that served the read, if any.
     pub(crate) local: Option<CacheEntry>,
-    /// The entry of the edge cache, if that answered the read or the fetch of a local cache.
+    /// The edge cache entry that served the read or a local cache's fetch, if any.
     pub edge: Option<CacheEntry>,
-    /// The entry of the upper-tier cache, if that answered the fetch of another cache.
+    /// The upper-tier entry that served a downstream cache's fetch, if any.
     pub(crate) upper: Option<CacheEntry>,
-    /// The request that read the value from the replicas; `None` if a write left it in a cache.
+    /// The request that fetched the value from the replicas, or `None` for a write-through value.
     pub(crate) origin: Option<TraceId>,
-    /// The response of the coordinator to this request.
+    /// The coordinator's reply to the `origin` request.
     pub reply: Option<Reply>,
-    /// The replica responses that the coordinator had received, in order; empty if it holds the
-    /// value itself.
+    /// The replica responses the coordinator received before replying, in arrival order. Empty if
+    /// the coordinator read the value locally.
     pub responses: Vec<ReplicaResponse>,
 }
 
@@ -34,36 +37,33 @@ pub struct CacheEntry {
     pub held: HeldVersion,
 }
 
-/// The response of a replica to a coordinator.
+/// A replica's response to the read coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplicaResponse {
-    /// The number of the replica.
     pub(crate) replica: ReplicaIx,
-    /// The location of the replica.
+    /// The replica's location.
     pub at: LocationIx,
-    /// The version that it held.
     pub(crate) version: Version,
-    /// When the replica read it.
+    /// When the replica read the value.
     pub read_at: Time,
-    /// When the response arrived.
+    /// When the response reached the coordinator.
     pub(crate) arrived: Time,
 }
 
-/// The response of a coordinator to a cache or a client.
+/// A coordinator's response to a cache or client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reply {
-    /// The location of the coordinator.
+    /// The coordinator's location.
     pub at: LocationIx,
-    /// When it sent the response.
+    /// When the coordinator sent the response.
     pub sent: Time,
 }
 
-/// How the serving location answered a read.
+/// The value that the serving location returned, and where it came from.
 #[derive(Clone, Copy)]
 pub(super) struct ServedValue {
-    /// The request that the location answered.
     pub(super) request: TraceId,
-    /// The number of the sub-cache that it reached.
+    /// The index of the sub-cache that handled the request.
     pub(super) sub_cache: u16,
     pub(super) source: ResponseSource,
     pub(super) response: ReadResponse,
@@ -92,7 +92,8 @@ impl ValuePath {
             let until = path.reply.map_or(served.left, |reply| reply.sent);
             path.responses = find_responses(steps, origin, until);
 
-            // If neither has the value, a cache on the way has answered with that of another fetch.
+            // If neither the coordinator nor a replica returned this version, an intermediate cache
+            // served it from a different fetch.
             let version = value.response.version.number();
             let has_value = |response: &ReplicaResponse| response.version.number() == version;
             if path.reply.is_none() && !path.responses.iter().any(has_value) {
@@ -102,7 +103,7 @@ impl ValuePath {
         path
     }
 
-    /// The entry of a tier that has passed the value on, if any.
+    /// Returns the entry that served the value at `tier`, if any.
     pub(crate) fn entry(&self, tier: Tier) -> Option<CacheEntry> {
         match tier {
             Tier::Local => self.local,
@@ -111,7 +112,7 @@ impl ValuePath {
         }
     }
 
-    /// The entries that have passed the value on, from the replicas to the reader.
+    /// Yields the cache entries on the path, starting with the one closest to the replicas.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (Tier, CacheEntry)> {
         Tier::ALL
             .into_iter()
@@ -127,7 +128,7 @@ impl ValuePath {
         }
     }
 
-    /// Begins the path with the first tier, which has answered the read.
+    /// Starts the path at the tier that responded to the client.
     fn start_at(
         &mut self,
         first: Tier,
@@ -142,7 +143,8 @@ impl ValuePath {
                     |cache| cache == NodeId::cache(first, served.at, value.sub_cache);
                 let mut entry = find_entry(timeline, value.response, served.left, is_this_cache);
 
-                // The refresh may have stored the same value again while the response traveled.
+                // Prefer the entry from before the read. Revalidation may have stored the same
+                // value again while the response was in flight.
                 if value.source == ResponseSource::Revalidating
                     && let Some(started_at) = find_start(steps, value.request)
                 {
@@ -160,7 +162,7 @@ impl ValuePath {
         }
     }
 
-    /// Continues the path with the tier that has answered its latest fetch.
+    /// Extends the path upstream to `tier`, which handled the current `origin` fetch.
     fn extend_upstream(
         &mut self,
         namespace: &Namespace,
@@ -179,7 +181,7 @@ impl ValuePath {
         let joined = find_joined_fetch(steps, fetch, tier);
         let upstream_fetch = joined.unwrap_or(fetch);
 
-        // An entry that this very fetch has filled has only passed the value through.
+        // Ignore an entry that this same fetch filled, since that was a cache miss.
         let was_cached = response.relayed_at > response.read_at;
         let is_this_cache = |cache: NodeId| (cache.tier, cache.location) == (Some(tier), location);
         let entry = find_entry(timeline, response, response.relayed_at, is_this_cache)
@@ -193,7 +195,8 @@ impl ValuePath {
     }
 }
 
-/// Finds the last entry with the returned value that a matching cache stored by `until`.
+/// Finds the latest entry with `response`'s value that a matching cache stored at or before
+/// `until`.
 fn find_entry(
     timeline: &KeyTimeline,
     response: ReadResponse,
@@ -218,7 +221,7 @@ fn find_entry(
         .max_by_key(|entry| entry.held.since)
 }
 
-/// When an answered read began.
+/// Returns a completed read's start time.
 fn find_start(steps: &[TraceStep], read: TraceId) -> Option<Time> {
     steps.iter().find_map(|step| match step.kind {
         StepKind::ReadCompleted {
@@ -254,7 +257,7 @@ fn find_reply(steps: &[TraceStep], origin: TraceId, response: ReadResponse) -> O
     })
 }
 
-/// The responses of replicas to a request that had arrived at time `by`.
+/// Collects the replica responses to `origin` that arrived by `until`, in arrival order.
 fn find_responses(steps: &[TraceStep], origin: TraceId, until: Time) -> Vec<ReplicaResponse> {
     let mut responses: Vec<ReplicaResponse> = steps
         .iter()

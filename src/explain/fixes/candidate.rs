@@ -1,4 +1,4 @@
-//! A fix, and the form in which it is proposed while its times are still open.
+//! Represents fixes, including those with a duration parameter that still needs tuning.
 
 use std::ops::RangeInclusive;
 use std::rc::Rc;
@@ -8,14 +8,14 @@ use itertools::Itertools;
 use edgelag_base::Duration;
 use edgelag_scenario::SettingScale;
 
-/// A change of a scenario.
+/// A named set of scenario overrides.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Fix {
-    /// What is changed, in words: `purge on each write`, `TTL 30 s`.
+    /// A human-readable label, such as `purge on each write` or `TTL 30 s`.
     pub name: String,
-    /// The assignments that apply it, as for `--set`.
+    /// The overrides, in `--set` syntax.
     pub settings: Vec<String>,
-    /// Whether it moves the data to another system.
+    /// Whether the fix requires migrating to another system.
     pub is_migration: bool,
 }
 
@@ -24,12 +24,12 @@ impl Fix {
         Fix {
             name: name.into(),
             is_migration: false,
-            // The steps of a flow are populations with the name of the same client.
+            // Each flow step is a client group with the same client name, so settings can repeat.
             settings: settings.into_iter().unique().collect(),
         }
     }
 
-    /// Several fixes at once, applied in this order.
+    /// Merges several fixes into one that applies them in order.
     pub fn combined<'a>(parts: impl IntoIterator<Item = &'a Fix>) -> Fix {
         let parts: Vec<&Fix> = parts.into_iter().collect();
         let name = parts.iter().map(|part| &part.name).join(" + ");
@@ -41,42 +41,43 @@ impl Fix {
     }
 }
 
-/// A fix with a time to solve for, such as a TTL or a wait.
+/// A fix parameterized by a duration, such as a TTL or a wait.
 #[derive(Clone)]
 pub struct TimedFix {
-    /// Whether the shortest time that passes is sought, as for a wait. Otherwise the longest is.
+    /// Whether to search for the shortest passing duration (a wait) or the longest (a TTL).
     pub minimize: bool,
-    /// A time that probably helps; within `range`.
+    /// An initial guess that is likely to help. Always within `range`.
     pub guess: Duration,
-    /// The times that make sense.
+    /// The search range.
     pub range: RangeInclusive<Duration>,
     apply: Rc<dyn Fn(Duration) -> Fix>,
 }
 
 impl TimedFix {
-    /// The fix with this time.
+    /// Builds the concrete fix for the given duration.
     pub fn at(&self, time: Duration) -> Fix {
         (self.apply)(time)
     }
 }
 
-/// One change, with or without a time.
+/// A single change within a candidate fix.
 #[derive(Clone)]
 pub enum FixChange {
-    /// It has nothing to solve for.
+    /// A change that is ready to test as is.
     Fixed(Fix),
-    /// It has a time to solve for.
+    /// A change whose duration needs tuning.
     Timed(TimedFix),
 }
 
 impl FixChange {
-    /// A time below `current`, and at least `minimum`; `None` if there is none.
+    /// Creates a change that shortens `current` to no less than `minimum`. Returns `None` if there
+    /// is no room to shorten it.
     pub(super) fn shorter(
         current: Duration,
         minimum: Duration,
         apply: impl Fn(Duration) -> Fix + 'static,
     ) -> Option<FixChange> {
-        /// Shorter intervals and TTLs help little more, and take long to simulate.
+        /// Intervals and TTLs below this have diminishing returns and are slow to simulate.
         const SHORT: Duration = Duration::from_millis(100);
 
         let divided_by = |divisor| round_down(Duration::from_nanos(current.as_nanos() / divisor));
@@ -91,7 +92,8 @@ impl FixChange {
         })
     }
 
-    /// A time above `current`, probably by `margin`, and by at most `reach`.
+    /// Creates a change that lengthens `current`, with `margin` as the first guess for the
+    /// increase. The search goes up to `max_increase` or `margin`, whichever is larger.
     pub(super) fn longer(
         current: Duration,
         margin: Duration,
@@ -109,7 +111,7 @@ impl FixChange {
         })
     }
 
-    /// The fix with the guess of its time.
+    /// Returns a concrete fix, using the initial guess if the change has a duration.
     pub fn guess(&self) -> Fix {
         match self {
             FixChange::Fixed(fix) => fix.clone(),
@@ -117,7 +119,7 @@ impl FixChange {
         }
     }
 
-    /// The same change with more words after its name.
+    /// Appends `suffix` to the fix's name.
     pub(super) fn with_suffix(self, suffix: String) -> FixChange {
         let rename = move |fix: Fix| Fix {
             name: fix.name + &suffix,
@@ -136,7 +138,7 @@ impl FixChange {
     }
 }
 
-/// The changes that are tested together; at least one.
+/// One or more changes to test together.
 pub struct FixCandidate(pub Vec<FixChange>);
 
 impl From<FixChange> for FixCandidate {
@@ -145,19 +147,19 @@ impl From<FixChange> for FixCandidate {
     }
 }
 
-/// A time as a setting has it, such as `4.8s`.
+/// Formats a duration as a setting value, such as `4.8s`.
 pub(super) fn duration_setting(time: Duration) -> String {
     SettingScale::Duration.format_rounded(time.as_secs_f64(), 1.0)
 }
 
-/// A time as a name has it, such as `4.8 s`. It is never rounded further than its setting.
+/// Formats a duration for a fix name, such as `4.8 s`, with the same precision as the setting.
 pub(super) fn duration_label(time: Duration) -> String {
     let mut text = duration_setting(time);
     text.insert(text.trim_end_matches(char::is_alphabetic).len(), ' ');
     text
 }
 
-/// A time with two significant digits.
+/// Rounds a duration down to two significant digits.
 fn round_down(time: Duration) -> Duration {
     let nanos = time.as_nanos();
     let step = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(1));

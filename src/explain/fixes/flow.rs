@@ -1,5 +1,7 @@
-//! The fixes for a flow: changes of steps, alone and together, and the fixes for stale reads in the
-//! namespaces that were behind. None changes what a read requires.
+//! Proposes fixes for a failing flow.
+//!
+//! Candidates include step changes, combinations of those changes, and fixes for the namespaces
+//! that served stale reads. No candidate changes which version a read requires.
 
 use std::collections::BTreeMap;
 
@@ -17,18 +19,18 @@ use super::candidate::{Fix, FixCandidate, FixChange, duration_label, duration_se
 use super::namespace::{self, Symptom};
 use crate::analysis::TrialContext;
 
-/// The retries that are proposed. Their waits double.
+/// The number of retries to propose, with the backoff doubling each time.
 const RETRIES: u8 = 3;
-/// The default of `retries.longest`.
+/// The default value of `retries.longest`.
 const DEFAULT_MAX_BACKOFF: Duration = Duration::from_secs(20);
 
-/// The least time by which a guess lengthens a wait.
+/// The minimum amount that an initial guess adds to a wait.
 const MIN_MARGIN: Duration = Duration::from_secs(1);
 
-/// The causes that waiting can remove.
+/// Failure causes that a longer wait can fix.
 const TOO_EARLY: [FlowFailure; 2] = [FlowFailure::TooOld, FlowFailure::ReadYourWrites];
 
-/// The candidates for the causes for which a flow fails in a trial.
+/// Returns candidate fixes for the ways `flow` failed in this trial.
 pub(super) fn candidates(
     context: &TrialContext,
     history: &History,
@@ -64,7 +66,8 @@ pub(super) fn candidates(
     singles.chain(combinations).collect()
 }
 
-/// A flow with its failures in one trial. Its methods give `None` if their change does not apply.
+/// A flow and its failures in one trial. Methods that propose a change return `None` when it
+/// doesn't apply.
 struct FailingFlow<'a> {
     context: &'a TrialContext<'a>,
     history: &'a History,
@@ -91,12 +94,13 @@ impl FailingFlow<'_> {
         at_step.any(|failure| causes.contains(&failure.cause))
     }
 
-    /// Returns true if a step can tell that its version is too old, and read again.
+    /// Returns true if `step` is a read that can detect an outdated version and retry.
     fn can_detect_staleness(&self, step: &FlowStep) -> bool {
         step.kind == OpKind::Read && self.case().knows_required_version(self.flow, step)
     }
 
-    /// A wait that outlasts the old values that most flows saw.
+    /// Estimates a wait long enough for most failed flows: twice their p90 staleness, and at least
+    /// `MIN_MARGIN`.
     fn suggested_wait(&self) -> Duration {
         let ages = self
             .failures
@@ -116,8 +120,10 @@ impl FailingFlow<'_> {
         FixChange::longer(current, margin, self.case().simulated_span(), apply)
     }
 
-    /// Each change removes one cause, and may add another: after a wait between the writes, old
-    /// versions are needed longer. Not every application can put versions into keys.
+    /// Builds multi-change candidates, since fixing one cause can expose another. For example,
+    /// waiting between writes means that old versions must be kept longer.
+    ///
+    /// Not every application can use versioned keys, so a second combination uses a wait instead.
     fn combinations(&self) -> Vec<FixCandidate> {
         let wait = self
             .wait_between_writes()
@@ -133,7 +139,7 @@ impl FailingFlow<'_> {
         candidates
     }
 
-    /// The flows that write both keys of a dependent read.
+    /// Yields a write pair for each flow that writes both keys of a dependent read.
     fn write_pairs(&self) -> impl Iterator<Item = WritePair<'_>> {
         dependent_reads(self.flow).flat_map(|read| {
             self.case()
@@ -143,14 +149,14 @@ impl FailingFlow<'_> {
         })
     }
 
-    /// Writes each key before the one that refers to it.
+    /// Proposes reordering writes so that each key is written before the key that references it.
     fn reorder_writes(&self) -> Option<FixChange> {
         let mut fixes = BTreeMap::new();
         for pair in self
             .write_pairs()
             .filter(|pair| pair.referring < pair.referenced)
         {
-            // A read between the writes would require something else afterward.
+            // Don't swap writes across a read, since that would change the version it requires.
             let WritePair {
                 writer,
                 referenced: needed,
@@ -206,7 +212,7 @@ impl FailingFlow<'_> {
         self.wait(&steps, "between the writes")
     }
 
-    /// The steps after the first read that fails wait with it.
+    /// Proposes a wait before the first failing read, which also delays every later step.
     fn wait_before_read(&self) -> Option<FixChange> {
         let read = dependent_reads(self.flow).find(|read| self.fails_at(read.index, &TOO_EARLY))?;
         if !self.case().knows_required_version(self.flow, read.step) {
@@ -215,7 +221,7 @@ impl FailingFlow<'_> {
         self.wait(&[(self.flow, read.index)], "before the read")
     }
 
-    /// Gives these steps the same `after`.
+    /// Proposes one shared `after` delay for all of `steps`.
     fn wait(&self, steps: &[(&Flow, usize)], path: &'static str) -> Option<FixChange> {
         let current = steps
             .iter()
@@ -234,7 +240,7 @@ impl FailingFlow<'_> {
         }))
     }
 
-    /// Repeats the steps that fail.
+    /// Proposes retrying the failing steps with exponential backoff.
     fn retries(&self) -> Option<FixChange> {
         let steps = self.flow.steps.iter().enumerate().filter(|&(index, step)| {
             if step.kind == OpKind::Read && step.requirement.is_some() {
@@ -263,7 +269,7 @@ impl FailingFlow<'_> {
                 } else {
                     String::new()
                 };
-                // With jitter, half of the flows would give up earlier.
+                // Disable jitter, which would make half the flows give up sooner.
                 let rule = format!(
                     "{{ retries = {RETRIES}, backoff = \"{}\"{longest}, jitter = false }}",
                     duration_setting(backoff)
@@ -276,8 +282,10 @@ impl FailingFlow<'_> {
         ))
     }
 
-    /// Only for reads that require one version: `keep` would make the others require more. `delay`
-    /// is the wait that another change adds.
+    /// Proposes retaining old versions longer. `delay` is the wait added by an accompanying change.
+    ///
+    /// This only applies to reads that require an exact version. Setting `keep` on any other read
+    /// would tighten its requirement.
     fn keep_old_versions(&self, delay: Duration) -> Option<FixChange> {
         let reads = || dependent_reads(self.flow).filter(|read| read.keep.is_some());
         let current = reads().filter_map(|read| read.keep).max()?;
@@ -300,14 +308,14 @@ impl FailingFlow<'_> {
         }))
     }
 
-    /// The fixes for the stale reads that made flows fail.
+    /// Proposes fixes for each namespace whose stale reads caused a flow failure.
     fn namespace_changes(&self) -> Vec<FixChange> {
         let mut stale_namespaces = IndexSet::new();
         for read in dependent_reads(self.flow) {
             if self.fails_at(read.index, &TOO_EARLY) {
                 stale_namespaces.insert(read.step.namespace);
             }
-            // A version is too new because the earlier step saw an old one.
+            // A "too new" failure means that the earlier read was the stale one.
             if read.earlier.kind == OpKind::Read
                 && self.fails_at(read.index, &[FlowFailure::TooNew])
             {
@@ -342,15 +350,16 @@ impl FailingFlow<'_> {
     }
 }
 
-/// A read that requires a version.
+/// A read whose required version comes from an earlier step.
 #[derive(Clone, Copy)]
 struct DependentRead<'f> {
-    /// Its position in the flow.
+    /// The step's index in the flow.
     index: usize,
     step: &'f FlowStep,
-    /// The step whose version it requires.
+    /// The step that determines the required version.
     earlier: &'f FlowStep,
-    /// `None` if a newer version will do.
+    /// How long the required version stays available after it is replaced. `None` if any newer
+    /// version is acceptable.
     keep: Option<Duration>,
     is_by_version: bool,
 }
@@ -368,18 +377,20 @@ fn dependent_reads(flow: &Flow) -> impl Iterator<Item = DependentRead<'_>> {
     })
 }
 
-/// The positions of the steps with which a flow writes the two keys of a dependent read.
+/// The indices of the two steps in `writer` that write a dependent read's keys.
 #[derive(Clone, Copy)]
 struct WritePair<'f> {
     writer: &'f Flow,
-    /// The key of the read. It should be written first.
+    /// The step that writes the referenced key, which the dependent read fetches. This write should
+    /// come first.
     referenced: usize,
-    /// The key of the earlier step, which refers to the other.
+    /// The step that writes the referring key, which the reader's earlier step accesses.
     referring: usize,
 }
 
 impl<'f> WritePair<'f> {
-    /// `None` unless the read depends on another key, and `writer` writes both.
+    /// Finds the two writes. Returns `None` unless `read` depends on a different key and `writer`
+    /// writes both keys.
     fn new(writer: &'f Flow, read: DependentRead) -> Option<WritePair<'f>> {
         let pair = WritePair {
             writer,
@@ -390,7 +401,7 @@ impl<'f> WritePair<'f> {
     }
 }
 
-/// Exchanges what two steps do. Their locations, sessions, and waits stay.
+/// Swaps two steps' operations, leaving their locations, sessions, and waits in place.
 fn swap_operations([a, b]: [&mut Table; 2]) {
     std::mem::swap(a, b);
     for key in ["at", "session", "after"] {
@@ -401,7 +412,7 @@ fn swap_operations([a, b]: [&mut Table; 2]) {
     }
 }
 
-/// The path of a key of the step at this position.
+/// Returns the dotted scenario path for `key` in the step at zero-based `index`.
 fn step_key(flow: &Flow, index: usize, key: &str) -> String {
     format!("client.{}.steps.{}.{key}", quoted(&flow.name), index + 1)
 }
@@ -412,7 +423,7 @@ fn assign(keys: &[String], value: &str) -> Vec<String> {
         .collect_vec()
 }
 
-/// Its `key`, or else its namespace.
+/// Returns the step's key name, falling back to its namespace name.
 fn key_name<'a>(case: &'a Case, step: &'a FlowStep) -> &'a str {
     let name = step.key_name.as_ref();
     name.unwrap_or(&case.namespaces[step.namespace].name)

@@ -1,4 +1,5 @@
-//! Lists the fixes that are worth a test. It simulates nothing: `api` runs them as ordinary cases.
+//! Proposes scenario changes that might fix an anomaly. This module only lists candidates, and
+//! `api` simulates them as ordinary cases.
 
 mod candidate;
 mod flow;
@@ -12,16 +13,16 @@ pub use candidate::{Fix, FixCandidate, FixChange, TimedFix};
 use namespace::Symptom;
 pub use target::FixTarget;
 
-/// What to fix, and the candidates for it.
+/// A metric to improve and the candidate fixes to test.
 pub struct FixPlan {
-    /// What the fixes are to lower.
+    /// The metric that the fixes should reduce.
     pub target: FixTarget,
-    /// Only those that the users of the system can apply.
+    /// The fixes to test, limited to settings that the system's users control.
     pub candidates: Vec<FixCandidate>,
 }
 
 impl FixPlan {
-    /// Lists the fixes for an example's namespace or flow. `history` must cover its whole trial.
+    /// Plans fixes for `example`'s namespace or flow. `history` must cover the entire trial.
     pub fn new(context: &TrialContext, history: &History, example: &Example) -> FixPlan {
         let candidates = if let Example::FailedFlow(failed) = example {
             flow::candidates(context, history, failed.flow().flow)

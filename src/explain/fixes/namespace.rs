@@ -1,4 +1,7 @@
-//! The fixes for the stale reads of a namespace.
+//! Proposes fixes for a namespace's stale reads and lost updates.
+//!
+//! Managed services expose only some settings, so each fix has an `Owner`. Fixes that the user
+//! couldn't apply are dropped.
 
 use edgelag_base::{Duration, NamespaceIx, Probability};
 use edgelag_model::cache::{PurgeSpec, Tier, TierSpec};
@@ -18,21 +21,20 @@ use Owner::{Application, Customer, Vendor};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// A second purge has to come after a lagging replica has received the write. Lags of up to a few
-/// seconds are usual.
+/// How long a second purge waits for lagging replicas to receive the write. Replication lag is
+/// typically a few seconds at most.
 const REPLICATION_LAG_ALLOWANCE: Duration = Duration::from_secs(5);
 
-/// What goes wrong in a namespace, which decides the fixes that are worth a test.
+/// The anomalies seen in a namespace, used to decide which fixes to test.
 #[derive(Clone, Copy)]
 pub(super) struct Symptom {
     pub(super) namespace: NamespaceIx,
-    /// The staleness of the stalest read.
     pub(super) max_staleness: Duration,
     pub(super) loses_updates: bool,
 }
 
 impl Symptom {
-    /// That of the most overdue read of a namespace.
+    /// Builds a symptom from the namespace's stalest read.
     pub(super) fn for_namespace(history: &History, namespace: NamespaceIx) -> Symptom {
         let reads = history
             .records
@@ -47,17 +49,17 @@ impl Symptom {
     }
 }
 
-/// Who decides about a setting if a vendor runs the store.
+/// The party that controls a setting in a managed service.
 #[derive(Clone, Copy)]
 enum Owner {
-    /// The application, whatever the store.
+    /// The application controls the setting, regardless of the store.
     Application,
-    /// The customer, if the service offers this choice.
+    /// The customer controls the setting if the service exposes it.
     Customer(AdjustableSetting),
     Vendor,
 }
 
-/// The changes that the users of a namespace can make against its stale reads.
+/// Returns the changes that a namespace's users could make to address `symptom`.
 pub(super) fn changes(
     context: &TrialContext,
     history: &History,
@@ -93,9 +95,9 @@ struct ChangeList<'a> {
     scenario: &'a SingleCase,
     symptom: Symptom,
     namespace: &'a Namespace,
-    /// The dotted key of the namespace in the scenario.
+    /// The namespace's dotted scenario path.
     path: String,
-    /// The causes of all stale reads of the namespace in the trial.
+    /// The namespace's distinct staleness causes in this trial.
     causes: Vec<Cause>,
     changes: Vec<FixChange>,
 }
@@ -125,7 +127,8 @@ impl<'a> ChangeList<'a> {
         }
     }
 
-    /// All is allowed in a system that its users run themselves.
+    /// Returns true if the user can change a setting that `owner` controls. Self-hosted systems
+    /// allow every change.
     fn allows(&self, owner: Owner) -> bool {
         match (self.namespace.adjustable(), owner) {
             (None, _) | (_, Application) => true,
@@ -134,7 +137,7 @@ impl<'a> ChangeList<'a> {
         }
     }
 
-    /// Adds a change, unless it is not allowed, changes nothing, or is listed already.
+    /// Adds `change` unless it is disallowed, empty, or a duplicate.
     fn push(&mut self, owner: Owner, change: FixChange) {
         let settings = change.guess().settings;
         let is_new = self
@@ -150,12 +153,13 @@ impl<'a> ChangeList<'a> {
         self.push(owner, FixChange::Fixed(Fix::new(name, settings)));
     }
 
-    /// Adds a fix with one setting, whose key is relative to the namespace.
+    /// Adds a single-setting fix. `setting` is relative to the namespace.
     fn add(&mut self, owner: Owner, name: &str, setting: &str) {
         self.add_all(owner, name, vec![self.qualify(setting)]);
     }
 
-    /// Adds a shorter time at full keys. Its name is `name` and the time.
+    /// Adds a fix that shortens the duration at each absolute path in `keys`. The fix's label is
+    /// `name` followed by the duration.
     fn add_shorter(
         &mut self,
         owner: Owner,
@@ -177,7 +181,8 @@ impl<'a> ChangeList<'a> {
         }
     }
 
-    /// The same for a key below the namespace, if the scenario sets it.
+    /// Adds a fix that shortens the duration at a namespace-relative `key`, if the scenario sets
+    /// it.
     fn add_shorter_at(&mut self, owner: Owner, name: &'static str, key: &str) {
         if let Some(current) = self.value_at(key) {
             self.add_shorter(owner, name, vec![self.qualify(key)], current);
@@ -188,7 +193,7 @@ impl<'a> ChangeList<'a> {
         format!("{}.{key}", self.path)
     }
 
-    /// The value of a key below the namespace; `None` if the scenario does not set it.
+    /// Reads a namespace-relative `key`. Returns `None` if the scenario doesn't set it.
     fn value_at<T: serde::de::DeserializeOwned>(&self, key: &str) -> Option<T> {
         self.scenario.read(&self.qualify(key))
     }
@@ -197,7 +202,7 @@ impl<'a> ChangeList<'a> {
         self.scenario.toml_at(&self.qualify(key))
     }
 
-    /// Adds a move to the vendor's more consistent product.
+    /// Proposes migrating to the vendor's product with stronger consistency, if there is one.
     fn add_migration(&mut self) {
         let limits = self.namespace.limits.as_ref();
         let Some(system) = limits.and_then(|limits| limits.alternative.as_deref()) else {
@@ -233,7 +238,8 @@ impl<'a> ChangeList<'a> {
         self.add_shorter_at(Application, "send changes every", "source.batch");
     }
 
-    /// The usual ways to let users see their own writes.
+    /// Proposes the standard read-your-writes techniques: session tokens and pinning reads to the
+    /// primary.
     fn add_read_your_writes(&mut self) {
         if self.namespace.policy.initial_leader().is_some() {
             self.add_token("session token", "primary");
@@ -274,7 +280,8 @@ impl<'a> ChangeList<'a> {
             )
         });
 
-        // The shortest pin that passes would just cover the flow's `after`, and not the lag.
+        // Don't tune the pin duration. The search would overfit to the flow's `after` delay instead
+        // of covering the replication lag.
         self.push(
             Customer(AdjustableSetting::Reads),
             FixChange::Fixed(change.guess()),
@@ -308,16 +315,15 @@ impl<'a> ChangeList<'a> {
     }
 }
 
-/// A tier of caches.
+/// A cache tier's settings and their path in the scenario.
 #[derive(Clone)]
 struct CacheTier {
-    /// Its dotted key in the scenario.
     path: String,
     rules: TierSpec,
 }
 
 impl CacheTier {
-    /// The time for which its purges are collected; zero without purges.
+    /// Returns the purge batching interval, or zero if the tier has no purges.
     fn purge_batch(&self) -> Duration {
         let purge = self.rules.purge.as_ref();
         purge.map_or(Duration::ZERO, |purge| purge.batch)
@@ -327,8 +333,8 @@ impl CacheTier {
         format!("{}.{key}", self.path)
     }
 
-    /// The settings for a shorter TTL. A refresh before expiry that no longer fits keeps its share
-    /// of the TTL, and "not found" is kept no longer than a value.
+    /// Returns the settings that lower the TTL to `ttl`. Also caps the negative TTL, and scales the
+    /// refresh-ahead window proportionally if it no longer fits.
     fn ttl_settings(&self, ttl: Duration) -> Vec<String> {
         let mut settings = vec![self.qualify(&format!("ttl={}", duration_setting(ttl)))];
 
@@ -347,7 +353,7 @@ impl CacheTier {
     }
 }
 
-/// Caches.
+/// Cache fixes.
 impl ChangeList<'_> {
     fn add_caches(&mut self) {
         self.add_purges();
@@ -386,13 +392,14 @@ impl ChangeList<'_> {
             .collect()
     }
 
-    /// A key or a setting in each tier to which it applies.
+    /// Returns a fully qualified copy of `setting` (a key or an assignment) for each tier that
+    /// satisfies `applies`.
     fn in_tiers(&self, setting: &str, applies: impl Fn(&TierSpec) -> bool) -> Vec<String> {
         let tiers = self.tiers().into_iter().filter(|tier| applies(&tier.rules));
         tiers.map(|tier| tier.qualify(setting)).collect()
     }
 
-    /// Adds a fix that changes each existing purge that has a weakness.
+    /// Adds a fix that applies `setting` to every existing purge that satisfies `needs_fix`.
     fn add_to_purges(
         &mut self,
         owner: Owner,
@@ -434,7 +441,8 @@ impl ChangeList<'_> {
             |purge| !purge.lease,
         );
 
-        // An edge that is purged before the upper tier fetches the old value again.
+        // Shorten batching in all tiers together. An edge cache that is purged before the upper
+        // tier just refetches the old value.
         let is_batched = |spec: &TierSpec| {
             spec.purge
                 .as_ref()
@@ -450,7 +458,8 @@ impl ChangeList<'_> {
         );
     }
 
-    /// A second purge helps once nothing behind the cache has the old value any more.
+    /// Estimates how long a second purge must wait for the old value to leave all upstream caches
+    /// and replicas.
     fn second_purge_delay(&self) -> Duration {
         let upstream = self.tiers().into_iter().skip(1);
         let unpurged = upstream.filter(|tier| tier.rules.purge.is_none());
@@ -474,7 +483,8 @@ impl ChangeList<'_> {
     fn add_ttls(&mut self) {
         self.add_ttl(Application, "local TTL", &[Tier::Local], Duration::ZERO);
 
-        // The TTLs in the rows of a trace replace those of the scenario.
+        // Per-row TTLs in a trace file override the scenario's, so the remaining fixes would have
+        // no effect.
         let clients = self.context.case.clients(self.symptom.namespace);
         if clients
             .filter_map(|group| group.trace.as_ref())
@@ -502,7 +512,7 @@ impl ChangeList<'_> {
             self.add_ttl(caching, "upper TTL", &[Tier::Upper], Duration::ZERO);
         }
 
-        // Elsewhere, to do without caches is too obvious to be worth a test.
+        // For a self-hosted system, bypassing the caches is too obvious to test.
         if self.namespace.adjustable().is_some() {
             self.add_bypass();
         }
@@ -511,8 +521,8 @@ impl ChangeList<'_> {
         }
     }
 
-    /// Whether one setting governs the TTLs of both tiers: if they are equal, as for `--set ttl=…`,
-    /// or if the customers of a service choose a TTL, but have no say about its tiers.
+    /// Returns true if the edge and upper TTLs should change together: either they are equal (as
+    /// with `--set ttl=…`), or the service doesn't expose per-tier settings.
     fn tiers_share_ttl(&self) -> bool {
         if !self.allows(Customer(AdjustableSetting::Caching)) {
             return true;
@@ -521,7 +531,8 @@ impl ChangeList<'_> {
         ttl(Tier::Edge) == ttl(Tier::Upper)
     }
 
-    /// Shortens the TTL of the first of these tiers, and those of the others to the same time.
+    /// Proposes a shorter TTL for the first configured tier in `tiers`, and caps the other tiers at
+    /// the same value.
     fn add_ttl(&mut self, owner: Owner, name: &'static str, tiers: &[Tier], minimum: Duration) {
         let tiers: Vec<CacheTier> = tiers.iter().filter_map(|&tier| self.tier(tier)).collect();
         let Some(first) = tiers.first() else { return };
@@ -542,7 +553,8 @@ impl ChangeList<'_> {
         }
     }
 
-    /// The TTL of a tier. If it has none, the time that serves as a scale for one.
+    /// Returns the upper bound for a TTL search. This is the tier's mean TTL if it has one, or else
+    /// its refresh interval, its sliding TTL, or the simulated span.
     fn ttl_to_shorten(&self, rules: &TierSpec) -> Duration {
         if rules.lifetimes().mean_fresh < Duration::MAX {
             return rules.lifetimes().mean_fresh;
@@ -561,7 +573,7 @@ impl ChangeList<'_> {
             if tier.rules.stale_while_revalidate > Duration::ZERO {
                 settings.push(tier.qualify("stale_while_revalidate=0s"));
             }
-            // A read that joins an earlier fetch can still get an old value.
+            // Even with a zero TTL, a read that joins an in-flight fetch can be stale.
             if tier.rules.coalesce {
                 settings.push(tier.qualify("coalesce=false"));
             }
@@ -573,8 +585,7 @@ impl ChangeList<'_> {
         );
     }
 
-    /// Switches off each feature of the caches that made a read stale, and switches on what may
-    /// help.
+    /// Proposes disabling each cache feature that caused a stale read, and enabling write-through.
     fn add_cache_rules(&mut self) {
         let mut disable = |cause, name, setting, is_enabled: fn(&TierSpec) -> bool| {
             if self.causes.contains(&cause) {
@@ -622,7 +633,7 @@ impl ChangeList<'_> {
     }
 }
 
-/// Replicas.
+/// Replication fixes.
 impl ChangeList<'_> {
     fn add_replication(&mut self) {
         let Some(policy) = self.value_at::<ReplicationSpec>("replication") else {
@@ -677,7 +688,7 @@ impl ChangeList<'_> {
         self.add_tombstone_retention();
     }
 
-    /// For R and for W: the smallest value with which quorums overlap, and the next larger value.
+    /// Proposes raising R or W, either by one or just enough that R + W > N.
     fn add_quorum_sizes(&mut self) {
         let PolicyKind::Quorum(quorum) = self.namespace.policy.kind() else {
             return;
@@ -718,7 +729,8 @@ impl ChangeList<'_> {
         self.add_fence();
     }
 
-    /// Backups that acknowledge on receipt can be stale, however many a write waits for.
+    /// Proposes waiting for all backups to apply each write. Backups that acknowledge on receipt
+    /// can be stale even with synchronous replication.
     fn add_wait_for_replay(&mut self, policy: &PrimaryBackupSpec) {
         let lags = self.namespace.policy.lags();
         if policy.acknowledge == AckPoint::Received
@@ -734,7 +746,8 @@ impl ChangeList<'_> {
     fn add_waits_for_backups(&mut self, policy: &PrimaryBackupSpec) {
         let backups = self.namespace.placement.count() - 1;
 
-        // With a single backup the two fixes are the same, but a service may offer only one.
+        // With one backup, synchronous and semi-synchronous modes are equivalent, so propose
+        // synchronous mode only if semi-synchronous mode is unavailable.
         if policy.mode != BackupMode::Synchronous && backups > u16::from(self.allows(Vendor)) {
             let setting = "replication.primary-backup.mode=synchronous";
             self.add(
@@ -749,7 +762,8 @@ impl ChangeList<'_> {
         }
     }
 
-    /// A primary that is cut off loses all that it accepts, so it should stop early.
+    /// Proposes fencing a partitioned primary sooner, since every write it accepts is lost on
+    /// failover.
     fn add_fence(&mut self) {
         let mut faults = self.context.case.faults_affecting(self.symptom.namespace);
         if self.causes.contains(&Cause::Promotion)
@@ -766,7 +780,8 @@ impl ChangeList<'_> {
         }
     }
 
-    /// Bounds are only valid for reads at followers, so they go.
+    /// Proposes leader lease reads. Also removes any staleness bounds, which are only valid for
+    /// follower reads.
     fn add_leader_reads(&mut self) {
         let policy = self.qualify("replication.consensus");
         let mut settings = Vec::from_iter(self.scenario.assignment_to_remove(&policy, "bounds"));
@@ -778,7 +793,7 @@ impl ChangeList<'_> {
         );
     }
 
-    /// Bounds the lag to less than the present bound, and than the lag of the read.
+    /// Proposes a staleness bound below both the current bound and the worst observed staleness.
     fn add_bounds(&mut self, policy: &str, bounds: Option<StalenessBounds>) {
         let max_staleness = self.symptom.max_staleness;
         let bound = bounds
@@ -816,7 +831,8 @@ impl ChangeList<'_> {
     }
 }
 
-/// Useful sizes above `size` for a quorum, if the other quorum has the size `other`.
+/// Yields quorum sizes to try: the smallest that overlaps a quorum of size `other`, and `size + 1`.
+/// Keeps only sizes above `size` and at most `replicas`.
 fn larger_quorums(size: u16, other: u16, replicas: u16) -> impl Iterator<Item = u16> {
     let overlapping = replicas.saturating_sub(other) + 1;
     [overlapping, size + 1]
@@ -824,7 +840,7 @@ fn larger_quorums(size: u16, other: u16, replicas: u16) -> impl Iterator<Item = 
         .filter(move |&larger| larger > size && larger <= replicas)
 }
 
-/// Returns true if these clients take a step whose session knows the version that it requires.
+/// Returns true if `group` runs a flow step whose session knows the required version.
 fn knows_version(case: &Case, group: &ClientGroup) -> bool {
     group.step.is_some_and(|step| {
         let flow = &case.flows[step.flow];

@@ -1,11 +1,12 @@
-//! What fixes are to lower.
+//! Selects the metric that candidate fixes are evaluated on.
 
 use edgelag_base::FlowIx;
 use edgelag_model::case::{Case, MetricKey, MetricSelector, Threshold};
 
 use crate::analysis::{Example, measures_lost_updates, measures_staleness};
 
-/// A namespace's stale reads, lost writes, or lost updates, or a client's failed flows.
+/// The metric a fix should reduce: a namespace's stale reads, lost writes, or lost updates, or a
+/// client's failed flows.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FixTarget(MetricSelector);
 
@@ -31,12 +32,12 @@ impl FixTarget {
         FixTarget(selector.in_flow(&case.flows[flow].name))
     }
 
-    /// Whether it counts failed flows.
+    /// Returns true if the target metric counts failed flows.
     pub fn is_flow_metric(&self) -> bool {
         self.0.metric.is_flow_metric()
     }
 
-    /// Its metric as thresholds write it, such as `stale_rate{namespace="kv"}`.
+    /// Formats the metric in threshold syntax, such as `stale_rate{namespace="kv"}`.
     pub fn metric(&self) -> String {
         let mut labels = Vec::new();
         for (label, name) in [("namespace", &self.0.namespace), ("client", &self.0.flow)] {
@@ -53,7 +54,8 @@ impl FixTarget {
         format!("{metric}{{{}}}", labels.join(", "))
     }
 
-    /// Whether a threshold is about the same problem.
+    /// Returns true if `threshold` limits the same kind of problem in an overlapping namespace and
+    /// flow.
     pub fn matches_threshold(&self, threshold: &Threshold) -> bool {
         let selector = &threshold.selector;
         let name = selector.metric.name;

@@ -1,4 +1,4 @@
-//! Tells the story of a failed flow: the writes that matter, and what each step got.
+//! Builds the narrative for a failed flow from the relevant writes and each step's result.
 
 use std::cmp::Reverse;
 
@@ -17,7 +17,8 @@ use super::words::{failure_reason, format_duration, format_time, old_value, with
 use super::{LaneLevel, Narrative, effective_time};
 use crate::analysis::{FlowExplanation, StepFacts};
 
-/// A longer flow shows only this many final steps, plus the one that the last step depends on.
+/// The maximum number of trailing steps to show. The step that the failing step depends on is
+/// always shown as well.
 const MAX_STEPS: usize = 5;
 const MAX_FAULTS: usize = 3;
 
@@ -66,7 +67,8 @@ impl Narrative<'_> {
         }
     }
 
-    /// Adds a lane for each of the one or two keys, with the write that only one step saw.
+    /// Adds a store lane per key (at most two), showing the write that one step observed and the
+    /// other missed.
     fn add_writes(&mut self, flow: &FlowContext) {
         for (step, write) in flow.decisive_writes() {
             let key = flow.key_label(step.step);
@@ -78,7 +80,7 @@ impl Narrative<'_> {
             };
             let store = self.store_lane(suffix, &write.record, &step.operation);
 
-            // The flow's own writes appear among its steps.
+            // Skip the flow's own writes, which are already shown as steps.
             let mut attempts = flow.facts.flow().attempts.iter().flatten();
             if !attempts.any(|attempt| {
                 (attempt.client, attempt.started_at)
@@ -106,7 +108,7 @@ impl Narrative<'_> {
         }
     }
 
-    /// Adds one of the two steps that disagree, along with the way that its value took.
+    /// Adds one of the two conflicting steps, including the path its value took.
     fn add_decisive_step(&mut self, flow: &FlowContext, step: &StepFacts) {
         let key = flow.has_two_keys().then(|| flow.key_label(step.step));
         let store = self.lane(LaneLevel::Store, with_key("Store", key.as_deref()));
@@ -133,7 +135,7 @@ impl Narrative<'_> {
         self.add_flow_step(flow, step.step, Some(arrow));
     }
 
-    /// Adds a step's first and last attempt.
+    /// Adds a flow step's first and last attempts, omitting any retries in between.
     fn add_flow_step(&mut self, flow: &FlowContext, step: usize, arrow: Option<Arrow>) {
         let lane = self.user_lane(flow, step);
         let mut action = format!(
@@ -160,7 +162,7 @@ impl Narrative<'_> {
             .arrow = arrow;
     }
 
-    /// Returns the lane of the session and location that take a step.
+    /// Returns the lane for the session and location that run `step`, creating it if needed.
     fn user_lane(&mut self, flow: &FlowContext, step: usize) -> usize {
         let record = flow.facts.flow();
         let actor = |step: usize| {
@@ -183,7 +185,7 @@ impl Narrative<'_> {
     }
 }
 
-/// Returns a clause that follows "Flows fail because".
+/// Describes the root cause as a clause that completes "Flows fail because".
 fn describe_cause(flow: &FlowContext) -> String {
     let last = &flow.facts.last;
     let key = flow.key_label(last.step);
@@ -202,7 +204,8 @@ fn describe_cause(flow: &FlowContext) -> String {
     }
 }
 
-/// Returns what an attempt got, in words that follow its action. They're empty if it's irrelevant.
+/// Describes an attempt's result as a sentence suffix, such as " and gets the new value". The
+/// suffix is empty if the result is irrelevant.
 fn describe_outcome(flow: &FlowContext, step: usize, attempt: &Record) -> (Tone, String) {
     if let Some(failure) = attempt.failure() {
         let latency = format_duration(attempt.ended_at().since(attempt.started_at));
@@ -219,7 +222,7 @@ fn describe_outcome(flow: &FlowContext, step: usize, attempt: &Record) -> (Tone,
     let Some(decisive) = facts.step_facts(step) else {
         return (Tone::Neutral, String::new());
     };
-    // A read can return a write that never commits.
+    // A read may observe a write that never commits.
     let is_new =
         decisive.is_new(attempt.version()) || (decisive.write.is_none() && !facts.is_behind(step));
     if attempt.version().is_absent() || !(is_new || facts.flow().was_removed) {
@@ -231,7 +234,8 @@ fn describe_outcome(flow: &FlowContext, step: usize, attempt: &Record) -> (Tone,
     }
 }
 
-/// Rewords the last attempt's outcome if that alone doesn't show why the flow fails.
+/// Extends or replaces the last attempt's `outcome` text when it doesn't explain the failure by
+/// itself.
 fn final_outcome(flow: &FlowContext, outcome: String) -> String {
     let facts = flow.facts;
     match &facts.earlier {

@@ -1,4 +1,4 @@
-//! Names of the keys and steps of a failed flow, as they appear in sentences.
+//! Looks up the key names and step details needed to describe a failed flow.
 
 use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, Flow, FlowFailure, FlowStep};
@@ -7,7 +7,7 @@ use edgelag_sim::Record;
 
 use crate::analysis::{DecisiveWrite, FlowExplanation, StepFacts};
 
-/// The context of all sentences about one flow.
+/// A failed flow and the case it ran in.
 #[derive(Clone, Copy)]
 pub(super) struct FlowContext<'a> {
     pub(super) case: &'a Case,
@@ -15,7 +15,7 @@ pub(super) struct FlowContext<'a> {
 }
 
 impl<'a> FlowContext<'a> {
-    /// The flow as the scenario defines it.
+    /// Returns the flow's scenario definition.
     pub(super) fn spec(&self) -> &'a Flow {
         &self.case.flows[self.facts.flow().flow]
     }
@@ -30,14 +30,14 @@ impl<'a> FlowContext<'a> {
             && self.spec().steps[self.facts.last.step].kind == OpKind::Update
     }
 
-    /// For how long the last step can still have a version that was replaced.
+    /// Returns how long a superseded version stays available to the last step (its `keep` setting).
     pub(super) fn retention(&self) -> Duration {
         let requirement = self.spec().steps[self.facts.last.step].requirement;
         let keep = requirement.and_then(|requirement| requirement.keep);
         keep.unwrap_or(Duration::ZERO)
     }
 
-    /// When a cache fetched too new a version, if that was before the last step began.
+    /// Returns the time a cache fetched the too-new version, if the fetch preceded the last step.
     pub(super) fn earlier_fetch_time(&self) -> Option<Time> {
         let last = &self.facts.last;
         let age = self.facts.flow().required_retention?;
@@ -49,13 +49,13 @@ impl<'a> FlowContext<'a> {
         }
     }
 
-    /// Whether the last step is held against another key than its own.
+    /// Returns true if the last step is checked against a step that uses a different key.
     pub(super) fn has_two_keys(&self) -> bool {
         self.facts.flow().change.is_some()
     }
 
-    /// What the key of a step is called: by its name in the scenario if that is unambiguous, or by
-    /// its namespace.
+    /// Returns the display name for a step's key. Ambiguous names become `namespace/name`, and
+    /// unnamed keys use the namespace name.
     pub(super) fn key_label(&self, step: usize) -> String {
         let steps = &self.spec().steps;
         let flow_step = &steps[step];
@@ -71,8 +71,8 @@ impl<'a> FlowContext<'a> {
         }
     }
 
-    /// A step for each key with its decisive write, in the order of the commits. A write that never
-    /// committed comes last.
+    /// Returns one step and its decisive write per key, in commit order. Writes that never
+    /// committed sort last.
     pub(super) fn decisive_writes(&self) -> Vec<(&'a StepFacts, Option<DecisiveWrite>)> {
         let mut keys = Vec::new();
         if let Some(earlier) = &self.facts.earlier
@@ -92,7 +92,8 @@ impl<'a> FlowContext<'a> {
         keys
     }
 
-    /// The position of a write in its change, which orders commits at the same instant.
+    /// Returns the index of the step that writes this key in the writer's flow. The index breaks
+    /// ties between simultaneous commits.
     fn write_step_index(&self, step: &StepFacts, write: &Record) -> Option<usize> {
         let writer = self.case.client_groups[write.client.client_group].step?;
         self.case.flows[writer.flow].first_step_writing(self.spec().steps[step.step].key)

@@ -1,8 +1,9 @@
-//! Tells the story of an example as a few steps. The terminal, the chart, and the playground all
-//! show these same words.
+//! Condenses a stale read, failed flow, or lost update into a short, readable timeline. The
+//! terminal, chart, and playground all render the same text.
 //!
-//! Each step happens in a lane, whose name is the subject of its sentence: "Edge cache in Tokyo"
-//! plus "stores the old value". A chart shows the subject once, and the predicates at the events.
+//! Each step belongs to a lane. The lane name is the sentence's subject ("Edge cache in Tokyo"),
+//! and the step text is its predicate ("stores the old value"). This split lets a chart print the
+//! subject once per row and only the predicate at each event.
 
 mod flow;
 mod flow_context;
@@ -29,28 +30,28 @@ use words::{format_time, old_value};
 #[derive(Debug)]
 pub struct Narrative<'a> {
     case: &'a Case,
-    /// What goes wrong and why, such as `Reads are stale because a replica lags behind`.
+    /// The symptom and its cause, such as `Reads are stale because a replica lags behind`.
     pub headline: String,
-    /// Which example this is, and where to find it in the trial.
+    /// A line describing how the example was selected and where it occurs in the trial.
     pub caption: String,
-    /// In time order. There is at least one.
+    /// The steps in chronological order. Never empty.
     pub steps: Vec<NarrativeStep>,
     pub(crate) lanes: Vec<Lane>,
 }
 
-/// One event of a [`Narrative`].
+/// A single event in a [`Narrative`].
 #[derive(Debug)]
 pub struct NarrativeStep {
-    /// Its time in the trial.
+    /// The simulated time of the event.
     pub at: Time,
-    /// A predicate for [`Narrative::subject`].
+    /// The rest of the sentence after [`Narrative::subject`], such as "stores the old value".
     pub text: String,
     pub(crate) lane: usize,
     pub(crate) tone: Tone,
     pub(crate) arrow: Option<Arrow>,
 }
 
-/// A user or a component.
+/// A timeline row for one user or system component.
 #[derive(Debug)]
 pub(crate) struct Lane {
     pub(crate) name: String,
@@ -58,7 +59,7 @@ pub(crate) struct Lane {
     pub(crate) periods: Vec<Period>,
 }
 
-/// Orders lanes so that values flow from top to bottom.
+/// A lane's vertical position, ordered so that data flows from top to bottom.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum LaneLevel {
     Writer,
@@ -77,7 +78,7 @@ pub(crate) struct Period {
 }
 
 impl<'a> Narrative<'a> {
-    /// Tells the story of an example from one of the case's trials.
+    /// Builds the narrative for `example`, which must come from a trial of `case`.
     pub fn new(case: &'a Case, example: &Example) -> Narrative<'a> {
         let mut narrative = Narrative {
             case,
@@ -96,12 +97,12 @@ impl<'a> Narrative<'a> {
         narrative
     }
 
-    /// Returns who or what acts in a step.
+    /// Returns the name of the user or component that performs `step`.
     pub fn subject(&self, step: &NarrativeStep) -> &str {
         &self.lanes[step.lane].name
     }
 
-    /// Returns the time since the first step.
+    /// Returns the time from the first step to `step`.
     pub(crate) fn elapsed(&self, step: &NarrativeStep) -> Duration {
         step.at.since(self.steps[0].at)
     }
@@ -191,7 +192,8 @@ impl<'a> Narrative<'a> {
         self.overlay_failure(store, erased_at..Time::NEVER, "change lost");
     }
 
-    /// Adds the lane that shows what a read should return before and after a `write`.
+    /// Adds the store lane, which shows the committed value before and after `write`, and returns
+    /// its index.
     fn store_lane(&mut self, key: Option<&str>, write: &Record, old_read: &Record) -> usize {
         let lane = self.lane(LaneLevel::Store, words::with_key("Store", key));
         let committed_at = effective_time(write);
@@ -210,7 +212,7 @@ impl<'a> Narrative<'a> {
         lane
     }
 
-    /// Returns the lane with this name, and adds it if it's new.
+    /// Returns the index of the lane called `name`, creating it if needed.
     fn lane(&mut self, level: LaneLevel, name: String) -> usize {
         self.lanes
             .iter()
@@ -260,7 +262,8 @@ impl<'a> Narrative<'a> {
         })
     }
 
-    /// Cuts a failure, such as an outage, into the periods that a lane already has.
+    /// Overlays a failure, such as an outage, on a lane, trimming or splitting any periods it
+    /// overlaps.
     fn overlay_failure(&mut self, lane: usize, failure: Range<Time>, label: &str) {
         for period in std::mem::take(&mut self.lanes[lane].periods) {
             let Range { start, end } = period.times;
@@ -278,7 +281,8 @@ impl<'a> Narrative<'a> {
         city(&self.case.locations[location])
     }
 
-    /// Identifies an operation by the values that `--key`, `--location`, and `--at` take.
+    /// Formats an operation's key, location, and start time, so the user can select it with
+    /// `--key`, `--location`, and `--at`.
     fn describe_operation(&self, operation: &Record, key: &str) -> String {
         let mut key = words::truncate_key(key);
         if self.case.namespaces.len() > 1 {
@@ -292,7 +296,8 @@ impl<'a> Narrative<'a> {
     }
 }
 
-/// Returns the time that staleness is measured at: a write's commit, or else the start.
+/// Returns the operation's reference time for staleness: the commit time for a committed write, and
+/// the start time otherwise.
 fn effective_time(operation: &Record) -> Time {
     operation.committed_at().unwrap_or(operation.started_at)
 }

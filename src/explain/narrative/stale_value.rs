@@ -1,4 +1,5 @@
-//! Tells how an old value got from the replicas, through the caches, to a read.
+//! Traces a stale value from the replicas through the cache tiers to the reader, adding narrative
+//! steps along the way.
 
 use std::cmp::Reverse;
 use std::ops::Range;
@@ -18,20 +19,20 @@ use crate::analysis::{
     CacheEntry, HeldVersion, NodeId, ReadHistory, RedirectionReason, RemovalReason,
 };
 
-/// In a larger read quorum, only the first replicas get a lane.
+/// The maximum number of responding replicas to show from a read quorum.
 const MAX_REPLICAS: usize = 3;
 
 pub(super) struct StaleValue<'a> {
     facts: &'a ReadHistory,
-    /// The key's name, if the story has a second key.
+    /// The key name to append to lane names. Set only if the narrative involves two keys.
     key: Option<&'a str>,
 }
 
-/// Why the missed write's purge didn't prevent the stale read.
+/// The reason the missed write's purge failed to prevent the stale read.
 #[derive(Clone, Copy)]
 enum PurgeFault {
     Lost,
-    /// It arrived at this time, before the old value did.
+    /// The purge raced with the cache fill and arrived first, at the given time.
     Early(Time),
     Late,
 }
@@ -41,7 +42,7 @@ impl<'a> StaleValue<'a> {
         StaleValue { facts, key }
     }
 
-    /// Returns a clause that follows "because".
+    /// Describes the root cause as a clause to follow "because".
     pub(super) fn cause(&self) -> &'static str {
         let cause = self.facts.cause;
         let blamed_tier = Tier::ALL
@@ -71,13 +72,13 @@ impl<'a> StaleValue<'a> {
         }
     }
 
-    /// Adds the replicas and caches below the `store` lane. Returns the lane that serves the read.
+    /// Adds replica and cache lanes below `store`, and returns the lane that served the read.
     pub(super) fn add_path(&self, narrative: &mut Narrative, store: usize) -> usize {
         let facts = self.facts;
         let (fetched_at, committed_at) = (facts.response.read_at, facts.missed.committed_at);
         let entries = facts.value_path.entries().collect_vec();
 
-        // A replica that was up to date when it was read would only repeat the store's lane.
+        // Omit replicas that were read before the commit. They'd just duplicate the store lane.
         let mut source = store;
         if fetched_at >= committed_at {
             source = self.add_replicas(narrative).unwrap_or(store);
@@ -96,7 +97,7 @@ impl<'a> StaleValue<'a> {
         source
     }
 
-    /// Adds the failovers and hedges that took the read to another location.
+    /// Adds a step for each failover or hedged request that redirected the read.
     pub(super) fn add_redirections(&self, narrative: &mut Narrative, reader: usize) {
         for redirection in &self.facts.served.redirections {
             let action = match redirection.reason {
@@ -108,7 +109,8 @@ impl<'a> StaleValue<'a> {
         }
     }
 
-    /// Adds the replicas that lost the write or lacked it. Returns the last responder's lane.
+    /// Adds lanes for the replicas that lost or hadn't applied the write, and returns the last
+    /// responder's lane.
     fn add_replicas(&self, narrative: &mut Narrative) -> Option<usize> {
         let facts = self.facts;
         if let Some((replica, [before, after])) = self.regression() {
@@ -175,7 +177,8 @@ impl<'a> StaleValue<'a> {
                 format!("returns {}", old_value(&facts.read)),
             );
 
-            // After a loss, the next write may be hours away, and would only stretch the chart.
+            // Omit the recovery from a lost write. The next write may be hours later and would
+            // stretch the time axis.
             let next = facts
                 .new_values_at(replica)
                 .find(|held| held.until > read_at);
@@ -197,12 +200,13 @@ impl<'a> StaleValue<'a> {
         last
     }
 
-    /// Returns the replicas that were read, and when. Write-through fills a cache without any.
+    /// Returns the replicas that served the stale value, with their read times. The list is empty
+    /// if write-through filled the cache.
     fn responders(&self) -> Vec<(NodeId, Time)> {
         let path = &self.facts.value_path;
         let replicas = self.facts.replicas.iter().copied();
 
-        // A coordinator that holds the value asks nobody.
+        // A coordinator with a local copy doesn't query other replicas.
         if path.responses.is_empty()
             && let Some(reply) = path.reply
         {
@@ -212,7 +216,8 @@ impl<'a> StaleValue<'a> {
             return Vec::from_iter(coordinator.zip(Some(self.facts.response.read_at)));
         }
 
-        // A response with the new value can arrive at the same instant, but too late to count.
+        // Ignore fresh responses, which can arrive at the same timestamp yet too late to affect the
+        // result.
         path.responses
             .iter()
             .filter(|response| !self.facts.reflects_missed_write(response.version))
@@ -226,7 +231,8 @@ impl<'a> StaleValue<'a> {
             .collect()
     }
 
-    /// Returns the last replica that went back to an old value, if that made the read stale.
+    /// Finds the latest replica regression behind the stale read, if any. Returns the replica and
+    /// the versions it held before and after.
     fn regression(&self) -> Option<(NodeId, &'a [HeldVersion; 2])> {
         let facts = self.facts;
         let suspects = if facts.cause.is_loss() {
@@ -243,7 +249,7 @@ impl<'a> StaleValue<'a> {
             .max_by_key(|(_, [_, after])| after.since)
     }
 
-    /// Adds a cache that got the old value from the `source` lane, and returns its own lane.
+    /// Adds a cache that was filled with the old value from `source`, and returns the cache's lane.
     fn add_cache(
         &self,
         narrative: &mut Narrative,
@@ -294,7 +300,7 @@ impl<'a> StaleValue<'a> {
             );
         let config = narrative.case.namespaces[facts.read.namespace].tier(tier);
         if config.is_some_and(|config| config.sliding_ttl.is_some()) && held.expires <= held.until {
-            // Reads move the expiry, and the trace doesn't say how far.
+            // Reads extend a sliding TTL, and the trace doesn't record the new expiration time.
             self.add_old_period(narrative, lane, valid_until..served_at);
         } else if valid_until < served_at && was_expired {
             narrative.add_step(
@@ -310,7 +316,8 @@ impl<'a> StaleValue<'a> {
         lane
     }
 
-    /// Returns `None` if the missed write sent no purge to this tier, or the purge worked.
+    /// Classifies why the missed write's purge failed at `tier`. Returns `None` if the purge worked
+    /// or was never sent.
     fn purge_fault(&self, tier: Tier) -> Option<PurgeFault> {
         let facts = self.facts;
         let stored_at = facts.value_path.entry(tier)?.held.since;
@@ -328,7 +335,7 @@ impl<'a> StaleValue<'a> {
         }
     }
 
-    /// Returns a node's lane. A new one is filled from the timeline.
+    /// Returns the lane for `node`, populating it from the timeline on first use.
     fn lane(&self, narrative: &mut Narrative, node: NodeId) -> usize {
         let facts = self.facts;
         let is_colocated = facts
@@ -349,7 +356,7 @@ impl<'a> StaleValue<'a> {
             return lane;
         }
 
-        // The story only distinguishes old from new, so back-to-back versions can merge.
+        // Merge contiguous versions, since the narrative only distinguishes old from new.
         let history = &facts.timeline.nodes[&node];
         let is_new = |held: &HeldVersion| facts.reflects_missed_write(held.version);
         for run in history
@@ -369,7 +376,8 @@ impl<'a> StaleValue<'a> {
         lane
     }
 
-    /// Adds an old value, which is stale from the commit on.
+    /// Adds a period during which `lane` holds the old value. The part after the missed write
+    /// commits is marked stale.
     fn add_old_period(&self, narrative: &mut Narrative, lane: usize, times: Range<Time>) {
         let committed_at = self.facts.missed.committed_at;
         narrative.add_period(

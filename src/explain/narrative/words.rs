@@ -1,4 +1,4 @@
-//! Words and number formats that all stories share.
+//! Shared phrases and formatting helpers for narratives.
 
 use edgelag_base::{Duration, Failure, Time};
 use edgelag_report::text::numbers::exact_time;
@@ -7,7 +7,7 @@ use edgelag_sim::Record;
 
 const NOT_FOUND: &str = "\"not found\"";
 
-/// Names what an outdated read returned, as the object of a sentence.
+/// Describes a stale read's result as a noun phrase: "the old value" or "not found".
 pub(super) fn old_value(read: &Record) -> &'static str {
     if read.version().is_absent() {
         NOT_FOUND
@@ -28,12 +28,12 @@ pub(super) fn new_label(write: &Record) -> &'static str {
     }
 }
 
-/// Tells the lanes of two keys apart.
+/// Appends `key`, if any, to a lane name to disambiguate lanes in a two-key narrative.
 pub(super) fn with_key(lane: &str, key: Option<&str>) -> String {
     key.map_or_else(|| lane.to_owned(), |key| format!("{lane} ({key})"))
 }
 
-/// Truncates a key from a trace, which can have any length.
+/// Escapes and truncates a key for display, since trace keys can be arbitrarily long.
 pub(super) fn truncate_key(key: &str) -> String {
     const MAX_CHARS: usize = 60;
 
@@ -43,7 +43,7 @@ pub(super) fn truncate_key(key: &str) -> String {
     }
 }
 
-/// Says why an operation failed, as a clause.
+/// Describes a failure as a clause for use in a larger sentence.
 pub(crate) const fn failure_reason(failure: Failure) -> &'static str {
     match failure {
         Failure::Throttled => "it hit a rate limit",
@@ -55,9 +55,9 @@ pub(crate) const fn failure_reason(failure: Failure) -> &'static str {
     }
 }
 
-/// Formats a trial time in seconds, to the millisecond.
+/// Formats a simulated time in seconds with millisecond precision.
 pub(crate) fn format_time(time: Time) -> String {
-    // Rounds half up, for negative times too.
+    // Round half up. `div_euclid` keeps this correct for negative times.
     let millis = time
         .signed_nanos()
         .saturating_add(500_000)

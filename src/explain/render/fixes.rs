@@ -1,4 +1,4 @@
-//! Tested fixes as text, as rows of a table, and as a part of the page.
+//! Renders fix test results as terminal text, table rows, and a report section.
 
 use itertools::Itertools;
 use serde::Serialize;
@@ -9,18 +9,19 @@ use edgelag_scenario::text::escape;
 
 const TITLE: &str = "Fixes";
 
-/// The fixes for one target, run side by side with the unchanged case.
+/// A comparison of one target's candidate fixes against the unmodified case.
 #[derive(Clone, Debug)]
 pub struct FixComparison {
-    /// The best fix comes first, then the others that pass, ordered by effect.
+    /// The fixes that ran. The best comes first, followed by the other passing fixes in order of
+    /// effect.
     pub tested: Vec<TestedFix>,
-    /// Those that the scenario doesn't accept, or that exceed the budget.
+    /// Fixes that were skipped because they make the scenario invalid or exceed the budget.
     pub rejected: Vec<RejectedFix>,
-    /// The ordinary summary of the comparison, with the trade-offs as further columns.
+    /// The standard run summary, with extra columns for trade-offs.
     pub summary: RunSummary,
-    /// What each fix leaves of the target, as bars.
+    /// A bar chart of the target metric under each fix.
     pub chart: Option<Chart>,
-    /// The results of the comparison, as `edgelag run --format json` prints them.
+    /// The full results, in the format of `edgelag run --format json`.
     pub results: serde_json::Value,
 }
 
@@ -28,20 +29,21 @@ pub struct FixComparison {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[non_exhaustive]
 pub struct TestedFix {
-    /// What is changed, in words: `purge on each write`, `TTL 30 s`. It is also the name of its
-    /// case in the results.
+    /// A short description, such as `purge on each write` or `TTL 30 s`. Also used as the fix's
+    /// case name in the results.
     pub name: String,
-    /// The assignments for `--set` that apply it; for a variant, to this variant only.
+    /// The `--set` assignments that apply the fix. If the case is a variant, they affect only that
+    /// variant.
     pub settings: Vec<String>,
-    /// Whether it passes all thresholds; `None` without any.
+    /// The verdict across all thresholds, or `None` if there are no thresholds.
     pub status: Option<Status>,
-    /// Whether it is the least disruptive fix that solves the problem. A fix that fails a threshold
-    /// or causes errors never is.
+    /// True for the least disruptive fix that solves the problem. Failing a threshold or causing
+    /// errors disqualifies a fix.
     pub is_best: bool,
 }
 
 impl TestedFix {
-    /// A fix with its verdict.
+    /// Creates a fix from its settings and test result.
     #[doc(hidden)]
     pub fn new(name: String, settings: Vec<String>, status: Option<Status>, is_best: bool) -> Self {
         TestedFix {
@@ -52,7 +54,7 @@ impl TestedFix {
         }
     }
 
-    /// Its settings as command-line flags.
+    /// Formats the settings as shell-quoted `--set` flags.
     pub(super) fn cli_flags(&self) -> Vec<String> {
         let flag = |setting: &String| format!("--set {}", shell_quote(&escape(setting)));
         self.settings.iter().map(flag).collect()
@@ -62,14 +64,14 @@ impl TestedFix {
 /// A fix that could not be run.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct RejectedFix {
-    /// As [`TestedFix::name`].
+    /// A short description of the fix. See [`TestedFix::name`].
     pub name: String,
-    /// The error that the scenario has with it.
+    /// The error caused by applying the fix to the scenario.
     pub reason: String,
 }
 
 impl FixComparison {
-    /// The summary, and the options that apply the fixes. Lines must not be broken any further.
+    /// Renders the summary and the flags that apply the fixes. Callers must not rewrap the output.
     pub fn to_text(&self) -> String {
         let mut text = self.summary.results_to_text(TITLE);
 
@@ -87,7 +89,7 @@ impl FixComparison {
         text
     }
 
-    /// A sentence for each row of the table, for layouts that have no room for one.
+    /// Formats each table row as a sentence, for layouts too narrow for a table.
     pub fn describe_rows(&self) -> Vec<String> {
         let mut sentences = Vec::new();
         for table in &self.summary.tables {
@@ -120,7 +122,7 @@ impl FixComparison {
         }
     }
 
-    /// The fixes that don't fail; all of them, if all do.
+    /// Returns the fixes that didn't fail a threshold, or every fix if they all failed.
     fn suggested_fixes(&self) -> impl Iterator<Item = &TestedFix> {
         let fails = |fix: &TestedFix| fix.status == Some(Status::Fail);
         let all_fail = self.tested.iter().all(fails);

@@ -1,5 +1,5 @@
-//! Writes examples and fixes as JSON, with the details that a story leaves out. Times are
-//! nanoseconds since the start of the trial.
+//! Serializes examples and fixes as JSON, including details that narratives omit. Timestamps are in
+//! nanoseconds from the start of the trial.
 
 use serde_json::{Value, json};
 

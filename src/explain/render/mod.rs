@@ -1,4 +1,4 @@
-//! Lays out the stories and the tested fixes as text, files, and parts of the report.
+//! Renders narratives and tested fixes as text, output files, and report sections.
 
 mod fixes;
 mod json;
@@ -20,15 +20,15 @@ use edgelag_report::{ReportPart, ResultFile, WHY_TABLE, csv};
 use crate::analysis::{Example, SelectionReason, TrialContext};
 use crate::narrative::Narrative;
 
-/// Examples from one trial, and their fixes.
+/// The output of `why`: examples from one trial and the fixes tested for them.
 #[derive(Clone, Copy)]
 pub struct WhyReport<'a> {
-    /// The scenario's name, as in its file name.
+    /// The scenario name, taken from its file name.
     pub scenario: &'a str,
     pub trial_context: TrialContext<'a>,
-    /// All of one kind.
+    /// The examples to explain. All are the same `Example` variant.
     pub examples: &'a [Example],
-    /// The fixes for the first example's namespace or client, if they were tested.
+    /// Fix results for the first example's namespace or client, or `None` if no fixes were tested.
     pub fixes: Option<&'a FixComparison>,
 }
 
@@ -39,7 +39,7 @@ impl WhyReport<'_> {
             .map(|example| Narrative::new(self.trial_context.case, example))
     }
 
-    /// Yields the story of each example.
+    /// Renders each example's narrative as text.
     pub fn rendered_narratives(&self) -> impl Iterator<Item = RenderedNarrative> {
         self.narratives().map(|narrative| narrative.render())
     }
@@ -50,7 +50,8 @@ impl WhyReport<'_> {
             .map(|(narrative, number)| narrative.to_chart(format!("why-{number}")))
     }
 
-    /// The table, a chart for each story, and that of the fixes.
+    /// Renders the output files: a CSV table, one SVG chart per narrative, and the fix comparison
+    /// chart.
     pub fn files(&self) -> Vec<ResultFile> {
         let mut files = vec![self.table()];
         let fixes_chart = self.fixes.and_then(|fixes| fixes.chart.clone());
@@ -60,8 +61,8 @@ impl WhyReport<'_> {
         files
     }
 
-    /// The parts of the page: each story, then the fixes. A story gets no second chart if it is
-    /// among those that the page has `shown` already.
+    /// Builds one report section per narrative, followed by one for the fixes. Omits narrative
+    /// charts that are already in `existing_charts`.
     pub fn parts(&self, existing_charts: &[Chart]) -> Vec<ReportPart> {
         let mut parts = Vec::new();
         for (narrative, chart) in self.rendered_narratives().zip(self.charts()) {
@@ -77,12 +78,12 @@ impl WhyReport<'_> {
         parts
     }
 
-    /// The stories and the fixes as JSON.
+    /// Serializes the narratives and fixes as JSON.
     pub fn to_json(&self) -> String {
         json::json(self)
     }
 
-    /// One row for each sentence: the stories, then the fixes.
+    /// Builds the CSV table, with one row per line of text. Narratives come before fixes.
     fn table(&self) -> ResultFile {
         let case = self.trial_context.case;
         let mut rows = Vec::new();
@@ -117,7 +118,7 @@ impl WhyReport<'_> {
     }
 }
 
-/// Says why an example was picked, in one word for programs.
+/// Returns a machine-readable label for the reason an example was selected.
 fn selection_label(example: &Example) -> &'static str {
     match example {
         Example::FailedFlow(flow) => flow.flow().cause.name(),
@@ -132,7 +133,7 @@ fn selection_label(example: &Example) -> &'static str {
     }
 }
 
-/// What a row of the table is about.
+/// The CSV columns that tie a row to its example or fix.
 #[derive(Clone, Copy, Default)]
 struct TableRow<'a> {
     namespace: &'a str,

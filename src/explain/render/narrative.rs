@@ -1,4 +1,4 @@
-//! Lays out a [`Narrative`] as text or as a chart.
+//! Renders a [`Narrative`] as text or a timeline chart.
 
 use itertools::Itertools;
 
@@ -11,17 +11,19 @@ use edgelag_scenario::text::escape;
 use crate::narrative::words::format_duration;
 use crate::narrative::{Narrative, NarrativeStep};
 
-/// What led to a stale read, a failed flow, or a lost update. Names aren't escaped.
+/// A plain-text explanation of a stale read, failed flow, or lost update. Embedded names are not
+/// escaped.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RenderedNarrative {
-    /// What goes wrong and why, such as `Reads are stale because a replica lags behind`.
+    /// The symptom and its cause, such as `Reads are stale because a replica lags behind`.
     pub heading: String,
-    /// The steps in time order, such as `9 s: User in Paris updates preferences`.
+    /// One sentence per step in chronological order, such as
+    /// `9 s: User in Paris updates preferences`.
     pub sentences: Vec<String>,
 }
 
 impl Narrative<'_> {
-    /// Returns the headline, and a sentence for each step.
+    /// Renders the headline and one timestamped sentence per step.
     pub fn render(&self) -> RenderedNarrative {
         let sentence = |step| format!("{}: {}", self.timestamp(step), self.sentence(step));
         RenderedNarrative {
@@ -30,7 +32,7 @@ impl Narrative<'_> {
         }
     }
 
-    /// Returns the headline and the steps, with the times in a column.
+    /// Formats the narrative for the terminal, with right-aligned timestamps.
     pub(super) fn to_text(&self) -> String {
         let widths = self
             .steps
@@ -50,14 +52,14 @@ impl Narrative<'_> {
         text + &format!("\n{}\n", escape(&self.caption))
     }
 
-    /// Returns the chart as an SVG file.
+    /// Renders the timeline chart as SVG.
     pub fn to_svg(&self) -> String {
         self.to_chart(String::new()).to_narrow_svg()
     }
 
     pub(super) fn to_chart(&self, name: String) -> Chart {
         let (first, last) = (self.steps[0].at, self.steps[self.steps.len() - 1].at);
-        // Lanes reach a little beyond the story, even if it all happens at one instant.
+        // Pad the time axis on both sides, using a fixed margin if all steps are simultaneous.
         let length = last.since(first);
         let margin = if length == Duration::ZERO {
             2.0
@@ -119,7 +121,8 @@ impl Narrative<'_> {
     }
 
     fn timestamp(&self, step: &NarrativeStep) -> String {
-        // The nanoseconds that only order simultaneous requests would clutter the column.
+        // Truncate to microseconds to hide the nanosecond offsets that break ties between
+        // simultaneous requests.
         format_duration(Duration::from_nanos(
             self.elapsed(step).as_nanos() / 1_000 * 1_000,
         ))

@@ -1,5 +1,4 @@
-//! What to say about reads that are not stale: they failed, or they are fresh. And about flows
-//! that did not fail.
+//! Renders `why` messages for fresh reads, failed reads, and trials with no failed flows.
 
 use edgelag_base::Failure;
 use edgelag_experiment::fault_label;
@@ -12,7 +11,8 @@ use edgelag_sim::Record;
 use crate::analysis::{ActiveFault, FailedRead, QueryMatch, RecordedTrial, WhyQuery};
 use crate::narrative::words::{failure_reason, format_time};
 
-/// The answer to a query that selects no stale read or failed flow; empty if it selects one.
+/// Explains why `query` matched no stale read. Returns an empty string if it matched a stale read,
+/// failed flow, or lost update.
 pub(crate) fn no_stale_reads_message(
     scenario: &Scenario,
     query: &WhyQuery,
@@ -30,7 +30,8 @@ pub(crate) fn no_stale_reads_message(
     }
 }
 
-/// A paragraph about one of the failed reads of a trial; empty if none failed.
+/// Reports how many reads failed in the trial and describes one of them. Returns an empty string if
+/// none failed.
 pub(super) fn describe_failed_read(trial: &RecordedTrial) -> String {
     let Some(failed) = &trial.failed_read else {
         return String::new();
@@ -70,7 +71,7 @@ pub(super) fn describe_failed_read(trial: &RecordedTrial) -> String {
     text
 }
 
-/// A fault that was active while an operation of a namespace waited.
+/// Describes a fault that was active while an operation on `namespace` was in flight.
 fn describe_fault(case: &Case, namespace: &Namespace, active: &ActiveFault) -> String {
     format!(
         "Fault at that time: {} from {} to {}.",
@@ -80,7 +81,8 @@ fn describe_fault(case: &Case, namespace: &Namespace, active: &ActiveFault) -> S
     )
 }
 
-/// Says that no flow failed, if the query asked for one; otherwise empty.
+/// Reports that no matching flow failed. Returns an empty string if one did, or if the query
+/// doesn't cover flows.
 pub(crate) fn no_failed_flows_message(query: &WhyQuery, trial: &RecordedTrial) -> String {
     let case = trial.case;
     let has_flows = !trial.flows.is_empty() && !case.flows.is_empty();
@@ -111,7 +113,8 @@ pub(crate) fn no_failed_flows_message(query: &WhyQuery, trial: &RecordedTrial) -
     }
 }
 
-/// `ahead` is an earlier read that had already returned a newer version.
+/// Explains why `read` isn't stale. `newer_read` is a read that returned a newer version before
+/// `read` started, if any.
 fn describe_fresh_read(case: &Case, read: &Record, newer_read: Option<&Record>) -> String {
     let mut text = format!(
         "The read of key {} in {} that started at {} s is not stale: it returned version {}, and \
@@ -154,7 +157,7 @@ fn describe_none_stale(scenario: &Scenario, query: &WhyQuery, case: &Case, reads
     )
 }
 
-/// `trial 0`, or `trial 0 of ttl=5s`.
+/// Formats a trial label, such as `trial 0` or `trial 0 of ttl=5s`.
 pub(super) fn trial_name(case: &Case, trial: u32) -> String {
     if case.label.is_empty() {
         format!("trial {trial}")

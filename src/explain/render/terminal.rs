@@ -1,4 +1,4 @@
-//! The output of `why` as text: the story of each read or flow, and then the fixes.
+//! Renders `why` output for the terminal: narratives first, then fixes.
 
 use itertools::Itertools;
 
@@ -10,7 +10,7 @@ use super::not_stale::{describe_failed_read, trial_name};
 use crate::analysis::{Example, RecordedTrial};
 
 impl WhyReport<'_> {
-    /// Returns the title, the stories, and what was simulated, without wrapping any lines.
+    /// Renders the title, narratives, and trial details without line wrapping.
     pub(crate) fn to_text(self, title: &str, trial: &RecordedTrial) -> String {
         let narratives = self
             .narratives()
@@ -34,7 +34,8 @@ impl WhyReport<'_> {
             + "\n"
     }
 
-    /// What follows the stories, in lines of at most 100 columns; empty without stories.
+    /// Renders the fixes section, laid out for 100 columns. Returns an empty string if there are no
+    /// examples or fixes.
     pub fn fixes_to_text(&self) -> String {
         match self.fixes {
             Some(fixes) => format!("\n{}", fixes.to_text()),
@@ -43,7 +44,8 @@ impl WhyReport<'_> {
         }
     }
 
-    /// A paragraph with the options that explain the other causes and clients; empty without any.
+    /// Suggests flags for investigating the clients and failure causes that the examples don't
+    /// cover. Returns an empty string if there are none.
     fn other_failed_flows(&self, trial: &RecordedTrial) -> String {
         let mut text = String::new();
         for (index, flow) in trial.case.indexed_flows() {

@@ -1,4 +1,4 @@
-//! Adds a story that illustrates a run's headline to its charts.
+//! Adds a narrative chart to a run's report, so the headline result comes with a concrete example.
 
 use edgelag_experiment::{CaseTrials, Decision};
 use edgelag_model::case::MetricKey;
@@ -7,8 +7,10 @@ use edgelag_report::{Bundle, NARRATIVE, Visuals};
 use crate::analysis::{Example, FailingTrial, StaleKey, leads_with_lost_updates};
 use crate::narrative::Narrative;
 
-/// Where to find a typical stale read or failed flow. It is noted while the trials are in memory,
-/// and simulated again only for the report of a single case.
+/// The information needed to replay a typical stale read or failed flow.
+///
+/// It's captured while the trials are still in memory. The replay is deferred and runs only for
+/// single-case reports.
 #[derive(Debug, Default)]
 pub struct TypicalNarrative {
     stale_key: Option<StaleKey>,
@@ -16,7 +18,7 @@ pub struct TypicalNarrative {
 }
 
 impl TypicalNarrative {
-    /// Looks for a story in the trials of one case.
+    /// Searches one case's trials for an example to replay.
     pub fn from_trials(trials: &CaseTrials) -> TypicalNarrative {
         TypicalNarrative {
             stale_key: StaleKey::new(trials),
@@ -24,7 +26,7 @@ impl TypicalNarrative {
         }
     }
 
-    /// Takes what this case lacks from a later one.
+    /// Fills in missing examples from a later case, preferring a trial with a failed flow.
     #[must_use]
     pub fn or(self, later: TypicalNarrative) -> TypicalNarrative {
         TypicalNarrative {
@@ -37,12 +39,12 @@ impl TypicalNarrative {
         }
     }
 
-    /// The charts of a run, including the story. This may repeat part of a trial. `decision` must
-    /// be [`Bundle::decision`].
+    /// Builds the run's charts, including the narrative chart, which may require replaying part of
+    /// a trial. `decision` must come from [`Bundle::decision`].
     pub fn visuals(&self, bundle: &Bundle, decision: &Decision) -> Visuals {
         let mut visuals = bundle.visuals(decision);
 
-        // After an interruption, nobody wants to wait for another simulation.
+        // Don't make a user who interrupted the run wait for a replay.
         if bundle.partial || decision.candidates.len() != 1 {
             return visuals;
         }

@@ -1,4 +1,4 @@
-//! Arguments of `edgelag calibrate`.
+//! Arguments for `edgelag calibrate`.
 
 use std::path::PathBuf;
 

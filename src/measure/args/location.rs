@@ -1,4 +1,4 @@
-//! The option `--location`: the location that a name in measurements stands for.
+//! Parses `--location`, which maps names in measurement files to scenario locations.
 
 use std::str::FromStr;
 
@@ -6,15 +6,15 @@ use thiserror::Error;
 
 use crate::aliases::LocationAliases;
 
-/// One value of `--location`.
+/// One `NAME=LOCATION` mapping.
 #[derive(Clone, Debug)]
 pub(crate) struct LocationArg {
-    /// A name or an address, as the measurements have it.
+    /// The name or address as it appears in the measurements.
     name: String,
     location: String,
 }
 
-/// A value of `--location` has no `=`.
+/// The error returned when a `--location` value has no `=`.
 #[derive(Clone, Copy, Debug, Error)]
 #[error("use NAME=LOCATION, such as 10.1.2.3=FRA")]
 pub(crate) struct MissingLocation;
@@ -31,7 +31,7 @@ impl FromStr for LocationArg {
     }
 }
 
-/// The location of each name. The last value for a name counts.
+/// Builds the name-to-location map. If a name is repeated, the last mapping wins.
 pub(crate) fn aliases(values: &[LocationArg]) -> LocationAliases {
     values
         .iter()

@@ -1,4 +1,4 @@
-//! The command-line arguments. Their doc comments are the help texts.
+//! Command-line arguments. Doc comments on the clap types double as `--help` text.
 
 mod calibrate;
 mod location;

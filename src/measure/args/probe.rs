@@ -1,4 +1,4 @@
-//! Arguments of `edgelag probe`.
+//! Arguments for `edgelag probe`.
 
 use std::path::PathBuf;
 use std::time::Duration;

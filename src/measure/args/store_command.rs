@@ -1,21 +1,20 @@
-//! The values of `--put` and `--get`: commands of the user that write or read a value.
+//! Parses `--put` and `--get`, the user-supplied command templates that access the store.
 
 use thiserror::Error;
 
-/// Stands for the key in a command.
 const KEY_PLACEHOLDER: &str = "{key}";
-/// Stands for the value in a command that writes.
 const VALUE_PLACEHOLDER: &str = "{value}";
 
-/// A command that writes or reads at a location. It runs without a shell.
+/// A command template for reading or writing the store from one location. The command runs without
+/// a shell.
 #[derive(Clone, Debug)]
 pub(crate) struct StoreCommand {
     pub(crate) location: String,
-    /// The program and its arguments, with placeholders. There is at least one argument.
+    /// The executable and at least one argument, with placeholders unexpanded.
     argv: Vec<String>,
 }
 
-/// Why a text is no [`StoreCommand`].
+/// An error from parsing a [`StoreCommand`].
 #[derive(Clone, Copy, Debug, Error)]
 pub(super) enum CommandError {
     #[error("unclosed quote")]
@@ -33,7 +32,8 @@ impl StoreCommand {
         StoreCommand::parse(text, "reader", &[KEY_PLACEHOLDER])
     }
 
-    /// The text can begin with the location, as in `SIN=curl …`.
+    /// Parses a command with an optional location prefix, as in `SIN=curl …`. The arguments must
+    /// contain all of `placeholders`.
     fn parse(
         text: &str,
         default_location: &str,
@@ -57,12 +57,12 @@ impl StoreCommand {
         })
     }
 
-    /// The first word, as the user wrote it.
+    /// Returns the executable name as the user typed it.
     pub(crate) fn program(&self) -> &str {
         &self.argv[0]
     }
 
-    /// The program and its arguments, with the placeholders filled in.
+    /// Returns the command line with `key` and `value` substituted for the placeholders.
     pub(crate) fn expand(&self, key: &str, value: &str) -> Vec<String> {
         self.argv
             .iter()

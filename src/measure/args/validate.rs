@@ -1,4 +1,4 @@
-//! Arguments of `edgelag validate`.
+//! Arguments for `edgelag validate`.
 
 use std::path::PathBuf;
 
@@ -41,7 +41,7 @@ pub struct ValidateArgs {
     pub(crate) format: CardFormat,
 }
 
-/// Output formats of a comparison with measurements.
+/// The output format for the validation report.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum CardFormat {
     /// The verdict and a table

@@ -1,5 +1,7 @@
-//! What explains that latencies differ from measured ones, by their pattern over percentiles,
-//! locations and operations.
+//! Suggests why a simulation doesn't match the measurements.
+//!
+//! The heuristics look for patterns across percentiles, locations, and operations. For example, an
+//! extra 20 ms at every percentile in just one location points to a wrong round-trip time.
 
 use std::ops::Range;
 
@@ -12,14 +14,16 @@ use edgelag_report::text::numbers::seconds;
 use super::groups::{ComparedPercentiles, MetricGroup, quantile_level};
 use crate::validation::{ValidatedMetric, ValidationStatus};
 
-/// A smaller difference of latencies shows nothing, in seconds.
+/// Latency differences below this many seconds are treated as noise.
 const NOISE_FLOOR: f64 = 0.001;
-/// A measured median that is not within these multiples of its prediction suggests another unit.
+/// A measured-to-predicted median ratio outside this range suggests a unit mix-up.
 const PLAUSIBLE_RATIOS: Range<f64> = 0.003..300.0;
-/// Requests that are faster or slower than predicted by this factor were answered somewhere else.
+/// A latency that is off by this factor in either direction suggests that a different location
+/// served the request.
 const OTHER_LOCATION_FACTOR: f64 = 2.0;
 
-/// What differs, and which assumption of the scenario explains it. At least one group must differ.
+/// Describes each mismatch and the scenario assumption that likely caused it. At least one group
+/// must differ from its prediction.
 pub(super) fn diagnose(groups: &[MetricGroup]) -> Vec<String> {
     if let Some(queue) = SharedQueue::detect(groups) {
         return queue.describe();
@@ -61,19 +65,20 @@ fn is_single_location(groups: &[MetricGroup]) -> bool {
     groups.iter().map(|group| group.location()).all_equal()
 }
 
-/// A queue at the store that the scenario lacks. The wait in it varies, but its mean does not
-/// depend on where requests come from and what they do.
+/// A queue in the real store that the scenario doesn't model. Queueing delay varies per request,
+/// but its mean is the same for every location and operation.
 struct SharedQueue {
-    /// The least mean wait of any group, in seconds.
+    /// The lowest mean queueing delay across groups, in seconds.
     shortest_wait: f64,
-    /// The greatest one.
+    /// The highest mean queueing delay across groups, in seconds.
     longest_wait: f64,
-    /// Whether the wait is longer than the whole latency that is predicted for the fastest group.
+    /// Whether the queueing delay alone exceeds the fastest group's predicted latency.
     is_saturated: bool,
 }
 
 impl SharedQueue {
-    /// `None` unless a latency differs, and all latencies look as if they had about the same wait.
+    /// Detects a shared queue. Returns `None` unless some latency group fails validation and all of
+    /// them show a similar queueing delay.
     fn detect(groups: &[MetricGroup]) -> Option<SharedQueue> {
         let mut any_differs = false;
         let mut shortest_wait = f64::INFINITY;
@@ -130,7 +135,8 @@ impl SharedQueue {
     }
 }
 
-/// A queue makes no request faster, delays most of them, and delays them by different times.
+/// Checks for the signature of queueing: no request gets faster, most get slower, and the added
+/// delay varies.
 fn looks_like_queueing(percentiles: &ComparedPercentiles, mean_wait: f64) -> bool {
     let fastest_excess = excess(percentiles.lowest);
     let slowest_excess = excess(percentiles.highest);
@@ -141,7 +147,7 @@ fn looks_like_queueing(percentiles: &ComparedPercentiles, mean_wait: f64) -> boo
     mean_wait > NOISE_FLOOR && none_is_faster && most_wait && waits_vary
 }
 
-/// What explains that the values of a group differ, and which part of the scenario to check.
+/// Describes the likely cause of a group's mismatch and which scenario settings to check.
 fn likely_cause(group: MetricGroup, groups: &[MetricGroup]) -> String {
     if group.has_metric(MetricName::Latency)
         && let Some(percentiles) = group.percentiles()
@@ -159,7 +165,8 @@ fn likely_cause(group: MetricGroup, groups: &[MetricGroup]) -> String {
     }
 }
 
-/// The first explanation that fits, from the most specific to the most general.
+/// Diagnoses a latency mismatch. Tries the heuristics from most to least specific and returns the
+/// first match.
 fn likely_latency_cause(
     group: MetricGroup,
     percentiles: &ComparedPercentiles,
@@ -167,7 +174,7 @@ fn likely_latency_cause(
 ) -> String {
     let operation = group.operation();
     let median = percentiles.median;
-    // The lowest percentiles, as far as they are much faster than predicted.
+    // Collect the leading run of percentiles that are much faster than predicted.
     let much_faster: Vec<&ValidatedMetric> = percentiles
         .all
         .iter()
@@ -224,8 +231,8 @@ fn likely_latency_cause(
     format!("They take {direction} than predicted: {advice}.")
 }
 
-/// Whether all percentiles up to p90 exceed their prediction by about `shift` seconds. Higher ones
-/// are too noisy to tell.
+/// Returns `true` if every percentile through p90 is offset from its prediction by about `shift`
+/// seconds. Higher percentiles are too noisy to use.
 fn is_shifted_by(percentiles: &ComparedPercentiles, shift: f64) -> bool {
     let tolerance = (shift.abs() / 4.0).max(NOISE_FLOOR);
     percentiles
@@ -235,7 +242,7 @@ fn is_shifted_by(percentiles: &ComparedPercentiles, shift: f64) -> bool {
         .all(|value| (excess(value) - shift).abs() < tolerance)
 }
 
-/// Whether some group fits, but none at this location.
+/// Returns `true` if every group at `location` fails validation but some group elsewhere doesn't.
 fn fits_only_elsewhere(location: &str, groups: &[MetricGroup]) -> bool {
     let matching_locations: Vec<&str> = groups
         .iter()
@@ -245,12 +252,12 @@ fn fits_only_elsewhere(location: &str, groups: &[MetricGroup]) -> bool {
     !matching_locations.is_empty() && !matching_locations.contains(&location)
 }
 
-/// How much longer requests take than predicted, in seconds.
+/// Returns measured minus predicted latency, in seconds.
 fn excess(value: &ValidatedMetric) -> f64 {
     value.measured.estimate.value - value.predicted.value
 }
 
-/// How many times as long as predicted they take.
+/// Returns measured latency divided by predicted latency.
 fn ratio(value: &ValidatedMetric) -> f64 {
     value.measured.estimate.value / value.predicted.value
 }

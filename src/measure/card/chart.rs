@@ -1,4 +1,4 @@
-//! Which of the compared values the chart shows, and its words.
+//! Selects and labels the values for the validation chart.
 
 use std::cmp::Reverse;
 use std::iter::repeat_n;
@@ -13,7 +13,7 @@ use edgelag_stats::IntervalEstimate;
 use super::groups::{display_name, groups};
 use crate::validation::{ValidatedMetric, ValidationStatus};
 
-/// The measured values against the predicted ones, below the `verdict`.
+/// Builds a chart of measured versus predicted values, with `verdict` as its title.
 pub(super) fn chart(verdict: String, scenario_title: &str, values: &[ValidatedMetric]) -> Chart {
     let mut blocks = Vec::new();
     for (block, group) in groups(values).into_iter().enumerate() {
@@ -89,6 +89,7 @@ fn labeled_value(estimate: &IntervalEstimate, unit: Unit) -> LabeledValue {
     }
 }
 
+/// Summarizes the values left off the chart, as in
 /// `Only in the table: 3 differing and 40 agreeing values.`
 fn footnote(omitted: &[ValidationStatus]) -> String {
     let mut counts = Vec::new();

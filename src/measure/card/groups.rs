@@ -1,4 +1,4 @@
-//! Compared values, grouped by what they measure, and their names.
+//! Groups validation results by metric and builds their display names.
 
 use edgelag_base::dist::PercentileKey;
 use edgelag_model::case::{MetricDefinition, MetricName, Stat};
@@ -7,24 +7,24 @@ use edgelag_scenario::text::escape;
 use crate::observation::Observation;
 use crate::validation::{ValidatedMetric, ValidationStatus};
 
-/// The values of one metric, at one location and for one operation. There is at least one, and
-/// percentiles are in ascending order.
+/// The results for one metric, location, and operation. A group is never empty, and its percentiles
+/// are in ascending order.
 #[derive(Clone, Copy)]
 pub(super) struct MetricGroup<'v> {
     pub(super) values: &'v [ValidatedMetric],
 }
 
-/// The percentiles of a group.
+/// A group's percentile results, excluding other statistics such as the mean.
 pub(super) struct ComparedPercentiles<'v> {
-    /// In ascending order.
+    /// Sorted from lowest to highest percentile.
     pub(super) all: Vec<&'v ValidatedMetric>,
     pub(super) lowest: &'v ValidatedMetric,
-    /// The lowest one if the median was not measured.
+    /// Falls back to `lowest` if p50 wasn't measured.
     pub(super) median: &'v ValidatedMetric,
     pub(super) highest: &'v ValidatedMetric,
 }
 
-/// Divides values in which those that belong together follow each other.
+/// Splits `values` into metric groups. Each group's values must already be adjacent.
 pub(super) fn groups(values: &[ValidatedMetric]) -> Vec<MetricGroup<'_>> {
     values
         .chunk_by(|a, b| a.measured.is_same_series(&b.measured))
@@ -33,7 +33,7 @@ pub(super) fn groups(values: &[ValidatedMetric]) -> Vec<MetricGroup<'_>> {
 }
 
 impl<'v> MetricGroup<'v> {
-    /// Empty for all locations together.
+    /// Returns the location name, or an empty string for an aggregate over all locations.
     pub(super) fn location(self) -> &'v str {
         &self.first().location
     }
@@ -46,21 +46,21 @@ impl<'v> MetricGroup<'v> {
         self.first().metric == metric.name()
     }
 
-    /// Whether any of its values differs from its prediction.
+    /// Returns `true` if any value in the group failed validation.
     pub(super) fn differs(self) -> bool {
         self.values
             .iter()
             .any(|value| value.verdict == ValidationStatus::Fail)
     }
 
-    /// `None` if this statistic was not measured.
+    /// Returns the result for `stat`, or `None` if it wasn't measured.
     pub(super) fn stat(self, stat: Stat) -> Option<&'v ValidatedMetric> {
         self.values
             .iter()
             .find(|value| value.measured.stat == stat.name())
     }
 
-    /// `None` if it has none.
+    /// Returns the group's percentiles, or `None` if none were measured.
     pub(super) fn percentiles(self) -> Option<ComparedPercentiles<'v>> {
         let all: Vec<&ValidatedMetric> = self
             .values
@@ -78,7 +78,7 @@ impl<'v> MetricGroup<'v> {
         })
     }
 
-    /// `reads in AMS`, `AMS hit ratio`.
+    /// Returns a display name, such as `reads in AMS` or `AMS hit ratio`.
     pub(super) fn name(self) -> String {
         if !self.has_metric(MetricName::Latency) {
             return display_name(self.first()).replace(" p50", "");
@@ -96,7 +96,7 @@ impl<'v> MetricGroup<'v> {
     }
 }
 
-/// The share of requests below a percentile: 0.9 for `p90`. `None` for other statistics.
+/// Returns a percentile's quantile level (0.9 for `p90`), or `None` for any other statistic.
 pub(super) fn quantile_level(value: &ValidatedMetric) -> Option<f64> {
     match PercentileKey::parse(&value.measured.stat)? {
         PercentileKey::At(q) => Some(q),
@@ -104,7 +104,7 @@ pub(super) fn quantile_level(value: &ValidatedMetric) -> Option<f64> {
     }
 }
 
-/// The name of a measured value in tables and messages: `AMS read p50`, `SIN hit ratio`.
+/// Formats a measurement's name for tables and messages, such as `AMS read p50` or `SIN hit ratio`.
 pub(super) fn display_name(measured: &Observation) -> String {
     let stat = &measured.stat;
     let label = match MetricDefinition::from_name(measured.metric).map(|metric| metric.id) {

@@ -1,5 +1,5 @@
-//! What a simulation predicts beside what a user measured: the verdict, what explains the
-//! differences, and all values.
+//! Renders the `edgelag validate` report: the verdict, likely causes of any mismatch, and a table
+//! of measured and predicted values.
 
 mod causes;
 mod chart;
@@ -18,7 +18,7 @@ use crate::observation::Observation;
 use crate::validation::{ValidatedMetric, Validation, ValidationStatus};
 use groups::{display_name, groups};
 
-/// The sentences and the table of a comparison with measurements.
+/// Builds the report's summary text and comparison table.
 pub(crate) fn validation_report(title: &str, validation: &Validation) -> ReportPart {
     let headings = ["", "measured", "predicted", "difference"];
     let mut rows = vec![headings.into_iter().map(Cell::from).collect()];
@@ -33,14 +33,14 @@ pub(crate) fn validation_report(title: &str, validation: &Validation) -> ReportP
     }
 }
 
-/// The measured values against the predicted ones, with the verdict as title. Of many values it
-/// shows those that fit worst, and counts the others.
+/// Builds a chart of measured versus predicted values, titled with the verdict. If there are too
+/// many values, the chart shows those with the worst verdicts and counts the rest in a footnote.
 pub(crate) fn validation_chart(title: &str, validation: &Validation) -> Chart {
     let verdict = summary_lines(validation).swap_remove(0);
     chart::chart(verdict, title, &validation.values)
 }
 
-/// The verdict, its sentences and all values as JSON.
+/// Serializes the verdict, the summary text, and all values as JSON.
 pub(crate) fn validation_json(validation: &Validation) -> String {
     let document = json!({
         "verdict": validation.verdict(),
@@ -52,7 +52,7 @@ pub(crate) fn validation_json(validation: &Validation) -> String {
     format!("{document:#}\n")
 }
 
-/// The verdict, followed by causes or advice.
+/// Returns the summary text: the verdict first, then any likely causes or advice.
 fn summary_lines(validation: &Validation) -> Vec<String> {
     let counts = format_counts(&validation.values);
 
@@ -81,7 +81,7 @@ fn summary_lines(validation: &Validation) -> Vec<String> {
     }
 }
 
-/// `SIN write p50, SIN write p90 and 4 more`.
+/// Formats a truncated name list, such as `SIN write p50, SIN write p90 and 4 more`.
 fn format_names(values: &[Observation]) -> String {
     const MAX_NAMES: usize = 2;
 
@@ -92,7 +92,7 @@ fn format_names(values: &[Observation]) -> String {
     format!("{names} and {} more", values.len() - MAX_NAMES)
 }
 
-/// `5 values agree, too few samples for 2`.
+/// Formats the pass and inconclusive counts, such as `5 values agree, too few samples for 2`.
 fn format_counts(values: &[ValidatedMetric]) -> String {
     let count = |verdict| {
         values
@@ -130,9 +130,9 @@ fn row_without_prediction(measured: &Observation) -> Vec<Cell> {
     ]
 }
 
-/// How far the prediction is from the measurement: `3 points`, `+12%` or `× 40`.
+/// Formats the prediction error, such as `3 points`, `+12%`, or `× 40`.
 fn format_difference(value: &ValidatedMetric) -> String {
-    /// Beyond this ratio, a factor is easier to read than a percentage.
+    /// Larger ratios are shown as multipliers, which are easier to read than huge percentages.
     const MAX_RATIO_IN_PERCENT: f64 = 10.0;
 
     let measured = value.measured.estimate.value;
@@ -152,7 +152,7 @@ fn format_difference(value: &ValidatedMetric) -> String {
         return format!("× {ratio:.0}");
     }
 
-    // An integer has no negative zero.
+    // Cast to an integer to avoid printing `-0%`.
     let percent = (100.0 * (ratio - 1.0)).round() as i64;
     format!("{percent:+}%")
 }

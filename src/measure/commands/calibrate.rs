@@ -1,4 +1,4 @@
-//! `edgelag calibrate`: turns the user's measurements into a part of a scenario.
+//! `edgelag calibrate`: derives scenario settings from real measurements.
 
 use edgelag_cli::failure::CliError;
 use edgelag_cli::input;
@@ -9,7 +9,7 @@ use crate::commands::files::{print_warnings, read_measurements};
 use crate::fragment::{fragment, toml_string};
 use crate::measurements::ReadPurpose;
 
-/// Prints the part of the scenario, or writes it to a file that scenarios can extend.
+/// Generates a scenario fragment and writes it to stdout, or to a file that scenarios can extend.
 pub(crate) fn calibrate(args: &CalibrateArgs) -> Result<(), CliError> {
     input::register(&args.files);
     let out = args.force.claim_if_given(args.out.as_deref())?;

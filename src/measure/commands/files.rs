@@ -1,4 +1,4 @@
-//! Reads files with the user's own measurements and histories. Each may be packed by gzip.
+//! Loads measurement and history files, transparently decompressing gzip.
 
 use std::fmt::Display;
 use std::io::{self, ErrorKind, Read};
@@ -13,13 +13,12 @@ use crate::file::MeasurementFile;
 use crate::history::MeasuredHistory;
 use crate::measurements::ReadPurpose;
 
-/// The first line of the histories that edgelag writes.
+/// The CSV header for history files written by edgelag.
 pub(crate) const HISTORY_COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version";
 
-/// The size limit of a file after unpacking.
 const MAX_DECOMPRESSED_BYTES: u64 = 1 << 30;
 
-/// Reads measurements in any known format.
+/// Parses measurement files, detecting each file's format.
 pub(crate) fn read_measurements(
     paths: &[PathBuf],
     purpose: ReadPurpose,
@@ -32,19 +31,19 @@ pub(crate) fn read_measurements(
     Ok(files)
 }
 
-/// Says what was left out of measurements, or guessed.
+/// Prints warnings about data that was skipped or guessed.
 pub(crate) fn print_warnings(warnings: &[String]) {
     for warning in warnings {
         print_message(&format!("note: {warning}"));
     }
 }
 
-/// Reads the operations of a file such as `edgelag probe` and `edgelag history export` write.
+/// Parses a history file in the format written by `edgelag probe` and `edgelag history export`.
 pub(crate) fn read_history(path: &Path) -> Result<MeasuredHistory, CliError> {
     MeasuredHistory::read(read_file(path)?).map_err(|problem| input_error(path, problem))
 }
 
-/// Whether a file can be read, and begins like a history.
+/// Returns `true` if the file is readable and starts with a history header.
 pub(crate) fn is_history(path: &Path) -> bool {
     let mut prefix = Vec::new();
     let read = open_decompressed(path).and_then(|text| text.take(1 << 16).read_to_end(&mut prefix));
@@ -53,7 +52,7 @@ pub(crate) fn is_history(path: &Path) -> bool {
 
 fn read_file(path: &Path) -> Result<Vec<u8>, CliError> {
     read_decompressed(path).map_err(|error| {
-        // A damaged archive is no failure of the disk.
+        // Corrupt gzip data is bad input, not an I/O failure.
         if input::is_io_failure(&error) && error.kind() != ErrorKind::InvalidData {
             CliError::io(format!("cannot read {}", display_path(path)), &error)
         } else {

@@ -1,4 +1,4 @@
-//! The commands that connect a scenario with a real store.
+//! Subcommands for measuring a real store and for calibrating and validating scenarios against it.
 
 mod calibrate;
 mod files;
@@ -12,10 +12,10 @@ use edgelag_cli::CliError;
 use crate::args::MeasureCommand;
 
 impl MeasureCommand {
-    /// Runs the command and returns its exit code.
+    /// Runs the subcommand and returns its exit code.
     ///
     /// # Errors
-    /// The input is invalid, or a file cannot be read or written.
+    /// Fails on invalid input, or if a file can't be read or written.
     pub fn run(&self) -> Result<ExitCode, CliError> {
         match self {
             MeasureCommand::Probe(args) => probe::probe(args),

@@ -1,31 +1,39 @@
-//! Chooses the few points of a curve between which straight lines are accurate, as Douglas and
-//! Peucker do for maps (Cartographica 10, 1973).
+//! Simplifies a quantile curve, which can have thousands of points, to a few knots that fit in a
+//! scenario file.
+//!
+//! This is the Douglas-Peucker line simplification algorithm (Cartographica 10, 1973). A point can
+//! be dropped if it is within either `VALUE_TOLERANCE` or `LEVEL_TOLERANCE` of the simplified
+//! curve.
 
 use std::collections::{BTreeSet, BinaryHeap};
 
 use super::{Quantile, lerp};
 
 const MAX_KNOTS: usize = 60;
-/// A line is accurate if its values have at most this relative error,
+/// Allowed relative error in a point's value.
 const VALUE_TOLERANCE: f64 = 0.005;
-/// or if its shares are wrong by at most this many standard deviations of the sample.
+/// Allowed error in a point's quantile level, in standard errors.
 const LEVEL_TOLERANCE: f64 = 0.5;
-/// Shares in a scenario are multiples of one over this.
+/// Output quantile levels are rounded to multiples of `1 / LEVEL_STEPS`.
 const LEVEL_STEPS: f64 = 1e7;
 
-/// A line between two knots that is not accurate. The worst one is the greatest.
+/// An out-of-tolerance segment between two knots. Candidates sort by error, so a max-heap pops the
+/// worst one first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct SplitCandidate {
-    /// The bits of the error, which have the order of positive numbers.
+    /// The error as `f64` bits. Positive floats sort the same way as their bit patterns.
     error_bits: u64,
-    /// Indices in the curve.
+    /// Curve index of the point with the largest error. `from` and `to` index the endpoints.
     worst: usize,
     from: usize,
     to: usize,
 }
 
-/// The knots of a curve of `count` samples, with increasing shares. Each next one is where the
-/// error is greatest. So extreme samples are knots themselves, and no line invents a tail.
+/// Selects up to `MAX_KNOTS` knots, with strictly increasing levels, to approximate a curve of
+/// `count` samples.
+///
+/// Each iteration adds the point with the largest error. Outliers therefore become knots, which
+/// keeps interpolation from inventing a heavy tail.
 pub(super) fn knots(curve: &[Quantile], count: f64) -> Vec<Quantile> {
     let last = curve.len() - 1;
     let mut knot_indices = BTreeSet::from([0, last]);
@@ -43,7 +51,8 @@ pub(super) fn knots(curve: &[Quantile], count: f64) -> Vec<Quantile> {
     round_levels(knot_indices.into_iter().map(|index| curve[index]))
 }
 
-/// `None` if the line between two points of the curve is accurate.
+/// Finds the worst-fitting point between indices `from` and `to`. Returns `None` if the whole
+/// segment is within tolerance.
 fn find_split(curve: &[Quantile], count: f64, from: usize, to: usize) -> Option<SplitCandidate> {
     let mut worst = None;
     let mut max_error = 1.0;
@@ -63,7 +72,8 @@ fn find_split(curve: &[Quantile], count: f64, from: usize, to: usize) -> Option<
     })
 }
 
-/// How far a point is from a line; up to 1 is accurate.
+/// Returns the distance from `point` to the segment as a multiple of the tolerance. A result below
+/// 1 is acceptable.
 fn normalized_error(from: Quantile, to: Quantile, point: Quantile, count: f64) -> f64 {
     let value_error = (lerp(from, to, point.q) - point.value).abs();
     if value_error == 0.0 {
@@ -72,7 +82,7 @@ fn normalized_error(from: Quantile, to: Quantile, point: Quantile, count: f64) -
 
     let progress = (point.value - from.value) / (to.value - from.value);
     let level_error = (from.q + progress * (to.q - from.q) - point.q).abs();
-    // The share of another sample would differ by this.
+    // The empirical CDF has binomial sampling noise, so there's no point in fitting it exactly.
     let standard_error = (point.q * (1.0 - point.q) / count).sqrt();
 
     f64::min(
@@ -81,7 +91,7 @@ fn normalized_error(from: Quantile, to: Quantile, point: Quantile, count: f64) -
     )
 }
 
-/// Rounds the shares, and keeps them increasing.
+/// Rounds quantile levels while keeping them strictly increasing.
 fn round_levels(points: impl Iterator<Item = Quantile>) -> Vec<Quantile> {
     let mut knots: Vec<Quantile> = Vec::new();
     let mut next_step = 0.0;

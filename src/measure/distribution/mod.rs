@@ -1,5 +1,9 @@
-//! A measured distribution, whatever the file says about it: samples, buckets, percentiles, or only
-//! a minimum and a mean.
+//! A common representation for measured latency and size distributions.
+//!
+//! Tools report raw samples, histogram buckets, percentiles, or just a minimum and a mean.
+//! `Distribution` stores each as a quantile curve and tracks the source, so it only reports
+//! quantiles that the data supports. For example, 500 samples give a p95 (25 samples above it) but
+//! no p99 (only 5).
 
 mod knots;
 mod statistics;
@@ -8,65 +12,66 @@ mod text;
 pub(crate) use edgelag_base::dist::Quantile;
 pub(crate) use text::Unit;
 
-/// A quantile is only known if at least this many samples lie above it.
+/// Minimum number of samples above a quantile for its estimate to be reliable.
 const MIN_TAIL_SAMPLES: f64 = 10.0;
-/// There is a gap below a sample that is more than this many times the next lower one.
+/// Adjacent samples that differ by more than this factor are treated as separate modes.
 const MIN_GAP_RATIO: f64 = 2.0;
-/// Shares that differ by less are the same.
+/// Tolerance for comparing quantile levels.
 const LEVEL_EPSILON: f64 = 1e-9;
 
-/// A value and how often it occurs; in a histogram, the upper bound of a bucket and its count.
+/// A value and its occurrence count. For a histogram bucket, `value` is the upper bound.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Frequency {
     pub(crate) value: f64,
     pub(crate) count: f64,
 }
 
-/// Times in nanoseconds, or sizes in bytes.
+/// An empirical distribution of durations (in nanoseconds) or sizes (in bytes).
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct Distribution {
-    /// Ascending, and never empty. For samples and buckets, it goes from share 0 to share 1 in
-    /// straight lines.
+    /// Points on the inverse CDF, sorted and never empty. For samples and buckets, the curve is
+    /// piecewise linear and spans `q = 0` to `q = 1`.
     curve: Vec<Quantile>,
     source: Source,
-    /// The number of samples, if known.
+    /// Sample count, if known.
     count: Option<f64>,
     mean: Option<f64>,
 }
 
-/// What the file contains.
+/// The kind of data a distribution was built from.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Source {
     Samples,
     Buckets,
     Percentiles,
-    /// The lowest value and the mean.
+    /// Only a minimum and a mean.
     Summary,
 }
 
-/// Where a histogram has a quantile.
+/// The histogram bucket that contains a given quantile.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Bucket {
     Between {
         low: f64,
         high: f64,
     },
-    /// Above the highest finite bound.
+    /// The unbounded last bucket, which starts at the given value.
     Overflow(f64),
 }
 
 impl Distribution {
-    /// `None` without any sample.
+    /// Builds a distribution from raw samples. Returns `None` if there are none.
     pub(crate) fn from_samples(samples: impl IntoIterator<Item = f64>) -> Option<Distribution> {
         let singleton = |value| Frequency { value, count: 1.0 };
         Distribution::from_frequencies(samples.into_iter().map(singleton).collect())
     }
 
-    /// Of values that occur a whole number of times, in any order; `None` without any.
+    /// Builds a distribution from unsorted values with integer counts. Returns `None` if no count
+    /// is positive.
     ///
-    /// Each sample stands in the middle of its share. So the curve is flat over equal samples, and
-    /// has the mean of the samples however far apart they are. Across a gap it jumps, because a
-    /// line would invent values between two modes.
+    /// The `i`th of `n` samples is placed at `q = (i - 0.5) / n` (the Hazen plotting position).
+    /// This keeps the curve flat across ties and preserves the sample mean regardless of spacing.
+    /// The curve steps across wide gaps, where interpolation would invent values between two modes.
     pub(crate) fn from_frequencies(mut samples: Vec<Frequency>) -> Option<Distribution> {
         samples.retain(|sample| sample.count > 0.0);
         samples.sort_by(|a, b| a.value.total_cmp(&b.value));
@@ -103,8 +108,10 @@ impl Distribution {
         })
     }
 
-    /// Of buckets in ascending order, each with its own count. The last bound may be infinite.
-    /// `None` without a sample, or without a finite bound.
+    /// Builds a distribution from sorted, non-cumulative histogram buckets. The last bound may be
+    /// infinite.
+    ///
+    /// Returns `None` if the histogram is empty or has no finite bound.
     pub(crate) fn from_buckets(buckets: &[Frequency], mean: Option<f64>) -> Option<Distribution> {
         let total: f64 = buckets.iter().map(|bucket| bucket.count).sum();
         let finite = &buckets[..buckets.partition_point(|bucket| bucket.value.is_finite())];
@@ -119,7 +126,8 @@ impl Distribution {
             cumulative += bucket.count;
             let q = cumulative / total;
 
-            // After empty buckets, the next samples are above the bound of the last empty one.
+            // Collapse runs of empty buckets. Keep the last bound, since the next samples lie above
+            // it.
             if let [.., earlier, _] = curve[..]
                 && earlier.q >= q
             {
@@ -142,7 +150,8 @@ impl Distribution {
         })
     }
 
-    /// Of ascending values, each with the number of samples up to there; `None` without any.
+    /// Builds a distribution from sorted values with cumulative counts. Returns `None` if there are
+    /// no samples.
     pub(crate) fn from_cumulative(rows: &[Frequency], mean: Option<f64>) -> Option<Distribution> {
         let min = rows.first()?.value;
         let total = rows.last()?.count;
@@ -162,7 +171,8 @@ impl Distribution {
         })
     }
 
-    /// Of percentiles in any order, or of the mean alone; `None` without either.
+    /// Builds a distribution from unsorted percentiles, falling back to the mean alone. Returns
+    /// `None` if both are missing.
     pub(crate) fn from_percentiles(
         mut percentiles: Vec<Quantile>,
         mean: Option<f64>,
@@ -181,7 +191,7 @@ impl Distribution {
         })
     }
 
-    /// Of the lowest value and the mean. The lowest value is 0 if the file does not have it.
+    /// Builds a distribution from a minimum and a mean. Pass 0 for `min` if it is unknown.
     pub(crate) fn from_summary(min: f64, mean: f64, count: Option<f64>) -> Distribution {
         Distribution {
             curve: vec![Quantile::new(0.0, min.min(mean))],
@@ -191,23 +201,25 @@ impl Distribution {
         }
     }
 
-    /// The number of samples, if known.
+    /// Returns the sample count, if known.
     pub(crate) fn count(&self) -> Option<f64> {
         self.count
     }
 
-    /// The lowest value; for percentiles, the lowest one given.
+    /// Returns the lowest value on the curve. For percentile data, this is the lowest reported
+    /// percentile.
     pub(crate) fn min_value(&self) -> f64 {
         self.curve[0].value
     }
 
-    /// The median of samples or buckets, however few there are.
+    /// Approximates the median of samples or buckets by the first curve point with `q >= 0.5`.
+    /// Unlike `quantile`, this works for any sample count.
     pub(crate) fn median(&self) -> f64 {
         let upper = self.curve.get(self.first_at_or_above(0.5));
         upper.map_or(self.min_value(), |point| point.value)
     }
 
-    /// The value that this share of the samples does not exceed, if the file shows it.
+    /// Returns the `q`-quantile, or `None` if the data is too sparse or coarse to determine it.
     pub(crate) fn quantile(&self, q: f64) -> Option<f64> {
         let index = self.first_at_or_above(q);
         let upper = *self.curve.get(index)?;
@@ -225,7 +237,7 @@ impl Distribution {
         }
     }
 
-    /// The distribution without a constant part of all values.
+    /// Returns a copy with `offset` subtracted from every value, clamping at zero.
     pub(crate) fn minus(&self, offset: f64) -> Distribution {
         let mut shifted = self.clone();
         for point in &mut shifted.curve {
@@ -240,7 +252,7 @@ impl Distribution {
             .partition_point(|point| point.q < q - LEVEL_EPSILON)
     }
 
-    /// `None` unless the file has a histogram.
+    /// Returns the bucket containing the `q`-quantile, or `None` if the source isn't a histogram.
     fn bucket(&self, q: f64) -> Option<Bucket> {
         if self.source != Source::Buckets {
             return None;
@@ -249,14 +261,14 @@ impl Distribution {
         let index = self.first_at_or_above(q);
         let low = self.curve[index.checked_sub(1)?].value;
         let high = self.curve.get(index)?.value;
-        // A histogram can have a bucket for the value 0 alone.
+        // Equal bounds mark the overflow bucket, except at 0, which can have its own bucket.
         if low == high && high > 0.0 {
             return Some(Bucket::Overflow(high));
         }
         Some(Bucket::Between { low, high })
     }
 
-    /// Whether enough samples lie above a quantile to know it.
+    /// Returns whether enough samples lie above the `q`-quantile to estimate it.
     fn has_enough_tail_samples(&self, q: f64) -> bool {
         self.count
             .is_some_and(|count| count * (1.0 - q + LEVEL_EPSILON) >= MIN_TAIL_SAMPLES)
@@ -266,7 +278,7 @@ impl Distribution {
         matches!(self.bucket(q), Some(Bucket::Overflow(_)))
     }
 
-    /// The curve as points (x, y) to interpolate between: the value by the share.
+    /// Returns the curve as `(q, value)` pairs for interpolation.
     fn points(&self) -> Vec<(f64, f64)> {
         self.curve
             .iter()
@@ -282,7 +294,7 @@ fn lerp(from: Quantile, to: Quantile, q: f64) -> f64 {
     from.value + (to.value - from.value) * (q - from.q) / (to.q - from.q)
 }
 
-/// `p99.9` for 0.999.
+/// Formats a quantile level as a percentile name, such as `p99.9` for 0.999.
 fn percentile_name(q: f64) -> String {
     format!("p{}", (q * 1e6).round() / 1e4)
 }

@@ -1,23 +1,25 @@
-//! The quantiles and the mean of a distribution with 95% intervals, to compare with a simulation.
+//! Estimates measured quantiles and means with 95% confidence intervals, for comparison with
+//! simulation results.
 
 use edgelag_base::dist::{Percentiles, interpolate};
 use edgelag_stats::IntervalEstimate;
 
 use super::{Bucket, Distribution, Source, percentile_name};
 
-/// The normal score of a 95% interval.
+/// The z-score for a two-sided 95% confidence interval.
 const Z: f64 = 1.96;
-/// What is compared if a file has all samples.
+/// Quantile levels to compare, unless the file reports its own percentiles.
 const DEFAULT_LEVELS: [f64; 7] = [0.1, 0.25, 0.5, 0.9, 0.95, 0.99, 0.999];
 
-/// A quantile or the mean, in the unit of the distribution.
+/// An estimated quantile or mean, in the distribution's unit.
 pub(crate) struct Statistic {
-    /// `p99` or `mean`.
+    /// A label such as `p99` or `mean`.
     pub(crate) name: String,
     pub(crate) estimate: IntervalEstimate,
 }
 
-/// The value for any share, which intervals need.
+/// A quantile function defined at every level. Confidence intervals need values between the
+/// measured points.
 enum InverseCdf {
     PiecewiseLinear(Vec<(f64, f64)>),
     Fitted(Percentiles),
@@ -34,7 +36,8 @@ impl InverseCdf {
         }
     }
 
-    /// Half of the interval of a mean of `count` samples.
+    /// Returns the 95% margin of error for the mean of `count` samples, integrating the variance
+    /// with the midpoint rule.
     fn mean_margin(&self, mean: f64, count: f64) -> f64 {
         const STEPS: u32 = 1000;
 
@@ -49,8 +52,8 @@ impl InverseCdf {
 }
 
 impl Distribution {
-    /// The quantiles that the file shows, and the mean. They have intervals if the number of
-    /// samples is known.
+    /// Estimates the quantiles and mean that the data supports. Confidence intervals require a
+    /// known sample count.
     pub(crate) fn statistics(&self) -> Vec<Statistic> {
         let levels = match self.source {
             Source::Percentiles => self.curve.iter().map(|point| point.q).collect(),
@@ -67,7 +70,8 @@ impl Distribution {
                     });
                     self.estimate(value, margin)
                 }
-                // The slowest requests must not vanish because the histogram ends too early.
+                // The quantile is right-censored by the histogram's range. Report a lower bound so
+                // the slowest requests aren't silently dropped.
                 (None, Some(Bucket::Overflow(bound))) if self.has_enough_tail_samples(q) => {
                     IntervalEstimate {
                         interval: Some((bound, f64::INFINITY)),
@@ -101,7 +105,10 @@ impl Distribution {
         }
     }
 
-    /// The wider side of the interval of an order statistic, or of its bucket.
+    /// Returns the 95% margin of error for the `q`-quantile.
+    ///
+    /// The margin is the wider side of the order statistic's confidence interval. For a histogram,
+    /// the interval is first extended to cover the quantile's bucket.
     fn quantile_margin(&self, inverse_cdf: &InverseCdf, count: f64, q: f64, value: f64) -> f64 {
         let level_margin = Z * (q * (1.0 - q) / count).sqrt();
         let mut lowest = inverse_cdf.at(q - level_margin).min(value);

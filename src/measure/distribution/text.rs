@@ -1,4 +1,4 @@
-//! A distribution in words, and as the value of a key in a scenario.
+//! Renders a distribution as a human-readable summary or as scenario TOML.
 
 use itertools::Itertools;
 
@@ -9,11 +9,11 @@ use edgelag_base::words::{pluralize, quoted};
 use super::knots::knots;
 use super::{Bucket, Distribution, Source, percentile_name};
 
-/// What a description names.
+/// Quantile levels listed by `describe`.
 const DESCRIBED_LEVELS: [f64; 5] = [0.5, 0.9, 0.95, 0.99, 0.999];
 const KNOTS_PER_LINE: usize = 3;
 
-/// The unit of the values of a distribution.
+/// The unit that a distribution is measured in.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Unit {
     Nanoseconds,
@@ -21,7 +21,7 @@ pub(crate) enum Unit {
 }
 
 impl Unit {
-    /// The value as scenarios write it.
+    /// Formats `value` in scenario syntax, such as `12ms` or `512B`.
     pub(crate) fn format(self, value: f64) -> String {
         match self {
             Unit::Nanoseconds => Duration::from_nanos_f64(value).format_rounded(4),
@@ -31,7 +31,8 @@ impl Unit {
 }
 
 impl Distribution {
-    /// The number of samples, the usual quantiles and the mean, and what the file does not show.
+    /// Summarizes the sample count, common percentiles, and mean on one line, and points out
+    /// missing data.
     pub(crate) fn describe(&self, unit: Unit) -> String {
         let mut known_stats = Vec::new();
         let mut missing_percentiles = Vec::new();
@@ -100,7 +101,8 @@ impl Distribution {
         ))
     }
 
-    /// TOML that gives this distribution to `key`; `None` if the file says too little.
+    /// Renders a TOML assignment that sets `key` to this distribution. Returns `None` if there
+    /// isn't enough data to define one.
     pub(crate) fn to_toml(&self, key: &str, unit: Unit) -> Option<String> {
         match self.source {
             Source::Summary => self.summary_to_toml(key, unit),
@@ -110,7 +112,8 @@ impl Distribution {
         }
     }
 
-    /// Of all distributions with a minimum and a mean, the exponential one assumes least.
+    /// Renders a shifted exponential, the maximum-entropy distribution for a given minimum and
+    /// mean. Emits a constant if the two differ by less than one unit.
     fn summary_to_toml(&self, key: &str, unit: Unit) -> Option<String> {
         let min = unit.format(self.min_value());
         let mean_excess = self.mean? - self.min_value();

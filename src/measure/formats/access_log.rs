@@ -1,5 +1,8 @@
-//! Access logs of nginx (`ngx_http_log_module`) and Apache (`mod_log_config`): the common or the
-//! combined format, followed by fields of the user's own.
+//! Parses nginx (`ngx_http_log_module`) and Apache (`mod_log_config`) access logs in the common or
+//! combined format.
+//!
+//! Neither format includes latency, so operators append it as a custom field. The parser has to
+//! infer that field's position and unit: 14 ms is `0.014` in nginx but `14000` in Apache.
 
 use std::net::IpAddr;
 
@@ -54,27 +57,29 @@ fn read(input: &Input) -> ParsedFile {
     ParsedFile::new(lines, measurements).with_requests(requests)
 }
 
+/// A log entry, such as:
+///
 /// `192.0.2.1 - - [21/Dec/2026:08:40:09 +0530] "GET /a HTTP/1.1" 200 512 "-" "curl" 0.014`
 struct Line<'l> {
     client: &'l str,
-    /// Seconds since 1970.
+    /// Unix time in seconds.
     timestamp: f64,
     method: &'l str,
     path: Option<&'l str>,
     status: u16,
     bytes: Option<f64>,
-    /// What follows the user agent.
+    /// The unparsed custom fields at the end of the line.
     rest: &'l str,
 }
 
-/// A field of the user's own: `0.014`, or `urt="0.014"`.
+/// A custom log field, either bare (`0.014`) or named (`urt="0.014"`).
 struct Field<'l> {
     name: Option<&'l str>,
     value: &'l str,
 }
 
 impl Field<'_> {
-    /// Whether its name says that it is not the time of the request.
+    /// Returns whether the field's name rules it out as a latency, as in `request_length`.
     fn has_non_latency_name(&self) -> bool {
         const KEYWORDS: [&str; 8] = ["length", "bytes", "size", "port", "id", "pid", "ttl", "age"];
 
@@ -112,7 +117,7 @@ impl<'l> Line<'l> {
         })
     }
 
-    /// The fields after the user agent, the last one first.
+    /// Parses the trailing custom fields and returns them in reverse order.
     fn custom_fields(&self) -> Vec<Field<'l>> {
         let mut fields = Vec::new();
         let mut rest = self.rest.trim();
@@ -132,14 +137,16 @@ impl<'l> Line<'l> {
     }
 }
 
-/// The name of a virtual host can stand before the address.
+/// Extracts the client's IP address, which may follow a virtual host name. Falls back to the first
+/// word.
 fn client_address(sender: &str) -> &str {
     let mut words = sender.split(' ');
     let address = words.clone().find(|word| word.parse::<IpAddr>().is_ok());
     address.or(words.next()).unwrap_or_default()
 }
 
-/// The combined format has the referrer and the user agent in quotes; the common one has neither.
+/// Skips the combined format's quoted referrer and user agent. The common format has neither, so
+/// its text is returned unchanged.
 fn skip_user_agent(text: &str) -> &str {
     let Some(quoted) = text.strip_prefix('"') else {
         return text;
@@ -147,7 +154,7 @@ fn skip_user_agent(text: &str) -> &str {
     let Some((_referrer, rest)) = quoted.split_once("\" \"") else {
         return text;
     };
-    // Apache escapes quotes in the user agent.
+    // Find the closing quote, ignoring any that Apache escaped inside the user agent.
     let end = rest
         .match_indices('"')
         .map(|(index, _)| index)
@@ -155,7 +162,8 @@ fn skip_user_agent(text: &str) -> &str {
     end.map_or("", |end| &rest[end + 1..])
 }
 
-/// Spaces separate fields, but not the values of several tries: `0.1, 0.2 : 0.3`.
+/// Returns the byte offset of the last space-separated field. A list of per-attempt values, such as
+/// `0.1, 0.2 : 0.3`, counts as one field.
 fn last_field_start(text: &str) -> usize {
     for (index, _) in text.rmatch_indices(' ') {
         let before = &text[..index];
@@ -169,16 +177,17 @@ fn last_field_start(text: &str) -> usize {
 
 #[derive(Clone, Copy, PartialEq)]
 enum TimeUnit {
-    /// nginx writes seconds with three decimals.
+    /// Seconds with three decimal places, as logged by nginx.
     Seconds,
-    /// Traefik writes the unit after each time: `12ms`.
+    /// A duration with a unit suffix (`12ms`), as logged by Traefik.
     Suffixed,
-    /// Apache writes whole microseconds, which look like any size, port or counter.
+    /// Integer microseconds, as logged by Apache. These are easily confused with a size, port, or
+    /// counter.
     Microseconds,
 }
 
 impl TimeUnit {
-    /// Those that are least likely to be anything else come first.
+    /// All units, from least to most ambiguous.
     const ALL: [TimeUnit; 3] = [
         TimeUnit::Seconds,
         TimeUnit::Suffixed,
@@ -193,9 +202,10 @@ impl TimeUnit {
         }
     }
 
-    /// The nanoseconds of all tries of a request; `None` if the value is no time in this unit.
+    /// Parses a latency into nanoseconds, summed over all attempts. Returns `None` if `value` isn't
+    /// a plausible duration in this unit.
     fn parse(self, value: &str) -> Option<f64> {
-        /// Greater values are dates, such as `$msec`.
+        /// Values over one day are assumed to be timestamps, such as `$msec`.
         const MAX_NANOS: f64 = 86_400.0 * SECOND;
 
         let mut sum = 0.0;
@@ -214,9 +224,9 @@ impl TimeUnit {
     }
 }
 
-/// Which of the user's fields has the time of a request.
+/// The custom field that holds the request latency.
 struct LatencyField {
-    /// Counted from the end of the line.
+    /// Zero-based field index, counting from the end of the line.
     position: usize,
     unit: TimeUnit,
     example: String,
@@ -224,15 +234,19 @@ struct LatencyField {
 
 impl LatencyField {
     const MAX_POSITIONS: usize = 16;
-    /// Usual names of the time of the upstream server, and then of the whole request.
+    /// Conventional field names in order of preference: upstream latency, then total request
+    /// latency.
     const NAMES: [&str; 4] = ["urt", "upstream_response_time", "rt", "request_time"];
 
-    /// A field with a usual name; otherwise the last one that looks like a time, which usually is
-    /// that of the upstream server.
+    /// Infers the latency field from a sample of log lines.
+    ///
+    /// A field with a conventional name wins. The fallback is the last field that looks like a
+    /// duration, which is usually the upstream latency.
     fn detect(text: &str) -> Option<LatencyField> {
         const SAMPLED_LINES: usize = 2000;
 
-        // The first lines alone could all be hits of a cache, which have no upstream time.
+        // Sample the whole file. It could start with a long run of cache hits, which have no
+        // upstream latency.
         let step = text.lines().count() / SAMPLED_LINES + 1;
         let lines = text.lines().step_by(step);
         let sample: Vec<Vec<Field>> = lines
@@ -288,12 +302,14 @@ impl LatencyField {
     }
 }
 
-/// A time among the fields at one position, if most of those with a value are times.
+/// Returns an example latency from one column of fields, provided that most non-missing values
+/// parse as durations in `unit`.
 fn find_latency_example<'f, 'l>(
     fields: impl Iterator<Item = &'f Field<'l>>,
     unit: TimeUnit,
 ) -> Option<&'f Field<'l>> {
-    /// Whole numbers that are all smaller are seconds (`%T`), which say nothing, or codes.
+    /// An integer column must reach this value to count as microseconds. Otherwise, it likely holds
+    /// status codes or whole seconds (`%T`), which are too coarse to use.
     const MIN_LONGEST_NANOS: f64 = 600.0 * MICROSECOND;
 
     let mut example = None;

@@ -1,4 +1,4 @@
-//! HTTP requests from Cloudflare's Logpush, one JSON object on each line.
+//! Parses Cloudflare Logpush HTTP request logs (newline-delimited JSON).
 
 use serde_json::Value;
 
@@ -88,7 +88,8 @@ fn latency_nanos(line: &Line, start: f64) -> Result<Option<f64>, SkipReason> {
     Ok(Some((end - start) * SECOND))
 }
 
-/// Seconds since 1970. A job writes seconds or nanoseconds since then, or dates.
+/// Parses a timestamp into Unix seconds. Logpush jobs can emit Unix seconds, Unix nanoseconds, or
+/// date strings.
 fn seconds(time: &Value) -> Result<f64, SkipReason> {
     if let Some(text) = time.as_str() {
         return timestamp(text);

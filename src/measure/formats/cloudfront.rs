@@ -1,4 +1,4 @@
-//! Standard logs of Amazon CloudFront, in the W3C format.
+//! Parses Amazon CloudFront standard logs (W3C format).
 
 use csv::StringRecord;
 use serde::Deserialize;
@@ -25,10 +25,10 @@ pub(super) const FORMAT: Format = Format {
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case")]
 struct Line<'l> {
-    /// In UTC, like `time`.
+    /// Both `date` and `time` are in UTC.
     date: &'l str,
     time: &'l str,
-    /// The code of an airport and a number: `SEA19-C1`.
+    /// The edge ID, which starts with an airport code, as in `SEA19-C1`.
     x_edge_location: &'l str,
     cs_method: &'l str,
     cs_uri_stem: Option<&'l str>,
@@ -36,7 +36,7 @@ struct Line<'l> {
     sc_status: u16,
     sc_bytes: Option<&'l str>,
     x_edge_result_type: Option<&'l str>,
-    /// Seconds until the last byte of the response has left the edge.
+    /// Time to last byte in seconds, measured at the edge.
     time_taken: Option<&'l str>,
 }
 
@@ -54,7 +54,8 @@ fn read(input: &Input) -> ParsedFile {
             return Ok(());
         }
 
-        // Values are percent-encoded, and never quoted.
+        // Splitting on tabs is safe because CloudFront percent-encodes values instead of quoting
+        // them.
         let fields: StringRecord = line.split('\t').collect();
         let line: Line = Row::new(&columns, &fields)?.parse()?;
         requests.add(line.request()?);
@@ -92,7 +93,7 @@ impl<'l> Line<'l> {
     }
 }
 
-/// A hyphen stands for no value.
+/// Maps `-`, CloudFront's placeholder for a missing value, to `None`.
 fn non_empty(field: Option<&str>) -> Option<&str> {
     field.filter(|&text| text != "-")
 }

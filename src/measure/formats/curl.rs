@@ -1,5 +1,7 @@
-//! What `curl --write-out` prints: a table whose columns have the names of curl's variables, or
-//! values that follow their names, as in `time_connect: 0.012` or `{"time_connect":0.012, …}`.
+//! Derives round-trip times and service times from `curl --write-out` output.
+//!
+//! The layout is user-defined, so the parser accepts either a table with curl's variable names as
+//! headers or name-value pairs, such as `time_connect: 0.012` or `{"time_connect":0.012, …}`.
 
 use std::collections::BTreeMap;
 
@@ -20,10 +22,11 @@ pub(super) const FORMAT: Format = Format {
     read: |input| Ok(read(input)),
 };
 
-/// A lost packet of a new connection is sent again after a second.
+/// Longest handshake that counts as one round trip. TCP retransmits a lost SYN after one second, so
+/// slower handshakes suggest packet loss.
 const MAX_ROUND_TRIP: f64 = 0.95 * SECOND;
 
-/// One request. Its times are nanoseconds since its start.
+/// Timings for one request, in nanoseconds since it started.
 #[derive(Clone, Default)]
 struct Transfer {
     server: Option<String>,
@@ -43,7 +46,7 @@ impl Transfer {
         "http_code",
     ];
 
-    /// Takes the value of one of curl's variables, if it is needed.
+    /// Parses and stores a curl variable. Ignores any variable not in `VARIABLES`.
     fn set(&mut self, variable: &str, value: &str) -> Result<(), SkipReason> {
         match variable {
             "time_namelookup" => self.resolved_at = Some(duration(value, SECOND)?),
@@ -62,7 +65,7 @@ impl Transfer {
         Ok(())
     }
 
-    /// `None` if no new connection was opened.
+    /// Returns the TCP handshake time, or `None` if the request didn't open a new connection.
     fn round_trip(&self) -> Option<f64> {
         let round_trip = self.connected_at? - self.resolved_at.unwrap_or(0.0);
         (round_trip > 0.0).then_some(round_trip)
@@ -99,7 +102,7 @@ fn read_table(table: &Table, transfers: &mut Vec<Transfer>) -> LineCount {
     })
 }
 
-/// The next request begins where a name repeats.
+/// Parses name-value pairs into `transfers`, starting a new transfer whenever a name repeats.
 fn read_named_values(text: &str, transfers: &mut Vec<Transfer>) -> LineCount {
     let mut transfer = Transfer::default();
     let mut seen_names: Vec<&str> = Vec::new();
@@ -130,7 +133,7 @@ fn read_named_values(text: &str, transfers: &mut Vec<Transfer>) -> LineCount {
     lines
 }
 
-/// A comma separates words, unless it is a decimal comma.
+/// Splits a line into names and values, keeping decimal commas (`0,012`) intact.
 fn tokenize(line: &str) -> impl Iterator<Item = &str> {
     let parts = line.split(|c: char| c.is_whitespace() || ";:={}\"".contains(c));
     let words = parts.flat_map(|part| match part.rsplit_once(',') {

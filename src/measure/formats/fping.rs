@@ -1,4 +1,4 @@
-//! Round trips from fping(8), with `-c` or `-C`. Times are in milliseconds.
+//! Parses `fping -c` and `fping -C` output, which reports round-trip times in milliseconds.
 
 use std::collections::BTreeMap;
 
@@ -23,20 +23,21 @@ struct Line<'l> {
     content: Content,
 }
 
-/// Times are in nanoseconds, and `None` for a lost packet.
+/// The data after the host name. Round-trip times are in nanoseconds, and `None` marks a lost
+/// packet.
 enum Content {
-    /// `[0], 64 bytes, 82.9 ms (82.9 avg, 0% loss)`
+    /// A single probe: `[0], 64 bytes, 82.9 ms (82.9 avg, 0% loss)`.
     Packet(Option<f64>),
-    /// `82.9 83.1 - 82.7`
+    /// All probes to one host: `82.9 83.1 - 82.7`.
     List(Vec<Option<f64>>),
     Summary(Summary),
 }
 
-/// `xmt/rcv/%loss = 80/80/0%, min/avg/max = 82.5/83.3/85.5`
+/// Per-host totals: `xmt/rcv/%loss = 80/80/0%, min/avg/max = 82.5/83.3/85.5`.
 struct Summary {
     sent: f64,
     received: f64,
-    /// `None` if nothing was received.
+    /// Round-trip times, or `None` if the host never replied.
     times: Option<Distribution>,
 }
 
@@ -65,7 +66,7 @@ impl<'l> Line<'l> {
             Content::List(times.try_collect()?)
         };
 
-        // `-D` puts the time before the host.
+        // Skip the timestamp that `-D` prepends.
         let host = host.split_whitespace().next_back();
         Ok(Line {
             host: host.ok_or_else(|| SkipReason::unreadable("the host is missing"))?,
@@ -99,7 +100,8 @@ impl Summary {
     }
 }
 
-/// Without `-q`, each packet has a line, and a list or a summary repeats them.
+/// Results for one host. Without `-q`, fping reports each packet on its own line and again in a
+/// list or summary, so these fields can overlap.
 #[derive(Default)]
 struct Host {
     packets: Vec<Option<f64>>,

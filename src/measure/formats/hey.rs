@@ -1,4 +1,4 @@
-//! `hey -o csv`: <https://github.com/rakyll/hey>.
+//! Parses `hey -o csv` output. See <https://github.com/rakyll/hey>.
 
 use serde::Deserialize;
 
@@ -16,12 +16,12 @@ pub(super) const FORMAT: Format = Format {
     read,
 };
 
-/// Times are in seconds.
+/// The CSV row for one request, with times in seconds.
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case")]
 struct Line<'l> {
     response_time: &'l str,
-    /// When the request began.
+    /// Request start time, relative to the start of the run.
     offset: &'l str,
     status_code: Option<u16>,
 }

@@ -1,4 +1,5 @@
-//! Samples of k6, as CSV or JSON: <https://grafana.com/docs/k6/latest/results-output/real-time/>.
+//! Parses k6 metric samples in CSV or JSON. See
+//! <https://grafana.com/docs/k6/latest/results-output/real-time/>.
 
 use serde::Deserialize;
 
@@ -23,26 +24,26 @@ fn is_json(text: &str) -> bool {
         .all(|key| json::has_key(text, key))
 }
 
-/// A row of the CSV.
+/// One metric sample, deserialized from a CSV row or borrowed from a JSON point.
 #[derive(Deserialize)]
 struct Sample<'s> {
     metric_name: &'s str,
     timestamp: &'s str,
-    /// Times are in milliseconds.
+    /// The sampled value, in milliseconds for timing metrics.
     metric_value: f64,
-    /// Versions before 0.31 do not have it.
+    /// Whether k6 considered the response a success. Added in k6 0.31.
     expected_response: Option<&'s str>,
-    /// 0 without a response.
+    /// HTTP status code, or 0 if no response arrived.
     status: Option<&'s str>,
     method: Option<&'s str>,
     url: Option<&'s str>,
 }
 
-/// A line of the JSON.
+/// One line of k6's JSON output.
 #[derive(Deserialize)]
 #[serde(tag = "type")]
 enum Line {
-    /// Declares a metric.
+    /// A metric declaration, which carries no sample.
     Metric,
     Point {
         metric: String,
@@ -86,7 +87,8 @@ fn read(input: &Input) -> Result<ParsedFile, FormatError> {
 
 struct LoadTest {
     requests: RequestLog,
-    /// In nanoseconds. Opening a connection takes one round trip.
+    /// Fastest TCP handshake in nanoseconds. A handshake takes one round trip, so this estimates
+    /// the network RTT.
     min_connect_time: Option<f64>,
 }
 
@@ -119,7 +121,7 @@ impl LoadTest {
                 });
             }
             "http_req_connecting" => {
-                // A connection that is used again takes no time.
+                // Ignore reused connections, which report a connect time of zero.
                 let nanos = sample.nanos()?;
                 if nanos > 0.0 && self.min_connect_time.is_none_or(|min| nanos < min) {
                     self.min_connect_time = Some(nanos);

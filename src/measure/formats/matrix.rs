@@ -1,5 +1,7 @@
-//! Matrices of round trips, as clouds publish them. Scenarios read the same files, so the parser is
-//! that of `model`, which rejects a file with any invalid row.
+//! Reads round-trip time matrices like those published by cloud providers.
+//!
+//! Scenarios can load the same files, so this module reuses the `model` parser. That parser rejects
+//! the whole file if any row is invalid.
 
 use std::collections::BTreeSet;
 
@@ -46,7 +48,8 @@ fn recognizes(text: &str) -> bool {
         return false;
     }
 
-    // A matrix has the same names in its first row and column; a dashboard has times there.
+    // A matrix repeats its column names as row labels, whereas a dashboard export labels rows with
+    // timestamps.
     let names: BTreeSet<&str> = table.columns.iter().skip(1).collect();
     let is_column = |name: &str| names.contains(name.to_lowercase().as_str());
     if let Ok(pairs) = parse_measured_pairs(text.as_bytes()) {
@@ -55,7 +58,7 @@ fn recognizes(text: &str) -> bool {
             .any(|pair| is_column(&pair.from) || !is_column(&pair.to));
     }
 
-    // A matrix with an error gets that error's message.
+    // Recognize malformed matrices too, so that `read` can report the parse error.
     let mut is_matrix = false;
     table.read_rows(|row| {
         is_matrix |= is_column(&row.fields[0]);
@@ -92,15 +95,17 @@ fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     Ok(ParsedFile::new(count_lines(input.text), measurements))
 }
 
-/// The parser takes any line of a single field for a row without values. Only a triangle has such
-/// a row, and there it is the name of a column.
+/// Counts lines, flagging stray single-field lines as unreadable.
+///
+/// The matrix parser accepts any single-field line as an empty row. Such a row is only valid in a
+/// triangular matrix, where its label matches a column name.
 fn count_lines(text: &str) -> LineCount {
     let table = Table::new(text);
     let columns: BTreeSet<&str> = table.iter().flat_map(|table| &table.columns).collect();
 
     let mut is_in_quotes = false;
     read_lines(text, |line| {
-        // A name in quotes can have several lines.
+        // Quoted names can span lines.
         is_in_quotes ^= line.matches('"').count() % 2 == 1;
         let name = line.trim().trim_matches('"').to_lowercase();
         if is_in_quotes || line.contains([',', ';', '\t']) || columns.contains(name.as_str()) {

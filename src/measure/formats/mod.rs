@@ -1,4 +1,5 @@
-//! The formats that edgelag reads. Each declares the lines or documents of its files as types.
+//! Detects and parses measurement file formats. Each parser models its format's lines or documents
+//! as Rust types.
 
 mod access_log;
 mod cloudflare;
@@ -23,7 +24,8 @@ mod ycsb;
 use crate::error::FormatError;
 use crate::parsed_file::Format;
 
-/// A format with few features of its own stands after the others.
+/// Supported formats in detection order. The first match wins, so the least distinctive formats go
+/// last.
 const FORMATS: &[Format] = &[
     prometheus::FORMAT,
     otlp::spans::FORMAT,
@@ -48,7 +50,7 @@ const FORMATS: &[Format] = &[
     dashboard::table::FORMAT,
 ];
 
-/// The format that the content of a file shows.
+/// Detects a file's format from its contents.
 pub(crate) fn recognize(text: &str) -> Result<&'static Format, FormatError> {
     if text.trim().is_empty() {
         return Err(FormatError::Empty);

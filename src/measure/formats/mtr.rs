@@ -1,4 +1,6 @@
-//! Reports of mtr(8), as text or JSON. Only the last hop counts: others respond later, or never.
+//! Parses mtr(8) reports in text or JSON.
+//!
+//! Only the final hop is used, because intermediate routers respond slowly or not at all.
 
 use serde::Deserialize;
 
@@ -35,7 +37,7 @@ struct Settings {
     dst: String,
 }
 
-/// Times are in milliseconds.
+/// Statistics for one hop (a "hub" in mtr's JSON), with times in milliseconds.
 #[derive(Deserialize)]
 struct Hub {
     host: String,
@@ -78,7 +80,7 @@ fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     Ok(ParsedFile::new(lines, measurements))
 }
 
-/// Adds the last hub of each report to `destinations`.
+/// Parses text reports and appends each report's final hop to `destinations`.
 fn read_text(text: &str, destinations: &mut Vec<Hub>) -> LineCount {
     let mut columns: Vec<&str> = Vec::new();
     let mut last_hop = None;
@@ -102,7 +104,8 @@ fn read_text(text: &str, destinations: &mut Vec<Hub>) -> LineCount {
             return Err(SkipReason::Unneeded("extra hop addresses"));
         }
 
-        // If the last hub is damaged, the one before it must not pass for the destination.
+        // Clear the previous hop first, so it isn't mistaken for the destination if the final hop
+        // is malformed.
         last_hop = None;
         if !is_hop {
             return Err(SkipReason::unreadable("the hop number is missing"));
@@ -115,8 +118,9 @@ fn read_text(text: &str, destinations: &mut Vec<Hub>) -> LineCount {
     lines
 }
 
-/// `4.|-- 10.20.2.1  0.0%  60  86.3  83.3  82.6`. Options add words to the host, so the numbers
-/// are counted from the end.
+/// Parses a hop line such as `4.|-- 10.20.2.1  0.0%  60  86.3  83.3  82.6`.
+///
+/// Columns are matched from the right because some mtr options add words to the host field.
 fn parse_hop(columns: &[&str], fields: &[&str]) -> Result<Hub, SkipReason> {
     if fields.len() < columns.len() {
         return Err(SkipReason::unreadable("the hop has too few fields"));

@@ -1,5 +1,7 @@
-//! Logs of pgbench: <https://www.postgresql.org/docs/current/pgbench.html>, Per-Transaction Logging
-//! and Aggregated Logging. Both have only whole numbers, and times in microseconds.
+//! Parses pgbench's per-transaction and aggregated logs.
+//!
+//! Both consist of integer fields, with latencies in microseconds. See "Per-Transaction Logging"
+//! and "Aggregated Logging" in <https://www.postgresql.org/docs/current/pgbench.html>.
 
 use itertools::Itertools;
 
@@ -24,7 +26,7 @@ pub(super) const FORMAT: Format = Format {
     },
 };
 
-/// The options of pgbench decide which fields a log has.
+/// A log's line layout, which depends on the options passed to pgbench.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Layout {
     field_count: usize,
@@ -32,7 +34,7 @@ struct Layout {
 }
 
 impl Layout {
-    /// That of most of the first lines.
+    /// Returns the most common layout among the file's first lines.
     fn from_text(text: &str) -> Option<Layout> {
         let layouts = sample_lines(text).filter_map(Layout::from_line).sorted();
         let (_, most_frequent) = layouts.dedup_with_count().max()?;
@@ -41,7 +43,8 @@ impl Layout {
 
     fn from_line(line: &str) -> Option<Layout> {
         const MIN_FIELDS: usize = 6;
-        /// Intervals begin with a time since 1970, transactions with the number of a client.
+        /// Cutoff for classifying the first field, which is a Unix timestamp in aggregated logs and
+        /// a client ID in per-transaction logs.
         const MIN_TIMESTAMP: u64 = 1_000_000_000;
 
         let numbers: Vec<u64> = line.split_whitespace().map(str::parse).try_collect().ok()?;
@@ -106,7 +109,8 @@ fn parse_transaction<'l>(fields: &[&'l str]) -> Result<Request<&'l str>, SkipRea
         return Ok(Request::new(at, operation, Outcome::Failed));
     }
 
-    // With `--rate`, a time starts when the transaction was due, and the next field is its delay.
+    // With `--rate`, pgbench measures latency from the scheduled start and logs the schedule lag in
+    // an extra field. Subtract the lag to get the service time.
     let lag = rest.first().map_or(Ok(0.0), |lag| parse_amount(lag))?;
     Ok(Request {
         latency: Some((parse_amount(time)? - lag).max(0.0) * MICROSECOND),
@@ -114,12 +118,12 @@ fn parse_transaction<'l>(fields: &[&'l str]) -> Result<Request<&'l str>, SkipRea
     })
 }
 
-/// A line of an aggregated log.
+/// Totals for one reporting interval in an aggregated log.
 struct Interval {
-    /// Seconds since 1970.
+    /// Unix time in seconds.
     start: f64,
     transactions: f64,
-    /// The sum of all times without their delays, in nanoseconds.
+    /// Total latency in nanoseconds, excluding schedule lag.
     sum: f64,
     min: f64,
 }
@@ -172,7 +176,7 @@ fn read_intervals(input: &Input, layout: Layout) -> ParsedFile {
 }
 
 fn add_traffic(intervals: &[Interval], count: f64, measurements: &mut Measurements) {
-    // The logs of several threads have the same intervals.
+    // Each thread logs the same intervals, so deduplicate by start time.
     let starts = intervals
         .iter()
         .map(|interval| interval.start)

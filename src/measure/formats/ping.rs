@@ -1,4 +1,4 @@
-//! Round trips from ping(8) of Linux and BSD, and from that of Windows in any language.
+//! Parses round-trip times from Linux, BSD, and Windows `ping`, including localized Windows output.
 
 use std::collections::BTreeMap;
 
@@ -16,11 +16,11 @@ pub(super) const FORMAT: Format = Format {
 };
 
 enum Line<'l> {
-    /// `PING b.example (10.0.0.1) 56(84) bytes of data.`
+    /// The header: `PING b.example (10.0.0.1) 56(84) bytes of data.`
     Start { host: &'l str },
-    /// `64 bytes from b.example: icmp_seq=1 ttl=61 time=82.9 ms`
+    /// An echo reply: `64 bytes from b.example: icmp_seq=1 ttl=61 time=82.9 ms`.
     Response { nanos: f64, seq: Option<usize> },
-    /// `130 packets transmitted, 126 received`
+    /// The final packet counts: `130 packets transmitted, 126 received`.
     Total { sent: usize },
 }
 
@@ -57,7 +57,10 @@ impl<'l> Line<'l> {
         })
     }
 
-    /// Windows writes `Pinging b.example [10.0.0.1] with 32 bytes of data:`, or a translation.
+    /// Returns the target host if `line` is a ping header.
+    ///
+    /// The Windows header, `Pinging b.example [10.0.0.1] with 32 bytes of data:`, is localized, so
+    /// it is matched by its payload size and trailing colon.
     fn parse_header(line: &str) -> Option<&str> {
         if let Some(rest) = line.strip_prefix("PING ") {
             return rest.split([' ', '(']).next();
@@ -73,12 +76,13 @@ impl<'l> Line<'l> {
     }
 }
 
-/// The output of one command.
+/// Results from one `ping` invocation.
 struct Run<'l> {
     host: &'l str,
     probes: Probes,
     first_seq: Option<usize>,
-    /// Replies after the total belong to another run, whose first line is missing.
+    /// Whether the totals line has been seen. Any further replies belong to another run with a
+    /// missing header.
     has_ended: bool,
 }
 

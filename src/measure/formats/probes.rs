@@ -1,4 +1,4 @@
-//! What ping and fping share: packets to a host, of which some are answered.
+//! Round-trip time and packet loss handling shared by the ping and fping parsers.
 
 use crate::aliases::Endpoints;
 use crate::distribution::Distribution;
@@ -6,12 +6,12 @@ use crate::measurements::Measurements;
 use crate::text::SkipReason;
 use crate::text::number::{MILLISECOND, duration};
 
-/// The packets to one host.
+/// Probe results for one host.
 #[derive(Default)]
 pub(super) struct Probes {
-    /// How many were sent, as far as the file shows it.
+    /// Number of probes sent, as far as can be inferred from the file.
     pub(super) sent: usize,
-    /// The round trips of the answered ones, in nanoseconds.
+    /// Round-trip time per reply, in nanoseconds.
     pub(super) times: Vec<f64>,
 }
 
@@ -46,8 +46,9 @@ pub(super) fn record_packet_loss(
     }
 }
 
-/// The nanoseconds before the first `ms` that follows a number: `time=82.9 ms`, `Zeit=83ms`,
-/// `82.9 ms (82.9 avg, 0% loss)`.
+/// Parses the first number followed by `ms` and converts it to nanoseconds.
+///
+/// This handles `time=82.9 ms`, `Zeit=83ms`, and `82.9 ms (82.9 avg, 0% loss)`.
 pub(super) fn parse_round_trip(text: &str) -> Result<f64, SkipReason> {
     for (index, _) in text.match_indices("ms") {
         let before = text[..index].trim_end();

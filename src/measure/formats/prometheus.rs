@@ -1,5 +1,8 @@
-//! Histograms in responses from Prometheus's query API:
-//! <https://prometheus.io/docs/prometheus/latest/querying/api/>.
+//! Extracts latency histograms from Prometheus query responses.
+//!
+//! A response doesn't include its query, so a value of 12 could mean 12 requests since startup, per
+//! second, or per hour. `QueryKind::guess` infers the meaning from the data. See
+//! <https://prometheus.io/docs/prometheus/latest/querying/api/> for the response format.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,12 +40,12 @@ struct Data {
 #[derive(Deserialize)]
 struct Series {
     metric: Labels,
-    /// Of an instant query.
+    /// The sample returned by an instant query.
     value: Option<Sample>,
-    /// Of a range query.
+    /// The samples returned by a range query.
     #[serde(default)]
     values: Vec<Sample>,
-    /// A native histogram of an instant query, after its time.
+    /// The `(timestamp, histogram)` pair returned by an instant query on a native histogram.
     histogram: Option<(IgnoredAny, NativeHistogram)>,
 }
 
@@ -51,12 +54,12 @@ struct Labels(BTreeMap<String, String>);
 
 #[derive(Clone, Copy, Deserialize)]
 struct Sample {
-    /// Seconds since 1970.
+    /// Unix time in seconds.
     at: f64,
     value: Number,
 }
 
-/// Prometheus writes numbers as text, because JSON has neither infinity nor NaN.
+/// A string-encoded float. Prometheus uses strings because JSON can't represent infinity or NaN.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "String")]
 struct Number(f64);
@@ -84,12 +87,12 @@ struct NativeBucket {
     count: Number,
 }
 
-/// What a series contributes to a histogram.
+/// The part of a histogram that a series represents.
 enum Role<'s> {
-    /// The number of requests up to this bound.
+    /// A cumulative bucket with the given upper bound.
     Bucket(f64),
     Sum,
-    /// The number of all requests. It is not needed, because the last bucket has the same number.
+    /// The total request count. It duplicates the `+Inf` bucket, so the parser ignores it.
     Count,
     Native(&'s NativeHistogram),
     Other,
@@ -99,14 +102,15 @@ impl Labels {
     const NAME: &str = "__name__";
     const BOUND: &str = "le";
 
-    /// The value of the first of these labels that is present.
+    /// Returns the value of the first label in `names` that is present.
     fn get_any(&self, names: &[&str]) -> Option<&str> {
         names
             .iter()
             .find_map(|name| Some(self.0.get(*name)?.as_str()))
     }
 
-    /// The name of the histogram; `None` if a function of the query has removed it.
+    /// Returns the metric name without its `_bucket`, `_sum`, or `_count` suffix, or `None` if the
+    /// query dropped the name.
     fn family(&self) -> Option<&str> {
         let name = self.get_any(&[Labels::NAME])?;
         let stem = ["_bucket", "_sum", "_count"]
@@ -115,7 +119,7 @@ impl Labels {
         Some(stem.unwrap_or(name))
     }
 
-    /// The labels that all series of one histogram share.
+    /// Strips `__name__` and `le`, leaving the labels shared by every series in a histogram.
     fn histogram_key(&self) -> Labels {
         let mut labels = self.clone();
         labels.0.remove(Labels::NAME);
@@ -123,7 +127,7 @@ impl Labels {
         labels
     }
 
-    /// From a label such as `cache` or `upstream_cache_status`.
+    /// Parses the cache status from a label such as `cache` or `upstream_cache_status`.
     fn cache_status(&self) -> Option<CacheStatus> {
         self.0
             .iter()
@@ -136,7 +140,7 @@ impl Labels {
             self.get_any(&["pop", "region", "location", "zone", "datacenter", "dc"]);
         let method = self.get_any(&["method", "http_request_method", "operation", "op", "verb"]);
         let status = self.get_any(&["code", "status", "status_code", "http_response_status_code"]);
-        // Some exporters only keep the class: `5xx`.
+        // Some exporters report only the status class, so treat `5xx` as 500.
         let status = status.and_then(|text| text.replace('x', "0").parse().ok());
 
         Histogram {
@@ -172,13 +176,13 @@ impl Series {
         }
     }
 
-    /// The samples that have a number. NaN means that there was no data.
+    /// Iterates over the valid samples, skipping values such as NaN, which marks missing data.
     fn samples(&self) -> impl Iterator<Item = &Sample> + Clone {
         let samples = self.value.iter().chain(&self.values);
         samples.filter(|sample| is_amount(sample.value.0))
     }
 
-    /// The numbers of requests in this series.
+    /// Returns the raw bucket counts, or an empty vector if the series has no buckets.
     fn counts(&self) -> Vec<f64> {
         match self.role() {
             Role::Bucket(_) => self.samples().map(|sample| sample.value.0).collect(),
@@ -187,7 +191,7 @@ impl Series {
         }
     }
 
-    /// From each sample to the next.
+    /// Iterates over pairs of consecutive samples.
     fn steps(&self) -> impl Iterator<Item = Step> {
         self.samples().tuple_windows().map(|(before, after)| Step {
             end: after.at,
@@ -196,7 +200,8 @@ impl Series {
         })
     }
 
-    /// A decrease of a counter is a restart from 0, as in Prometheus's own `increase`.
+    /// Returns the counter's total increase. Any drop counts as a reset to zero, as in PromQL's
+    /// `increase`.
     fn increase(&self) -> f64 {
         let increases = self.steps().map(|step| {
             if step.is_decrease() {
@@ -213,9 +218,9 @@ impl Series {
     }
 }
 
-/// Two successive values of a series.
+/// The change between two consecutive samples in a series.
 struct Step {
-    /// The time of the second one.
+    /// Timestamp of the later sample.
     end: f64,
     before: f64,
     after: f64,
@@ -227,18 +232,20 @@ impl Step {
     }
 }
 
-/// Sums of counters, as from `sum by (le)`. If one of the counters restarts, a sum falls, but not
-/// to
-/// 0. So that step shows nothing, and is left out of all series.
+/// Reset handling for aggregated counters, such as the result of `sum by (le)`.
+///
+/// When one underlying counter resets, the sum drops, but not to zero. The true increase during
+/// that step is unknown, so the step is excluded from every series.
 struct CounterSums {
-    /// The bits of the times at which those steps end.
+    /// End timestamps of the steps that contain a reset, as `f64` bits.
     resets: BTreeSet<u64>,
-    /// The length of the other steps.
+    /// Total duration of the steps without a reset.
     seconds: f64,
 }
 
 impl CounterSums {
-    /// `None` unless the series nearly always rise, which neither rates nor increases do.
+    /// Detects summed counters, which almost always rise, unlike `rate` or `increase` results.
+    /// Returns `None` if the series don't fit that pattern.
     fn detect(all_series: &[&Series], times: &[f64]) -> Option<CounterSums> {
         const MIN_RISES_PER_RESET: usize = 4;
 
@@ -272,17 +279,18 @@ impl CounterSums {
     }
 }
 
-/// What the values of a response are. The query is not in the file.
+/// The kind of query that produced a response. It has to be inferred because the response omits the
+/// query.
 enum QueryKind {
-    /// Counters since the start of the server, at one instant.
+    /// An instant query on raw counters, giving totals since server startup.
     Totals,
-    /// Counters at many instants.
+    /// A range query on raw counters.
     Counters { seconds: f64 },
-    /// Sums of counters at many instants.
+    /// A range query on summed counters.
     Sums(CounterSums),
-    /// `rate(…[5m])`, at this many instants.
+    /// `rate(…[5m])`, evaluated at `instants` timestamps.
     Rates { instants: usize },
-    /// `increase(…[1h])`, at this many instants.
+    /// `increase(…[1h])`, evaluated at `instants` timestamps.
     Increases { instants: usize },
 }
 
@@ -291,14 +299,16 @@ impl QueryKind {
     const INCREASE_WINDOW: f64 = 3600.0;
 
     fn guess(family: Option<&str>, all_series: &[&Series]) -> QueryKind {
-        /// Values count as rates if all are below this, and some are not whole numbers.
+        /// Values are assumed to be rates if all are below this limit and at least one is
+        /// fractional.
         const MAX_RATE: f64 = 1000.0;
 
         let samples = all_series.iter().flat_map(|series| series.samples());
         let times = samples.map(|sample| sample.at).sorted_by(f64::total_cmp);
         let times: Vec<f64> = times.dedup().collect();
 
-        // A function removes the name, but so does `sum by (le)` of counters.
+        // A missing metric name doesn't imply `rate` or `increase`, since `sum by (le)` on raw
+        // counters drops the name too.
         let counts: Vec<f64> = all_series
             .iter()
             .flat_map(|series| series.counts())
@@ -324,7 +334,7 @@ impl QueryKind {
         }
     }
 
-    /// How long the counted requests took to arrive.
+    /// Returns the length of the observation window, or `None` for totals since startup.
     fn seconds(&self) -> Option<f64> {
         match self {
             QueryKind::Totals => None,
@@ -335,7 +345,7 @@ impl QueryKind {
         }
     }
 
-    /// What a series has counted in that time.
+    /// Returns the total that `series` accumulated over the observation window.
     fn total(&self, series: &Series) -> f64 {
         let sum: f64 = series.samples().map(|sample| sample.value.0).sum();
         match self {
@@ -408,7 +418,8 @@ fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     ))
 }
 
-/// The name and the series of the first histogram. Warns about all other series.
+/// Returns the name and series of the first latency histogram, and reports all other series as
+/// excluded.
 fn first_histogram<'s>(
     all_series: &'s [Series],
     measurements: &mut Measurements,
@@ -454,7 +465,7 @@ fn first_histogram<'s>(
     (family, selected_series)
 }
 
-/// The unit of the bounds in nanoseconds, if the name of the metric has it.
+/// Returns the bucket unit in nanoseconds, if the metric name specifies one.
 fn unit_from_name(family: Option<&str>) -> Option<f64> {
     family?.rsplit('_').find_map(|word| match word {
         "seconds" => Some(SECOND),
@@ -464,9 +475,10 @@ fn unit_from_name(family: Option<&str>) -> Option<f64> {
     })
 }
 
-/// The unit of the bounds in nanoseconds, by their size.
+/// Guesses the bucket unit from the magnitude of the bounds and warns about the guess. Returns
+/// nanoseconds per unit.
 fn guess_unit(all_series: &[&Series], measurements: &mut Measurements) -> f64 {
-    /// No histogram of requests goes up to this many seconds.
+    /// A latency bound this large is implausible in seconds, so it implies milliseconds.
     const MAX_SECONDS: f64 = 1000.0;
 
     let has_high_bounds = all_series.iter().any(|series| {
@@ -483,10 +495,10 @@ fn guess_unit(all_series: &[&Series], measurements: &mut Measurements) -> f64 {
     unit
 }
 
-/// The series of one classic histogram.
+/// A classic histogram, assembled from its `_bucket` and `_sum` series.
 #[derive(Default)]
 struct ClassicHistogram {
-    /// Upper bounds in nanoseconds, each with the number of requests up to there.
+    /// Bucket upper bounds in nanoseconds, with cumulative request counts.
     cumulative: Vec<Frequency>,
     sum: Option<f64>,
 }
@@ -526,9 +538,11 @@ fn build_histograms(
 }
 
 impl ClassicHistogram {
-    /// Each bound with the count of its own bucket.
+    /// Converts cumulative counts to per-bucket counts. Fails if the `+Inf` bucket is missing or a
+    /// cumulative count drops by more than 1%.
     fn into_buckets(mut self) -> Result<Vec<Frequency>, FormatError> {
-        /// Prometheus extrapolates each series alone, so their counts can cross a little.
+        /// Allowed relative drop between buckets. Prometheus extrapolates each series
+        /// independently, so cumulative counts can be slightly non-monotonic.
         const MAX_DECREASE: f64 = 0.01;
 
         self.cumulative.sort_by(|a, b| a.value.total_cmp(&b.value));
@@ -580,7 +594,8 @@ impl NativeHistogram {
                     "a native histogram is invalid".to_owned(),
                 ));
             }
-            // Empty buckets are not listed, so each needs its lower bound, too.
+            // Native histograms omit empty buckets, so mark each lower bound with a zero count to
+            // preserve the gaps.
             for (bound, count) in [(bucket.lower.0, 0.0), (bucket.upper.0, count * scale)] {
                 let value = bound * unit;
                 buckets.push(Frequency { value, count });

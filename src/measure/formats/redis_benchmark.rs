@@ -1,4 +1,4 @@
-//! `redis-benchmark --csv`:
+//! Parses `redis-benchmark --csv` output. See
 //! <https://redis.io/docs/latest/operate/oss_and_stack/management/optimization/benchmarks/>.
 
 use serde::Deserialize;
@@ -17,7 +17,8 @@ pub(super) const FORMAT: Format = Format {
     read,
 };
 
-/// Old versions write no header, and only `"GET","529.24"` for each test.
+/// Detects the legacy format, which has no header and reports only throughput per test, as in
+/// `"GET","529.24"`.
 fn is_legacy_format(text: &str) -> bool {
     let Some(table) = Table::new(text) else {
         return false;

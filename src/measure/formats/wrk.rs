@@ -1,4 +1,5 @@
-//! `wrk --latency`: <https://github.com/wg/wrk>. It is only recognized to say why it is of no use.
+//! Detects `wrk --latency` output, only to warn that wrk's synthetic samples make its percentiles
+//! unusable. See <https://github.com/wg/wrk>.
 
 use crate::measurements::Measurements;
 use crate::parsed_file::{Format, Input, ParsedFile};

@@ -1,4 +1,4 @@
-//! The summary of YCSB: <https://github.com/brianfrankcooper/YCSB>.
+//! Parses the end-of-run summary printed by YCSB: <https://github.com/brianfrankcooper/YCSB>.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ pub(super) const FORMAT: Format = Format {
     read: |input| Ok(read(input)),
 };
 
-/// `[READ], 99thPercentileLatency(us), 188543`
+/// One result line, such as `[READ], 99thPercentileLatency(us), 188543`.
 struct Line<'l> {
     section: &'l str,
     metric: &'l str,
@@ -55,7 +55,7 @@ impl<'l> Line<'l> {
         }
     }
 
-    /// 0.99 for `99thPercentileLatency`.
+    /// Returns the quantile level for a percentile line, such as 0.99 for `99thPercentileLatency`.
     fn quantile_level(&self) -> Option<f64> {
         let ordinal = self.metric.strip_suffix("PercentileLatency")?;
         let percent: f64 = ordinal.trim_end_matches(char::is_alphabetic).parse().ok()?;
@@ -70,16 +70,17 @@ impl<'l> Line<'l> {
 #[derive(Default)]
 struct Summary<'l> {
     seconds: Option<f64>,
-    /// Of all operations, per second.
+    /// Overall throughput, in operations per second.
     throughput: Option<f64>,
-    /// By the name of the operation, such as `INSERT`.
+    /// Statistics keyed by operation name, such as `INSERT`.
     operations: BTreeMap<&'l str, OperationStats>,
     outcomes: BTreeMap<RequestGroup, OutcomeCounts>,
-    /// The subject and the measure of each result so far.
+    /// The `(section, metric)` pairs seen so far. A duplicate suggests that the file holds several
+    /// runs.
     seen: BTreeSet<(&'l str, &'l str)>,
 }
 
-/// Times are in nanoseconds.
+/// Statistics for one operation type. Latencies are in nanoseconds.
 #[derive(Default)]
 struct OperationStats {
     count: Option<f64>,

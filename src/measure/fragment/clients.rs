@@ -1,4 +1,5 @@
-//! The populations of clients: one for each location, and one for all requests from elsewhere.
+//! Generates client groups from measured traffic: one per location, plus a catch-all for requests
+//! with no known location.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,19 +14,22 @@ use crate::file::MeasurementSource;
 use crate::measurements::{RequestCounts, Traffic};
 use crate::text::number::rounded;
 
-/// The traffic of one source, by location.
+/// One source's traffic, grouped by location.
 struct ClientGroups<'s> {
     source: &'s MeasurementSource,
     traffic: &'s Traffic,
     by_location: BTreeMap<String, RequestCounts>,
-    /// The requests without a location.
+    /// Requests with no known location.
     unlocated: RequestCounts,
-    /// How many names or addresses have sent the rest.
+    /// The number of distinct names or addresses behind the `unlocated` requests.
     unlocated_senders: usize,
 }
 
-/// Several files can have the same requests, so their rates are not added: the first source with
-/// a location gives its traffic. Traffic without any location only counts if no source has one.
+/// Writes the `[client.*]` tables.
+///
+/// Files may cover the same requests, so summing their rates could double count. Instead, each
+/// location takes its traffic from the first source that reports it. A source with no locations is
+/// used only if no source has any.
 pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
     let measured_locations: BTreeSet<&str> = sources
         .iter()
@@ -64,8 +68,10 @@ pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
 }
 
 impl<'s> ClientGroups<'s> {
-    /// An unknown name is a location only if times or round trips were `measured` there. Otherwise
-    /// it is some visitor.
+    /// Groups a source's traffic by location. Returns `None` if the source has no traffic data.
+    ///
+    /// An unrecognized name counts as a location only if it has latency or round-trip data
+    /// (`measured_locations`). Otherwise it is treated as an anonymous visitor.
     fn new(
         source: &'s MeasurementSource,
         aliases: &LocationAliases,
@@ -115,7 +121,7 @@ impl<'s> ClientGroups<'s> {
         if let Some(builtin) = find(location)
             && !counts.by_hour.is_empty()
         {
-            // Scenarios have the hours of local solar time.
+            // Shift the hourly counts from UTC to local solar time, which scenarios use.
             let utc_offset_hours = (builtin.coordinates.longitude_deg() / 15.0).round() as i32;
             let mut local_counts = counts.by_hour.clone();
             local_counts.rotate_right(utc_offset_hours.rem_euclid(24) as usize);

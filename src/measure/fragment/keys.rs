@@ -1,4 +1,4 @@
-//! The number, the popularity and the sizes of the keys.
+//! Estimates the key count, key popularity, and value sizes from measurements.
 
 use edgelag_base::math::pow;
 
@@ -6,7 +6,8 @@ use super::writer::Writer;
 use crate::distribution::Unit;
 use crate::file::MeasurementSource;
 
-/// The source with the most keys gives their popularity, and the first one with sizes gives those.
+/// Writes the `[namespace.store.keys]` table. Count and popularity come from the source with the
+/// most keys, and sizes come from the first source that reports them.
 pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
     let counts_by_source = sources
         .iter()
@@ -38,19 +39,21 @@ pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
     }
 }
 
-/// A Zipf distribution.
+/// A Zipf distribution fitted to key accesses.
 struct Popularity {
-    /// The number of keys, including those that were not used.
+    /// The estimated key count, including keys that were never accessed.
     keys: f64,
     exponent: f64,
 }
 
 impl Popularity {
-    /// From how often each key was used; `None` if none was used twice.
+    /// Fits a Zipf distribution to per-key access counts. Returns `None` if no key was accessed
+    /// more than once.
     ///
-    /// Sorted counts would be too steep, because chance decides their order. The share of pairs of
-    /// requests with the same key has no order. The number of unused keys follows from those used
-    /// once and twice (A. Chao, Scand. J. Statistics 11, 1984).
+    /// A rank-frequency fit would overestimate the skew, because sorting noisy counts steepens the
+    /// curve. Instead, we bisect for the exponent that matches the observed collision probability,
+    /// which doesn't depend on rank. The Chao1 estimator infers the number of unseen keys from
+    /// those seen once and twice (A. Chao, Scand. J. Statistics 11, 1984).
     fn estimate(access_counts: &[u64]) -> Option<Popularity> {
         const MAX_EXPONENT: f64 = 5.0;
         const BISECTION_STEPS: u32 = 20;
@@ -89,13 +92,14 @@ fn pair_count(count: f64) -> f64 {
     count * (count - 1.0).max(0.0) / 2.0
 }
 
-/// The probability that two requests have the same key.
+/// Returns the probability that two independent Zipf-distributed requests access the same key.
 fn collision_probability(keys: f64, exponent: f64) -> f64 {
     let total = generalized_harmonic(keys, exponent);
     generalized_harmonic(keys, 2.0 * exponent) / (total * total)
 }
 
-/// The sum of rank^−exponent over all ranks. After the first ones, it is the integral.
+/// Computes the generalized harmonic number, the sum of `rank^-exponent` over `1..=ranks`. Sums the
+/// first 1,000 terms exactly and approximates the tail with an integral.
 fn generalized_harmonic(ranks: f64, exponent: f64) -> f64 {
     const EXACT_RANKS: f64 = 1000.0;
 
@@ -104,7 +108,8 @@ fn generalized_harmonic(ranks: f64, exponent: f64) -> f64 {
         .map(|rank| pow(f64::from(rank), -exponent))
         .sum();
 
-    // The integral of 1/x is the limit of those of the nearby powers.
+    // Avoid dividing by zero when the exponent is 1. A tiny power approximates the logarithmic
+    // limit.
     let power = if (1.0 - exponent).abs() < 1e-6 {
         1e-6
     } else {

@@ -1,4 +1,5 @@
-//! Writes measurements as a part of a scenario, with comments that say what they cannot show.
+//! Turns measurements into a TOML fragment that a scenario can extend. Comments in the output
+//! explain the limitations of the data.
 
 mod clients;
 mod keys;
@@ -21,20 +22,20 @@ const PREAMBLE: &str = "\
 # The scenario must add `duration`, and the namespace's `replicas` and `replication`.
 ";
 
-/// A part of a scenario.
+/// A partial scenario generated from measurements.
 #[derive(Clone, Debug)]
 pub struct Fragment {
-    /// TOML, which also has the warnings as comments.
+    /// The TOML source, which includes the warnings as comments.
     pub text: String,
-    /// What was left out or guessed. They contain no hidden characters.
+    /// Warnings about omitted data and guessed values. Invisible characters are escaped.
     pub warnings: Vec<String>,
 }
 
-/// Writes everything that the files say, which were read for a [`ReadPurpose::Calibration`]. `aliases`
-/// gives locations to the names and addresses in them.
+/// Builds a scenario fragment from `files`, which must have been read with
+/// [`ReadPurpose::Calibration`]. `aliases` maps names and addresses in the files to locations.
 ///
 /// # Errors
-/// A file has neither times nor requests that a scenario can use.
+/// Fails if a file contains neither usable latencies nor traffic.
 pub fn fragment(
     files: Vec<MeasurementFile>,
     aliases: &LocationAliases,

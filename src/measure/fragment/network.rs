@@ -1,4 +1,4 @@
-//! The table of round trips.
+//! Generates the fragment's round-trip time table.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,8 @@ struct Candidate<'s> {
     values: &'s Distribution,
 }
 
-/// Of several measurements of the same pair of locations, the first one counts.
+/// Writes the `[network.rtt.between]` table. If a location pair was measured more than once, the
+/// first measurement wins.
 pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
     let mut by_pair: BTreeMap<Endpoints, Vec<Candidate>> = BTreeMap::new();
     for source in sources {

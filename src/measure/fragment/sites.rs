@@ -1,4 +1,4 @@
-//! The service times of the store, by location.
+//! Derives the store's per-location service times from measured latencies.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use crate::measurements::{Latencies, Operation, TimeKind};
 const READ: &str = "service.read";
 const WRITE: &str = "service.write";
 
-/// Times that could be those of a site.
+/// A latency measurement that could supply a site's service time.
 #[derive(Clone, Copy)]
 struct Candidate<'s> {
     source: &'s MeasurementSource,
@@ -33,8 +33,8 @@ pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
     }
 
     for (location, mut candidates) in by_location {
-        // Times of the store itself are better than those of its clients, those of one operation
-        // better than those of all, and many samples better than few.
+        // Rank the candidates: prefer server-side over client-side latencies, then per-operation
+        // over aggregate latencies, then larger samples.
         candidates.sort_by_key(|Candidate { times, .. }| {
             let samples = times.values.count().unwrap_or(0.0) as u64;
             let is_aggregate = times.group.operation == Operation::Any;
@@ -48,7 +48,8 @@ pub(super) fn write(sources: &[MeasurementSource], writer: &mut Writer) {
     }
 }
 
-/// The best candidate for each key gives its value; the others get a comment.
+/// Writes one location's service times. `candidates` must be sorted best first. Each setting takes
+/// the first usable candidate, and unused candidates are listed in comments.
 fn write_site(location: Option<&str>, candidates: &[Candidate], writer: &mut Writer) {
     let mut free_keys = vec![READ, WRITE];
     let mut used = Vec::new();
@@ -95,7 +96,8 @@ fn start_table(location: Option<&str>, writer: &mut Writer) {
 }
 
 impl Candidate<'_> {
-    /// Assigns the times to those of the free keys that they are about.
+    /// Claims the settings in `free_keys` that this candidate can supply, and returns their TOML
+    /// assignments.
     fn claim_keys(&self, free_keys: &mut Vec<&str>) -> Vec<String> {
         let matching_keys: &[&str] = match self.times.group.operation {
             Operation::Read => &[READ],
@@ -117,7 +119,7 @@ impl Candidate<'_> {
         assignments
     }
 
-    /// `reads at fra.example, 100 samples: …`
+    /// Formats a summary such as `reads at fra.example, 100 samples: …`.
     fn describe(&self, location: Option<&str>) -> String {
         let mut subject = match self.times.group.operation {
             Operation::Read => "reads",

@@ -1,6 +1,8 @@
-//! The text of a scenario while it is written. The `toml` crate cannot write comments, which are
-//! half of it. Text from files only enters through [`comment`], [`toml_string`] and `quoted`, so it
-//! cannot add settings.
+//! Builds the fragment's TOML by hand, because half of the output is comments and the `toml` crate
+//! can't emit them.
+//!
+//! To prevent TOML injection, all text from input files must pass through [`comment`],
+//! [`toml_string`], or `quoted`.
 
 use std::collections::BTreeSet;
 
@@ -12,12 +14,12 @@ use edgelag_scenario::text::escape;
 
 use crate::aliases::LocationAliases;
 
-/// A string in TOML, always in double quotes like the rest of the file.
+/// Encodes `text` as a TOML string, always double-quoted to match the rest of the output.
 pub(crate) fn toml_string(text: &str) -> String {
     TomlStringBuilder::new(text).as_basic().to_toml_value()
 }
 
-/// One line of comment, whatever the text contains.
+/// Formats `text` as a TOML comment, escaping it so that it stays on one line.
 pub(super) fn comment(text: &str) -> String {
     format!("# {}\n", escape(text))
 }
@@ -25,7 +27,7 @@ pub(super) fn comment(text: &str) -> String {
 pub(super) struct Writer<'p> {
     pub(super) aliases: &'p LocationAliases,
     pub(super) text: String,
-    /// About the files together.
+    /// Warnings raised while combining the files, as opposed to parsing them.
     pub(super) warnings: Vec<String>,
     locations: BTreeSet<String>,
     tables: BTreeSet<String>,
@@ -55,7 +57,7 @@ impl<'p> Writer<'p> {
         self.warnings.push(escape(warning.as_ref()));
     }
 
-    /// Begins a table such as `[client.FRA]`. If the name is taken, it gets a suffix.
+    /// Starts a table such as `[client.FRA]`, appending underscores until the name is unique.
     pub(super) fn start_table(&mut self, kind: &str, name: &str) {
         let mut name = name.to_owned();
         while !self.tables.insert(format!("{kind}.{name}")) {
@@ -64,12 +66,14 @@ impl<'p> Writer<'p> {
         self.line(format!("\n[{kind}.{}]", quoted(&name)));
     }
 
-    /// Remembers that the text names this location.
+    /// Records that the output references a location, so that it can be declared if it isn't built
+    /// in.
     pub(super) fn record_location(&mut self, name: &str) {
         self.locations.insert(name.to_owned());
     }
 
-    /// The table that declares the locations that are not built in; empty without any.
+    /// Renders a `[locations]` table declaring every referenced location that isn't built in.
+    /// Returns an empty string if there are none.
     pub(super) fn render_custom_locations(&self) -> String {
         let custom_names = self.locations.iter().filter(|name| find(name).is_none());
         let lines: String = custom_names

@@ -1,7 +1,7 @@
-//! A history of operations, as `edgelag history export` and `edgelag probe` write it.
+//! Parses the operation histories written by `edgelag history export` and `edgelag probe`.
 //!
-//! One missing row can hide a stale read or feign one. So a line that cannot be read is never
-//! skipped: the whole file is rejected.
+//! Dropping even one row could hide a stale read or make a fresh read look stale. The parser
+//! therefore rejects the whole file if any line is malformed.
 
 mod rows;
 mod versions;
@@ -16,62 +16,63 @@ use edgelag_model::workload::OpKind;
 
 use rows::{Row, RowReader, Status};
 
-/// Limits the memory that a file can claim, to about 5 GB.
+/// Caps a history's memory use at roughly 5 GB.
 const MAX_OPERATIONS: usize = 10_000_000;
 
-/// A client, a key or a value; `MeasuredHistory::name` has its text.
+/// An interned client name, key, or value. `MeasuredHistory::name` resolves it to a string.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub struct Symbol(pub(crate) u32);
 
 impl Symbol {
-    /// The value of a key before its first write and after a delete.
+    /// The value that a key holds before its first write and after a delete.
     pub(crate) const EMPTY: Symbol = Symbol(0);
 }
 
-/// A row of a history.
+/// One operation, parsed from a row in a history file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct MeasuredOp {
-    /// Its line in the file, from 1. It identifies the operation.
+    /// The 1-based line number, which doubles as the operation's ID.
     pub line: u64,
-    /// The client whose session it belongs to.
+    /// The client session that issued the operation.
     pub client: Symbol,
-    /// A read, a write or a delete.
+    /// Whether this is a read, write, or delete.
     pub(crate) kind: OpKind,
-    /// The key that it reads or changes.
+    /// The key being read or modified.
     pub key: Symbol,
-    /// The value that it wrote or returned.
+    /// The value written or read.
     pub(crate) value: Symbol,
-    /// Position of the value in the key's order of writes, if known; 0 is the initial value.
+    /// The value's position in the key's write order, if known. Version 0 is the initial value.
     pub(crate) version: Option<u64>,
-    /// Start in nanoseconds.
+    /// Start time, in nanoseconds.
     pub start: i64,
-    /// End in nanoseconds; [`MeasuredOp::NEVER`] without a response.
+    /// End time, in nanoseconds, or [`MeasuredOp::NEVER`] if the operation failed or got no
+    /// response.
     pub(crate) end: i64,
-    /// Whether it is a read with a response, or a write that has not certainly failed.
+    /// True for a successful read, or for a write that may have taken effect.
     has_effect: bool,
 }
 
 impl MeasuredOp {
-    /// The end of an operation without a response. Such a write can take effect at any time after
-    /// its start, or never.
+    /// The sentinel end time for an operation with no successful response. A write that got no
+    /// response is indeterminate: it may take effect at any time after it starts, or not at all.
     pub(crate) const NEVER: i64 = i64::MAX;
 
-    /// Whether it is a write or a delete.
+    /// Returns whether this operation is a write or a delete.
     pub fn is_write(&self) -> bool {
         self.kind != OpKind::Read
     }
 
-    /// Whether its client has received a successful response.
+    /// Returns whether the client received a successful response.
     pub fn has_succeeded(&self) -> bool {
         self.end != MeasuredOp::NEVER
     }
 }
 
-/// Why a file is no valid history.
+/// An error from parsing or validating a history file.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 #[error("line {line}: {problem}")]
 pub struct HistoryError {
-    /// The line that shows it, from 1.
+    /// The 1-based line number where the error was detected.
     pub line: u64,
     problem: Problem,
 }
@@ -117,28 +118,28 @@ impl Problem {
     }
 }
 
-/// Valid lines of a history that say nothing about the store.
+/// A summary of valid history lines that were skipped because they carry no information about the
+/// store.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SkippedRows {
-    /// Why they say nothing.
     reason: SkipReason,
-    /// How many there are; at least 1.
+    /// The number of skipped lines. Always at least 1.
     pub count: usize,
-    /// The first of them, from 1.
+    /// The 1-based number of the first skipped line.
     pub(crate) first_line: u64,
 }
 
-/// Why a valid line is not used.
+/// The reason for skipping a valid line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum SkipReason {
-    /// The line is empty.
+    /// The line is blank.
     Empty,
-    /// The operation has failed, or has no response.
+    /// The operation failed or got no response.
     Unsuccessful,
 }
 
 impl SkipReason {
-    /// Counts one more line.
+    /// Adds `line` to the `skipped` summary, creating the summary on first use.
     fn record(self, skipped: &mut Option<SkippedRows>, line: u64) {
         let skipped = skipped.get_or_insert(SkippedRows {
             reason: self,
@@ -150,7 +151,7 @@ impl SkipReason {
     }
 }
 
-/// `2 empty lines (first: line 7)`.
+/// Formats the summary as, for example, `2 empty lines (first: line 7)`.
 impl fmt::Display for SkippedRows {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
         let noun = match self.reason {
@@ -162,23 +163,25 @@ impl fmt::Display for SkippedRows {
     }
 }
 
-/// Operations of clients on keys.
+/// A validated log of client reads, writes, and deletes.
 #[derive(Clone, Debug)]
 pub struct MeasuredHistory {
-    /// All operations in order of their start.
+    /// All operations, sorted by start time.
     pub operations: Vec<MeasuredOp>,
-    /// The default hasher is random, so no file can make its names collide.
+    /// Interned strings, indexed by `Symbol`. The default hasher is randomly seeded, which prevents
+    /// hash flooding by a crafted file.
     names: IndexSet<String>,
     empty_lines: Option<SkippedRows>,
 }
 
 impl MeasuredHistory {
-    /// Reads a table with the columns `client,op,key,value,start_ns,end_ns,ok` and optionally
-    /// `version`, in any order. Each further line is one operation, or empty.
+    /// Parses a history table. The header must list the columns
+    /// `client,op,key,value,start_ns,end_ns,ok` and optionally `version`, in any order. Every
+    /// nonblank line after the header is one operation.
     ///
     /// # Errors
-    /// A column is missing, a line is invalid, a version has two values or two writes, or there are
-    /// more than ten million rows.
+    /// Fails if a column is missing, a line is malformed, a version has conflicting values or is
+    /// written twice, or the table exceeds ten million rows.
     pub fn read(text: impl AsRef<[u8]>) -> Result<MeasuredHistory, HistoryError> {
         let mut history = MeasuredHistory {
             operations: Vec::new(),
@@ -204,7 +207,8 @@ impl MeasuredHistory {
         Ok(history)
     }
 
-    /// Whether a text begins with the columns of a history. Its first two lines are enough.
+    /// Returns whether `text` starts with a valid history header. Reads at most the first two
+    /// lines.
     pub fn has_header(text: &[u8]) -> bool {
         RowReader::from_header(&mut rows::numbered_lines(text)).is_ok()
     }
@@ -256,7 +260,8 @@ impl MeasuredHistory {
         Symbol(index as u32)
     }
 
-    /// The lines after the header that [`visibility`](crate::visibility()) does not use.
+    /// Summarizes the lines that [`visibility`](crate::visibility()) ignores: unsuccessful
+    /// operations and blank lines.
     pub fn skipped(&self) -> Vec<SkippedRows> {
         let mut unsuccessful = None;
         for operation in &self.operations {
@@ -267,20 +272,21 @@ impl MeasuredHistory {
         unsuccessful.into_iter().chain(self.empty_lines).collect()
     }
 
-    /// The text of a client, key or value of this history.
+    /// Resolves a symbol from this history to its string.
     pub(crate) fn name(&self, name: Symbol) -> &str {
         &self.names[name.0 as usize]
     }
 
-    /// The location of an operation. A simulated client is named population/location/user, that of
-    /// a probe by its location.
+    /// Extracts an operation's location from its client name. Simulated clients are named
+    /// `group/location/user`, while probe clients use just the location.
     pub(crate) fn location(&self, operation: &MeasuredOp) -> &str {
         let client = self.name(operation.client);
         client.split('/').nth(1).unwrap_or(client)
     }
 }
 
-/// The two extreme numbers stand for "before all operations" and "never".
+/// Returns whether `nanos` is a valid timestamp. `i64::MIN` and `i64::MAX` are reserved as
+/// sentinels for "before all operations" and "never."
 fn is_valid_timestamp(nanos: i64) -> bool {
     i64::MIN < nanos && nanos < MeasuredOp::NEVER
 }

@@ -1,4 +1,4 @@
-//! The text of a history: a header, and one row of CSV in each line.
+//! Parses a history file: a CSV header followed by one row per line.
 
 use std::io::{Cursor, SeekFrom};
 
@@ -9,7 +9,7 @@ use edgelag_model::workload::OpKind;
 
 use super::{HistoryError, Problem};
 
-/// A line of nothing but separators takes eight times its length in memory.
+/// Bounds parser memory. A line made up entirely of delimiters needs eight times its length.
 pub(super) const MAX_LINE_BYTES: usize = 16 << 20;
 
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
@@ -17,8 +17,8 @@ const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 const REQUIRED_COLUMNS: [&str; 7] = ["client", "op", "key", "value", "start_ns", "end_ns", "ok"];
 const VERSION_COLUMN: &str = "version";
 
-/// A row as it is written. A field with `invalid_option` is `None` if it cannot be parsed, so that
-/// the error can say what its column needs.
+/// A raw, unvalidated row. Fields marked `invalid_option` become `None` when they fail to parse,
+/// which lets the caller report a column-specific error.
 #[derive(Debug, Deserialize)]
 pub(super) struct Row<'r> {
     pub(super) client: &'r str,
@@ -28,7 +28,7 @@ pub(super) struct Row<'r> {
     pub(super) value: &'r str,
     #[serde(deserialize_with = "csv::invalid_option")]
     pub(super) start_ns: Option<i64>,
-    /// Only a successful operation needs one.
+    /// Required only for successful operations.
     #[serde(deserialize_with = "csv::invalid_option")]
     pub(super) end_ns: Option<i64>,
     #[serde(deserialize_with = "csv::invalid_option")]
@@ -54,18 +54,19 @@ impl From<Op> for OpKind {
     }
 }
 
-/// How an operation has ended, in the words of Jepsen.
+/// An operation's completion status, using Jepsen's terminology.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Status {
     Ok,
-    /// It certainly had no effect.
+    /// The operation definitely did not take effect.
     Fail,
-    /// It has no response.
+    /// The operation got no response, so its effect is unknown.
     Info,
 }
 
-/// The lines of a text without their ends, numbered from 1. A line ends with `\n`, `\r\n` or `\r`.
+/// Splits `text` on `\n`, `\r\n`, or `\r` and yields each line, without its terminator, along with
+/// its 1-based line number.
 pub(super) fn numbered_lines(text: &[u8]) -> impl Iterator<Item = (u64, &[u8])> {
     let text = text.strip_prefix(BYTE_ORDER_MARK).unwrap_or(text);
     let lines = text
@@ -78,22 +79,22 @@ pub(super) fn numbered_lines(text: &[u8]) -> impl Iterator<Item = (u64, &[u8])> 
     (1..).zip(lines)
 }
 
-/// Parses each line by itself. A reader of the whole text would let a stray quote join lines, and
-/// would pass over empty lines without counting them.
+/// A line-at-a-time CSV parser. A whole-file parser would merge lines after a stray quote and skip
+/// blank lines without counting them.
 pub(super) struct RowReader<'t> {
     csv: Reader<Cursor<&'t [u8]>>,
-    /// Their names, in lower case.
+    /// Lowercased column names.
     columns: StringRecord,
-    /// Those of the last line.
+    /// Fields from the most recently parsed line.
     fields: StringRecord,
 }
 
 impl<'t> RowReader<'t> {
-    /// Takes the header from the lines.
+    /// Consumes the header from `lines` and creates a reader for the remaining rows.
     pub(super) fn from_header(
         lines: &mut impl Iterator<Item = (u64, &'t [u8])>,
     ) -> Result<RowReader<'t>, HistoryError> {
-        // Spreadsheets can name the separator in a line of its own.
+        // Skip the `sep=` line that some spreadsheets emit to declare the delimiter.
         let header = lines.find(|(number, line)| *number > 1 || !line.starts_with(b"sep="));
         let (number, header) = header.unwrap_or((1, b""));
         RowReader::new(header).map_err(|problem| problem.at_line(number))
@@ -134,7 +135,7 @@ impl<'t> RowReader<'t> {
         Ok(reader)
     }
 
-    /// Parses a line that is not empty.
+    /// Parses a non-empty line into a row.
     pub(super) fn read(&mut self, line: &'t [u8]) -> Result<Row<'_>, Problem> {
         self.split(line)?;
 
@@ -142,13 +143,13 @@ impl<'t> RowReader<'t> {
         if self.fields.len() == columns - 1 && &self.columns[columns - 1] == VERSION_COLUMN {
             self.fields.push_field("");
         }
-        // Surplus fields are usually a second row, whose line end is lost.
+        // Extra fields usually mean that a lost newline merged two rows.
         if self.fields.len() != columns {
             let fields = self.fields.len();
             return Err(Problem::FieldCount { fields, columns });
         }
 
-        // All other fields accept any text.
+        // Only `version` can fail to deserialize; the other fields accept any text.
         let row = self.fields.deserialize(Some(&self.columns));
         row.map_err(|_| Problem::Version)
     }
@@ -163,7 +164,7 @@ impl<'t> RowReader<'t> {
             return Err(Problem::OpenQuote);
         }
 
-        // Seeking resets the parser; building a new one for each line takes much longer.
+        // Reset the parser by seeking, which is much cheaper than building one per line.
         *self.csv.get_mut() = Cursor::new(line);
         self.csv
             .seek_raw(SeekFrom::Start(0), Position::new())

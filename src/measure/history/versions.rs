@@ -1,11 +1,11 @@
-//! Checks that the versions of a history agree with its values.
+//! Rejects histories whose version numbers contradict their values.
 
 use std::collections::BTreeMap;
 
 use super::{HistoryError, MeasuredOp, Problem, Symbol};
 
-/// For each key and version, the operation that gives it its value: its write, or else its first
-/// read.
+/// Maps each (key, version) pair to the operation that defines its value: the write if there is
+/// one, otherwise the first read.
 type Definitions = BTreeMap<(Symbol, u64), Definition>;
 
 #[derive(Clone, Copy, Debug)]
@@ -18,7 +18,7 @@ struct Definition {
 pub(super) fn check(operations: &[MeasuredOp]) -> Result<(), HistoryError> {
     let effective_ops = operations.iter().filter(|op| op.has_effect);
     let writes = effective_ops.clone().filter(|op| op.is_write());
-    // An empty read fits any version, because values can expire.
+    // Values can expire, so an empty read is consistent with any version.
     let reads = effective_ops.filter(|op| !op.is_write() && op.value != Symbol::EMPTY);
 
     let mut definitions = Definitions::new();

@@ -1,4 +1,4 @@
-//! What a log shows of the caches before the store.
+//! Derives cache metrics from the hits and misses in a request log.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ struct Lookups {
     hits: f64,
 }
 
-/// Adds the hit ratio of each cache, and the rate of the reads that pass it.
+/// Records each cache's hit ratio and origin request rate (misses per second).
 pub(super) fn add_hit_ratios(log: &RequestLog, period: &Period, measurements: &mut Measurements) {
     let mut by_location: BTreeMap<Option<&str>, Lookups> = BTreeMap::new();
     for entry in &log.entries {

@@ -1,4 +1,5 @@
-//! Single requests, from logs, traces and load generators, and what they say together.
+//! Aggregates individual requests from logs, traces, and load generators into rates, latencies, key
+//! popularity, and value sizes.
 
 mod caches;
 mod period;
@@ -19,25 +20,25 @@ use crate::text::excerpt;
 use crate::text::number::rounded;
 use period::{HOURS_PER_DAY, MIN_REQUESTS_FOR_RATES, Period, hour_of_day};
 
-/// One request. In a file, `Name` is text; in a log, it is the index of that text.
+/// A logged request. `Name` is a string during parsing and an interned index inside a `RequestLog`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Request<Name> {
-    /// Seconds since 1970, or since the beginning of a test.
+    /// Timestamp in seconds since the Unix epoch or the start of the load test.
     pub(crate) at: f64,
     pub(crate) operation: Operation,
     pub(crate) outcome: Outcome,
-    /// Where it comes from.
+    /// The location that sent the request.
     pub(crate) location_name: Option<Name>,
     pub(crate) key: Option<Name>,
-    /// The size of the response.
+    /// Response size.
     pub(crate) bytes: Option<f64>,
-    /// How long it took, in nanoseconds.
+    /// Latency in nanoseconds.
     pub(crate) latency: Option<f64>,
     pub(crate) cache: Option<CacheStatus>,
 }
 
 impl<Name> Request<Name> {
-    /// A request of which nothing else is known.
+    /// Creates a request with all optional fields unset.
     pub(crate) fn new(at: f64, operation: Operation, outcome: Outcome) -> Request<Name> {
         Request {
             at,
@@ -52,20 +53,21 @@ impl<Name> Request<Name> {
     }
 }
 
-/// Who has recorded the requests.
+/// The vantage point from which a log was recorded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum LogOrigin {
-    /// The store, or a server before it. Locations are those of its clients.
+    /// The store or a server in front of it. Logged locations are client locations.
     Server,
-    /// The edge locations of a CDN, which are the locations. A miss includes the way to the store.
+    /// A CDN. Logged locations are its edges, and miss latency includes the round trip to the
+    /// store.
     Edge,
-    /// The clients themselves.
+    /// The clients that issued the requests.
     Client,
 }
 
 type Entry = Request<usize>;
 
-/// Requests in any order.
+/// An unordered collection of requests, with interned location names and keys.
 #[derive(Clone, Debug)]
 pub(crate) struct RequestLog {
     origin: LogOrigin,
@@ -75,7 +77,7 @@ pub(crate) struct RequestLog {
     keys: IndexSet<String>,
 }
 
-/// What makes two requests of different files the same one.
+/// The fields compared to detect duplicate requests across files.
 #[derive(PartialEq, Eq, Hash)]
 struct DedupKey {
     at_bits: u64,
@@ -96,7 +98,8 @@ impl RequestLog {
         }
     }
 
-    /// For a load generator that sends as fast as it is answered.
+    /// Disables traffic reporting. Use this for a closed-loop load generator, whose request rate
+    /// only reflects how fast the server responds.
     pub(crate) fn without_traffic(mut self) -> RequestLog {
         self.reports_traffic = false;
         self
@@ -117,12 +120,12 @@ impl RequestLog {
         self.entries.iter().any(|entry| entry.latency.is_some())
     }
 
-    /// Joins the files of one log, such as those of several days or servers. Returns how many
-    /// requests of each were left out because earlier files have them.
+    /// Merges log files, such as one per day or per server. Returns the merged log and the number
+    /// of duplicates dropped from each file.
     ///
-    /// Two servers can log equal requests by chance. So they are only left out of a file that, in
-    /// the time that it shares with earlier ones, is mostly a copy of them or contains most of
-    /// them.
+    /// Two servers can log identical requests by coincidence. A file is therefore deduplicated only
+    /// if, where it overlaps earlier files in time, most of its requests appear in them or most of
+    /// theirs appear in it.
     pub(crate) fn merge(origin: LogOrigin, parts: &[&RequestLog]) -> (RequestLog, Vec<usize>) {
         const MIN_DUPLICATE_FRACTION: f64 = 0.8;
 
@@ -160,7 +163,7 @@ impl RequestLog {
         (merged_log, dropped_counts)
     }
 
-    /// The entries of another log, with the indices that their names have in this one.
+    /// Returns a copy of `other`'s entries with their locations and keys re-interned in this log.
     fn reintern_entries(&mut self, other: &RequestLog) -> Vec<Entry> {
         let mut entries = other.entries.clone();
         for entry in &mut entries {
@@ -175,7 +178,8 @@ impl RequestLog {
         self.origin
     }
 
-    /// Adds traffic, times, keys and sizes to what a file says besides its requests.
+    /// Aggregates the requests and adds their traffic, latencies, key counts, and sizes to the
+    /// file's other measurements.
     pub(crate) fn add_to(mut self, measurements: &mut Measurements, purpose: ReadPurpose) {
         self.entries.sort_by(|a, b| a.at.total_cmp(&b.at));
         let timestamps: Vec<f64> = self.entries.iter().map(|entry| entry.at).collect();
@@ -208,7 +212,7 @@ impl RequestLog {
             .map(|location_name| self.location_names[location_name].as_str())
     }
 
-    /// Where a request was measured, if the log has several such locations.
+    /// Returns the edge that measured `entry`, or `None` if this isn't a CDN log.
     fn edge_location(&self, entry: &Entry) -> Option<&str> {
         match self.origin {
             LogOrigin::Edge => self.location_name(entry),
@@ -248,10 +252,12 @@ impl RequestLog {
         traffic
     }
 
-    /// All rates are means over the whole period, which is wrong for a location whose files cover
-    /// only a part of it. The log cannot tell that from users who come and go.
+    /// Returns a warning if a major location is active during only part of the log.
+    ///
+    /// Rates are averaged over the whole period, so missing files understate a location's rate. In
+    /// the log, missing files look the same as users coming and going.
     fn describe_partial_coverage(&self, period: &Period) -> Option<String> {
-        /// Smaller senders are single users.
+        /// Locations with less traffic than this are assumed to be individual users.
         const MIN_REQUEST_FRACTION: f64 = 0.05;
         const MIN_TIME_COVERAGE: f64 = 0.8;
 
@@ -302,7 +308,8 @@ impl RequestLog {
         uses
     }
 
-    /// Only the response to a read contains a value.
+    /// Returns the value size distribution. Writes are excluded because their responses carry no
+    /// value.
     fn value_sizes(&self) -> Option<Distribution> {
         let sizes = self
             .entries
@@ -327,7 +334,8 @@ impl Entry {
     }
 }
 
-/// How many requests two logs can share: those of the one with fewer in the time that both cover.
+/// Returns an upper bound on duplicates between two logs: the smaller request count within their
+/// overlapping time range.
 fn max_duplicates(a: &[Entry], b: &[Entry]) -> usize {
     let first = |log: &[Entry]| {
         log.iter()
@@ -337,7 +345,8 @@ fn max_duplicates(a: &[Entry], b: &[Entry]) -> usize {
     let last = |log: &[Entry]| log.iter().map(|entry| entry.at).fold(0.0, f64::max);
     let overlap = first(a).max(first(b))..=last(a).min(last(b));
 
-    // One file of a log ends in the second in which the next one begins, which shows no copy.
+    // A rotated file ends in the same second that the next one starts. That isn't evidence of a
+    // copy, so compare the full logs.
     if overlap.start() >= overlap.end() {
         return a.len().min(b.len());
     }
@@ -349,7 +358,7 @@ fn max_duplicates(a: &[Entry], b: &[Entry]) -> usize {
     count(a).min(count(b))
 }
 
-/// The index of a name, which is added if it is new. An empty name is none.
+/// Interns `name` and returns its index, or `None` if the name is missing or empty.
 fn intern(names: &mut IndexSet<String>, name: Option<&str>) -> Option<usize> {
     let name = name.filter(|name| !name.is_empty())?;
     let existing_index = names.get_index_of(name);

@@ -1,5 +1,8 @@
-//! The time during which a log was recorded. From its first line to its last would be wrong if one
-//! line is old, or if files are missing in between.
+//! Determines how much time a log actually covers, which is the denominator for its request rates.
+//!
+//! The span from first to last timestamp is too long if files are missing or one line is old. For
+//! example, a stray line from 23 hours before a one-hour log would understate rates 24-fold. This
+//! module detects such gaps and excludes them.
 
 use std::ops::Range;
 
@@ -12,38 +15,41 @@ pub(super) const HOURS_PER_DAY: usize = 24;
 const HOUR: f64 = 3600.0;
 const DAY: f64 = 86_400.0;
 
-/// With fewer requests, any gap can be chance.
+/// Minimum sample size for distinguishing a gap from random noise.
 const MIN_REQUESTS_FOR_GAPS: usize = 20;
-/// A gap is left out if it is more than this share of the time that remains,
+/// To count as a gap, a pause must exceed this fraction of the log's span, not counting longer
+/// gaps.
 const MIN_GAP_FRACTION: f64 = 0.1;
-/// and this many times the mean time between requests. A Poisson process has one such gap in 500
-/// million.
+/// To count as a gap, a pause must exceed this multiple of the mean interarrival time. In a Poisson
+/// process, only one pause in 500 million does.
 const MIN_GAP_IN_MEANS: f64 = 20.0;
-/// Shorter pauses, in seconds, are those of any server, and of a load generator that starts.
+/// Shorter pauses are ignored because they're normal for any server and during load generator
+/// startup.
 const MIN_PAUSE_SECONDS: f64 = 2.0;
-/// With fewer requests, any change of the rate can be chance.
+/// Minimum sample size for distinguishing a rate change from random noise.
 pub(super) const MIN_REQUESTS_FOR_RATES: usize = 100;
 
 pub(super) fn hour_of_day(at: f64) -> usize {
     (at / HOUR) as usize % HOURS_PER_DAY
 }
 
-/// The segments of a log between its gaps, in seconds.
+/// The time a log covers, as segments separated by gaps. All times are in seconds.
 pub(super) struct Period {
-    /// In ascending order; at least one.
+    /// Sorted by time and never empty.
     segments: Vec<Segment>,
-    /// 1 if times are whole seconds, each of which stands for all of that second; otherwise 0.
+    /// 1 if all timestamps are whole seconds, so that each represents a one-second interval;
+    /// otherwise 0.
     resolution: f64,
 }
 
 struct Segment {
     time: Range<f64>,
-    /// The length of all earlier segments.
+    /// Total duration of all earlier segments.
     recorded_before: f64,
 }
 
 impl Period {
-    /// The period of requests at these ascending times; `None` without any.
+    /// Builds a period from sorted request timestamps. Returns `None` if there are none.
     pub(super) fn new(timestamps: &[f64]) -> Option<Period> {
         timestamps.first()?;
         let is_in_whole_seconds = timestamps.iter().all(|at| at.fract() == 0.0);
@@ -71,12 +77,12 @@ impl Period {
         })
     }
 
-    /// Its length without the gaps. It is 0 if all requests came at one instant.
+    /// Returns the duration excluding gaps, which is 0 if all requests arrived at the same instant.
     pub(super) fn seconds(&self) -> f64 {
         self.recorded_until(self.last_segment().time.end)
     }
 
-    /// The recorded seconds before a request.
+    /// Returns the seconds from the start of the log to the request timestamp `at`, excluding gaps.
     pub(super) fn recorded_until(&self, at: f64) -> f64 {
         let started_count = self
             .segments
@@ -89,7 +95,8 @@ impl Period {
         &self.segments[self.segments.len() - 1]
     }
 
-    /// How often each hour of the day in UTC was recorded; `None` unless at least half of each was.
+    /// Returns how many hours of data the log has for each UTC hour of the day, or `None` if any
+    /// has less than half an hour.
     pub(super) fn recorded_hours(&self) -> Option<[f64; HOURS_PER_DAY]> {
         let mut hours = [0.0; HOURS_PER_DAY];
         for (hour, coverage) in hours.iter_mut().enumerate() {
@@ -101,7 +108,7 @@ impl Period {
         hours.iter().all(|&hours| hours >= 0.5).then_some(hours)
     }
 
-    /// What makes the mean rate of these requests misleading.
+    /// Returns warnings about gaps, peaks, or bursts that make the mean request rate misleading.
     pub(super) fn warnings(&self, timestamps: &[f64]) -> impl Iterator<Item = String> + use<> {
         let gap_warning = self.describe_gaps(timestamps.len());
         let peak_warning = self.describe_peak(timestamps);
@@ -126,10 +133,11 @@ impl Period {
         ))
     }
 
-    /// Compares the mean rate with that of the shortest time that has half of the requests.
+    /// Returns a warning if the peak rate is significantly above the mean. The peak is the shortest
+    /// interval containing half the requests.
     fn describe_peak(&self, timestamps: &[f64]) -> Option<String> {
         const MIN_EXCESS: f64 = 0.1;
-        /// The rate of such a half varies by chance, by less than this over √requests.
+        /// Sampling noise inflates the peak rate by a fraction below `NOISE_FACTOR / √requests`.
         const NOISE_FACTOR: f64 = 4.0;
 
         if timestamps.len() < MIN_REQUESTS_FOR_RATES {
@@ -155,9 +163,11 @@ impl Period {
         ))
     }
 
-    /// Many pauses, each too short for a gap, can still take most of the time.
+    /// Returns a warning if traffic is bursty. Pauses too short to count as gaps can still add up
+    /// to most of the period.
     fn describe_bursts(&self, timestamps: &[f64]) -> Option<String> {
-        /// A Poisson process spends 0.05% of its time in such pauses.
+        /// Pause cutoff, in mean interarrival times. A Poisson process spends only 0.05% of its
+        /// time in longer pauses.
         const MIN_PAUSE_IN_MEANS: f64 = 10.0;
         const MIN_IDLE_FRACTION: f64 = 0.25;
 
@@ -190,7 +200,7 @@ impl Period {
     }
 }
 
-/// The indices of the first request after each gap, in ascending order.
+/// Detects gaps and returns the index of the first request after each, in ascending order.
 fn find_gaps(timestamps: &[f64], resolution: f64) -> Vec<usize> {
     if timestamps.len() < MIN_REQUESTS_FOR_GAPS {
         return Vec::new();
@@ -219,7 +229,8 @@ fn find_gaps(timestamps: &[f64], resolution: f64) -> Vec<usize> {
     gaps
 }
 
-/// How often an hour of the day has passed until a time.
+/// Counts how many times the given hour of the day elapsed between the Unix epoch and `at`,
+/// including a fraction for an hour in progress.
 fn hour_occurrences(hour: usize, at: f64) -> f64 {
     let today = (at % DAY) / HOUR - hour as f64;
     (at / DAY).floor() + today.clamp(0.0, 1.0)

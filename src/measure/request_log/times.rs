@@ -1,4 +1,7 @@
-//! Which times of a log describe the store, and which what users see.
+//! Extracts user-visible latencies and store service times from a request log.
+//!
+//! Logged latency doesn't always reflect the store, so service times exclude cache hits, warm-up,
+//! distant edges, and saturated load tests.
 
 use std::collections::BTreeMap;
 
@@ -9,17 +12,17 @@ use crate::measurements::{Measurements, RequestGroup, TimeKind};
 use crate::outcome::{CacheStatus, Outcome};
 use crate::text::number::median;
 
-/// A median of fewer times says little.
+/// Minimum sample size for a meaningful median.
 const MIN_SAMPLES_FOR_MEDIAN: usize = 40;
 
-/// An answered request with its time in nanoseconds.
+/// A successful request and its latency in nanoseconds.
 #[derive(Clone, Copy)]
 struct TimedRequest<'l> {
     entry: &'l Entry,
     latency: f64,
 }
 
-/// Adds the times of all answered requests, by where they were measured.
+/// Records the latencies of all successful requests, grouped by measurement location and operation.
 pub(super) fn add_latencies(log: &RequestLog, measurements: &mut Measurements) {
     let successes = log.entries.iter().filter(|entry| is_successful(entry));
     let requests = timed_requests(successes, measurements);
@@ -28,7 +31,7 @@ pub(super) fn add_latencies(log: &RequestLog, measurements: &mut Measurements) {
     });
 }
 
-/// Adds the times of the requests that show how long the store needs.
+/// Records service times, using only requests whose latency is representative of the store.
 pub(super) fn add_service_times(
     log: &RequestLog,
     period: &Period,
@@ -65,7 +68,7 @@ fn is_successful(entry: &Entry) -> bool {
     entry.outcome == Outcome::Succeeded
 }
 
-/// The requests that have a time. Warns if only a part of them has.
+/// Collects the requests that have a latency. Warns if some have one and others don't.
 fn timed_requests<'l>(
     entries: impl Iterator<Item = &'l Entry>,
     measurements: &mut Measurements,
@@ -109,8 +112,11 @@ fn add_by_group(
     }
 }
 
-/// A miss contains the round trip to the store, which a simulation adds again. It is shortest at
-/// the edge whose misses are fastest.
+/// Keeps only the requests from the edge with the lowest median miss latency, if any edge has
+/// enough samples.
+///
+/// Miss latency includes the round trip to the store, which the simulation adds again. The nearest
+/// edge minimizes this double counting.
 fn keep_nearest_edge(
     log: &RequestLog,
     requests: &mut Vec<TimedRequest>,
@@ -144,8 +150,8 @@ fn keep_nearest_edge(
     ));
 }
 
-/// A closed loop fills the queue of a slow server and keeps it filled, so that hardly any later
-/// request is as fast as the first ones.
+/// Detects whether a closed-loop load generator saturated the server. The queue then fills and
+/// stays full, so almost no later request is as fast as the first few.
 fn is_saturated(requests: &[TimedRequest]) -> bool {
     const FIRST_REQUESTS: usize = 10;
     const MIN_SLOWDOWN: f64 = 4.0;
@@ -164,7 +170,7 @@ fn p1_latency(requests: &[TimedRequest]) -> f64 {
     latencies[latencies.len() / 100]
 }
 
-/// How long the first requests were slower than the rest; `None` if they were not.
+/// Returns how many seconds to discard as warm-up, or `None` if the log has no slow initial phase.
 fn warm_up_seconds(requests: &[TimedRequest], period: &Period) -> Option<f64> {
     const MAX_WINDOWS: usize = 24;
 
@@ -180,8 +186,8 @@ fn warm_up_seconds(requests: &[TimedRequest], period: &Period) -> Option<f64> {
     let medians: Vec<Option<f64>> = by_window.into_iter().map(median).collect();
     let slow_seconds = warm_up::slow_windows(&medians) as f64 * window_seconds;
 
-    // Less than a second is only the first connection. Requests at the border may be slow, too, so
-    // one more window is left out, unless it is the last.
+    // A slowdown of up to a second is just connection setup. A real warm-up may spill into the next
+    // window, so discard that one too unless it's the last.
     if slow_seconds <= 1.0 {
         return None;
     }

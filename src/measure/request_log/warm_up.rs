@@ -1,12 +1,12 @@
-//! Finds the beginning of a measurement in which caches were cold and connections new.
+//! Detects a measurement's warm-up phase, when cold caches and new connections inflate latency.
 
 use crate::text::number::median;
 
-/// Windows of the warm-up are slower than the usual ones by more than this factor.
+/// A window counts as warm-up if its median latency exceeds the baseline by more than this factor.
 const MIN_SLOWDOWN: f64 = 1.5;
 
-/// The number of windows at the beginning that are slower than those of the second half. Each has
-/// its median time, or `None` without requests.
+/// Counts the leading windows that are markedly slower than the second half of the measurement.
+/// `medians` holds each window's median latency, or `None` for an empty window.
 pub(crate) fn slow_windows(medians: &[Option<f64>]) -> usize {
     let (first_half, second_half) = medians.split_at(medians.len() / 2);
     let baseline = median(second_half.iter().flatten().copied().collect());
@@ -20,7 +20,7 @@ pub(crate) fn slow_windows(medians: &[Option<f64>]) -> usize {
         .count()
 }
 
-/// The warning about a warm-up of this length.
+/// Formats the warning that the first `seconds` were discarded as warm-up.
 pub(crate) fn warning(seconds: f64) -> String {
     format!(
         "the first {seconds:.0} s were slower than the rest (warm-up); their times are excluded"

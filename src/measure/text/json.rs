@@ -1,26 +1,27 @@
-//! Files with one JSON value on each line, or with indented ones.
+//! Reads JSON Lines and pretty-printed JSON files.
 
 use serde::de::DeserializeOwned;
 
 use super::{LineCount, SkipReason, excerpt, read_lines, sample_lines};
 use crate::error::FormatError;
 
-/// Whether the text is JSON with this key near its beginning.
+/// Returns whether `text` looks like JSON and contains `key` near the start.
 pub(crate) fn has_key(text: &str, key: &str) -> bool {
     let has_object = sample_lines(text).any(|line| line.trim_start().starts_with('{'));
     let quoted_key = format!("\"{key}\"");
     has_object && sample_lines(text).any(|line| line.contains(&quoted_key))
 }
 
-/// Reads a file that is a single value.
+/// Parses the whole file as one JSON value.
 pub(crate) fn read_document<T: DeserializeOwned>(text: &str) -> Result<T, FormatError> {
     Ok(serde_json::from_str(text)?)
 }
 
-/// Gives each value to `read_value`. If each line has one, a damaged line loses only its own.
+/// Calls `read_value` on each top-level value. In JSON Lines input, a malformed line is skipped
+/// without affecting the others.
 ///
 /// # Errors
-/// A value of several lines is invalid: nothing shows where the next one begins.
+/// Fails if a multiline value is invalid, because the parser can't resynchronize at the next value.
 pub(crate) fn read_values<T: DeserializeOwned>(
     text: &str,
     mut read_value: impl FnMut(T) -> Result<(), SkipReason>,
@@ -41,7 +42,8 @@ pub(crate) fn read_values<T: DeserializeOwned>(
 
 fn parse_line<T: DeserializeOwned>(line: &str) -> Result<T, SkipReason> {
     serde_json::from_str(line).map_err(|error| {
-        // The parser sees one line, so its position would always name line 1.
+        // Strip the error position. The parser sees one line at a time, so it always reports line
+        // 1.
         let message = error.to_string();
         let problem = message.split(" at line ").next().unwrap_or_default();
         SkipReason::unreadable(format!("the JSON is invalid: {}", excerpt(problem)))

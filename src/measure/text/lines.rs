@@ -1,4 +1,4 @@
-//! Accounts for each line of a file: it is read, or skipped for a reason.
+//! Tracks how many input lines were read or skipped, and why, so that data is never lost silently.
 
 use std::fmt;
 
@@ -6,13 +6,14 @@ use edgelag_base::words::pluralize;
 
 use super::excerpt;
 
-/// Why a line adds nothing to the measurements.
+/// The reason a parser skipped a line.
 #[derive(Debug)]
 pub(crate) enum SkipReason {
-    /// The line is understood, and has nothing that edgelag needs. The text says what such lines
-    /// are: `other metrics`.
+    /// The line is valid but irrelevant to edgelag. The string names the category, such as
+    /// `other metrics`.
     Unneeded(&'static str),
-    /// The line may contain a measurement that is now missing. The text says what is wrong.
+    /// The line failed to parse, so a measurement may have been lost. The string describes the
+    /// error.
     Unreadable(String),
 }
 
@@ -21,35 +22,36 @@ impl SkipReason {
         SkipReason::Unreadable(reason.to_string())
     }
 
-    /// A field is not what the format has there, such as `a date`.
+    /// Creates an `Unreadable` reason for a malformed field. `expected` is a noun phrase such as
+    /// `a date`.
     pub(crate) fn invalid(field: &str, expected: &str) -> SkipReason {
         SkipReason::Unreadable(format!("`{}` is not {expected}", excerpt(field)))
     }
 }
 
-/// Lines that were skipped for the same kind of reason.
+/// A count of skipped lines in one category, with the first line as an example.
 #[derive(Clone, Debug)]
 struct SkippedLines {
     count: usize,
-    /// The number of the first one, from 1.
+    /// 1-based line number.
     first_line_number: usize,
     first_excerpt: String,
-    /// Why the first one was skipped.
+    /// The reason the first line was skipped.
     reason: String,
 }
 
-/// What became of the lines of a file. Headers and empty lines count as read.
+/// Counts of a file's read and skipped lines. Headers and blank lines count as read.
 #[derive(Clone, Debug, Default)]
 pub struct LineCount {
     read: usize,
     empty: usize,
     unreadable: Option<SkippedLines>,
-    /// One entry for each of the few reasons of a format.
+    /// One entry per skip reason. Each format has only a few.
     unneeded: Vec<SkippedLines>,
 }
 
 impl LineCount {
-    /// For a format that is read as a whole, or not at all.
+    /// Counts every line as read, for formats whose parsing is all-or-nothing.
     pub(crate) fn all_read(text: &str) -> LineCount {
         LineCount {
             read: text.lines().count(),
@@ -57,17 +59,17 @@ impl LineCount {
         }
     }
 
-    /// The number of lines that were read.
+    /// Returns the number of lines read, including blank lines.
     pub fn read(&self) -> usize {
         self.read + self.empty
     }
 
-    /// The number of lines that could not be read.
+    /// Returns the number of lines that failed to parse.
     pub fn unreadable(&self) -> usize {
         self.unreadable.as_ref().map_or(0, |lines| lines.count)
     }
 
-    /// The number of lines that are understood but not needed, such as those of other metrics.
+    /// Returns the number of valid but irrelevant lines, such as lines for other metrics.
     pub fn unneeded(&self) -> usize {
         self.unneeded.iter().map(|lines| lines.count).sum()
     }
@@ -76,13 +78,13 @@ impl LineCount {
         self.read() + self.unreadable() + self.unneeded()
     }
 
-    /// The share of the unreadable lines among all that can have measurements. Empty and unneeded
-    /// lines do not dilute it.
+    /// Returns the fraction of lines that failed to parse. The denominator excludes blank and
+    /// unneeded lines, which would dilute the result.
     pub(crate) fn unreadable_fraction(&self) -> f64 {
         self.unreadable() as f64 / (self.read + self.unreadable()).max(1) as f64
     }
 
-    /// `200 lines`, or `190 of 200 lines read`.
+    /// Formats the counts as `200 lines` or `190 of 200 lines read`.
     pub(crate) fn summary(&self) -> String {
         let total = pluralize(self.total(), "line");
         if self.read() == self.total() {
@@ -91,7 +93,7 @@ impl LineCount {
         format!("{} of {total} read", self.read())
     }
 
-    /// How many lines are unreadable, with the first example; `None` if there is none.
+    /// Formats the unreadable line count and the first error. Returns `None` if every line parsed.
     pub(crate) fn describe_unreadable(&self) -> Option<String> {
         let lines = self.unreadable.as_ref()?;
         Some(format!(
@@ -104,7 +106,7 @@ impl LineCount {
         ))
     }
 
-    /// For each kind of unneeded lines: how many there are, with the first example.
+    /// Yields one message per category of unneeded lines, giving the count and the first example.
     pub(crate) fn describe_unneeded(&self) -> impl Iterator<Item = String> {
         self.unneeded.iter().map(|lines| {
             format!(
@@ -141,7 +143,7 @@ impl LineCount {
     }
 }
 
-/// Gives each line that is not empty to `read_line`, and counts what became of it.
+/// Calls `read_line` on each non-blank line and counts the results.
 pub(crate) fn read_lines<'t>(
     text: &'t str,
     mut read_line: impl FnMut(&'t str) -> Result<(), SkipReason>,
@@ -161,7 +163,7 @@ pub(crate) fn read_lines<'t>(
     count
 }
 
-/// The first lines that are not empty. They show the format even if some are damaged.
+/// Returns the leading non-blank lines, enough to detect the format even if some are corrupt.
 pub(crate) fn sample_lines(text: &str) -> impl Iterator<Item = &str> + Clone {
     const SAMPLE_SIZE: usize = 200;
 

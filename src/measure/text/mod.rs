@@ -1,5 +1,5 @@
-//! The text of a file, as lines, tables or JSON. Whatever reads it through this module gets a
-//! [`LineCount`], so that no line is dropped without a count.
+//! Reads measurement files as lines, tables, or JSON. Readers return a [`LineCount`], so no line is
+//! dropped silently.
 
 pub(crate) mod json;
 mod lines;
@@ -11,8 +11,8 @@ use std::borrow::Cow;
 pub use lines::LineCount;
 pub(crate) use lines::{SkipReason, read_lines, sample_lines};
 
-/// The text of a file in UTF-8, or in the UTF-16 that PowerShell writes, without its byte order
-/// mark. Invalid bytes become U+FFFD, so they damage only their line.
+/// Decodes UTF-8 or UTF-16 (which PowerShell writes) and strips the byte order mark. Invalid bytes
+/// become U+FFFD, so corruption affects only the line it's on.
 pub(crate) fn decode(bytes: &[u8]) -> Cow<'_, str> {
     let text = match bytes {
         [0xFF, 0xFE, rest @ ..] => decode_utf16(rest, u16::from_le_bytes).into(),
@@ -21,7 +21,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Cow<'_, str> {
         _ => String::from_utf8_lossy(bytes),
     };
 
-    // Spreadsheets of macOS can end lines with a carriage return alone.
+    // macOS spreadsheets may use bare carriage returns as line endings.
     if !text.contains('\n') && text.contains('\r') {
         return Cow::Owned(text.replace('\r', "\n"));
     }
@@ -34,7 +34,7 @@ fn decode_utf16(bytes: &[u8], to_code_unit: fn([u8; 2]) -> u16) -> String {
     String::from_utf16_lossy(&units)
 }
 
-/// The beginning of a text from a file, for a message.
+/// Trims and truncates `text` for quoting in a diagnostic.
 pub(crate) fn excerpt(text: &str) -> String {
     const MAX_CHARACTERS: usize = 60;
 

@@ -1,24 +1,25 @@
-//! Numbers as measuring tools write them. None is negative, infinite or NaN.
+//! Parses numbers, durations, and timestamps from measurement tools, rejecting negative, infinite,
+//! and NaN values.
 
 use edgelag_base::parse_measured_nanos;
 use edgelag_model::workload::parse_date_time;
 
 use super::SkipReason;
 
-/// Units of time, in nanoseconds.
+/// Time units in nanoseconds.
 pub(crate) const MICROSECOND: f64 = 1e3;
 pub(crate) const MILLISECOND: f64 = 1e6;
 pub(crate) const SECOND: f64 = 1e9;
 
-/// No count, size or duration in nanoseconds is larger. The bound keeps all sums finite.
+/// Upper bound on counts, sizes, and nanosecond durations, which keeps their sums finite.
 const MAX_NUMBER: f64 = 1e16;
 
-/// Whether a number can be a count, a size or a duration in nanoseconds.
+/// Returns whether `number` is in range for a count, size, or nanosecond duration.
 pub(crate) fn is_amount(number: f64) -> bool {
     (0.0..=MAX_NUMBER).contains(&number)
 }
 
-/// A plain number, such as `12` or `0.5`.
+/// Parses a unitless number such as `12` or `0.5`.
 pub(crate) fn parse_amount(text: &str) -> Result<f64, SkipReason> {
     match text.parse() {
         Ok(number) if is_amount(number) => Ok(number),
@@ -26,7 +27,8 @@ pub(crate) fn parse_amount(text: &str) -> Result<f64, SkipReason> {
     }
 }
 
-/// A duration in nanoseconds, such as `13 ms`. A bare number counts in `unit` nanoseconds.
+/// Parses a duration such as `13 ms` into nanoseconds. A bare number is multiplied by `unit`, the
+/// default unit in nanoseconds.
 pub(crate) fn duration(text: &str, unit: f64) -> Result<f64, SkipReason> {
     let nanos = match text.parse::<f64>() {
         Ok(number) => Some(number * unit),
@@ -37,7 +39,7 @@ pub(crate) fn duration(text: &str, unit: f64) -> Result<f64, SkipReason> {
         .ok_or_else(|| SkipReason::invalid(text, "a time"))
 }
 
-/// Seconds since 1970, from a date with a time or from a number.
+/// Parses a date-time or numeric timestamp into seconds since the Unix epoch.
 pub(crate) fn timestamp(text: &str) -> Result<f64, SkipReason> {
     if let Ok(number) = text.parse() {
         return unix_seconds(number);
@@ -48,8 +50,8 @@ pub(crate) fn timestamp(text: &str) -> Result<f64, SkipReason> {
     }
 }
 
-/// Seconds since 1970, from seconds, milliseconds, microseconds or nanoseconds since then. The size
-/// of the number shows its unit, for all dates from 1974 to 5138.
+/// Converts a Unix timestamp in seconds, milliseconds, microseconds, or nanoseconds to seconds. The
+/// unit is inferred from the magnitude, which is unambiguous for the years 1974 to 5138.
 pub(crate) fn unix_seconds(number: f64) -> Result<f64, SkipReason> {
     const MAX_SECONDS: f64 = 1e11;
 
@@ -60,29 +62,29 @@ pub(crate) fn unix_seconds(number: f64) -> Result<f64, SkipReason> {
         .ok_or_else(|| SkipReason::invalid(&number.to_string(), "a date"))
 }
 
-/// Whole seconds stay whole, although a float cannot hold all nanoseconds since 1970.
+/// Converts nanoseconds to seconds, keeping whole seconds exact. A direct cast would round, because
+/// `f64` can't represent every nanosecond Unix timestamp.
 pub(crate) fn nanos_to_seconds(nanos: u64) -> f64 {
     (nanos / 1_000_000_000) as f64 + (nanos % 1_000_000_000) as f64 / SECOND
 }
 
-/// The number with three significant digits.
+/// Rounds `number` to three significant digits.
 pub(crate) fn rounded(number: f64) -> f64 {
     format!("{number:.2e}").parse().unwrap_or(number)
 }
 
-/// The upper one of two middle values; `None` without any.
+/// Returns the median (the upper one for an even count), or `None` if `values` is empty.
 pub(crate) fn median(mut values: Vec<f64>) -> Option<f64> {
     values.sort_by(f64::total_cmp);
     values.get(values.len() / 2).copied()
 }
 
-/// The mean and the median of some values.
 pub(crate) struct Averages {
     pub(crate) mean: f64,
     pub(crate) median: f64,
 }
 
-/// Both averages, if a few extreme values have moved the mean away from the median.
+/// Returns the mean and median if they differ by more than 10%, which suggests outliers.
 pub(crate) fn mean_far_from_median(values: &[f64]) -> Option<Averages> {
     const MAX_RELATIVE_DIFFERENCE: f64 = 0.1;
 

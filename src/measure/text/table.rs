@@ -1,4 +1,4 @@
-//! Tables whose first line names their columns.
+//! Reads delimited text, such as CSV or TSV, with a header row.
 
 use csv::StringRecord;
 use serde::Deserialize;
@@ -8,17 +8,18 @@ use edgelag_base::words::pluralize;
 
 use super::{LineCount, SkipReason, read_lines};
 
-/// A table with at least two columns, separated by tabs, semicolons, bars or commas.
+/// A table with at least two columns, delimited by tabs, semicolons, pipes, or commas.
 pub(crate) struct Table<'t> {
     text: &'t str,
     header: &'t str,
     delimiter: u8,
-    /// The names of the columns, in lower case.
+    /// Lowercased column names.
     pub(crate) columns: StringRecord,
 }
 
 impl<'t> Table<'t> {
-    /// `None` if the first line has a single field.
+    /// Detects the delimiter and parses the header. Returns `None` if the header is missing or has
+    /// only one field.
     pub(crate) fn new(text: &'t str) -> Option<Table<'t>> {
         let header = text
             .lines()
@@ -37,7 +38,7 @@ impl<'t> Table<'t> {
         })
     }
 
-    /// Whether the text is a table with all these columns, which are named in lower case.
+    /// Returns whether `text` is a table with every column in `names`, which must be lowercase.
     pub(crate) fn has_columns(text: &str, names: &[&str]) -> bool {
         Table::new(text).is_some_and(|table| names.iter().all(|name| table.has_column(name)))
     }
@@ -46,7 +47,7 @@ impl<'t> Table<'t> {
         self.columns.iter().any(|column| column == name)
     }
 
-    /// Whether the name of any column has one of these words.
+    /// Returns whether any column name contains one of `keywords` as a whole word.
     pub(crate) fn has_word(&self, keywords: &[&str]) -> bool {
         self.columns
             .iter()
@@ -54,7 +55,8 @@ impl<'t> Table<'t> {
             .any(|word| keywords.contains(&word))
     }
 
-    /// Gives each row to `read_row`. The header may repeat, as in files that were joined.
+    /// Calls `read_row` on each data row. Ignores repeated headers, which appear in concatenated
+    /// files.
     pub(crate) fn read_rows(
         &self,
         mut read_row: impl FnMut(Row) -> Result<(), SkipReason>,
@@ -85,18 +87,18 @@ fn split(splitter: &mut FieldSplitter, line: &str) -> Result<StringRecord, SkipR
     Ok(fields)
 }
 
-/// Spreadsheets begin a file with `sep=;` to name its separator.
+/// Returns whether `line` is a `#` comment or a spreadsheet's delimiter hint, such as `sep=;`.
 fn is_comment(line: &str) -> bool {
     line.starts_with("sep=") || line.starts_with("# ")
 }
 
-/// The words in the name of a column: `read p99.9 (ms)` has three.
+/// Splits a column name into words: `read p99.9 (ms)` yields `read`, `p99.9`, and `ms`.
 pub(crate) fn words(name: &str) -> impl DoubleEndedIterator<Item = &str> + Clone {
     name.split(|character: char| !character.is_alphanumeric() && character != '.')
         .filter(|word| !word.is_empty())
 }
 
-/// A row with one field for each column.
+/// A row with exactly one field per column.
 #[derive(Clone, Copy)]
 pub(crate) struct Row<'r> {
     columns: &'r StringRecord,
@@ -104,7 +106,8 @@ pub(crate) struct Row<'r> {
 }
 
 impl<'r> Row<'r> {
-    /// Rejects a row of another length, whose fields may be in the wrong columns.
+    /// Pairs `fields` with `columns`. Fails if the counts differ, since the fields could be
+    /// misaligned.
     pub(crate) fn new(
         columns: &'r StringRecord,
         fields: &'r StringRecord,
@@ -119,7 +122,7 @@ impl<'r> Row<'r> {
         Ok(Row { columns, fields })
     }
 
-    /// The row as a type whose fields have the names of columns.
+    /// Deserializes the row into `T`, matching struct fields to columns by name.
     pub(crate) fn parse<T: Deserialize<'r>>(self) -> Result<T, SkipReason> {
         let result = self.fields.deserialize(Some(self.columns));
         result.map_err(|error| match error.kind() {

@@ -1,5 +1,5 @@
-//! The capacity of one cache, which all its namespaces share. It decides which objects are
-//! evicted to make room.
+//! Enforces a cache's size limit by evicting objects. All namespaces in the cache compete for the
+//! same capacity.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -8,7 +8,7 @@ use edgelag_base::{Bytes, InputError};
 
 use super::eviction::{Arena, EvictionPolicy, EvictionSpec, Object};
 
-/// Capacity of a cache. Set either `bytes` or `entries`.
+/// Cache capacity. Set either `bytes` or `entries`.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct CapacitySpec {
@@ -18,7 +18,7 @@ struct CapacitySpec {
     /// Maximum number of entries. With 0, the cache stores nothing; concurrent misses can still
     /// share a fetch.
     entries: Option<u64>,
-    /// Eviction policy of a full cache; least recently used by default.
+    /// Eviction policy used when the cache is full; least recently used by default.
     eviction: Option<EvictionSpec>,
 }
 
@@ -44,36 +44,36 @@ impl TryFrom<CapacitySpec> for Capacity {
     }
 }
 
-/// Capacity settings of a cache.
+/// A cache's size limit and eviction policy.
 #[derive(Clone, Copy, PartialEq, Debug, Deserialize, JsonSchema)]
 #[serde(try_from = "CapacitySpec")]
 #[schemars(with = "CapacitySpec")]
 pub struct Capacity {
-    /// How much the cache can hold.
+    /// The maximum cache size.
     pub limit: CapacityLimit,
-    /// Which objects leave when the cache is full.
+    /// The policy that selects victims when the cache is full.
     pub eviction: EvictionSpec,
 }
 
-/// How much a cache can hold.
+/// A cache size limit, in bytes or entries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CapacityLimit {
-    /// The total size in bytes.
+    /// Maximum total size in bytes.
     Bytes(u64),
-    /// The number of objects.
+    /// Maximum object count.
     Entries(u64),
 }
 
 impl CapacityLimit {
-    /// The limit in its own unit: bytes or objects.
+    /// Returns the limit as a raw byte or object count.
     pub const fn amount(self) -> u64 {
         match self {
             CapacityLimit::Bytes(amount) | CapacityLimit::Entries(amount) => amount,
         }
     }
 
-    /// The *weight* of an object is the part of the limit that it uses: its size if the limit
-    /// counts bytes, and 1 if the limit counts objects.
+    /// Returns the capacity an object consumes: `size` under a byte limit, or 1 under an entry
+    /// limit.
     const fn weight(self, size: Bytes) -> u64 {
         match self {
             CapacityLimit::Bytes(_) => size.as_u64(),
@@ -82,8 +82,8 @@ impl CapacityLimit {
     }
 }
 
-/// Tracks which objects fit into one cache. It stores their identities and weights, but not their
-/// values: the caller holds the values, and drops a value when its object is evicted.
+/// Tracks which objects are resident in a size-limited cache. Only IDs and weights are stored here.
+/// The caller owns the values and drops them on eviction.
 #[derive(Debug)]
 pub struct BoundedCache {
     capacity: Capacity,
@@ -92,7 +92,7 @@ pub struct BoundedCache {
 }
 
 impl BoundedCache {
-    /// Creates an empty cache. It allocates memory only as objects arrive.
+    /// Creates an empty cache. Memory is allocated lazily as objects are stored.
     pub fn new(capacity: Capacity) -> BoundedCache {
         let limit = capacity.limit.amount();
         BoundedCache {
@@ -102,27 +102,27 @@ impl BoundedCache {
         }
     }
 
-    /// Removes all objects, and everything that the eviction policy has learned.
+    /// Removes all objects and resets the eviction policy's state.
     pub fn clear(&mut self) {
         *self = BoundedCache::new(self.capacity);
     }
 
-    /// Whether an object is cached. This does not count as a use.
+    /// Returns whether `object` is cached, without recording an access.
     pub fn contains(&self, object: Object) -> bool {
         self.arena.find(object).is_some()
     }
 
-    /// The cached objects, in arbitrary order.
+    /// Iterates over the cached objects in arbitrary order.
     pub fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.arena.objects()
     }
 
-    /// The used part of the limit, in the unit of the limit.
+    /// Returns the capacity in use, in bytes or entries depending on the limit.
     pub fn used(&self) -> u64 {
         self.arena.used_weight()
     }
 
-    /// Records a use of an object, if it is cached.
+    /// Reports an access to the eviction policy. Does nothing if `object` isn't cached.
     #[inline]
     pub fn record_use(&mut self, object: Object) {
         if let Some(slot) = self.arena.find(object) {
@@ -130,19 +130,18 @@ impl BoundedCache {
         }
     }
 
-    /// Loads the memory that [`BoundedCache::record_use`] will access into the processor's cache.
-    /// The result has no meaning; pass it to [`std::hint::black_box`], so that the compiler keeps
-    /// the load.
+    /// Warms the CPU cache for a later [`BoundedCache::record_use`]. Pass the otherwise meaningless
+    /// result to [`std::hint::black_box`] so that the load isn't optimized away.
     #[inline]
     pub fn prefetch(&self, object: Object) -> u64 {
         self.arena.prefetch(object)
     }
 
-    /// Tries to store an object that is not cached yet. Returns `false` if the object is larger
-    /// than the whole cache.
+    /// Inserts `object`, which must not already be cached, and appends any victims to `evicted`.
+    /// Returns `false` if the object exceeds the total capacity.
     ///
-    /// Objects that are evicted to make room are appended to `evicted`. In a sample, the object
-    /// stands for `copies` equal ones, and takes the room of all.
+    /// Under sampling, the object represents `copies` identical objects and is charged for all of
+    /// them.
     pub fn store(
         &mut self,
         object: Object,
@@ -167,7 +166,7 @@ impl BoundedCache {
         true
     }
 
-    /// Removes an object, if it is cached, for a reason other than eviction.
+    /// Removes `object` if it is cached. The policy doesn't treat this as an eviction.
     pub fn remove(&mut self, object: Object) {
         if let Some(slot) = self.arena.find(object) {
             self.policy.remove(&mut self.arena, slot);

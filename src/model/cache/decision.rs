@@ -1,27 +1,28 @@
-//! The interface of a cache: what it would do with a request, and what can happen to it.
+//! The cache state machine's interface: lookup decisions, input events, and the changes they cause.
 
 use edgelag_base::{Duration, RngStream, Time, Version};
 
 use super::read_response::ReadResponse;
 
-/// What a request asks of a cache.
+/// Specifies which cached values can satisfy a lookup.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LookupMode {
-    /// Any value that the cache may serve.
+    /// Accepts any servable value.
     Any,
-    /// A replacement for an entry that the cache in front is refreshing in the background.
+    /// Requests a replacement for an entry that a downstream cache is refreshing in the background.
     Refresh {
-        /// When that entry's value was read from a replica.
+        /// The time the downstream entry's value was read from a replica.
         read_at: Time,
     },
 }
 
-/// A version in the name that a request asks for, as in `app.3f9c.js`.
+/// The version requested through a cache-busting name such as `app.3f9c.js`.
 #[derive(Clone, Copy, Debug)]
 pub struct VersionName {
-    /// The oldest version that will do; [`Version::MAX`] if none has been written yet.
+    /// The minimum acceptable version, or [`Version::MAX`] if it hasn't been written yet.
     pub version: Version,
-    /// The number of the change that writes it, if the name comes from another key of that change.
+    /// The ID of the change that writes this version, if the name was read from another key in the
+    /// same change.
     pub change: Option<u64>,
 }
 
@@ -32,45 +33,46 @@ impl VersionName {
     }
 }
 
-/// How a cache handles a request. `F` identifies a fetch in progress.
+/// The result of a cache lookup. `F` identifies an in-flight fetch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CacheDecision<F> {
-    /// What happens to the request.
+    /// How the cache handles the request.
     pub action: CacheAction<F>,
-    /// What the cache serves if a fetch fails now.
+    /// The fallback response if a fetch fails now (stale-if-error).
     pub on_error: Option<ReadResponse>,
-    /// Whether the request changes nothing, so that later requests fare the same without it.
+    /// True if the request leaves the cache unchanged, so skipping it can't affect later requests.
     pub is_passive: bool,
-    /// The decision stays the same until just before this time, unless an [`CacheInput`] comes first.
+    /// The decision is valid until this time (exclusive) or the next [`CacheInput`], whichever
+    /// comes first.
     pub holds_until: Time,
 }
 
 impl<F> CacheDecision<F> {
-    /// The value that the cache can still serve, on a hit or after an error.
+    /// Returns the response the cache can still serve, either as a hit or as an error fallback.
     #[inline]
     pub fn servable_response(&self) -> Option<ReadResponse> {
         self.action.hit().map(|hit| hit.response).or(self.on_error)
     }
 }
 
-/// What happens to a request at a cache.
+/// The action a cache takes for a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CacheAction<F> {
-    /// The cache responds from its entry.
+    /// Serves the cached entry.
     Serve(Hit),
-    /// The cache responds from its entry, and fetches the key in the background.
+    /// Serves the cached entry and refreshes it in the background.
     ServeAndRefresh(Hit),
-    /// The request waits for a fetch in progress.
+    /// Waits for an in-flight fetch (request coalescing).
     Join(F),
-    /// The request waits for a new fetch.
+    /// Starts a new fetch and waits for it.
     Fetch {
-        /// Whether later requests may wait for it, too.
+        /// Whether later requests may coalesce onto this fetch.
         is_joinable: bool,
     },
 }
 
 impl<F> CacheAction<F> {
-    /// The entry that the cache serves, or `None` on a miss.
+    /// Returns the entry being served, or `None` on a miss.
     #[inline]
     pub fn hit(&self) -> Option<Hit> {
         match *self {
@@ -80,110 +82,115 @@ impl<F> CacheAction<F> {
     }
 }
 
-/// An entry that a cache serves.
+/// The entry served on a cache hit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Hit {
-    /// The stored value.
+    /// The cached response.
     pub response: ReadResponse,
-    /// How much of its TTL is left.
+    /// How close the entry is to expiry.
     pub freshness: Freshness,
 }
 
-/// How much of an entry's TTL is left. This says nothing about whether its value is stale.
+/// How close an entry is to TTL expiry. This is independent of staleness: a fresh entry can hold an
+/// outdated value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Freshness {
-    /// More than `refresh_ahead`.
+    /// The remaining TTL exceeds `refresh_ahead`.
     Fresh,
-    /// Some, but the entry is due for a refresh.
+    /// The entry hasn't expired but is due for a refresh.
     Expiring,
-    /// None. The entry is served while it is revalidated.
+    /// The entry is served past its TTL (stale-while-revalidate).
     Expired,
 }
 
-/// Something that happens to a key in a cache.
+/// An event that updates a cache's state for one key.
 #[derive(Clone, Copy, Debug)]
 pub enum CacheInput<F> {
-    /// A request asks for the key.
+    /// A request for the key arrives.
     Request,
     /// The cache starts a fetch.
     FetchStarted {
-        /// The fetch, if other requests may join it.
+        /// The fetch ID, if other requests may coalesce onto it.
         joinable: Option<F>,
     },
-    /// A fetch ends.
+    /// A fetch completes or fails.
     Fetched(Fill<F>),
-    /// An acknowledged write stores its value on its way through the cache.
+    /// An acknowledged write updates the cache (write-through).
     Written {
-        /// The written version and the time of the write.
+        /// The written version and its write time.
         response: ReadResponse,
-        /// Replaces the TTL of the tier.
+        /// Overrides the tier's TTL.
         ttl: Option<Duration>,
     },
-    /// The time of a [`CacheChange::timer`] has come.
+    /// A timer requested through [`CacheChange::timer`] fires.
     Timer {
-        /// False if the trial is over for this key.
+        /// Whether to keep refreshing. False once the trial is done with this key.
         keep_running: bool,
     },
     /// A purge arrives.
     Purged,
-    /// The entry has to make room for another.
+    /// The entry is evicted to free capacity.
     Evicted,
 }
 
-/// The end of a fetch.
+/// A completed fetch, as delivered to the cache that started it.
 #[derive(Clone, Copy, Debug)]
 pub struct Fill<F> {
-    /// The fetch. May be `None` if it was not joinable.
+    /// The fetch ID. May be `None` if the fetch wasn't joinable.
     pub fetch: Option<F>,
-    /// Its result, which may be a failure.
+    /// The upstream response, which may be a failure.
     pub response: ReadResponse,
-    /// The name that it asked for, if the result is too old for it. That is a "not found".
+    /// The requested versioned name, if the response is too old to satisfy it. The cache treats
+    /// this as "not found".
     pub missing_name: Option<VersionName>,
-    /// Whether any request is waiting for it.
+    /// Whether any request is waiting on the fetch.
     pub has_waiters: bool,
-    /// Replaces the TTL of the tier.
+    /// Overrides the tier's TTL.
     pub ttl: Option<Duration>,
-    /// If another cache responded: its [`Cache::expiry`](super::Cache::expiry) at that time.
+    /// The upstream cache's [`Cache::expiry`](super::Cache::expiry) at response time, if a cache
+    /// served the fetch.
     pub upstream_expiry: Option<Time>,
-    /// `None` once the trial has filled its caches.
+    /// Prewarming parameters, or `None` once the trial has filled its caches.
     pub warm_start: Option<WarmStart>,
 }
 
-/// What determines the entry that a cache would start with if it had been running for a long time.
+/// Parameters for initializing an entry in steady state, as if the cache had been running for a
+/// long time.
 #[derive(Clone, Copy, Debug)]
 pub struct WarmStart {
-    /// When the cache began to fill.
+    /// The time the cache started filling.
     pub since: Time,
-    /// Requests for the key at this cache, per second.
+    /// The key's request rate at this cache, per second.
     pub request_rate: f64,
-    /// The interval between those requests, if they follow a schedule.
+    /// The polling interval, if the key is requested on a fixed schedule.
     pub poll_interval: Option<Duration>,
-    /// Draws the remaining TTL.
+    /// The random stream for sampling the remaining TTL.
     pub rng_stream: RngStream,
 }
 
-/// The consequences of an [`CacheInput`].
+/// The result of applying a [`CacheInput`], including any follow-up work for the caller.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct CacheChange {
-    /// What happened to the entry, if anything.
+    /// The change to the key's entry, if any.
     pub entry: Option<EntryChange>,
     /// When the caller must apply [`CacheInput::Timer`].
     pub timer: Option<Time>,
     /// The background refresh that the caller must start after [`CacheInput::Timer`].
     pub refresh: Option<LookupMode>,
-    /// Whether the result of [`CacheInput::Fetched`] may go to only one of the waiting requests.
+    /// If true, the [`CacheInput::Fetched`] response can't be shared and may go to only one waiting
+    /// request.
     pub is_private: bool,
 }
 
-/// What happened to the entry of a key.
+/// A state transition for a key's cache entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum EntryChange {
-    /// A value was stored where requests had been missing.
+    /// A value was stored for a key that would otherwise have missed.
     Inserted,
-    /// A value replaced one that was still being served.
+    /// A new value overwrote one that was still servable.
     Replaced,
-    /// The entry expired early, but still takes up space.
+    /// The entry was expired early but still occupies capacity.
     Expired,
-    /// The key has no entry anymore.
+    /// The entry was deleted.
     Removed,
 }

@@ -1,6 +1,7 @@
-//! A compact hash table for the entries of one cache, with open addressing and linear probing
-//! (Knuth, TAOCP 3, section 6.4, algorithm L). A slot takes half a cache line of the processor, so
-//! that most lookups access one line.
+//! A compact hash table for cache entries, built to minimize CPU cache misses on the read path.
+//!
+//! The table uses open addressing with linear probing (Knuth, TAOCP 3, section 6.4, algorithm L).
+//! Two 32-byte slots fit in a 64-byte cache line, so most lookups touch only one line.
 
 use edgelag_base::{KeyId, Time, Version};
 
@@ -8,20 +9,20 @@ use super::read_response::{ReadResponse, TierEntry};
 
 const SLOTS_PER_LINE: usize = 2;
 
-/// The size of a table after its first insertion.
+/// Number of cache lines allocated on the first insert.
 const MIN_LINES: usize = 8;
 
-/// Cache entries by key.
+/// A hash map from keys to cache entries.
 #[derive(Debug, Default)]
 pub(super) struct EntryTable {
-    /// The length is 0 at first, and then a power of two. A length of 1 marks the mode of
-    /// [`EntryTable::keep_last_only`], in which the table never grows.
+    /// Empty at first, then a power of two in length. Length 1 signals
+    /// [`EntryTable::keep_last_only`] mode, in which the table never grows.
     lines: Vec<SlotLine>,
-    /// The number of slots that belong to a key, with or without an entry.
+    /// Number of occupied or reserved slots.
     used_slots: usize,
 }
 
-/// A cache line of slots. The search for a key begins with the first slot of a line.
+/// One CPU cache line of slots. Probe sequences always start on a line boundary.
 #[derive(Clone, Copy, Debug)]
 #[repr(align(64))]
 struct SlotLine {
@@ -38,26 +39,25 @@ impl SlotLine {
 
 /// A key and its [`TierEntry`], packed into 32 bytes.
 ///
-/// A slot is *empty*, *reserved* for a key whose entry was removed, or filled with an entry. There
-/// is no room for an enum tag, so the sentinels [`NO_KEY`] and [`NO_ENTRY`] mark the first two
-/// states.
+/// A slot is *empty*, *reserved* (a tombstone that keeps its key), or *occupied*. An enum tag
+/// wouldn't fit, so the sentinels [`NO_KEY`] and [`NO_ENTRY`] encode the first two states.
 #[derive(Clone, Copy, Debug)]
 struct EntrySlot {
     /// [`NO_KEY`] in an empty slot.
     key: KeyId,
     version: Version,
     read_at: Time,
-    /// The ordinal of [`ReadResponse::relayed_at`] in the upper 63 bits, and [`ReadResponse::past_ttl`] in
-    /// the lowest; or [`NO_ENTRY`].
+    /// Packs the [`ReadResponse::relayed_at`] ordinal into the upper 63 bits and
+    /// [`ReadResponse::past_ttl`] into the low bit. Holds [`NO_ENTRY`] if the slot is unoccupied.
     relay_bits: u64,
     expires: Time,
 }
 
-/// Marks an empty slot; no key has this number.
+/// Sentinel for an empty slot. No real key uses this ID.
 const NO_KEY: KeyId = KeyId(u32::MAX);
-/// Marks a slot without an entry.
+/// Sentinel `relay_bits` value for an empty or reserved slot.
 const NO_ENTRY: u64 = u64::MAX;
-/// The largest ordinal of a time that cannot be taken for [`NO_ENTRY`].
+/// The largest time ordinal that can be packed without colliding with [`NO_ENTRY`].
 const MAX_ORDINAL: u64 = (NO_ENTRY >> 1) - 1;
 
 impl EntrySlot {
@@ -76,7 +76,7 @@ impl EntrySlot {
         }
     }
 
-    /// A slot that belongs to a key, but has no entry.
+    /// Creates a tombstone that holds the slot for `key`.
     const fn reserved(key: KeyId) -> EntrySlot {
         EntrySlot {
             key,
@@ -95,7 +95,7 @@ impl EntrySlot {
         self.relay_bits != NO_ENTRY
     }
 
-    /// Unpacks the entry, which must exist.
+    /// Unpacks the entry. The slot must be occupied.
     fn entry(&self) -> TierEntry {
         let response = ReadResponse {
             relayed_at: Time::from_ordinal(self.relay_bits >> 1),
@@ -136,22 +136,21 @@ impl EntryTable {
         *self.slot_mut(index) = EntrySlot::new(key, entry);
     }
 
-    /// Removes an entry. Its slot remains reserved for the key, because the key will probably be
-    /// stored again.
+    /// Removes `key`'s entry but keeps its slot reserved, since the key is likely to be reinserted.
     pub(super) fn remove(&mut self, key: KeyId) {
         if let Some(index) = self.find_slot(key) {
             *self.slot_mut(index) = EntrySlot::reserved(key);
         }
     }
 
-    /// The keys that have entries, in arbitrary order.
+    /// Iterates over the keys that have entries, in arbitrary order.
     pub(super) fn keys(&self) -> impl Iterator<Item = KeyId> {
         let slots = self.lines.iter().flat_map(|line| &line.slots);
         slots.filter(|slot| slot.has_entry()).map(|slot| slot.key)
     }
 
-    /// Removes an entry and frees its slot for other keys. Later entries of the probe sequence move
-    /// back to close the hole (Knuth, TAOCP 3, section 6.4, algorithm R).
+    /// Removes `key`'s entry and frees its slot using backward-shift deletion (Knuth, TAOCP 3,
+    /// section 6.4, algorithm R).
     pub(super) fn remove_slot(&mut self, key: KeyId) {
         let Some(mut hole) = self.find_slot(key) else {
             return;
@@ -160,8 +159,8 @@ impl EntryTable {
 
         let mut index = self.next_index(hole);
         while !self.slot(index).is_empty() {
-            // A search stops at the first empty slot. If the hole lies between the start of the
-            // search for this key and its slot, the key must move into the hole to be found.
+            // Probing stops at the first empty slot, so a hole between this key's home slot and its
+            // current slot would make it unreachable. In that case, shift the key into the hole.
             let slot = *self.slot(index);
             let home = self.home_line(slot.key) * SLOTS_PER_LINE;
             if self.distance(home, index) >= self.distance(hole, index) {
@@ -173,8 +172,7 @@ impl EntryTable {
         *self.slot_mut(hole) = EntrySlot::EMPTY;
     }
 
-    /// Removes all entries but keeps the allocated memory. This ends
-    /// [`EntryTable::keep_last_only`].
+    /// Removes all entries and exits [`EntryTable::keep_last_only`] mode, keeping the allocation.
     pub(super) fn clear(&mut self) {
         if self.keeps_last_only() {
             self.lines.clear();
@@ -185,22 +183,22 @@ impl EntryTable {
         }
     }
 
-    /// Removes all entries. From now on, all keys share one slot, so the table keeps only the entry
-    /// stored last.
+    /// Clears the table and switches to single-slot mode, in which each insert overwrites the
+    /// previous entry regardless of key.
     pub(super) fn keep_last_only(&mut self) {
         self.lines.clear();
         self.lines.push(SlotLine::EMPTY);
         self.used_slots = 0;
     }
 
-    /// Loads the line at which the search for a key begins into the processor's cache.
+    /// Loads `key`'s home line into the CPU cache.
     #[inline]
     pub(super) fn prefetch(&self, key: KeyId) -> u32 {
         let line = self.lines.get(self.home_line(key));
         line.map_or(0, |line| line.slots[0].key.0)
     }
 
-    /// The size of the table, in cache lines.
+    /// Returns the table size in CPU cache lines.
     pub(super) fn line_count(&self) -> usize {
         self.lines.len()
     }
@@ -221,28 +219,28 @@ impl EntryTable {
         &mut self.lines[index / SLOTS_PER_LINE].slots[index % SLOTS_PER_LINE]
     }
 
-    /// The next slot of a search. The first slot follows the last.
+    /// Returns the next index in a probe sequence, wrapping at the end of the table.
     fn next_index(&self, index: usize) -> usize {
         (index + 1) & (self.slot_count() - 1)
     }
 
-    /// The number of steps that a search takes from one slot to another.
+    /// Returns the probe distance between two slots, accounting for wraparound.
     fn distance(&self, from: usize, to: usize) -> usize {
         to.wrapping_sub(from) & (self.slot_count() - 1)
     }
 
-    /// The line at which the search for a key begins, by multiplicative hashing (Knuth, TAOCP 3,
-    /// section 6.4).
+    /// Returns the line where `key`'s probe sequence starts, using Fibonacci hashing (Knuth, TAOCP
+    /// 3, section 6.4).
     fn home_line(&self, key: KeyId) -> usize {
         // 2⁶⁴ divided by the golden ratio.
         const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
 
-        // Use the highest bits of the product: only they spread consecutive keys evenly.
+        // Only the product's high bits spread consecutive keys evenly.
         let hash = u64::from(key.0).wrapping_mul(MULTIPLIER) >> 32;
         ((hash * self.lines.len() as u64) >> 32) as usize
     }
 
-    /// The index of the key's slot, or of the slot where the key would be inserted. The table must
+    /// Returns the index of `key`'s slot, or its insertion point if it has none. The table must
     /// have at least one line.
     #[expect(clippy::inline_always, reason = "every read of a cache runs this")]
     #[inline(always)]
@@ -258,7 +256,7 @@ impl EntryTable {
         index
     }
 
-    /// The slot of a key, if it has one.
+    /// Returns the index of `key`'s occupied or reserved slot, if any.
     fn find_slot(&self, key: KeyId) -> Option<usize> {
         if self.lines.is_empty() {
             return None;
@@ -267,15 +265,15 @@ impl EntryTable {
         (self.slot(index).key == key).then_some(index)
     }
 
-    /// Whether the next insertion needs more room. The load factor is at most 5/8, so the search
-    /// for a missing key reads about one additional line.
+    /// Returns whether the next insert requires a rehash. The load factor is capped at 5/8, where a
+    /// failed lookup reads about one extra line.
     #[inline]
     pub(super) fn is_full(&self) -> bool {
         self.used_slots * 8 >= self.slot_count() * 5 && !self.keeps_last_only()
     }
 
-    /// Frees reserved slots, and the entries that `is_needed` rejects by key and expiry. Doubles
-    /// the number of lines if more than half of the room remains in use.
+    /// Rehashes the table, dropping reserved slots and entries for which `is_needed(key, expiry)`
+    /// is false. Doubles the table if it's still above half the maximum load factor.
     pub(super) fn make_room(&mut self, is_needed: impl Fn(KeyId, Time) -> bool) {
         if self.keeps_last_only() {
             return;
@@ -290,8 +288,8 @@ impl EntryTable {
             line_count *= 2;
         }
 
-        // The table keeps its memory if it can. The allocator of glibc hardly reuses aligned
-        // blocks, so a new table each time would make the process grow with the duration.
+        // Reuse the allocation when possible. glibc's allocator rarely recycles aligned blocks, so
+        // reallocating on every rehash would make memory usage grow throughout the run.
         if line_count == self.lines.len() {
             self.lines.fill(SlotLine::EMPTY);
         } else {
@@ -320,7 +318,7 @@ mod tests {
         }
     }
 
-    /// Compared with a map, for random keys with many collisions.
+    /// Checks random inserts and removals, with many collisions, against a `BTreeMap`.
     #[test]
     fn removal_keeps_other_keys_reachable() {
         let mut table = EntryTable::default();
@@ -360,7 +358,7 @@ mod tests {
         }
     }
 
-    /// The mean number of lines that the searches for these keys read.
+    /// Returns the mean number of cache lines read per lookup of `keys`.
     fn mean_lines_read(table: &EntryTable, keys: &[KeyId]) -> f64 {
         let mut lines_read = 0;
         for &key in keys {
@@ -370,11 +368,11 @@ mod tests {
         lines_read as f64 / keys.len() as f64
     }
 
-    /// Keys are numbered by popularity or first use, so a cache mostly contains successive ones.
-    /// With random lines, a search would read 1.10 lines, and that for a missing key 1.69 lines.
+    /// Key IDs are assigned by popularity or first use, so cached keys are mostly consecutive. The
+    /// table should beat a random hash, which would read 1.10 lines per hit and 1.69 per miss.
     #[test]
     fn lookups_read_about_one_line() {
-        // The most popular 60,000 keys, and every 20th of the others.
+        // The 60,000 hottest keys, plus every 20th key in the tail.
         let present_keys: Vec<KeyId> = (0..60_000)
             .chain((60_000..800_000).step_by(20))
             .map(KeyId)
@@ -390,8 +388,8 @@ mod tests {
         assert!(mean_lines_read(&table, &missing_keys) < 1.3);
     }
 
-    /// Removing a missing key must not use a slot. Otherwise free slots would run out, and searches
-    /// would not terminate.
+    /// If removing a missing key reserved a slot, the table would run out of empty slots and
+    /// probing would loop forever.
     #[test]
     fn removing_missing_key_uses_no_slot() {
         let mut table = EntryTable::default();

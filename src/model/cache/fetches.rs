@@ -1,29 +1,30 @@
-//! The fetches that a cache has in progress.
+//! Tracks a cache's in-flight fetches so that concurrent misses can be coalesced.
 
 use rustc_hash::FxHashMap;
 
 use edgelag_base::KeyId;
 
-/// The fetches in progress, by key.
+/// A map from each key to its in-flight fetches.
 #[derive(Debug)]
 pub(super) enum Fetches<F> {
     ManyKeys(FxHashMap<KeyId, KeyFetches<F>>),
-    /// With [`CacheSetup::one_key_at_a_time`](super::CacheSetup::one_key_at_a_time): for at most one key at a time, without hashing.
+    /// A single slot that avoids hashing. Used when
+    /// [`CacheSetup::one_key_at_a_time`](super::CacheSetup::one_key_at_a_time) is set.
     OneKey(Option<(KeyId, KeyFetches<F>)>),
 }
 
-/// The fetches in progress for one key.
+/// The in-flight fetches for one key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct KeyFetches<F> {
     pub(super) count: u32,
-    /// The fetch that other requests can join.
+    /// The fetch that later misses can wait on instead of starting their own.
     pub(super) joinable: Option<F>,
 }
 
 impl<F> Fetches<F> {
-    /// The keys with fetches in progress, in arbitrary order.
+    /// Iterates over the keys with in-flight fetches, in arbitrary order.
     pub(super) fn keys(&self) -> impl Iterator<Item = KeyId> {
-        // Both variants must return the same type: a chain of two parts, one of which is empty.
+        // Chain two optional iterators so that both variants return the same concrete type.
         let (many_keys, one_key) = match self {
             Fetches::ManyKeys(by_key) => (Some(by_key.keys()), None),
             Fetches::OneKey(Some((key, _))) => (None, Some(key)),

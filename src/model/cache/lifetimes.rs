@@ -1,50 +1,52 @@
-//! Predicts how long cache entries live. Warm-up, sampling margins and staleness bounds use these
-//! predictions instead of reading cache options.
+//! Predicts how long cache entries live.
+//!
+//! Warm-up, sampling margins, and staleness bounds all depend on entry lifetimes. They use these
+//! predictions so that they don't each have to interpret the cache options.
 
 use edgelag_base::Duration;
 
 use super::spec::{TierSpec, TtlFrom};
 use super::ttl::{Ttl, TtlCap};
 
-/// How long the entries of one tier live. [`Duration::MAX`] means that there is no limit.
+/// Predicted entry lifetimes for one tier. [`Duration::MAX`] means unbounded.
 ///
-/// Durations count from the last time an entry was stored, by a fetch or a write. Purges and
-/// evictions can end an entry sooner. TTLs that a trace or a `serve` request sets are not covered.
+/// Lifetimes are measured from the last fetch or write that stored the entry. They ignore purges
+/// and evictions, which can remove an entry early, and per-request TTLs from a trace or `serve`.
 #[derive(Clone, Copy, Debug)]
 pub struct Lifetimes<'a> {
-    /// The mean time that a value stays fresh. It is an overestimate if `is_capped` or
+    /// How long a value stays fresh on average. This is an overestimate if `is_capped` or
     /// `counts_from_origin` is set.
     pub mean_fresh: Duration,
-    /// Like `mean_fresh`, but ignoring the cap.
+    /// The mean TTL before the upstream tier's cap is applied.
     pub mean_uncapped: Duration,
-    /// The longest time that a value stays fresh. A "not found" may stay fresh longer.
+    /// The maximum time a value stays fresh. Negative ("not found") entries may stay fresh longer.
     pub max_fresh: Duration,
-    /// The longest time that any entry is served, fresh or expired, unless a fetch fails.
+    /// The maximum time any entry is served, fresh or expired, assuming fetches succeed.
     pub max_served: Duration,
-    /// The part of `max_served` that can come after the entry in the tier behind has expired.
-    /// Sum this over the tiers to get the lifetime of a value in all of them.
+    /// How much of `max_served` can elapse after the upstream entry expires. The sum over all tiers
+    /// is a value's end-to-end lifetime.
     pub max_added: Duration,
-    /// The longest time by which failed fetches extend `max_served`.
+    /// How far past `max_served` an entry can be served when fetches fail.
     pub extra_on_error: Duration,
-    /// The time without requests after which an entry is removed, if there is one.
+    /// The sliding TTL, if any. An entry is removed after this long without a request.
     pub max_idle: Option<Duration>,
-    /// The interval at which a timer refetches all entries, if there is one.
+    /// How often each cache refetches all its entries, if the tier polls.
     pub poll_interval: Option<Duration>,
-    /// The TTL distribution, if each entry draws its own TTL. The maximums are then estimates,
-    /// which about one entry in a thousand exceeds.
+    /// The TTL distribution, if TTLs are jittered. In that case, the maximum lifetimes are
+    /// estimates that about 1 entry in 1,000 exceeds.
     pub random_ttl: Option<&'a Ttl>,
-    /// Whether an entry expires no later than the entry that it was fetched from.
+    /// Whether an entry expires no later than the upstream entry it was fetched from.
     pub is_capped: bool,
-    /// Whether the time that a value spent in the tiers behind counts against its TTL.
+    /// Whether time spent in upstream tiers counts against a value's TTL.
     pub counts_from_origin: bool,
-    /// The longest time that an entry stays fresh without requests, which caps the tier in front.
+    /// The TTL cap for the downstream tier: the maximum time an idle entry stays fresh in this one.
     pub(super) downstream_cap: TtlCap,
 }
 
 impl TierSpec {
     /// Predicts how long this tier's entries live.
     pub fn lifetimes(&self) -> Lifetimes<'_> {
-        // No `..`: a new option must state its effect on lifetimes.
+        // Destructure exhaustively so that a new option won't compile until it's handled here.
         let TierSpec {
             ref ttl,
             sliding_ttl,
@@ -56,17 +58,17 @@ impl TierSpec {
             refresh_every,
             stale_while_revalidate,
             stale_if_error,
-            // These can only replace or end an entry early.
+            // These options can only replace or remove an entry early.
             refresh_ahead: _,
             refresh_with_edge: _,
             capacity: _,
             purge: _,
-            // These decide how long a request takes.
+            // These options only affect request latency.
             coalesce: _,
             service: _,
             concurrency: _,
             queue: _,
-            // These decide which caches get an entry, not how long it lives.
+            // These options affect where an entry is cached, but not for how long.
             sub_caches: _,
             write_through: _,
             at: _,
@@ -114,25 +116,26 @@ impl TierSpec {
 }
 
 impl Lifetimes<'_> {
-    /// The longest time that an entry is served for any reason, including failed fetches.
+    /// Returns the maximum time an entry is served, including the stale-if-error window.
     pub fn max_served_on_error(&self) -> Duration {
         self.max_served + self.extra_on_error
     }
 
-    /// The mean time until a value expires or a poll refetches it.
+    /// Returns the mean time until a value expires or a poll refetches it.
     pub fn mean_until_renewal(&self) -> Duration {
         self.mean_fresh
             .min(self.poll_interval.unwrap_or(Duration::MAX))
     }
 
-    /// The longest time until a cache stops serving an entry or a poll refetches it, unless a fetch
-    /// fails. This excludes the poll's round trip.
+    /// Returns the maximum time until an entry stops being served or a poll refetches it. Assumes
+    /// that fetches succeed, and excludes the poll's round trip.
     pub fn max_until_renewal(&self) -> Duration {
         self.max_served
             .min(self.poll_interval.unwrap_or(Duration::MAX))
     }
 
-    /// Whether a key can stay cached forever, because it never expires or polls renew it in time.
+    /// Returns whether a key can stay cached forever, either because it never expires or because
+    /// polling always refreshes it in time.
     pub fn is_unbounded(&self) -> bool {
         let is_polled_in_time = self
             .poll_interval

@@ -1,7 +1,7 @@
-//! Read caches in tiers. A cache is a client of the replicas, not a replica.
+//! Tiered read caches. Caches act as clients of the replicas and take no part in replication.
 //!
-//! A [`Cache`] holds the entries of one namespace, and applies the rules of its [`TierSpec`]. If
-//! space is limited, a [`BoundedCache`] decides which entries of all namespaces at a location stay.
+//! A [`Cache`] stores one namespace's entries according to its [`TierSpec`]. When capacity is
+//! limited, a [`BoundedCache`] handles eviction across all namespaces at a location.
 
 mod capacity;
 mod decision;

@@ -1,42 +1,43 @@
-//! The results of reads, and the entries that caches store.
+//! Read responses and the cache entries that store them.
 
 use edgelag_base::{Failure, Time, Version};
 
 use super::tier::Tier;
 
-/// The result of a read, and the times at which it left the replica and the caches.
+/// A read's result, along with when it left the replica and the caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadResponse {
-    /// The version of the key that the read found.
+    /// The version that the read returned.
     pub version: Version,
-    /// When it was read from a replica.
+    /// When the value was read from a replica.
     pub read_at: Time,
-    /// When one cache last answered another with an entry; equal to `read_at` if none did.
+    /// When one cache last served the value to another. Equals `read_at` if that never happened.
     pub relayed_at: Time,
-    /// Whether the upper cache served it past its TTL while refreshing it.
+    /// Whether the upper cache served the value from an expired entry.
     pub past_ttl: bool,
-    /// The entry that is to blame, if a cache has answered with the value although it was
-    /// overwritten. `None` if the replicas still had it then, too. Caches do not store this.
+    /// The cache entry responsible for serving an overwritten value, if any. `None` if the replicas
+    /// also still held the old value at the time. Caches don't store this field.
     pub kept_by: Option<KeptBy>,
-    /// Whether the read named a newer version than this one. Set only in the response to a client.
+    /// Whether the request used a versioned name newer than `version`. Only set on responses to
+    /// clients.
     pub is_name_missing: bool,
-    /// Why the read failed, if it did; `version` is then meaningless.
+    /// Why the read failed, if it did. When this is set, `version` is meaningless.
     pub failure: Option<Failure>,
 }
 
-/// The kind of cache entry that has kept an overwritten value.
+/// The kind of cache entry responsible for a stale read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum KeptBy {
-    /// An entry of this tier within its TTL.
+    /// An unexpired entry in the given tier.
     Fresh(Tier),
-    /// An expired entry that is served while it is refreshed.
+    /// An expired entry served during a background refresh (stale-while-revalidate).
     Revalidating,
-    /// An expired entry that is served because the fetch has failed.
+    /// An expired entry served because the fetch failed.
     StaleIfError,
 }
 
 impl ReadResponse {
-    /// The result of reading a replica at `read_at`, before any cache has seen it.
+    /// Creates a response that came straight from a replica at `read_at`.
     pub const fn from_replica(version: Version, read_at: Time) -> ReadResponse {
         ReadResponse {
             version,
@@ -49,13 +50,13 @@ impl ReadResponse {
         }
     }
 
-    /// Whether the client gets "not found".
+    /// Returns whether the client sees "not found".
     #[inline]
     pub const fn is_not_found(self) -> bool {
         self.is_name_missing || self.version.is_absent()
     }
 
-    /// A failed read at `now`.
+    /// Creates a response for a read that failed at `now`.
     pub const fn failed(failure: Failure, now: Time) -> ReadResponse {
         ReadResponse {
             failure: Some(failure),
@@ -64,12 +65,12 @@ impl ReadResponse {
     }
 }
 
-/// What a cache holds for a key.
+/// A cached response and its expiry time.
 #[derive(Clone, Copy, Debug)]
 pub struct TierEntry {
-    /// The result of the fetch or the write that filled the entry.
+    /// The response stored by the last fetch or write-through.
     pub response: ReadResponse,
-    /// The first instant at which the entry is no longer fresh. It may still be served afterward,
-    /// as `stale_while_revalidate` and `stale_if_error` allow.
+    /// The entry is fresh strictly before this time. After that, `stale_while_revalidate` and
+    /// `stale_if_error` may still allow serving it.
     pub expires: Time,
 }

@@ -1,4 +1,4 @@
-//! The rules of a cache tier, as [`Cache`](super::Cache) applies them.
+//! The expiry, coalescing, and purge rules that each [`Cache`](super::Cache) in a tier applies.
 
 use edgelag_base::{Duration, KeyId, Probability, RngStream, Time, Version};
 
@@ -7,12 +7,13 @@ use super::read_response::ReadResponse;
 use super::spec::{PurgeBy, PurgeSpec, TierSpec, TtlFrom};
 use super::ttl::{Ttl, TtlCap};
 
-/// With a shorter TTL, a value may be too old to share by the time it arrives.
+/// Below this TTL, a fetched value may have expired on arrival, so coalesced requests can't count
+/// on sharing it.
 const MIN_TTL_TO_SHARE: Duration = Duration::from_secs(1);
 
-/// The rules that all caches of a tier share. [`TierSpec`] documents them.
+/// The rules shared by every cache in a tier. See [`TierSpec`] for what each option means.
 ///
-/// The fields are private, so that the simulation has to ask the cache what it does.
+/// The fields are private so that the simulator queries the cache instead of duplicating its logic.
 #[derive(Debug)]
 #[expect(
     clippy::struct_excessive_bools,
@@ -37,7 +38,7 @@ pub struct TierRules {
     pub(super) purge: PurgeRules,
 }
 
-/// What a purge does once it arrives.
+/// How a cache handles an incoming purge.
 #[derive(Debug, Default)]
 pub(super) struct PurgeRules {
     pub(super) by: PurgeBy,
@@ -46,9 +47,9 @@ pub(super) struct PurgeRules {
 }
 
 impl TierRules {
-    /// The rules of a tier with these options.
+    /// Builds a tier's rules from its scenario options.
     pub fn new(spec: &TierSpec) -> TierRules {
-        // No `..`, so that a new option doesn't compile until it has a rule.
+        // Destructure exhaustively so that a new option won't compile until it's handled here.
         let TierSpec {
             ref ttl,
             cap,
@@ -65,7 +66,7 @@ impl TierRules {
             stale_while_revalidate,
             stale_if_error,
             ref purge,
-            // These say where the caches are and how large, not what they do.
+            // These options control placement and sizing, not caching behavior.
             at: _,
             sub_caches: _,
             capacity: _,
@@ -94,15 +95,15 @@ impl TierRules {
         }
     }
 
-    /// Draws whether a write stores its value in the cache that it passes.
+    /// Decides at random whether a write populates the cache it passes through.
     #[inline]
     pub fn writes_through(&self, stream: RngStream) -> bool {
         self.write_through.occurs(stream.bits())
     }
 
-    /// When a value that is stored at `now` expires, or `None` if it must not be stored.
+    /// Returns the expiry time for a response stored at `now`, or `None` if it's uncacheable.
     ///
-    /// A request's `own_ttl` may also replace the TTL of the next tier, so the cap doesn't apply.
+    /// A per-request `ttl_override` bypasses the cap, because it may override the upstream TTL too.
     #[inline]
     pub(super) fn expiry(
         &self,
@@ -135,7 +136,7 @@ impl TierRules {
         self.negative || !version.is_absent()
     }
 
-    /// The TTL of a version, which may be a "not found", if values get `ttl`.
+    /// Returns the negative TTL if one is set and `version` is "not found", or `ttl` otherwise.
     #[inline]
     fn ttl_for(&self, version: Version, ttl: Duration) -> Duration {
         match self.negative_ttl {
@@ -149,13 +150,13 @@ impl TierRules {
             .min(self.cap.for_version(version))
     }
 
-    /// When an entry with this expiry can no longer be served for any reason.
+    /// Returns when an entry's stale-while-revalidate and stale-if-error windows have both closed.
     #[inline]
     pub(super) fn unusable_at(&self, expires: Time) -> Time {
         expires + self.stale_while_revalidate.max(self.stale_if_error)
     }
 
-    /// Whether the requests that wait for a fetch can ever share this result.
+    /// Returns whether a fetch that yields `version` could ever be shared with coalesced requests.
     pub fn may_share(&self, version: Version) -> bool {
         let longest_ttl = self
             .ttl_for(version, self.ttl.longest)
@@ -163,7 +164,7 @@ impl TierRules {
         self.is_cacheable(version) && longest_ttl + self.stale_while_revalidate > Duration::ZERO
     }
 
-    /// Whether all requests that join a fetch get its result, whatever that is.
+    /// Returns whether coalesced requests always share a fetch's result, regardless of its value.
     pub(super) fn always_shares(&self) -> bool {
         let shortest_ttl = self
             .mean_ttl(Version::present(0))
@@ -174,12 +175,12 @@ impl TierRules {
             && shortest_ttl >= MIN_TTL_TO_SHARE
     }
 
-    /// When the entry expires that the cache would have started with in the steady state. `None` if
-    /// there is no such entry, or if it would be due for renewal by `now`.
+    /// Samples the expiry time of the entry a cache would hold had it started in steady state.
+    /// Returns `None` if the key wouldn't be cached, or would be due for renewal by `now`.
     ///
-    /// A key's entries are a renewal process. Each cycle is the lifetime of an entry plus the wait
-    /// for the next request, and the cache starts at a uniformly random point of a cycle (D. R.
-    /// Cox, Renewal Theory, 1962, section 5).
+    /// A key's fills form a renewal process, where one cycle is an entry's lifetime plus the wait
+    /// for the next request. The cache starts at a uniformly random point in the cycle (D. R. Cox,
+    /// Renewal Theory, 1962, section 5).
     pub(super) fn initial_expiry(
         &self,
         start: WarmStart,
@@ -193,7 +194,7 @@ impl TierRules {
         let lifetime = (self.mean_ttl(version) - self.refresh_ahead).as_secs_f64();
         let uniform = (start.rng_stream.bits() >> 11) as f64 / (1u64 << 53) as f64;
         if let Some(interval) = start.poll_interval {
-            // At its first poll, a key's entry is a whole number of intervals old.
+            // At the first poll, the entry's age is a multiple of the poll interval.
             let polls_per_cycle = (lifetime / interval.as_secs_f64()).floor() + 1.0;
             let age = interval * (uniform * polls_per_cycle) as u32;
             let expires = (now + self.mean_ttl(version)).earlier_by(age);
@@ -214,7 +215,7 @@ impl PurgeRules {
             by,
             soft,
             lease,
-            // These decide when a purge arrives.
+            // These options only affect message delivery.
             batch: _,
             delay: _,
             loss: _,

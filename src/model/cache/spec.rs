@@ -1,4 +1,4 @@
-//! Rules of one cache tier, as a scenario specifies them.
+//! The scenario schema for a cache tier.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -10,7 +10,7 @@ use super::capacity::Capacity;
 use super::ttl::{Ttl, TtlCap};
 use crate::station::{CacheService, ServiceSpec};
 
-/// The settings of a cache tier. Set at least one of `ttl`, `sliding_ttl` and `refresh_every`.
+/// Cache tier settings. Set at least one of `ttl`, `sliding_ttl`, and `refresh_every`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(
@@ -18,85 +18,87 @@ use crate::station::{CacheService, ServiceSpec};
     reason = "they are independent keys of a scenario"
 )]
 pub struct TierSpec {
-    /// Time to live of an entry. An entry is fresh while fill ≤ t < fill + TTL; hits do not extend
-    /// it. With a distribution (jitter), each entry draws its own, so that entries stored together
-    /// do not expire together. With `"never"`, the default, only a purge, a refresh, an eviction or
-    /// `sliding_ttl` ends an entry.
+    /// Time to live. An entry is fresh while fill ≤ t < fill + TTL, and hits do not extend it. Use
+    /// a distribution to add jitter, so that entries stored together do not expire together. With
+    /// `"never"`, the default, an entry lasts until it is purged, refreshed, evicted, or idle for
+    /// `sliding_ttl`.
     #[serde(default = "Ttl::omitted")]
     pub ttl: Ttl,
-    /// Sliding TTL: an entry is removed after this long without a request, as with
-    /// `expireAfterAccess` or `max-idle`. `ttl` still limits its age. Default none.
+    /// Idle timeout, like `expireAfterAccess` or `max-idle`: removes an entry that has not been
+    /// requested for this long. `ttl` still applies. Default none.
     pub sliding_ttl: Option<Duration>,
-    /// Whether an entry expires no later than the upstream entry it was fetched from,
-    /// as in DNS; default false.
+    /// Whether an entry's TTL is capped at the upstream entry's remaining TTL, as in DNS; default
+    /// false.
     #[serde(default)]
     pub ttl_capped: bool,
-    /// What `ttl_capped` allows at most; see [`TierSpec::cap_by`].
+    /// The TTL limit implied by `ttl_capped`. Set by [`TierSpec::cap_by`].
     #[serde(skip)]
     pub cap: TtlCap,
-    /// Start of the TTL: when the entry is stored (default) or when its value was read from a
-    /// replica.
+    /// When the TTL starts counting: when the entry is stored (default) or when its value was read
+    /// from a replica.
     #[serde(default)]
     pub ttl_from: TtlFrom,
-    /// Whether "not found" results are cached; default true.
+    /// Negative caching: whether to cache "not found" results; default true.
     #[serde(default = "defaults::yes")]
     pub negative: bool,
-    /// TTL of cached "not found" results; default `ttl`.
+    /// TTL for "not found" results; default `ttl`.
     pub negative_ttl: Option<Duration>,
-    /// Request coalescing: whether a miss joins an in-flight fetch of the same key; default true.
-    /// If the response is uncacheable, the waiting requests are fetched one at a time.
+    /// Request coalescing: whether a miss waits on an in-flight fetch for the same key; default
+    /// true. If the response is uncacheable, the waiting requests go upstream one at a time.
     #[serde(default = "defaults::yes")]
     pub coalesce: bool,
-    /// Refresh ahead: a hit within this time before expiry fetches the key again in the background;
-    /// default 0s, no refresh.
+    /// Refresh-ahead window: a hit this close to expiry triggers a background refresh; default 0s,
+    /// no refresh.
     #[serde(default)]
     pub refresh_ahead: Duration,
-    /// Polling: each cache refetches all its entries at this interval, whether or not they are
-    /// read. Each cache has its own phase. Default none.
+    /// Polling interval: how often each cache refetches all its entries, even unread ones. Each
+    /// cache polls at a random offset. Default none.
     pub refresh_every: Option<Duration>,
-    /// For this long after expiry, an entry is still served while a background fetch refreshes it;
+    /// How long after expiry an entry can be served while it is refreshed in the background;
     /// default 0s.
     #[serde(default)]
     pub stale_while_revalidate: Duration,
-    /// For this long after expiry, an entry is served if fetching the key fails; default 0s.
+    /// How long after expiry an entry can be served if the fetch fails; default 0s.
     #[serde(default)]
     pub stale_if_error: Duration,
-    /// Number of independent caches at each location, 1 to 1,000; default 1. Each request uses a
-    /// random one. For local caches, this is the number of processes.
+    /// Number of independent caches per location, 1 to 1,000; default 1. Each request picks one at
+    /// random. For local caches, this is the process count.
     #[serde(default = "defaults::number::<u16, 1>")]
     pub sub_caches: u16,
-    /// Capacity at each location, divided equally among its sub-caches; for local caches, the
-    /// capacity of each process. Unlimited by default.
+    /// Capacity per location, split evenly across its sub-caches. For local caches, this is the
+    /// capacity per process. Unlimited by default.
     pub capacity: Option<Spanned<Capacity>>,
-    /// Edge and upper caches only: service time of hits and fills, such as `"0.5ms"`, or a table
-    /// with a time for each. None by default.
+    /// Edge and upper caches only: service time for hits and fills. Give one value, such as
+    /// `"0.5ms"`, or a table with a time for each. None by default.
     pub service: Option<Spanned<ServiceSpec<CacheService>>>,
-    /// Edge and upper caches only: number of requests that each location serves at the same time,
-    /// 1 to 1,000,000. Requires `service`. Unlimited by default, so that nothing queues.
+    /// Edge and upper caches only: maximum concurrent requests per location, 1 to 1,000,000.
+    /// Requires `service`. Unlimited by default, so requests never queue.
     pub concurrency: Option<Spanned<u32>>,
-    /// Edge and upper caches only: maximum number of requests that wait for a server at each
-    /// location. Further requests are rejected. Requires `concurrency`. Unlimited by default.
+    /// Edge and upper caches only: maximum queue length per location. Requests are rejected when
+    /// the queue is full. Requires `concurrency`. Unlimited by default.
     pub queue: Option<Spanned<u32>>,
-    /// Local and edge caches only: probability that a write stores its value in the cache it passes
-    /// through; default 0.
+    /// Local and edge caches only: probability that a write populates the cache it passes through;
+    /// default 0.
     #[serde(default)]
     pub write_through: Probability,
-    /// Invalidation: purge messages after writes that remove cached entries; default none.
+    /// Invalidation: sends purge messages after each write to remove cached entries; default none.
     pub purge: Option<PurgeSpec>,
-    /// Upper caches only: whether a background refresh by an edge cache also refreshes the upper
-    /// entry, if that entry is no newer than the edge's entry. Default false: the upper cache
-    /// answers from its entry as long as the entry is fresh.
+    /// Upper caches only: whether an edge cache's background refresh also refreshes the upper entry
+    /// when that entry is no newer than the edge's. Default false: the upper cache serves its entry
+    /// as long as it is fresh.
     #[serde(default)]
     pub refresh_with_edge: bool,
-    /// Upper caches only: locations of this tier, or groups such as `"edges"`. Each edge cache uses
-    /// the nearest one.
+    /// Upper caches only: the locations that host this tier, or groups such as `"edges"`. Each edge
+    /// cache uses the nearest one.
     pub at: Option<Spanned<Vec<Spanned<String>>>>,
 }
 
 impl TierSpec {
-    /// Derives the cap from the tier `behind` this one, if the TTL is capped. Not all values come
-    /// from an entry of that tier: some from a write, or straight from the replicas. They last at
-    /// most as long as a new entry there would without further requests.
+    /// Derives this tier's TTL cap from the `upstream` tier, if `ttl_capped` is set.
+    ///
+    /// A value that comes from a write or straight from a replica has no upstream expiry to
+    /// inherit. The cap limits it to the lifetime of a new upstream entry that is never requested
+    /// again.
     pub fn cap_by(&mut self, upstream: &TierSpec) {
         if self.ttl_capped {
             self.cap = upstream.lifetimes().downstream_cap;
@@ -104,57 +106,58 @@ impl TierSpec {
     }
 }
 
-/// Start of an entry's time to live.
+/// When an entry's TTL starts counting.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TtlFrom {
     /// When the entry is stored.
     #[default]
     Fill,
-    /// When the value was read from a replica, as an HTTP `Age` header reports.
+    /// When the value was read from a replica, as with the HTTP `Age` header.
     Origin,
 }
 
-/// Invalidation messages. When a write commits, its coordinator sends one to each location of the
-/// tier.
+/// Cache invalidation settings. When a write commits, its coordinator sends a purge message to
+/// every location in the tier.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PurgeSpec {
-    /// Which entries a message removes: the entry of the written key (default), or the entries of
-    /// all keys with the same tag. The version of an entry does not matter.
+    /// Purge scope: only the written key (default), or every key that shares its tag. Entries are
+    /// purged regardless of their version.
     #[serde(default)]
     pub by: PurgeBy,
-    /// Soft purge: whether a message marks entries as expired instead of removing them; default
-    /// false. They can then be served as `stale_while_revalidate` and `stale_if_error` allow.
+    /// Soft purge: whether to mark entries as expired instead of removing them; default false.
+    /// `stale_while_revalidate` and `stale_if_error` still apply to those entries.
     #[serde(default)]
     pub soft: bool,
-    /// Batching interval for purges, with a random phase in each trial; default 0s, which sends
-    /// each purge immediately. A batch is one message per location, so it is delayed or lost as a
-    /// whole.
+    /// Batching interval, with a random offset in each trial; default 0s, which sends each purge
+    /// immediately. A batch is sent as one message per location, so its purges are delayed or lost
+    /// together.
     #[serde(default)]
     pub batch: Duration,
-    /// Delay added to the network delay of each message; default none.
+    /// Extra delay per message, on top of network latency; default none.
     pub delay: Option<Dist<Duration>>,
-    /// Probability that a message is lost, independently of others; default 0.
+    /// Probability that a message is lost; default 0. Losses are independent.
     #[serde(default)]
     pub loss: Probability,
-    /// Whether a message that arrives during a fetch prevents the cache from storing the result;
-    /// default false. Requests that wait for the fetch still receive the result (R. Nishtala et
-    /// al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1).
+    /// Whether a purge prevents an in-flight fetch from being cached; default false. Requests
+    /// waiting on the fetch still get its result (R. Nishtala et al., Scaling Memcache at Facebook,
+    /// NSDI 2013, section 3.2.1).
     #[serde(default)]
     pub lease: bool,
-    /// Delay before each purge is sent a second time, to remove old values that were fetched in
-    /// between; default never. The second message is delayed and lost independently.
+    /// Delayed double delete: resends each purge after this long to remove stale values cached in
+    /// the meantime; default never. Delay and loss apply to each message independently.
     pub repeat_after: Option<Duration>,
 }
 
 impl PurgeSpec {
-    /// Whether messages can be lost.
+    /// Returns whether the loss probability is nonzero.
     pub fn may_be_lost(&self) -> bool {
         self.loss != Probability::ZERO
     }
 
-    /// Whether some messages are lost and others not, and each is the only one for one write.
+    /// Returns whether each write's purge is lost independently: the loss probability is strictly
+    /// between 0 and 1, and purges are neither batched nor repeated.
     pub fn has_independent_loss(&self) -> bool {
         self.may_be_lost()
             && self.may_arrive()
@@ -162,12 +165,12 @@ impl PurgeSpec {
             && self.repeat_after.is_none()
     }
 
-    /// Whether any message can reach a cache.
+    /// Returns whether the loss probability is below 1.
     pub fn may_arrive(&self) -> bool {
         self.loss != Probability::ONE
     }
 
-    /// The mean of [`PurgeSpec::delay`] in nanoseconds, with delays clamped to `max`.
+    /// Estimates the mean [`PurgeSpec::delay`] in nanoseconds, clamping each delay to `max`.
     pub fn mean_delay(&self, max: Duration) -> f64 {
         self.delay
             .as_ref()
@@ -175,22 +178,20 @@ impl PurgeSpec {
     }
 }
 
-/// Which entries a message removes.
+/// Which entries a purge invalidates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum PurgeBy {
-    /// The entry of the written key.
+    /// Purges only the written key.
     #[default]
     Key,
-    /// The entries of all keys that have the same tag as the written key. The value is the number
-    /// of tags, 1 or more. Keys are assigned to tags round-robin, so the most popular keys have
-    /// different tags.
+    /// Purges every key that shares the written key's tag. The value is the number of tags, 1 or
+    /// more. Tags are assigned round-robin, so the hottest keys get different tags.
     Tags(u32),
 }
 
 impl PurgeBy {
-    /// The number of tags among `key_count` keys. A purge by key behaves as if each key had its own
-    /// tag.
+    /// Returns the number of tags. Purging by key is equivalent to one tag per key.
     pub(super) fn tag_count(self, key_count: usize) -> usize {
         match self {
             PurgeBy::Key => key_count,
@@ -198,7 +199,7 @@ impl PurgeBy {
         }
     }
 
-    /// The keys, out of `key_count`, that a purge after a write of `written` removes.
+    /// Iterates over the keys in `0..key_count` that a write to `written_key` invalidates.
     pub(super) fn purged_keys(
         self,
         written_key: KeyId,

@@ -1,24 +1,24 @@
-//! The tiers of caches that a read can pass.
+//! The levels of the cache hierarchy.
 
-/// A tier of caches. A namespace can have any of them, and all follow the same
-/// [rules](super::TierSpec).
+/// A level in the cache hierarchy. A namespace can use any subset of the tiers, and they all follow
+/// the same [rules](super::TierSpec).
 ///
-/// The numbers label random streams and index counts, so a change would move results.
+/// The discriminants label RNG streams and index counters, so changing them changes results.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Tier {
-    /// The caches in the memory of the application's processes.
+    /// In-process caches in the application's memory.
     Local = 2,
-    /// The caches that the processes at a location share.
+    /// Caches shared by all processes at a location.
     Edge = 0,
-    /// The caches at a few locations, between all others and the replicas.
+    /// Origin shields: caches at a few locations that sit between the other tiers and the replicas.
     Upper = 1,
 }
 
 impl Tier {
-    /// All tiers, in the order in which a read passes them.
+    /// All tiers in lookup order, starting at the client.
     pub const ALL: [Tier; 3] = [Tier::Local, Tier::Edge, Tier::Upper];
 
-    /// The key of its table below `cache` in a scenario.
+    /// Returns the tier's key in a scenario's `cache` table.
     pub const fn name(self) -> &'static str {
         match self {
             Tier::Local => "local",

@@ -1,4 +1,4 @@
-//! The time to live of cache entries: a duration, a distribution, or `"never"`.
+//! Parses and samples cache TTLs, which can be a duration, a distribution, or `"never"`.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -11,23 +11,23 @@ use serde::{Deserialize, Deserializer};
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, KeyId, RngStream, Time, Version};
 
-/// The TTL of entries that do not expire.
+/// The scenario keyword that disables expiry.
 const NEVER: &str = "never";
 
-/// The times to live of the entries of a tier.
+/// A tier's time to live: fixed, jittered, or infinite.
 #[derive(Clone, Debug)]
 pub struct Ttl {
-    /// The mean TTL; the TTL of every entry if it is not random. [`Duration::MAX`] for `"never"`.
+    /// The mean TTL, or the exact TTL if there's no jitter. [`Duration::MAX`] represents `"never"`.
     pub mean: Duration,
-    /// The longest TTL, as estimated from random draws.
+    /// The maximum TTL. With jitter, this is estimated by sampling.
     pub longest: Duration,
-    /// Whether the scenario sets no `ttl`, not even `"never"`.
+    /// Whether the scenario omitted `ttl`. An explicit `"never"` doesn't count.
     pub is_omitted: bool,
-    /// The distribution from which each entry draws; `None` if all TTLs are equal.
+    /// The per-entry TTL distribution, or `None` for a fixed TTL.
     distribution: Option<Dist<Duration>>,
 }
 
-/// The longest TTL of a distribution is estimated as the maximum of this many draws.
+/// The sample size for estimating a TTL distribution's maximum.
 const LONGEST_TTL_SAMPLES: usize = 1_000;
 
 impl From<Dist<Duration>> for Ttl {
@@ -41,7 +41,7 @@ impl From<Dist<Duration>> for Ttl {
             };
         }
 
-        // A fixed stream gives the same estimate for all seeds and trials.
+        // Use a fixed RNG stream so that the estimate doesn't depend on the seed or trial.
         let mut rng = RngStream::for_trial(0, 0).rng();
         let longest = (0..LONGEST_TTL_SAMPLES)
             .map(|_| dist.sample(&mut rng))
@@ -58,12 +58,11 @@ impl From<Dist<Duration>> for Ttl {
 }
 
 impl Ttl {
-    /// Entries do not expire.
     fn never() -> Ttl {
         Ttl::from(Dist::constant(Duration::MAX))
     }
 
-    /// The default, with which other rules must end the entries.
+    /// Returns the default TTL, which is infinite and leaves entry removal to other options.
     pub(super) fn omitted() -> Ttl {
         Ttl {
             is_omitted: true,
@@ -71,24 +70,24 @@ impl Ttl {
         }
     }
 
-    /// Whether entries do not expire.
+    /// Returns whether the TTL is infinite.
     pub fn is_never(&self) -> bool {
         self.mean == Duration::MAX
     }
 
-    /// Whether each entry draws its own TTL.
+    /// Returns whether the TTL is sampled per entry.
     pub fn is_random(&self) -> bool {
         self.distribution.is_some()
     }
 
-    /// A TTL that at most one of this many `entries` exceeds.
+    /// Returns a TTL that each entry exceeds with probability at most `1 / entries`.
     pub fn tail_bound(&self, entries: f64) -> Duration {
         self.distribution
             .as_ref()
             .map_or(self.longest, |ttl| ttl.tail_bound(entries))
     }
 
-    /// The time to live of the entry of a key that is stored at `now`.
+    /// Samples the TTL for an entry stored under `key` at `now`.
     #[inline]
     pub(super) fn draw(&self, cache_stream: RngStream, key: KeyId, now: Time) -> Duration {
         let Some(distribution) = &self.distribution else {
@@ -100,8 +99,7 @@ impl Ttl {
     }
 }
 
-/// How long an entry lasts at most after its fill, whatever its TTL; [`Duration::MAX`] for no
-/// limit.
+/// An upper bound on an entry's TTL, measured from its fill. [`Duration::MAX`] means uncapped.
 #[derive(Clone, Copy, Debug)]
 pub struct TtlCap {
     pub(super) value: Duration,
@@ -118,7 +116,7 @@ impl Default for TtlCap {
 }
 
 impl TtlCap {
-    /// The limit for an entry with this version.
+    /// Selects the cap for a value or a negative entry, depending on `version`.
     #[inline]
     pub(super) fn for_version(self, version: Version) -> Duration {
         if version.is_absent() {
@@ -129,7 +127,7 @@ impl TtlCap {
     }
 }
 
-/// Reads `"never"`, and leaves all else to [`Dist`], with its errors.
+/// Parses `"never"` and delegates everything else to [`Dist`], preserving its error messages.
 struct TtlVisitor;
 
 impl<'de> Visitor<'de> for TtlVisitor {

@@ -1,6 +1,7 @@
-//! One cache. [`Cache::decide`] and [`Cache::apply`] hold all its rules.
+//! The state machine for a single TTL cache.
 //!
-//! A [`BoundedCache`](super::BoundedCache) limits its capacity.
+//! All caching logic goes through [`Cache::decide`], which is read-only, and [`Cache::apply`],
+//! which updates the state. A [`BoundedCache`](super::BoundedCache) enforces capacity separately.
 
 use std::sync::Arc;
 
@@ -17,49 +18,53 @@ use super::fetches::Fetches;
 use super::read_response::{ReadResponse, TierEntry};
 use super::rules::TierRules;
 
-/// A scan of the entry table reads about this many of its lines in the time that one lookup by key
-/// takes. This decides which of the two a purge uses.
+/// One key lookup costs about as much as scanning this many entry table lines. Purges use the ratio
+/// to choose between lookups and a full scan.
 const LINES_PER_LOOKUP: usize = 16;
 
-/// Smaller tables keep their expired entries, whose slots the same keys often use again; 16 kB.
+/// The entry table size (16 kB) at which garbage collection starts. Smaller tables keep their
+/// expired entries, since the same keys often reuse the slots.
 const MIN_LINES_FOR_GC: usize = 256;
 
-/// The cache of one namespace at one location. `F` identifies a fetch in progress.
+/// A cache for one namespace at one location. `F` is a handle to an in-flight fetch.
 #[derive(Debug)]
 pub struct Cache<F> {
     rules: Arc<TierRules>,
     setup: CacheSetup,
     entries: EntryTable,
-    /// The cached "not found" of versioned names, each with the older version that the store had.
+    /// Negative entries for versioned names. Each records the older version the store returned.
     missing: FxHashMap<KeyId, Vec<(VersionName, TierEntry)>>,
     fetches: Fetches<F>,
-    /// Keeps slow fetches from storing outdated values: a result that was read from a replica
-    /// before this time is not stored. A write-through sets the time of the write, and a purge that
-    /// revokes a lease sets the end of time. The last fetch of the key removes it.
+    /// Per-key cutoffs that stop a slow fetch from caching a stale value. A response read from a
+    /// replica before the cutoff isn't stored.
+    ///
+    /// A write-through sets the cutoff to the write time, and a lease-revoking purge sets it to
+    /// `Time::NEVER`. The cutoff is cleared when the key's last fetch completes.
     fill_cutoffs: FxHashMap<KeyId, Time>,
-    /// With a sliding TTL: when each entry ends, unless it is requested before.
+    /// Each key's sliding TTL deadline, which every request pushes back.
     idle_at: FxHashMap<KeyId, Time>,
-    /// When the timer next refreshes each key.
+    /// When each key's refresh timer fires next.
     timers: FxHashMap<KeyId, Time>,
 }
 
-/// What sets a cache apart from the others of its tier.
+/// Per-cache settings, as opposed to the rules shared across a tier.
 #[derive(Clone, Copy, Debug)]
 pub struct CacheSetup {
-    /// Draws random TTLs.
+    /// The RNG stream for TTL jitter.
     pub ttl_stream: RngStream,
-    /// Draws the phase of the refresh timer.
+    /// The RNG stream for the refresh timer's phase.
     pub timer_stream: RngStream,
-    /// When useless entries are freed. A cache of limited capacity must keep them, because they
-    /// take up space until they are evicted or purged.
+    /// When to free entries that can no longer be served. A bounded cache must keep them, because
+    /// they count toward its capacity until they're evicted or purged.
     pub garbage_collection: GarbageCollection,
-    /// Whether the caller finishes each key before it moves on to the next, which saves hashing.
+    /// Whether the caller finishes one key before starting the next, which lets the cache skip
+    /// hashing.
     pub one_key_at_a_time: bool,
 }
 
-/// Queries.
+/// Read-only queries.
 impl<F: Copy + PartialEq> Cache<F> {
-    /// What the cache would do with a request for `key` that arrives at `now`.
+    /// Decides how to handle a request for `key` at `now`, without modifying the cache.
     #[expect(
         clippy::inline_always,
         reason = "most callers need only part of the decision"
@@ -115,8 +120,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// What the cache does with a request for a versioned name. `is_sufficient` says whether a
-    /// version is the named one or a newer one.
+    /// Decides how to handle a request for a versioned name, such as `app.3f9c.js`. `is_sufficient`
+    /// must return whether a version is at least as new as the named one.
     pub fn decide_by_name(
         &self,
         key: KeyId,
@@ -134,12 +139,12 @@ impl<F: Copy + PartialEq> Cache<F> {
         let action = self.decide(key, LookupMode::Any, now).action;
         match action.hit() {
             Some(hit) if is_sufficient(hit.response.version) => action,
-            // A fetch in progress may be for another name.
+            // Don't coalesce, since an in-flight fetch may be for a different name.
             _ => CacheAction::Fetch { is_joinable: false },
         }
     }
 
-    /// The versioned names of a key for which the cache serves "not found" at `now`.
+    /// Iterates over the versioned names under `key` that are cached as "not found" at `now`.
     #[inline]
     pub fn missing_names(
         &self,
@@ -165,7 +170,7 @@ impl<F: Copy + PartialEq> Cache<F> {
 
         let joinable = self.fetches.get(key).and_then(|fetches| fetches.joinable);
         match (hit, joinable) {
-            // One refresh at a time is enough.
+            // A fetch is already in flight, so don't start another refresh.
             (Some(hit), Some(_)) => CacheAction::Serve(hit),
             (Some(hit), None) => CacheAction::ServeAndRefresh(hit),
             (None, Some(fetch)) if self.rules.coalesce => CacheAction::Join(fetch),
@@ -183,8 +188,8 @@ impl<F: Copy + PartialEq> Cache<F> {
             .is_some()
     }
 
-    /// The expiry that a response at `now` announces to the cache in front. A value without a
-    /// usable entry has no time left.
+    /// Returns the expiry time to advertise to the downstream cache, or `now` if there's no usable
+    /// entry.
     pub fn expiry(&self, key: KeyId, name: Option<VersionName>, now: Time) -> Time {
         if let Some(entry) = name.and_then(|name| self.missing_name(key, name, now)) {
             return entry.expires;
@@ -197,19 +202,20 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// The stored entry, for display. Only [`Cache::decide`] knows whether it can be served.
+    /// Returns the stored entry for display. Use [`Cache::decide`] to check whether it can be
+    /// served.
     pub fn entry(&self, key: KeyId) -> Option<TierEntry> {
         self.entries.get(key)
     }
 
-    /// Whether any fetch of a key is in progress, joinable or not.
+    /// Returns whether `key` has an in-flight fetch, joinable or not.
     #[inline]
     fn is_fetching(&self, key: KeyId) -> bool {
         self.fetches.get(key).is_some()
     }
 
-    /// Appends the keys that need [`CacheInput::Purged`] when the purge for a write of `written`
-    /// arrives. The namespace has `key_count` keys.
+    /// Appends to `purged` every key that must receive [`CacheInput::Purged`] when the purge for
+    /// `written_key` arrives. `key_count` is the namespace's size.
     pub fn find_purged(&self, written_key: KeyId, key_count: usize, purged: &mut Vec<KeyId>) {
         let by = self.rules.purge.by;
         let has_entry = |key| self.entries.get(key).is_some();
@@ -237,17 +243,17 @@ impl<F: Copy + PartialEq> Cache<F> {
         purged.extend(known_keys.filter(|key| key.0 % tags == written_key.0 % tags));
     }
 
-    /// Loads the entry of a key into the CPU cache. The result has no meaning; pass it to
-    /// [`std::hint::black_box`], so that the compiler keeps the load.
+    /// Prefetches the entry for `key` into the CPU cache. The return value is meaningless, but pass
+    /// it to [`std::hint::black_box`] so that the load isn't optimized away.
     #[inline]
     pub fn prefetch(&self, key: KeyId) -> u64 {
         self.entries.prefetch(key).into()
     }
 
-    /// When the sliding TTL of a key ends. From then on its entry is not served for any reason.
+    /// Returns the sliding TTL deadline for `key`. Past it, the entry can't be served, even stale.
     #[inline]
     fn idle_at(&self, key: KeyId) -> Time {
-        // The map is nearly always empty, and testing that is cheaper than hashing the key.
+        // Fast path: the map is almost always empty, so avoid hashing the key.
         if self.idle_at.is_empty() {
             return Time::NEVER;
         }
@@ -255,8 +261,8 @@ impl<F: Copy + PartialEq> Cache<F> {
     }
 }
 
-/// The current time, which remembers the next deadline that it was compared with. A decision that
-/// looks at the time only through it holds until that deadline.
+/// Compares the current time against deadlines and tracks the earliest one still ahead. A decision
+/// that checks the time only through this clock stays valid until that deadline.
 struct Clock {
     now: Time,
     next_deadline: Time,
@@ -281,9 +287,9 @@ impl Clock {
     }
 }
 
-/// Changes.
+/// Construction and state transitions.
 impl<F: Copy + PartialEq> Cache<F> {
-    /// An empty cache.
+    /// Creates an empty cache.
     pub fn new(rules: Arc<TierRules>, setup: CacheSetup) -> Cache<F> {
         let mut cache = Cache {
             rules,
@@ -299,7 +305,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         cache
     }
 
-    /// Equivalent to a new cache with the same rules, but reuses the memory.
+    /// Resets the cache to empty, keeping its rules and reusing its allocations.
     pub fn restart(&mut self, new_setup: CacheSetup) {
         let Cache {
             rules: _,
@@ -327,7 +333,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Applies something that happens to `key` at `now`. Nothing else changes a running cache.
+    /// Applies `input` to `key` at `now`. Every update to a running cache goes through this method.
     #[must_use = "timers have to be scheduled, and observers told"]
     #[expect(clippy::inline_always, reason = "each caller needs only one arm")]
     #[inline(always)]
@@ -360,14 +366,15 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Restarts the sliding TTL of a key, if the tier has one.
+    /// Resets the sliding TTL for `key`, if the tier has one.
     #[inline]
     fn touch(&mut self, key: KeyId, now: Time) {
         let Some(sliding_ttl) = self.rules.sliding_ttl else {
             return;
         };
 
-        // An end in the past still applies to an entry, and to what a refresh will store.
+        // Keep a past deadline while the key has an entry or an in-flight refresh, since it still
+        // applies to both.
         self.setup
             .garbage_collection
             .make_room(&mut self.idle_at, |&key, &deadline| {
@@ -381,7 +388,8 @@ impl<F: Copy + PartialEq> Cache<F> {
     }
 
     fn fill(&mut self, key: KeyId, fill: &Fill<F>, now: Time) -> CacheChange {
-        // A waiting request uses the entry now. A refresh alone doesn't keep it alive.
+        // A waiting request counts as an access. A background refresh doesn't reset the sliding
+        // TTL.
         if fill.has_waiters {
             self.touch(key, now);
         }
@@ -400,7 +408,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             {
                 self.expire_by(key, upstream_expiry);
             }
-            // A value that has already expired may only go to the request that fetched it.
+            // A value that's expired on arrival can't be shared with coalesced requests.
             change.is_private = self.rules.coalesce && !self.would_hit(key, now);
         }
 
@@ -415,8 +423,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         change
     }
 
-    /// Caches that the store doesn't have a versioned name yet. The key's entry has another name,
-    /// and stays.
+    /// Caches "not found" for a versioned name that the store doesn't have yet. Leaves the key's
+    /// regular entry alone, since it belongs to a different name.
     #[cold]
     fn store_missing(&mut self, key: KeyId, name: VersionName, fill: &Fill<F>, now: Time) {
         let response = ReadResponse {
@@ -447,7 +455,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         names.push((name, TierEntry { response, expires }));
     }
 
-    /// Unregisters a fetch. Returns false if a write or a purge has overtaken its result.
+    /// Unregisters a completed fetch. Returns `false` if a write or purge has superseded its
+    /// result.
     #[inline]
     fn end_fetch(&mut self, key: KeyId, fill: &Fill<F>) -> bool {
         let Some(fetches) = self.fetches.get_mut(key) else {
@@ -463,7 +472,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             self.fetches.remove(key);
         }
 
-        // The map is nearly always empty, and testing that is cheaper than hashing the key.
+        // Fast path: the map is almost always empty, so avoid hashing the key.
         let cutoff = if self.fill_cutoffs.is_empty() {
             None
         } else if was_last {
@@ -491,7 +500,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.store(key, response, ttl, now)
     }
 
-    /// Replaces the entry of a key. A value that could never be served only removes the old one.
+    /// Replaces the entry for `key`, or just removes it if `response` could never be served.
     #[inline]
     fn store(
         &mut self,
@@ -536,7 +545,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         change
     }
 
-    /// Frees the entries that can no longer be served for any reason.
+    /// Garbage-collects entries that can no longer be served, even stale.
     #[cold]
     fn free_unusable(&mut self, now: Time) {
         self.entries.make_room(|key, expires| {
@@ -548,7 +557,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         });
     }
 
-    /// Makes an entry expire no later than `expires`.
+    /// Caps the entry's expiry time at `expires`.
     fn expire_by(&mut self, key: KeyId, expires: Time) {
         if let Some(entry) = self.entries.get(key)
             && expires < entry.expires
@@ -557,8 +566,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Sets the refresh timer of a key and returns its time, unless it is already running. All keys
-    /// of a cache are due together.
+    /// Starts the refresh timer for `key` and returns when it fires. Returns `None` if it's already
+    /// running or the tier doesn't poll. All timers in a cache fire together.
     #[inline]
     fn start_timer(&mut self, key: KeyId, now: Time) -> Option<Time> {
         let interval = self.rules.refresh_every?;
@@ -574,7 +583,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     }
 
     fn fire_timer(&mut self, key: KeyId, keep_running: bool, now: Time) -> CacheChange {
-        // The cache may have restarted since the timer was set.
+        // Ignore timers left over from before a cache restart.
         if self.timers.get(&key) != Some(&now) {
             return CacheChange::default();
         }
@@ -610,7 +619,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     }
 }
 
-/// Results and expiry of cache lookups, computed by hand.
+/// Checks lookups and expiry times against hand-computed values.
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -668,17 +677,17 @@ mod tests {
         Some((hit.response, hit.freshness))
     }
 
-    /// A value that was read from a replica at this second.
+    /// Returns a value read from a replica at time `secs`.
     fn value(secs: u64) -> ReadResponse {
         ReadResponse::from_replica(Version::present(1), at(secs))
     }
 
-    /// A "not found" that was read from a replica at this second.
+    /// Returns a "not found" response read from a replica at time `secs`.
     fn not_found(secs: u64) -> ReadResponse {
         ReadResponse::from_replica(Version::absent(1), at(secs))
     }
 
-    /// An entry is used while fill ≤ t < fill + TTL.
+    /// The freshness interval is half-open: fill ≤ t < fill + TTL.
     #[test]
     fn entry_is_fresh_until_ttl_elapses() {
         let mut cache = empty_cache("ttl = '10s'");
@@ -690,8 +699,8 @@ mod tests {
         assert_eq!(served(&cache, at(110)), None);
     }
 
-    /// A fetch that read the replica at 90 s ends at 100 s, while a write passed at 95 s. The write
-    /// is a value, a delete that is not cached, or a value that has expired by then.
+    /// A fetch reads the replica at 90 s and completes at 100 s, racing a write-through at 95 s.
+    /// The write must win, even if it's an uncached delete or has already expired.
     #[test]
     fn slow_fetch_does_not_undo_later_write() {
         for (options, written, expected) in [
@@ -724,7 +733,7 @@ mod tests {
         assert_eq!(served(&cache, at(100)), Some((value(90), Fresh)));
     }
 
-    /// `max-age=0, stale-while-revalidate=5`: never fresh, but still served.
+    /// With `max-age=0, stale-while-revalidate=5`, an entry is never fresh but is served for 5 s.
     #[test]
     fn zero_ttl_entry_is_served_while_revalidating() {
         let mut cache = empty_cache("ttl = '0s'\nstale_while_revalidate = '5s'");
@@ -735,8 +744,8 @@ mod tests {
         assert_eq!(served(&cache, at(5)), None);
     }
 
-    /// `max-age=0, stale-if-error=5` (RFC 5861, section 4): served only if the origin fails. A "not
-    /// found" result that must not be cached is not kept for this purpose either.
+    /// With `max-age=0, stale-if-error=5`, an entry is served only if the origin fails (RFC 5861,
+    /// section 4). An uncacheable "not found" isn't kept as a fallback.
     #[test]
     fn zero_ttl_entry_is_served_on_fetch_error() {
         for (options, stored, fallback) in [
@@ -762,8 +771,8 @@ mod tests {
         }
     }
 
-    /// A new key every second. Each can be served for 100 s, so the tables stay at their size for
-    /// garbage collection, and the entry of 99 s ago is still there.
+    /// Writes one new key per second, each usable for 100 s. The tables must stop growing at the
+    /// size that triggers garbage collection, and the 99-second-old entry must survive.
     #[test]
     fn unusable_entries_are_freed() {
         for options in [

@@ -1,4 +1,5 @@
-//! A population of clients: where they are, when their operations arrive, and which keys they use.
+//! Client groups define the workload: where operations originate, when they arrive, and which keys
+//! they access.
 
 use std::sync::Arc;
 
@@ -9,54 +10,52 @@ use super::{StepRef, Token, TokenScope, Trace, UserSessions};
 use crate::conflicts::Retries;
 use crate::workload::{ArrivalProcess, Hedge, HomeKeys, Mix, OpKind, Popularity, PopularitySpec};
 
-/// Clients with the same behavior.
+/// A set of clients that share one workload and configuration.
 #[derive(Clone, Debug)]
 pub struct ClientGroup {
-    /// The `NAME` of `[client.NAME]`. Their random streams depend on it.
+    /// The `NAME` in `[client.NAME]`, which also seeds the group's RNG streams.
     pub name: String,
-    /// The namespace that they use.
+    /// The namespace that the clients access.
     pub namespace: NamespaceIx,
-    /// The locations where their operations enter.
+    /// The locations where operations enter the system.
     pub at: Vec<LocationIx>,
-    /// Their arrivals: one stream for each location, and further streams for flash crowds and
-    /// peaks.
+    /// One arrival stream per location, plus extra streams for flash crowds and peaks.
     pub streams: Vec<TrafficStream>,
-    /// The trace that they replay, if any.
+    /// The trace to replay, if any.
     pub trace: Option<Trace>,
-    /// Mix of operations, without flash crowds.
+    /// The operation mix, excluding flash crowds.
     pub mix: Mix,
-    /// How they choose the keys that they read. With `None`, they follow the popularity of the
-    /// namespace.
+    /// The key distribution for reads, or `None` to use the namespace's.
     pub read_keys: Option<Arc<ClientGroupKeys>>,
-    /// How they choose the keys that they write, update and delete. With `None`, they follow the
-    /// popularity of the namespace.
+    /// The key distribution for writes, updates, and deletes, or `None` to use the namespace's.
     pub write_keys: Option<Arc<ClientGroupKeys>>,
-    /// The step of a flow that they take; `None` if their operations are single.
+    /// The flow step that this group executes, or `None` for standalone operations.
     pub step: Option<StepRef>,
-    /// The population that writes a key whenever one of their reads finds no value.
+    /// The group that writes a key whenever this group reads it and finds no value (cache-aside).
     pub miss_writers: Option<ClientGroupIx>,
-    /// The population whose `miss_writers` they are. Their streams then only estimate their rates.
+    /// The inverse of `miss_writers`: the group whose misses trigger this group's writes. If set,
+    /// `streams` only provides rate estimates.
     pub fills_misses_for: Option<ClientGroupIx>,
-    /// Time between the get and the put of an update; 0 if `None`.
+    /// The think time between an update's get and put. `None` means zero.
     pub think: Option<Dist<Duration>>,
-    /// Time after which a written value expires; never if `None`.
+    /// The lifetime of written values. `None` means they never expire.
     pub expires: Option<Dist<Duration>>,
-    /// One-way delay between a client and its location; 0 if `None`.
+    /// The one-way latency from a client to its entry location. `None` means zero.
     pub access_delay: Option<Dist<Duration>>,
-    /// Their user sessions, if simulated.
+    /// User session settings, if sessions are simulated.
     pub sessions: Option<UserSessions>,
-    /// The session token of their users, if they have one.
+    /// Session token settings, if users carry a token.
     pub token: Option<Token>,
-    /// How failed operations are retried, if at all.
+    /// The retry policy for failed operations, if any.
     pub retries: Option<Retries>,
-    /// How long they wait for a response; without limit if `None`.
+    /// The client-side response timeout. `None` means clients wait forever.
     pub timeout: Option<Duration>,
-    /// When they send a second request for a slow read, if at all.
+    /// The request hedging policy for slow reads, if any.
     pub hedge: Option<Hedge>,
 }
 
 impl ClientGroup {
-    /// The keys for operations of this kind; `None` for the popularity of the namespace.
+    /// Returns the key distribution for `kind`, or `None` if the namespace's applies.
     pub fn keys_for(&self, kind: OpKind) -> Option<&ClientGroupKeys> {
         match kind {
             OpKind::Read => self.read_keys.as_deref(),
@@ -64,46 +63,49 @@ impl ClientGroup {
         }
     }
 
-    /// Whether they start their next operation only after the response to the last one.
+    /// Returns true if any stream is closed-loop, meaning that clients wait for a response before
+    /// starting their next operation.
     pub fn has_closed_loop(&self) -> bool {
         self.streams.iter().any(TrafficStream::is_closed_loop)
     }
 
-    /// Whether their token is a position in the log, provided that the namespace has a leader.
+    /// Returns true if the session token tracks a log position, assuming the namespace has a
+    /// leader.
     pub fn has_position_token(&self) -> bool {
         self.token
             .is_some_and(|token| token.covers == TokenScope::Log)
     }
 
-    /// Whether their requests can time out: either at the client, or while a replica waits for the
-    /// version that their session token demands.
+    /// Returns true if requests can time out, either at the client or while a replica catches up to
+    /// the session token.
     pub fn can_time_out(&self) -> bool {
         self.timeout.is_some() || self.token.is_some_and(|token| token.timeout.is_some())
     }
 
-    /// Whether operations of this kind have a timeout or are hedged.
+    /// Returns true if `kind` operations need a timeout or hedge timer.
     pub fn has_timer_for(&self, kind: OpKind) -> bool {
         self.timeout.is_some() || (self.hedge.is_some() && kind == OpKind::Read)
     }
 
-    /// Whether their requests depend on latencies or on earlier failures.
+    /// Returns true if latency or past failures feed back into the workload through timeouts,
+    /// hedging, or a retry budget.
     pub fn depends_on_latency(&self) -> bool {
         let has_retry_budget = self.retries.is_some_and(|retries| retries.budget.is_some());
         self.timeout.is_some() || self.hedge.is_some() || has_retry_budget
     }
 
-    /// Whether their operations come from outside the simulation, as in `edgelag serve`: they start
-    /// none themselves.
+    /// Returns true if the group generates no traffic itself and is driven externally, as in
+    /// `edgelag serve`.
     pub fn is_external(&self) -> bool {
         self.trace.is_none() && !self.is_triggered() && self.operations_per_second() == 0.0
     }
 
-    /// Mean operations per second that start, over all locations.
+    /// Returns the mean operation arrival rate across all locations.
     pub fn operations_per_second(&self) -> f64 {
         self.streams.iter().map(|stream| stream.per_second).sum()
     }
 
-    /// Mean reads per second that start, over all locations.
+    /// Returns the mean read arrival rate across all locations.
     pub fn reads_per_second(&self) -> f64 {
         self.streams
             .iter()
@@ -111,7 +113,7 @@ impl ClientGroup {
             .sum()
     }
 
-    /// Mean writes, updates and deletes per second, over all locations.
+    /// Returns the combined mean rate of writes, updates, and deletes across all locations.
     pub fn writes_per_second(&self) -> f64 {
         self.streams
             .iter()
@@ -120,24 +122,24 @@ impl ClientGroup {
     }
 }
 
-/// How a population chooses keys, if it does not follow the popularity of its namespace.
+/// A key distribution that overrides the namespace's for one client group.
 #[derive(Clone, Debug)]
 pub struct ClientGroupKeys {
-    /// How its operations are distributed over the keys.
+    /// The access frequency of each key.
     pub popularity: Popularity,
-    /// The name of the random stream that shuffles the keys before they are ranked by popularity.
-    /// `None` ranks them by number, as the namespace does.
+    /// The name of the RNG stream that shuffles keys before they get popularity ranks. With `None`,
+    /// keys rank in ID order, as in the namespace.
     pub order: Option<&'static str>,
-    /// Assigns keys to each location, if operations mostly use the keys of their own location.
-    /// `popularity` then only approximates the distribution over all keys.
+    /// Each location's home keys, if the workload has geographic locality. If set, `popularity`
+    /// only approximates the global distribution.
     pub home: Option<HomeKeys>,
 }
 
 impl ClientGroupKeys {
-    /// Makes `count` keys equally popular.
+    /// Creates a uniform distribution over `count` keys.
     ///
     /// # Panics
-    /// Panics if no namespace could have that many keys.
+    /// Panics if `count` is not a valid key count for a namespace.
     pub fn uniform(count: u32) -> ClientGroupKeys {
         let popularity = PopularitySpec::Uniform.for_key_count(count);
         ClientGroupKeys {
@@ -148,26 +150,26 @@ impl ClientGroupKeys {
     }
 }
 
-/// The arrivals of a population at one location: its usual ones, or those that a flash crowd or a
-/// peak adds.
+/// One source of a client group's arrivals at one location: baseline traffic, a flash crowd, or a
+/// peak's extra traffic.
 #[derive(Clone, Debug)]
 pub struct TrafficStream {
-    /// Where the operations enter.
+    /// The location where operations enter the system.
     pub location: LocationIx,
-    /// When they arrive.
+    /// The process that generates arrival times.
     pub process: ArrivalProcess,
-    /// Their mean number per second until the end of the trial. Each key of a request counts.
+    /// The operation rate, averaged over the trial. A multi-key request counts once per key.
     pub per_second: f64,
-    /// The shares of reads, writes and the other kinds among them.
+    /// The fraction of operations of each kind.
     pub mix: Mix,
-    /// The flash crowd, if they belong to one.
+    /// The flash crowd that generates this stream, if any.
     pub crowd: Option<FlashCrowd>,
-    /// The name of the peak, if it adds them.
+    /// The name of the peak that generates this stream, if any.
     pub peak: Option<String>,
 }
 
 impl TrafficStream {
-    /// A stream that belongs to no flash crowd or peak, in a trial that ends at `duration`.
+    /// Creates a baseline stream for a trial that ends at `duration`.
     pub fn new(
         location: LocationIx,
         process: ArrivalProcess,
@@ -184,8 +186,8 @@ impl TrafficStream {
         }
     }
 
-    /// The same stream with `factor` times as many operations. If its process has no rate, only
-    /// `per_second` says so.
+    /// Returns a copy with the rate multiplied by `factor`. Periodic and closed-loop processes have
+    /// no rate parameter, so for them only `per_second` changes.
     #[must_use]
     pub fn scaled_by(&self, factor: f64) -> TrafficStream {
         TrafficStream {
@@ -195,12 +197,12 @@ impl TrafficStream {
         }
     }
 
-    /// Whether these are the usual arrivals, and not those that a flash crowd or a peak adds.
+    /// Returns true for baseline traffic, as opposed to a flash crowd or a peak.
     pub fn is_regular(&self) -> bool {
         self.crowd.is_none() && self.peak.is_none()
     }
 
-    /// The only key that its operations use; any key if `None`.
+    /// Returns the flash crowd's hot key, or `None` if the stream can access any key.
     pub fn key(&self) -> Option<KeyId> {
         self.crowd.as_ref().map(|crowd| crowd.key)
     }
@@ -209,27 +211,27 @@ impl TrafficStream {
         matches!(self.process, ArrivalProcess::Closed { .. })
     }
 
-    /// Mean reads per second, excluding the gets of updates.
+    /// Returns the mean read rate, excluding gets issued by updates.
     pub fn reads_per_second(&self) -> f64 {
         self.per_second * self.mix.fraction(OpKind::Read)
     }
 
-    /// Mean reads per second, including the gets of updates.
+    /// Returns the mean read rate, including gets issued by updates.
     pub fn gets_per_second(&self) -> f64 {
         self.per_second * (self.mix.fraction(OpKind::Read) + self.mix.fraction(OpKind::Update))
     }
 
-    /// Mean writes, updates and deletes per second.
+    /// Returns the combined mean rate of writes, updates, and deletes.
     pub fn writes_per_second(&self) -> f64 {
         self.per_second * self.mix.write_fraction()
     }
 }
 
-/// A sudden burst of reads of one key.
+/// A sudden read burst on a single hot key.
 #[derive(Clone, Debug)]
 pub struct FlashCrowd {
-    /// Its name in the scenario.
+    /// The name given in the scenario.
     pub name: String,
-    /// The key that it reads.
+    /// The hot key.
     pub key: KeyId,
 }

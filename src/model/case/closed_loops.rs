@@ -1,4 +1,5 @@
-//! The size and the pace of closed loops. Their rates are a result, so plans need these estimates.
+//! Estimates closed-loop throughput for planning. The actual rate depends on latency, so it isn't
+//! known until a trial runs.
 
 use edgelag_base::Duration;
 
@@ -6,22 +7,24 @@ use super::Case;
 use crate::network::Leg;
 use crate::workload::ArrivalProcess;
 
-/// All clients of a case that wait for each response before they send again.
+/// Load estimates for a case's closed-loop clients, which wait for each response before sending the
+/// next request.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ClosedLoops {
-    /// Their number; 0 if all arrivals are open.
+    /// The number of closed-loop clients, or 0 if all traffic is open-loop.
     pub clients: f64,
-    /// Roughly the longest response time, in seconds: the round trip to the farthest replica, and
-    /// the wait if all clients queue at the slowest servers.
+    /// The approximate worst-case response time in seconds: a round trip to the farthest replica,
+    /// plus the wait when every client queues at the slowest station.
     pub longest_response: f64,
-    /// The operations per second if each takes that long.
+    /// Throughput in operations per second, assuming worst-case response times.
     pub lowest_rate: f64,
-    /// The operations per second if a cache or the nearest replica serves each without a wait.
+    /// Throughput in operations per second, assuming a cache or the nearest replica serves every
+    /// request with no queueing.
     pub highest_rate: f64,
 }
 
 impl Case {
-    /// The closed loops of all clients together.
+    /// Estimates the combined load from all closed-loop clients.
     pub fn closed_loops(&self) -> ClosedLoops {
         let mut streams = Vec::new();
         let mut loops = ClosedLoops::default();

@@ -1,17 +1,23 @@
-//! What each feature of a case needs from the simulation, because it makes operations depend on one
-//! another. `shortcuts.rs` allows every shortcut that no need forbids.
+//! Determines which simulation shortcuts are unsafe because a feature couples operations.
 //!
-//! A missing need would silently give wrong results. So the functions here take their structs apart
-//! without `..`: a new field does not compile until it is classified. Either use it to add a need,
-//! or bind it to `_` under a comment that says why it couples nothing. If in doubt, add the need:
-//! that only costs time.
+//! For example, keys can normally run on separate threads, but under a shared quota of 100 requests
+//! per second, a request for one key can throttle another. `shortcuts.rs` enables every shortcut
+//! that no constraint forbids.
 //!
-//! The same holds for samples. A field is a [`SamplingBlocker`] unless it stays true when most other
-//! keys are absent, when hits of hot keys are thinned, and when only windows of time are
-//! simulated. A comment that speaks only of single operations or of one key says that, too. A time
-//! for which an operation keeps acting also belongs in the margin (`plan/sampling/margin.rs`).
-//! And a field is a [`NonPoissonCause`] unless requests still reach each queue one by one, at a
-//! constant rate, and whatever became of earlier ones.
+//! A missing constraint silently corrupts results, so this module destructures structs exhaustively
+//! (no `..`), making a new field a compile error. Either derive a constraint from the field, or
+//! bind it to `_` and explain why it causes no coupling. When in doubt, add the constraint: it only
+//! costs run time.
+//!
+//! Classify each new field for sampling, too:
+//!
+//! - Add a [`SamplingBlocker`] unless the feature stays accurate when most keys are skipped,
+//!   hot-key hits are thinned, and only some time windows run. A comment that calls a field
+//!   per-operation or per-key implies this.
+//! - If the field prolongs an operation's effects, include that time in the sampling margin
+//!   (`plan/sampling/margin.rs`).
+//! - Add a [`NonPoissonCause`] unless requests still reach each queue one at a time, at a constant
+//!   rate, and independently of earlier outcomes.
 
 use std::ops::BitOrAssign;
 
@@ -31,48 +37,51 @@ use crate::quota::QuotaSpec;
 use crate::replication::{Coupling, Policy, ReadPath};
 use crate::workload::{ArrivalProcess, OpKind};
 
-/// Something that the simulation must do, at the cost of a shortcut.
+/// An ordering or threading requirement that disables a simulation shortcut.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum ExecutionConstraint {
-    /// Simulate the reads and writes of all keys in order of time. Writes cannot run before reads,
-    /// and `why` cannot leave out the reads of other keys.
+    /// Reads and writes must run in time order across all keys. Writes can't run in a separate
+    /// first pass, and `why` can't skip reads of other keys.
     TimeOrder,
-    /// Simulate the reads and writes of each key in order of time. Writes cannot run before reads.
+    /// Reads and writes must run in time order within each key. Writes can't run in a separate
+    /// first pass.
     TimeOrderPerKey,
-    /// Simulate all keys on one thread, because the operations on one key change what happens to
-    /// those on another.
+    /// All keys must run on one thread, because operations on different keys interact.
     KeysTogether,
-    /// As [`ExecutionConstraint::KeysTogether`], because a request for one key can remove others from a cache. So
-    /// even the reads of one location cannot be simulated key by key.
+    /// Like [`ExecutionConstraint::KeysTogether`], but the keys interact by evicting or purging
+    /// each other's cache entries. Even a single location's reads can't run key by key.
     KeysTogetherInCaches,
 }
 
-/// Why the requests to a queue are not a Poisson process that is independent of the queue.
+/// A reason that a queue's arrivals aren't an open-loop Poisson process, ordered from least to most
+/// severe.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum NonPoissonCause {
-    /// Their rate changes, but they remain independent. Sampled servers follow that.
+    /// Arrivals are independent, but their rate varies. Sampled stations track the varying rate.
     Variation,
-    /// Like `Variation`, but by an amount that only a simulation reveals.
+    /// Like `Variation`, but the magnitude can't be predicted without simulating.
     Surges,
-    /// One follows another. A queue with spare servers doesn't notice.
+    /// Arrivals are correlated, which doesn't matter while the queue has idle servers.
     Irregularity,
-    /// Long waits cause further requests. A queue with spare servers has none.
+    /// Long waits trigger more requests, which can't happen while the queue has idle servers.
     Feedback,
-    /// Any number of them can arrive at once.
+    /// Arbitrarily many requests can arrive at once.
     Bursts,
 }
 
-/// The needs of clients whose later requests depend on when a response arrives.
+/// The constraints for clients whose later requests depend on response latency.
 const REACTS_TO_LATENCY: &[ExecutionConstraint] = &[TimeOrder, KeysTogether];
 
-/// The needs of a case, or of a part of it. `|=` adds those of another part.
+/// The constraints, sampling blockers, and non-Poisson causes for all or part of a case. Use `|=`
+/// to merge two sets.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ExecutionConstraints {
-    /// One bit for each [`ExecutionConstraint`].
+    /// A bitset indexed by [`ExecutionConstraint`].
     bits: u32,
-    /// One bit for each [`SamplingBlocker`].
+    /// A bitset indexed by [`SamplingBlocker`].
     blockers: u64,
-    /// For each [`NonPoissonCause`], the first feature that causes it, in words that follow "with".
+    /// The first feature recorded per [`NonPoissonCause`], as a noun phrase that follows "with" in
+    /// messages.
     non_poisson_features: [Option<&'static str>; 5],
 }
 
@@ -81,7 +90,7 @@ impl ExecutionConstraints {
         self.bits & (1 << constraint as u32) != 0
     }
 
-    /// The features that can rule out an omission of a sample.
+    /// Iterates over the recorded blockers that can prevent sampling along `dimension`.
     pub(super) fn blockers_for(
         self,
         dimension: SamplingDimension,
@@ -95,7 +104,8 @@ impl ExecutionConstraints {
         self.non_poisson_features[cause as usize].is_some()
     }
 
-    /// Returns the feature behind the last [`NonPoissonCause`] that applies, from `mildest` on.
+    /// Returns the feature responsible for the most severe [`NonPoissonCause`], ignoring causes
+    /// below `min_severity`.
     pub(super) fn worst_non_poisson_feature(
         self,
         min_severity: NonPoissonCause,
@@ -136,7 +146,7 @@ impl BitOrAssign for ExecutionConstraints {
     }
 }
 
-// The case and its locations.
+// Case-wide settings.
 impl ExecutionConstraints {
     pub(super) fn for_case(case: &Case) -> ExecutionConstraints {
         let mut constraints = ExecutionConstraints::for_environment(case);
@@ -149,35 +159,35 @@ impl ExecutionConstraints {
         constraints
     }
 
-    /// The needs of all but the namespaces and the clients.
+    /// Collects the case-wide constraints, excluding those specific to a namespace or client group.
     pub(super) fn for_environment(case: &Case) -> ExecutionConstraints {
         let Case {
             stations,
             bandwidths,
             capacities,
             faults,
-            // `of_case` adds the needs of each.
+            // `for_case` handles each namespace and client group.
             namespaces,
             client_groups: _,
-            // The population of each step has most of their needs.
+            // Most flow constraints come from each step's client group.
             flows,
-            // It decides which operations arrive; see below.
+            // Sampling controls which operations arrive; see below.
             sample,
-            // They only add streams to the populations.
+            // Peaks only add streams to client groups.
             peaks: _,
-            // Each message draws its delay, and its loss, from a stream of its own.
+            // Each message draws its delay and loss from its own RNG stream.
             locations: _,
             network: _,
-            // They end a trial, and change no operation.
+            // Limits can end a trial, but never alter an operation.
             limits: _,
-            // They say which trials run, and for how long.
+            // These fields only control which trials run and for how long.
             seed: _,
             rounds: _,
             queues_start_at: _,
             starts_cold: _,
             warmup: _,
             duration: _,
-            // They are not simulated.
+            // Not simulated.
             label: _,
             thresholds: _,
             objective: _,
@@ -185,7 +195,7 @@ impl ExecutionConstraints {
         } = case;
 
         let mut constraints = ExecutionConstraints::default();
-        // Reads and writes of all keys wait in the same queues.
+        // Reads and writes share queues across all keys.
         if !stations.is_empty() || !bandwidths.is_empty() {
             constraints.require(&[TimeOrder, KeysTogether]);
         }
@@ -211,8 +221,8 @@ impl ExecutionConstraints {
             constraints |= ExecutionConstraints::for_fault(fault);
         }
 
-        // The write of an update begins when its read has returned, and can then delay the writes
-        // of other keys. So the read of one key affects other keys.
+        // An update's write starts when its read returns, and can then delay writes to other keys
+        // (head-of-line blocking). That couples one key's reads to other keys.
         let keeps_order = |namespace: &Namespace| namespace.policy.keeps_message_order();
         if has_updates(case) && namespaces.iter().any(keeps_order) {
             constraints.require(&[TimeOrder]);
@@ -221,21 +231,22 @@ impl ExecutionConstraints {
         if !capacities.is_empty() {
             constraints.require(&[KeysTogetherInCaches]);
         }
-        // The state of the caches decides which reads of hot keys arrive.
+        // In a sample, cache state determines which hot-key reads are generated.
         if sample.is_some() {
             constraints.require(&[TimeOrderPerKey]);
         }
         constraints
     }
 
-    /// Each namespace knows whether a fault affects it (`has_faults`, `may_fail`).
+    /// Collects a fault's sampling restrictions. Its execution constraints come from each affected
+    /// namespace's `has_faults` and `may_fail` flags.
     fn for_fault(fault: &Fault) -> ExecutionConstraints {
         let Fault {
             effect,
             schedule,
-            // A sample simulates the time of a fault in full, and that of the recovery.
+            // Sampling always simulates a fault and its recovery in full.
             detection_time: _,
-            // They are not simulated.
+            // Not simulated.
             name: _,
             location: _,
             kind: _,
@@ -245,7 +256,7 @@ impl ExecutionConstraints {
         if matches!(schedule, FaultSchedule::Random { .. }) {
             constraints.add_blocker(SamplingBlocker::RandomFaults);
         }
-        // Replicas catch up and caches refill when it ends.
+        // Load surges when the fault ends, as replicas catch up and caches refill.
         if !matches!(schedule, FaultSchedule::Always) {
             constraints.mark_non_poisson(NonPoissonCause::Surges, "faults");
         }
@@ -256,7 +267,7 @@ impl ExecutionConstraints {
     }
 }
 
-// A namespace and its replicas.
+// Namespaces and replicas.
 impl ExecutionConstraints {
     pub(super) fn for_namespace(case: &Case, namespace: &Namespace) -> ExecutionConstraints {
         let Namespace {
@@ -273,26 +284,26 @@ impl ExecutionConstraints {
             catalog,
             updates,
             starts_at: begins,
-            // They make operations fail, which `may_fail` covers.
+            // Timeouts cause failures, which `may_fail` covers.
             timeout: _,
             write_timeout: _,
-            // It acts only after faults, which `has_faults` and `may_fail` cover. The missed
-            // writes of a sampled key count with its weight.
+            // Catch-up only follows faults, which `has_faults` and `may_fail` cover. A sampled
+            // key's missed writes are scaled by its weight.
             catch_up: _,
-            // The needs of the case cover its stations and capacities.
+            // `for_environment` covers stations and capacities.
             stations: _,
             limited_tiers: _,
-            // They are fixed before the first operation.
+            // Fixed before the first operation.
             standby: _,
             placement: _,
-            // They only find the namespaces and populations that name this one.
+            // Back-references to the namespaces and client groups that use this namespace.
             receivers: _,
             client_groups: _,
-            // Observers change nothing.
+            // Measuring visibility has no side effects.
             visibility: _,
-            // It only shortens faults, which declare their own needs.
+            // Restarts only shorten faults, which add their own constraints.
             restart_after: _,
-            // They are not simulated.
+            // Not simulated.
             name: _,
             limits: _,
             has_assumed_capacity: _,
@@ -339,7 +350,7 @@ impl ExecutionConstraints {
         constraints
     }
 
-    /// The needs that follow from what replicas and coordinators remember.
+    /// Collects the constraints imposed by replica and coordinator state.
     fn for_policy(policy: &Policy, has_faults: bool) -> ExecutionConstraints {
         let mut constraints = ExecutionConstraints::default();
         if policy.forgets_deletes() {
@@ -353,7 +364,7 @@ impl ExecutionConstraints {
             constraints.add_blocker(SamplingBlocker::MeasuredHedges);
         }
 
-        // Hedges at a quantile add a fixed fraction of requests, except in a `hedge_storm`.
+        // Quantile-based hedging adds a fixed fraction of requests, except during a `hedge_storm`.
         if policy.hedges_by_quantile() {
             constraints.mark_non_poisson(NonPoissonCause::Variation, "hedged reads");
         } else if policy.hedge().is_some() {
@@ -363,20 +374,20 @@ impl ExecutionConstraints {
             constraints.mark_non_poisson(Bursts, "a custom policy");
         }
 
-        // All keys share the measured latencies. The latencies of a sample count with their
-        // weights.
+        // The latency quantile is measured across all keys. Under sampling, each latency is
+        // weighted.
         if policy.hedges_by_quantile() {
             constraints.require(&[KeysTogether]);
         }
         constraints
     }
 
-    /// The needs that follow from how reads and writes travel between replicas.
+    /// Collects the constraints imposed by read and write messages between replicas.
     fn for_replica_messages(policy: &Policy, has_faults: bool) -> ExecutionConstraints {
         let mut constraints = ExecutionConstraints::default();
         match policy.coupling() {
             None => {}
-            // A repair concerns only the key that was read.
+            // Read repair only affects the key being read.
             Some(Coupling::Repairs) => {
                 constraints.require(&[TimeOrder]);
                 constraints.mark_non_poisson(NonPoissonCause::Variation, "read repair");
@@ -412,7 +423,7 @@ impl ExecutionConstraints {
         if policy.keeps_message_order() {
             constraints.require(&[KeysTogether]);
             constraints.add_blocker(SamplingBlocker::MessageOrder);
-            // Votes and forwarded writes leave when a message in order has arrived.
+            // Votes and relayed writes are triggered by in-order message delivery.
             if policy.relays()
                 || policy
                     .election()
@@ -421,7 +432,7 @@ impl ExecutionConstraints {
                 constraints.add_blocker(SamplingBlocker::GroupedMessages);
             }
         }
-        // A replica that returns receives the missed writes of all keys together.
+        // A recovering replica catches up on missed writes for all keys at once.
         if has_faults && policy.resends_missed() {
             constraints.require(&[KeysTogether]);
         }
@@ -432,14 +443,14 @@ impl ExecutionConstraints {
         let mut constraints = ExecutionConstraints::default();
         match conflicts {
             ConflictsSpec::Arrival => {}
-            // The margin of a sample covers the difference between the clocks.
+            // The sampling margin covers clock skew.
             ConflictsSpec::Clock(_) => constraints.require(&[TimeOrder]),
-            // The writes of all keys advance the same clocks.
+            // A write to any key advances the shared clocks.
             ConflictsSpec::HybridClock(_) => {
                 constraints.require(&[TimeOrder, KeysTogether]);
                 constraints.add_blocker(SamplingBlocker::HybridClocks);
             }
-            // Merged states are numbered across all keys, but do not depend on one another.
+            // Merged states are independent per key, but draw their IDs from a shared sequence.
             ConflictsSpec::Siblings | ConflictsSpec::Counter | ConflictsSpec::Set => {
                 constraints.require(&[TimeOrder, KeysTogether]);
                 constraints.add_blocker(SamplingBlocker::Merging);
@@ -450,13 +461,13 @@ impl ExecutionConstraints {
 
     fn for_change_stream(change_stream: &ChangeStream) -> ExecutionConstraints {
         let ChangeStream {
-            // They only decide which changes arrive when. The lag and the batches are functions of
-            // time, whichever keys are written.
+            // These fields only control which changes arrive and when. Lag and batching depend on
+            // time, not on which keys are written.
             source: _,
             lag: _,
             batch: _,
             unordered: _,
-            // It only decides which version of one key a replica keeps.
+            // Per-key: only selects the version that a replica keeps.
             overwrites: _,
         } = change_stream;
 
@@ -465,15 +476,16 @@ impl ExecutionConstraints {
         constraints
     }
 
-    /// Any quota also makes operations fail, which `Namespace::may_fail` covers.
+    /// Collects the constraints imposed by shared rate limits. `Namespace::may_fail` covers the
+    /// rejections that any quota can cause.
     fn for_quota(quota: &QuotaSpec) -> ExecutionConstraints {
         let QuotaSpec {
             requests,
             reads,
             writes,
-            // Each key has a limit of its own.
+            // This limit applies to each key separately.
             writes_per_key: _,
-            // The keys of a partition share its limits, however many partitions there are.
+            // Keys within a partition share its limits, regardless of the partition count.
             partitions: _,
         } = quota;
 
@@ -490,17 +502,18 @@ impl ExecutionConstraints {
     fn for_capacity(capacity: Capacity) -> ExecutionConstraints {
         let Capacity {
             eviction,
-            // The entry of a sampled key takes the room of its whole stratum.
+            // A sampled key's entry occupies the space of its entire stratum.
             limit: _,
         } = capacity;
 
         let mut constraints = ExecutionConstraints::default();
         match eviction {
-            // Only later requests decide when an entry leaves, and a margin has all of them.
+            // An entry's eviction depends only on later requests, all of which the sampling margin
+            // covers.
             EvictionSpec::Fifo | EvictionSpec::Lru => {}
             EvictionSpec::S3Fifo => constraints.add_blocker(SamplingBlocker::EvictionHistory),
-            // Once used entries fill the cache, a new one stays only if it is used before the next
-            // miss. A sample has far fewer misses.
+            // Once the cache is full of reused entries, a new entry survives only if it's hit
+            // before the next miss. Sampling distorts this because it produces far fewer misses.
             EvictionSpec::Sieve | EvictionSpec::Lfu => {
                 constraints.add_blocker(SamplingBlocker::UseCounts)
             }
@@ -526,11 +539,11 @@ impl ExecutionConstraints {
             capacity,
             refresh_every,
             coalesce,
-            // They decide what becomes of the entry of one key, and no write depends on that. The
-            // margins of a sample outlast the entries, and its hits keep them from becoming idle.
+            // These settings are per-key and never affect writes. Sampling margins outlast the
+            // entries, and sampled hits keep the entries from going idle.
             ttl: _,
             sliding_ttl: _,
-            // `fetches_at_once` has the bursts of caches that expire together.
+            // `fetches_at_once` accounts for the bursts caused by synchronized expiry.
             ttl_capped: _,
             cap: _,
             ttl_from: _,
@@ -540,13 +553,13 @@ impl ExecutionConstraints {
             refresh_with_edge: _,
             stale_while_revalidate: _,
             stale_if_error: _,
-            // Each request draws its cache from a stream of its own.
+            // Each request picks its sub-cache from its own RNG stream.
             sub_caches: _,
-            // They have been resolved to `Case::stations`.
+            // Already resolved into `Case::stations`.
             service: _,
             concurrency: _,
             queue: _,
-            // It has been resolved to `UpperTier::at`.
+            // Already resolved into `UpperTier::at`.
             at: _,
         } = rules;
 
@@ -557,7 +570,7 @@ impl ExecutionConstraints {
         if !coalesce {
             constraints.mark_non_poisson(Bursts, "fetches that are not coalesced");
         }
-        // Timers continue without reads, so the work of a location is not known in advance.
+        // Refresh timers fire even without reads, so a location's work isn't known up front.
         if refresh_every.is_some() {
             constraints.require(&[TimeOrderPerKey]);
             constraints.mark_non_poisson(Bursts, "caches that refresh all entries at once");
@@ -574,13 +587,13 @@ impl ExecutionConstraints {
     fn for_purge(case: &Case, purge: &PurgeSpec) -> ExecutionConstraints {
         let PurgeSpec {
             by,
-            // It matters only if all messages are lost; see below.
+            // Only 100% loss matters; see `may_arrive` below.
             loss: _,
-            // The write alone determines when its messages arrive.
+            // Purge arrival times depend only on the triggering write.
             batch: _,
             delay: _,
             repeat_after: _,
-            // They decide what a message does to the entries that it purges.
+            // These fields only control how a purge affects its target entries.
             soft: _,
             lease: _,
         } = purge;
@@ -618,11 +631,11 @@ impl ExecutionConstraints {
             access_delay,
             expires,
             miss_writers,
-            // The readers have the needs.
+            // The reading group adds these constraints through `miss_writers`.
             fills_misses_for: _,
-            // It acts only on updates, which `mix` covers.
+            // Think time only applies to updates, which `mix` covers.
             think: _,
-            // They say who the clients are, not what they do.
+            // These fields only identify the clients.
             name: _,
             namespace: _,
             at: _,
@@ -645,7 +658,7 @@ impl ExecutionConstraints {
             constraints |= ExecutionConstraints::for_retries(retries);
         }
 
-        // Each operation draws its key and its delay from a stream of its own.
+        // Each operation draws its key and delay from its own RNG stream.
         for keys in read_keys.iter().chain(write_keys) {
             constraints |= ExecutionConstraints::for_keys(keys);
         }
@@ -653,12 +666,12 @@ impl ExecutionConstraints {
             constraints.add_blocker(SamplingBlocker::AccessDelay);
         }
 
-        // The time of an expiry belongs to the version, so it needs no message.
+        // Each version carries its expiration time, so expiry sends no messages.
         if expires.is_some() || mix.fraction(OpKind::Delete) > 0.0 {
             constraints.add_blocker(SamplingBlocker::AbsentValues);
         }
 
-        // The write of an update follows the read of the same key.
+        // An update reads a key before writing it.
         if mix.fraction(OpKind::Update) > 0.0 {
             constraints.require(&[TimeOrderPerKey]);
             constraints.mark_non_poisson(Irregularity, "updates");
@@ -676,7 +689,7 @@ impl ExecutionConstraints {
             constraints.add_blocker(SamplingBlocker::Steps);
             constraints.mark_non_poisson(Irregularity, "flows");
         }
-        // A response stops a timer, or ends the step of a flow.
+        // A response cancels a timer or completes a flow step.
         if timeout.is_some() || hedge.is_some() || step.is_some() {
             constraints.require(REACTS_TO_LATENCY);
         }
@@ -687,7 +700,7 @@ impl ExecutionConstraints {
         let ClientGroupKeys {
             popularity,
             order,
-            // Each location has strata of its own.
+            // Sampling stratifies each location separately.
             home: _,
         } = keys;
 
@@ -705,9 +718,9 @@ impl ExecutionConstraints {
         let TrafficStream {
             process,
             crowd,
-            // It is the mix of the population, except that flash crowds only read.
+            // Same as the client group's mix, except that flash crowds are read-only.
             mix: _,
-            // They say where and how often operations arrive, whatever became of earlier ones.
+            // These fields set the arrival location and rate, independently of earlier outcomes.
             location: _,
             per_second: _,
             peak: _,
@@ -733,14 +746,14 @@ impl ExecutionConstraints {
                 constraints.require(REACTS_TO_LATENCY);
                 constraints.add_blocker(SamplingBlocker::ClosedLoop);
             }
-            // A flash crowd is an incident, so a sample has the whole of it.
+            // A flash crowd is an incident, so sampling simulates it in full.
             ArrivalProcess::Pulses { .. } if crowd.is_some() => {}
             ArrivalProcess::Every(_)
             | ArrivalProcess::Scheduled { .. }
             | ArrivalProcess::Pulses { .. } => {
                 constraints.add_blocker(SamplingBlocker::UnevenArrivals);
             }
-            // A sample has several windows of a day, and the whole of a peak.
+            // Sampling covers a daily cycle with several windows, and simulates peaks in full.
             ArrivalProcess::Steady(_)
             | ArrivalProcess::Daily { .. }
             | ArrivalProcess::Peak { .. }
@@ -764,12 +777,12 @@ impl ExecutionConstraints {
             primary_after_write,
             route_change,
             sticky,
-            // Each operation draws its user, which does not depend on any response.
+            // Each operation picks a random user, independently of any response.
             users: _,
         } = sessions;
 
         let mut constraints = ExecutionConstraints::default();
-        // A user reads and writes many keys, one after the other.
+        // A session orders one user's reads and writes across many keys.
         constraints.require(&[TimeOrder, KeysTogether]);
         constraints.add_blocker(SamplingBlocker::Sessions);
         constraints.mark_non_poisson(Irregularity, "sessions");
@@ -777,7 +790,8 @@ impl ExecutionConstraints {
             constraints.add_blocker(SamplingBlocker::StickyRoutes);
         }
 
-        // A read's route depends on the responses that its user has when it reaches its location.
+        // Routing depends on which responses the user has received by the time the read reaches its
+        // location.
         if primary_after_write.is_some() {
             constraints.add_blocker(SamplingBlocker::PrimaryAfterWrite);
         }
@@ -786,14 +800,14 @@ impl ExecutionConstraints {
 
     fn for_token(token: &Token) -> ExecutionConstraints {
         let Token {
-            // They act only if the replica is behind.
+            // These fields only apply when the replica is lagging.
             when_behind: _,
             timeout: _,
             covers,
         } = token;
 
         let mut constraints = ExecutionConstraints::default();
-        // Each response can change its user's token.
+        // A response for any key can update the user's token.
         constraints.require(&[KeysTogether]);
         if *covers == TokenScope::Log {
             constraints.add_blocker(SamplingBlocker::LogToken);
@@ -801,11 +815,12 @@ impl ExecutionConstraints {
         constraints
     }
 
-    /// Only failures cause retries, and `Namespace::may_fail` covers those.
+    /// Collects a retry policy's constraints. `Namespace::may_fail` covers the failures that
+    /// trigger retries.
     fn for_retries(retries: &Retries) -> ExecutionConstraints {
         let Retries {
             budget,
-            // They concern the attempts of one operation.
+            // These settings are per-operation.
             retries: _,
             backoff: _,
             growth: _,
@@ -816,7 +831,7 @@ impl ExecutionConstraints {
         let mut constraints = ExecutionConstraints::default();
         constraints.mark_non_poisson(NonPoissonCause::Variation, "retries");
 
-        // All operations of a location share the budget.
+        // All operations at a location share one retry budget.
         if budget.is_some() {
             constraints.require(REACTS_TO_LATENCY);
             constraints.add_blocker(SamplingBlocker::RetryBudget);
@@ -831,7 +846,8 @@ fn has_updates(case: &Case) -> bool {
         .any(|client_group| client_group.mix.fraction(OpKind::Update) > 0.0)
 }
 
-/// Whether a write that changes a cache can take or free the room of another namespace's entries.
+/// Returns true if namespaces compete for cache capacity, so that a write in one can consume or
+/// free space for another.
 fn namespaces_share_capacity(case: &Case) -> bool {
     case.has_shared_caches() && case.namespaces.len() > 1
 }

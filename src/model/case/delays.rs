@@ -1,8 +1,8 @@
-//! Lists every delay through which one operation can affect a later one.
+//! Estimates how long an operation can keep affecting later operations.
 //!
-//! Warm-up, cooldown, sampling margins, and staleness bounds all add up these delays, and give
-//! silently wrong results if one is missing. So this module destructures each configuration struct
-//! without `..`, and a new setting doesn't compile until it's classified here.
+//! Warm-up, cooldown, sampling margins, and staleness bounds are all sums of these delays, so a
+//! missing delay silently skews the results. To prevent that, this module destructures every config
+//! struct exhaustively (no `..`): a new setting is a compile error until it's classified here.
 //! [`TierSpec::lifetimes`](crate::cache::TierSpec::lifetimes) does the same for cache entries.
 
 use edgelag_base::dist::Dist;
@@ -16,52 +16,53 @@ use crate::network::Leg;
 use crate::station::ServerRole;
 use crate::workload::OpKind;
 
-/// Planning allows one of this many random delays to be longer than assumed.
+/// A random delay may exceed its planned value once in this many draws (p99.9).
 const PLANNED_DRAWS: f64 = 1_000.0;
 
-/// Even if half of all attempts conflict, only one update in a thousand retries more often.
+/// The number of compare-and-set retries to plan for. Even at a 50% conflict rate, at most one
+/// update in 1,000 needs more.
 const PLANNED_CAS_RETRIES: u8 = 10;
 
-/// The longest delay of each kind in one namespace.
+/// A namespace's worst-case delays, by cause.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Delays {
-    /// From the start of an operation or flow to its last response, including network time,
-    /// service, think time, waits, and retries.
+    /// The end-to-end latency of an operation or flow, including network time, service time, think
+    /// time, waits, and retries.
     pub operation: Duration,
-    /// The part of that which one request takes, from its client and back.
+    /// The round-trip time of a single request, as seen by the client.
     pub attempt: Duration,
-    /// How long a request can wait for a response that never comes.
+    /// The longest store, client, or token timeout.
     pub timeout: Duration,
     /// The service time of one read plus one write at a replica.
     pub replica_service: Duration,
     /// The service time of one hit plus one fill, summed over the cache tiers.
     pub cache_service: Duration,
-    /// From a commit until all replicas serve the write, excluding network time. `None` if the
-    /// policy has no such limit, as with gossip.
+    /// The replication lag from commit until every replica serves the write, excluding network
+    /// time. `None` if the lag is unbounded, as with gossip.
     pub replication: Option<Duration>,
-    /// From a commit in the source namespace until its change is sent here.
+    /// The delay between a commit in the source namespace and the stream sending that change.
     pub change_stream: Duration,
-    /// From a commit until its first purge takes effect, excluding network time.
+    /// The delay between a commit and its first purge taking effect, excluding network time.
     pub purge: Duration,
-    /// From the first purge to its repetition.
+    /// The delay between the first purge and the repeat purge.
     pub purge_repeat: Duration,
-    /// How long a write can win against later ones, because clocks differ.
+    /// How long clock skew lets a write win conflicts against later writes.
     pub clock_skew: Duration,
-    /// How much that skew grows over the whole trial.
+    /// The additional skew that accumulates over a trial.
     pub clock_drift: Duration,
-    /// How long a write sends its user's reads to the primary.
+    /// How long a user's reads stay pinned to the primary after a write.
     pub pin: Duration,
-    /// From a write until its value expires. Zero if none does.
+    /// The time from a write until its value expires, or zero if values never expire.
     pub expiry: Duration,
-    /// The length of one occurrence of a random fault.
+    /// The duration of a single occurrence of a random fault.
     pub random_fault: Duration,
 }
 
 impl Delays {
-    /// A request travels to its coordinator, on to the replicas, and all the way back.
+    /// Network hops per request: client to coordinator, coordinator to replicas, and two hops back.
     pub const HOPS_PER_REQUEST: u32 = 4;
 
-    /// Returns the delays to plan a trial with, which take each distribution at its p99.9 or more.
+    /// Estimates delays for trial planning, evaluating each distribution at p99.9 or higher.
     pub fn planned(case: &Case, index: NamespaceIx) -> Delays {
         DelayEstimator {
             case,
@@ -71,7 +72,8 @@ impl Delays {
         .delays(index)
     }
 
-    /// Returns upper bounds that at most one of this many `draws` exceeds.
+    /// Computes upper bounds, evaluating each distribution at a value exceeded at most once in
+    /// `draws` draws.
     pub(super) fn upper_bounds(case: &Case, index: NamespaceIx, draws: f64) -> Delays {
         DelayEstimator {
             case,
@@ -96,7 +98,7 @@ impl DelayEstimator<'_> {
             change_stream,
             conflicts,
             timeout,
-            // The methods below read these.
+            // Handled by the helper methods below.
             placement: _,
             local: _,
             edge: _,
@@ -105,19 +107,19 @@ impl DelayEstimator<'_> {
             client_groups: _,
             updates: _,
             may_fail: _,
-            // It's never longer than `timeout`.
+            // Never exceeds `timeout`.
             write_timeout: _,
-            // It only shortens a fault.
+            // Can only shorten a fault.
             restart_after: _,
-            // How long these take depends on the load, which the planner estimates.
+            // These delays are load-dependent, so the planner estimates them.
             catch_up: _,
             quota: _,
             limited_tiers: _,
-            // The planner sets these.
+            // Set by the planner.
             starts_at: _,
             cooldown: _,
             exhausted: _,
-            // These delay no simulated operation.
+            // These fields don't delay any simulated operation.
             name: _,
             catalog: _,
             list_ttl: _,
@@ -190,7 +192,8 @@ impl DelayEstimator<'_> {
         delays.purge_repeat = delays.purge_repeat.max(repeat_after.unwrap_or_default());
     }
 
-    /// Adds a fault that is part of the steady state, and returns how slow it can make a request.
+    /// Adds a steady-state fault to `delays`. Returns the request latency under a slowdown, or zero
+    /// for any other fault.
     fn add_fault(&self, delays: &mut Delays, fault: &Fault, namespace: &Namespace) -> Duration {
         let Fault {
             effect,
@@ -202,7 +205,7 @@ impl DelayEstimator<'_> {
         } = fault;
 
         match schedule {
-            // A trial contains the whole incident, including its detection.
+            // A trial already covers the entire incident, including detection time.
             FaultSchedule::At { .. } => return Duration::ZERO,
             FaultSchedule::Always => {}
             FaultSchedule::Random { duration, rate: _ } => {
@@ -239,15 +242,15 @@ impl DelayEstimator<'_> {
             sessions,
             timeout,
             token,
-            // `operation_time` reads these.
+            // Handled by `operation_time`.
             namespace: _,
             mix: _,
             think: _,
             access_delay: _,
             retries: _,
-            // A hedge leaves while the first request is still in flight.
+            // A hedged request overlaps the original request.
             hedge: _,
-            // These hold no delays.
+            // These fields contain no delays.
             name: _,
             at: _,
             streams: _,
@@ -285,7 +288,7 @@ impl DelayEstimator<'_> {
         if let Some(retries) = clients.retries
             && namespace.may_fail
         {
-            // Without faults, the store rejects a request at once instead of letting it time out.
+            // Without faults, the store fails fast, so its timeout never fires.
             let store_timeout = if namespace.has_faults {
                 namespace.timeout
             } else {
@@ -313,7 +316,7 @@ impl DelayEstimator<'_> {
                 after,
                 retries,
                 fallback,
-                // These hold no delays.
+                // These fields contain no delays.
                 namespace: _,
                 kind: _,
                 at: _,
@@ -338,7 +341,7 @@ impl DelayEstimator<'_> {
         time
     }
 
-    /// Returns the time that one request spends in the network.
+    /// Estimates the worst-case network time for one request.
     fn network_time(&self, namespace: &Namespace) -> Duration {
         let case = self.case;
         let clients = namespace
@@ -347,7 +350,8 @@ impl DelayEstimator<'_> {
             .flat_map(|&index| &case.client_groups[index].at);
         let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
 
-        // The way through one replica is at least as long as any direct link.
+        // Measure every link against one replica: a detour through this hub is never shorter than
+        // the direct link.
         let hub = namespace.placement.at[0];
         let mut hop = Duration::ZERO;
         for &other in clients.chain(uppers).chain(&namespace.placement.at) {
@@ -361,12 +365,14 @@ impl DelayEstimator<'_> {
         )
     }
 
-    /// Caps a network delay. A trial that's shorter than one message has no steady state to reach.
+    /// Caps a network delay at the trial duration. A trial that ends before one message arrives has
+    /// no steady state to wait for.
     fn cap_at_trial_duration(&self, delay: Duration) -> Duration {
         delay.min(self.case.duration.since(Time::ZERO))
     }
 
-    /// Sums the longest service times of a role's two kinds of work.
+    /// Sums the worst-case service times for both request kinds that `role` handles (read and
+    /// write, or hit and fill).
     fn service_time(&self, namespace: &Namespace, role: ServerRole) -> Duration {
         let [first, second] = role.kinds().map(|kind| {
             (0..namespace.stations.len())
@@ -383,7 +389,7 @@ impl DelayEstimator<'_> {
     }
 }
 
-/// Returns the time that all retries and their backoff add to a first attempt.
+/// Returns the extra latency if every retry is used, including backoff with maximum jitter.
 fn retry_time(attempt: Duration, retries: Retries) -> Duration {
     let mean_backoff: f64 = (0..retries.retries)
         .map(|prior_retries| retries.mean_backoff_nanos(prior_retries))
@@ -392,8 +398,11 @@ fn retry_time(attempt: Duration, retries: Retries) -> Duration {
         + Duration::from_nanos_f64((1.0 + retries.jitter.fraction()) * mean_backoff)
 }
 
-/// Returns the value that one of this many `draws` exceeds, or a rarer one if that carries much of
-/// the mean. A lag of an hour in 1 of 2,000 writes causes more stale reads than all the short ones.
+/// Returns the 1-in-`draws` tail quantile, or a higher one if the tail beyond it contributes much
+/// of the mean.
+///
+/// For example, a one-hour lag on 1 in 2,000 writes lies beyond p99.9, yet causes more stale reads
+/// than all the short lags combined.
 fn planned_quantile(delay: &Dist<Duration>, draws: f64) -> Duration {
     const MAX_OMITTED_MEAN: f64 = 0.25;
     const MAX_DRAWS: f64 = 1e6;

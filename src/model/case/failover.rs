@@ -1,4 +1,4 @@
-//! Where clients go when their location is down.
+//! Determines where clients fail over to when their location is down.
 
 use edgelag_base::{LocationIx, NamespaceIx};
 
@@ -6,13 +6,14 @@ use crate::case::Case;
 use crate::faults::{FaultEffect, SiteClients};
 
 impl Case {
-    /// Iterates over the locations that can serve a namespace's clients, possibly with repeats.
+    /// Iterates over a namespace's client and standby locations. May yield duplicates.
     pub fn entry_locations(&self, index: NamespaceIx) -> impl Iterator<Item = LocationIx> + Clone {
         let homes = self.clients(index).flat_map(|clients| &clients.at);
         homes.chain(&self.namespaces[index].standby).copied()
     }
 
-    /// Sets each namespace's [`standby`](crate::case::Namespace::standby) locations.
+    /// Computes each namespace's [`standby`](crate::case::Namespace::standby) locations and
+    /// registers them as readers.
     pub fn add_standby_locations(&mut self) {
         for index in self.namespace_indices() {
             let standby = self.standby_locations(index);
@@ -34,7 +35,7 @@ impl Case {
             .map(|replica| namespace.placement.enclosing_location(replica))
             .collect::<Vec<_>>();
 
-        // An outage of locations that the namespace doesn't use must not change its results.
+        // Ignore outages at locations this namespace doesn't use, so they can't change its results.
         let is_used = |at: &LocationIx| homes.contains(at) || regions.contains(at);
         let relevant_faults = self.faults.iter().filter(|fault| match &fault.effect {
             FaultEffect::Site { at, .. } => at.iter().any(is_used),
@@ -54,7 +55,7 @@ impl Case {
             };
 
             for &home in down_locations.iter().filter(|at| homes.contains(at)) {
-                // Another fault may rule out the nearest location.
+                // With multiple faults, the nearest location may be unavailable too.
                 let is_up = |at: &LocationIx| !down_locations.contains(at);
                 if has_several_faults {
                     targets.extend(regions.iter().copied().filter(is_up));

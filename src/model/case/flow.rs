@@ -1,8 +1,9 @@
-//! Flows: what a user does in several steps, and what a later step requires of an earlier one.
+//! Models multi-step user journeys, in which a later step can require a version that an earlier
+//! step wrote or read.
 //!
-//! Each step is a [`ClientGroup`] with one namespace, so that loads, costs and checks treat it like
-//! any other traffic. The population of the first step has the arrivals. The streams of later steps
-//! only state their rates.
+//! Each step is a single-namespace [`ClientGroup`], so load estimates, costs, and checks treat it
+//! as ordinary traffic. Only the first step's group generates arrivals. The streams of later steps
+//! just declare their rates.
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{ClientGroupIx, Duration, FlowIx, KeyId, LocationIx, NamespaceIx};
@@ -12,23 +13,23 @@ use crate::conflicts::{Retries, UpdatesSpec};
 use crate::replication::StrongRead;
 use crate::workload::{HomeKeys, OpKind};
 
-/// Steps that a user takes one after the other, usually about the same *item*: a page, an account, a
-/// row. A flow whose steps write several keys of its item is a *change*.
+/// A sequence of steps run by one user, usually on a single *item* such as a page, account, or row.
+/// A flow that writes several of its item's keys is called a *change*.
 #[derive(Clone, Debug)]
 pub struct Flow {
-    /// The `NAME` of `[client.NAME]`.
+    /// The `NAME` in `[client.NAME]`.
     pub name: String,
-    /// At least one.
+    /// The steps in execution order. Never empty.
     pub steps: Vec<FlowStep>,
 }
 
 edgelag_base::named! {
-    /// Why a flow broke.
+    /// The reason a flow failed.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     pub enum FlowFailure {
-        /// A read found a newer version than it required, and the required one was no longer kept.
+        /// A read returned a newer version because the required one was no longer retained.
         TooNew = "too_new",
-        /// A read found an older version than belongs to what an earlier step wrote or saw.
+        /// A read returned a version too old to be consistent with an earlier step's write or read.
         TooOld = "too_old",
         /// A read missed an earlier step's write, or an update overwrote it.
         ReadYourWrites = "read_your_writes",
@@ -37,46 +38,50 @@ edgelag_base::named! {
     }
 }
 
-/// One request of a flow, for one key or several.
+/// A single-key or multi-key request within a flow.
 #[derive(Clone, Debug)]
 pub struct FlowStep {
-    /// The population that sends it.
+    /// The client group that sends the request.
     pub client_group: ClientGroupIx,
-    /// The namespace of that population.
+    /// The client group's namespace.
     pub namespace: NamespaceIx,
-    /// What it does.
+    /// The operation type.
     pub kind: OpKind,
-    /// The locations from which its own is drawn; empty if it is where the user is.
+    /// Candidate locations, one of which is picked at random. If empty, the step runs at the user's
+    /// location.
     pub at: Vec<LocationIx>,
-    /// The position of the first step with the same `session` name, if it has one.
+    /// The index of the first step with the same `session` name, or `None` if the session is
+    /// unnamed.
     pub named_session: Option<usize>,
-    /// That name.
+    /// The step's `session` name, if any.
     pub session_name: Option<String>,
-    /// The wait between the end of the step before and this one; 0 if `None`.
+    /// The delay after the previous step completes. `None` means no delay.
     pub after: Option<Dist<Duration>>,
-    /// The number of items whose keys it requests at once: that of the flow, and others.
+    /// The fan-out: how many items the step requests at once, including the flow's own item.
     pub keys: u16,
-    /// Which of the flow's independently drawn items it uses, counting from 0. Steps share an item
-    /// if their namespaces have equally many, so a user's key says nothing about one of 20 flags.
+    /// The zero-based index into the flow's independently drawn items. Steps share an item if their
+    /// namespaces have the same item count, so a user's key is uncorrelated with, say, a choice
+    /// among 20 flags.
     pub item_draw: usize,
-    /// Which key of an item it uses.
+    /// The key to access within the item.
     pub key: ItemKey,
-    /// The name of that key in the scenario, if it has one.
+    /// The key's name in the scenario, if any.
     pub key_name: Option<String>,
-    /// How it is repeated if it fails or finds too old a version; not at all if `None`.
+    /// The retry policy for errors and outdated versions. `None` disables retries.
     pub retries: Option<Retries>,
-    /// Where a read goes that still misses after its retries; nowhere if `None`.
+    /// The strong read to fall back on, if any, when retries still miss the required version.
     pub fallback: Option<StrongRead>,
-    /// The version that a read, or an update's get, must find; any if `None`.
+    /// The version that a read (or an update's read phase) must return. `None` accepts any version.
     pub requirement: Option<Requirement>,
 }
 
-/// Identifies the steps of a flow that share a token, a pin, and knowledge of their writes.
+/// Identifies a session within a flow. Steps in one session share a token and a primary pin, and
+/// know about each other's writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FlowSession {
-    /// See [`FlowStep::named_session`].
+    /// An explicitly named session. See [`FlowStep::named_session`].
     Named(usize),
-    /// All unnamed steps at this location.
+    /// The implicit session shared by all steps at this location that don't name one.
     At(LocationIx),
 }
 
@@ -85,85 +90,86 @@ impl FlowStep {
     pub fn session(&self, start: LocationIx, location: LocationIx) -> FlowSession {
         match self.named_session {
             Some(first_step) => FlowSession::Named(first_step),
-            // A user who moves between two steps takes the session along.
+            // The session follows a user who moves between steps.
             None if self.at.is_empty() => FlowSession::At(start),
             None => FlowSession::At(location),
         }
     }
 }
 
-/// One of the keys that belong to each item.
+/// Selects one key within an item.
 ///
-/// If a namespace holds `of` keys of each item, they are neighbors: item `i` has the keys from
-/// `i * of` on.
+/// An item's keys are contiguous, starting at `item * keys_per_item`. With 3 keys per item, item 2
+/// owns keys 6, 7, and 8.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct ItemKey {
-    /// The namespace to which clients write the key. Those that receive its changes have the same
-    /// versions.
+    /// The namespace that clients write this key to. Namespaces fed by its change stream share the
+    /// same versions.
     pub origin: NamespaceIx,
-    /// The position among the keys of an item in that namespace.
+    /// The key's offset within its item.
     pub index: u16,
-    /// The number of those keys.
+    /// The number of keys that each item has in `origin`.
     pub keys_per_item: u16,
 }
 
-/// The number of an item, from 0.
+/// A zero-based item ID.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Item(pub u32);
 
 impl ItemKey {
-    /// This key of an item.
+    /// Resolves this key to a concrete key ID for `item`.
     pub fn for_item(self, item: Item) -> KeyId {
         KeyId(item.0 * u32::from(self.keys_per_item) + u32::from(self.index))
     }
 
-    /// The item to which a key of the namespace belongs.
+    /// Returns the item that owns `key`.
     pub fn item_for(self, key: KeyId) -> Item {
         Item(key.0 / u32::from(self.keys_per_item))
     }
 }
 
-/// A read must find the version that an earlier step wrote or saw. If that step used another key,
-/// it must find the version that belongs to the same change.
+/// Requires a read to return the version that an earlier step wrote or read. If the two steps use
+/// different keys, the versions must come from the same change.
 #[derive(Clone, Copy, Debug)]
 pub struct Requirement {
-    /// The position of the earlier step, from 0.
+    /// The zero-based index of the earlier step.
     pub step: usize,
-    /// If a newer version does not do: for how long the required one can still be had after it was
-    /// replaced. `None` if any newer version will do.
+    /// For an exact-version requirement, how long that version is retained after being overwritten.
+    /// `None` if newer versions are also acceptable.
     pub keep: Option<Duration>,
-    /// Whether the read names the version, so that a cache with an older one fetches anew.
+    /// Whether the request specifies the version, which forces a cache holding an older one to
+    /// refetch.
     pub by_version: bool,
 }
 
-/// The step that a population takes.
+/// Identifies the flow step that a client group executes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct StepRef {
-    /// Its flow in [`Case::flows`].
+    /// The index into [`Case::flows`].
     pub flow: FlowIx,
-    /// Its position in the flow, from 0.
+    /// The zero-based step index within the flow.
     pub index: usize,
 }
 
 impl Flow {
-    /// The steps that write, update or delete.
+    /// Iterates over the write, update, and delete steps.
     pub fn writing_steps(&self) -> impl Iterator<Item = &FlowStep> + Clone {
         self.steps.iter().filter(|step| step.kind != OpKind::Read)
     }
 
-    /// The position of the first step that writes this key of its item, if any does.
+    /// Returns the index of the first step that writes `key`, if any.
     pub fn first_step_writing(&self, key: ItemKey) -> Option<usize> {
         self.steps
             .iter()
             .position(|step| step.kind != OpKind::Read && step.key == key)
     }
 
-    /// Whether it writes both keys, so that their versions belong together.
+    /// Returns true if the flow writes both keys, which makes their versions part of one change.
     pub fn changes_both(&self, a: ItemKey, b: ItemKey) -> bool {
         self.first_step_writing(a).is_some() && self.first_step_writing(b).is_some()
     }
 
-    /// Whether the step at this position must find what the flow itself has written.
+    /// Returns true if the step at `index` must observe this flow's own write (read-your-writes).
     pub fn requires_own_write(&self, index: usize) -> bool {
         let step = &self.steps[index];
         step.requirement.is_some_and(|requirement| {
@@ -172,33 +178,33 @@ impl Flow {
         })
     }
 
-    /// Returns true if any step is a read, or an update that is checked like one.
+    /// Returns true if any step is a read, or an update with a version requirement.
     pub fn has_reads(&self) -> bool {
         self.steps
             .iter()
             .any(|step| step.kind == OpKind::Read || step.requirement.is_some())
     }
 
-    /// Whether any of its steps can be repeated.
+    /// Returns true if any step has a retry policy.
     pub fn has_retries(&self) -> bool {
         self.steps.iter().any(|step| step.retries.is_some())
     }
 
-    /// Whether any of its reads has a fallback.
+    /// Returns true if any step can fall back to a strong read.
     pub fn has_fallback(&self) -> bool {
         self.steps.iter().any(|step| step.fallback.is_some())
     }
 }
 
 impl ClientGroup {
-    /// Whether its operations begin when an earlier step has ended or a read has missed, and not at
-    /// the arrivals of its streams.
+    /// Returns true if this group's operations are triggered by a previous flow step or a read
+    /// miss, rather than by its own arrival streams.
     pub fn is_triggered(&self) -> bool {
         self.step.is_some_and(|step| step.index > 0) || self.fills_misses_for.is_some()
     }
 
-    /// Returns true if key popularity shifts during the day, because keys have homes whose traffic
-    /// follows the local time.
+    /// Returns true if key popularity shifts over the day, which happens when keys have home
+    /// locations and traffic follows local time.
     pub fn has_shifting_keys(&self) -> bool {
         let mut choices = self.read_keys.iter().chain(&self.write_keys);
         self.streams
@@ -213,7 +219,7 @@ impl ClientGroup {
 }
 
 impl Case {
-    /// The flows with their indices.
+    /// Iterates over the flows and their indices.
     pub fn indexed_flows(&self) -> impl Iterator<Item = (FlowIx, &Flow)> {
         self.flows
             .iter()
@@ -221,7 +227,7 @@ impl Case {
             .map(|(position, flow)| (FlowIx::from_position(position), flow))
     }
 
-    /// All flows, or the one that a selection names.
+    /// Returns the flow named by `selector`, or all flows if it doesn't name one.
     pub fn selected_flows(&self, selector: &MetricSelector) -> Vec<&Flow> {
         let flow_name = selector.flow.as_ref();
         self.flows
@@ -230,8 +236,8 @@ impl Case {
             .collect()
     }
 
-    /// Returns true if a step always shares its session with the step whose version it requires.
-    /// Only then can it carry a token for that version, or notice that it got an older one.
+    /// Returns true if `step` always runs in the same session as the step it depends on. Otherwise
+    /// it can't carry a token for the required version or detect an outdated response.
     pub fn knows_required_version(&self, flow: &Flow, step: &FlowStep) -> bool {
         let Some(requirement) = step.requirement else {
             return false;
@@ -254,7 +260,7 @@ impl Case {
         })
     }
 
-    /// Returns true if a step is an update that the store applies itself, so that it has no get.
+    /// Returns true if `step` is a server-side update, which has no read phase.
     pub fn updates_at_owner(&self, step: &FlowStep) -> bool {
         step.kind == OpKind::Update
             && matches!(
@@ -263,7 +269,7 @@ impl Case {
             )
     }
 
-    /// Whether anything in the case can make a flow fail for this cause.
+    /// Returns true if the failure mode `cause` applies to any step in `flow`.
     pub fn can_fail(&self, flow: &Flow, cause: FlowFailure) -> bool {
         flow.steps
             .iter()
@@ -279,8 +285,8 @@ impl Case {
             })
     }
 
-    /// The key of an earlier step, and that of the read at this position which is held against it.
-    /// `None` if the step requires nothing, or if nobody changes these keys.
+    /// Returns the keys whose versions the step at `index` compares, as `[earlier, current]`.
+    /// Returns `None` if the step has no requirement or no client changes these keys.
     pub fn compared_keys(&self, flow: &Flow, index: usize) -> Option<[ItemKey; 2]> {
         let step = &flow.steps[index];
         let earlier = &flow.steps[step.requirement?.step];
@@ -291,26 +297,27 @@ impl Case {
         has_writers.then_some([earlier.key, step.key])
     }
 
-    /// Whether clients without `steps` write to this namespace.
+    /// Returns true if any client group outside a flow writes to `namespace`.
     pub fn has_non_flow_writers(&self, namespace: NamespaceIx) -> bool {
         self.clients(namespace)
             .any(|clients| clients.step.is_none() && clients.writes_per_second() > 0.0)
     }
 
-    /// The step that a population takes, if it belongs to a flow.
+    /// Returns the step that `client_group` executes, or `None` if it isn't part of a flow.
     pub fn step_for(&self, client_group: &ClientGroup) -> Option<&FlowStep> {
         let StepRef { flow, index } = client_group.step?;
         Some(&self.flows[flow].steps[index])
     }
 
-    /// Returns true if a population takes a step whose key is independent of the first step's.
+    /// Returns true if `client_group` executes a step that draws its item independently of the
+    /// flow's first step.
     pub fn draws_own_item(&self, client_group: &ClientGroup) -> bool {
         self.step_for(client_group)
             .is_some_and(|step| step.item_draw > 0)
     }
 
-    /// The population whose arrivals lead to the operations of this one: that of the first step of
-    /// its flow, the one whose misses it fills, or else itself.
+    /// Returns the group whose arrivals drive `client_group`: its flow's first step, the readers
+    /// whose misses it fills, or the group itself.
     pub fn arrival_source<'a>(&'a self, client_group: &'a ClientGroup) -> &'a ClientGroup {
         match client_group.step {
             Some(step) => &self.client_groups[self.flows[step.flow].steps[0].client_group],

@@ -1,8 +1,8 @@
-//! What the configuration of a case rules out, whatever its trials happen to show.
+//! Derives the guarantees that follow from a case's configuration alone.
 //!
-//! No number of trials proves a maximum or a zero. So thresholds on them pass only by what is
-//! derived here, and `src/sim/tests/it/properties/guarantees.rs` tests each claim on random
-//! scenarios.
+//! Trials can't prove a maximum or a zero rate: after a million fresh reads, the next one could
+//! still be stale. Such thresholds pass only if the static analysis here proves them.
+//! `src/sim/tests/it/properties/guarantees.rs` property-tests each guarantee on random scenarios.
 
 use std::collections::BTreeSet;
 
@@ -18,27 +18,28 @@ use crate::replication::{CatchUp, StrongRead};
 use crate::retransmission::{RETRANSMISSION_TIMEOUT, resumes_after};
 use crate::station::{ServerRole, ServiceKind};
 
-/// A change travels to its receiver, on to a leader, and to the followers and back.
+/// Network hops per streamed change: to the receiver, to its leader, to the followers, and back.
 const HOPS_PER_CHANGE: u32 = 4;
 
-/// Even with rare writes, the many trials of a run must stay within the reported bound.
+/// A floor on the draw count, so that the reported bound holds across all trials even when writes
+/// are rare.
 const MIN_DRAWS: f64 = 1e6;
 
-/// The assumptions behind a bound on staleness.
+/// The tail-latency assumptions under which a staleness bound holds.
 #[derive(Clone, Copy, Debug)]
 pub struct TailAssumption {
-    /// Each random delay is taken at the value that one of this many draws exceeds.
+    /// Sets the tail quantile: each random delay exceeds its assumed value once in this many draws.
     pub draws: f64,
-    /// The longest time that a request waits in a queue.
+    /// The maximum queueing delay per request.
     pub queue_wait: Duration,
 }
 
 impl TailAssumption {
-    /// Returns the assumptions behind the reported bound, which covers 30 days of traffic.
+    /// Creates the assumptions for the reported bound, which covers 30 days of traffic.
     pub fn for_month(case: &Case, index: NamespaceIx, queue_wait: Duration) -> TailAssumption {
         const MONTH_SECONDS: f64 = 30.0 * 86_400.0;
 
-        // Each write draws its own delay to every replica and cache.
+        // Each write draws a separate delay per replica and cache.
         let namespace = &case.namespaces[index];
         let receivers =
             f64::from(namespace.placement.count()) + namespace.visibility.readers.len() as f64;
@@ -48,11 +49,11 @@ impl TailAssumption {
         }
     }
 
-    /// Returns the assumptions for all but the slowest message on a write's path.
+    /// Relaxes the assumptions for every message on a write's path except the slowest.
     ///
     /// Two independent messages both exceed their 1-in-n quantile only once in n² draws.
     fn for_second_slowest(self) -> TailAssumption {
-        /// The pairs among the 20 messages of a long path.
+        /// The number of message pairs on a long, 20-message path (20 choose 2).
         const PAIRS: f64 = 190.0;
 
         TailAssumption {
@@ -63,7 +64,7 @@ impl TailAssumption {
 }
 
 impl Case {
-    /// Whether the events that a measure counts cannot happen in a namespace.
+    /// Returns true if the configuration guarantees that `metric` is zero for a namespace.
     pub fn rules_out(&self, index: NamespaceIx, metric: MetricKey) -> bool {
         let namespace = &self.namespaces[index];
         match metric.name {
@@ -87,10 +88,10 @@ impl Case {
         }
     }
 
-    /// Returns true if, without faults, a write fails only at a full queue or by exceeding the
-    /// assumptions of `tail`.
+    /// Returns true if writes can't time out under the assumptions in `tail`. Barring faults, only
+    /// a full queue can then fail a write.
     pub fn writes_meet_timeouts(&self, index: NamespaceIx, tail: TailAssumption) -> bool {
-        /// A write can queue at its coordinator, and then at the other replicas.
+        /// A write can queue twice: at its coordinator and at the other replicas.
         const QUEUES_ON_PATH: u32 = 2;
 
         let namespace = &self.namespaces[index];
@@ -109,7 +110,8 @@ impl Case {
         timeouts.flatten().all(|timeout| max_latency < timeout)
     }
 
-    /// Whether a flow cannot fail for a cause, or with [`Stat::Rate`] for any cause.
+    /// Returns true if `flow` is guaranteed never to fail with `cause`. [`Stat::Rate`] matches
+    /// every cause.
     pub fn rules_out_failures(&self, flow: &Flow, cause: Stat) -> bool {
         let matches_cause = |failure: FlowFailure| cause == Stat::Rate || cause == failure.into();
         flow.steps.iter().enumerate().all(|(position, step)| {
@@ -132,7 +134,7 @@ impl Case {
         })
     }
 
-    /// Whether every read sees all writes that committed before it began.
+    /// Returns true if every read is guaranteed to observe all writes committed before it started.
     pub fn is_never_stale(&self, index: NamespaceIx) -> bool {
         let namespace = &self.namespaces[index];
         !namespace.has_caches() && namespace.change_stream.is_none() && self.reads_latest(namespace)
@@ -154,7 +156,7 @@ impl Case {
         self.is_never_stale(index) || (has_token && self.honors_tokens(&self.namespaces[index]))
     }
 
-    /// Returns true if the step at `position` always finds the earlier write that it requires.
+    /// Returns true if read-your-writes is guaranteed for the step at `position`.
     fn step_reads_own_write(&self, flow: &Flow, position: usize) -> bool {
         let step = &flow.steps[position];
         if !self.knows_required_version(flow, step) {
@@ -170,7 +172,8 @@ impl Case {
             || strong_reads.any(|read| self.is_fresh(step.namespace, read))
     }
 
-    /// Returns true if a step always arrives within `primary_after_write` of the write before it.
+    /// Returns true if the step at `position` always arrives while the preceding write's
+    /// `primary_after_write` pin is active.
     fn is_pinned(&self, flow: &Flow, position: usize) -> bool {
         let step = &flow.steps[position];
         let clients = &self.client_groups[step.client_group];
@@ -182,7 +185,7 @@ impl Case {
         let longest = |delay: Option<&Dist<Duration>>| delay.map_or(Duration::ZERO, Dist::max);
         let latest_arrival = longest(step.after.as_ref()) + longest(clients.access_delay.as_ref());
 
-        // Another step, a retry, a failover, or a hedge could outlast the pin.
+        // An intervening step, retry, failover, or hedge could outlast the pin.
         step.requirement
             .is_some_and(|requirement| requirement.step + 1 == position)
             && !self.namespaces[step.namespace].has_faults
@@ -192,11 +195,11 @@ impl Case {
             && pin.is_some_and(|pin| latest_arrival < pin)
     }
 
-    /// Returns true if a strong read sees all writes that committed before it began.
+    /// Returns true if `read` is guaranteed to observe all writes committed before it started.
     fn is_fresh(&self, index: NamespaceIx, read: StrongRead) -> bool {
         let namespace = &self.namespaces[index];
         let is_fresh = match read {
-            // A replaced leader may not know it.
+            // A deposed leader may still believe that it's the leader.
             StrongRead::Primary => !namespace.has_faults || namespace.policy.election().is_none(),
             StrongRead::Quorum => namespace.policy.majority_reads_are_fresh(),
         };
@@ -210,8 +213,8 @@ impl Case {
             && self.never_loses_writes(namespace)
     }
 
-    /// The longest time after a commit for which a read of a namespace can return an older value;
-    /// [`Duration::MAX`] if nothing limits it.
+    /// Returns an upper bound on how long after a commit reads can still return an older value, or
+    /// [`Duration::MAX`] if staleness is unbounded.
     pub fn staleness_bound(&self, index: NamespaceIx, tail: TailAssumption) -> Duration {
         if self.is_never_stale(index) {
             return Duration::ZERO;
@@ -247,7 +250,7 @@ impl Case {
         bound
     }
 
-    /// The longest time from a commit until all reads of the replicas see it.
+    /// Bounds the time from a commit until every replica read observes it.
     fn replica_lag_bound(
         &self,
         index: NamespaceIx,
@@ -256,7 +259,8 @@ impl Case {
     ) -> Duration {
         let namespace = &self.namespaces[index];
 
-        // A write that a replica or a quota rejects may be rejected again, or never be retried.
+        // A write rejected by a replica or quota may be rejected again or never retried, so its lag
+        // is unbounded.
         let mut stations = self.stations.iter().filter(|station| station.serves(index));
         let has_bounded_queues = stations.any(|station| station.queue.is_some());
         let has_change_stream = namespace.change_stream.is_some();
@@ -270,14 +274,14 @@ impl Case {
         let delays = Delays::upper_bounds(self, index, tail.draws);
         let mut time = self.fault_delay_bound(index, tail, &delays) + delays.replica_service;
         if !self.reads_latest(namespace) {
-            // Relays form a tree, and the write may first have to reach a leader.
+            // The relay tree has logarithmic depth, and the write may need to reach a leader first.
             let hops = 3 + namespace.placement.count().ilog2();
             time += delays.replication.unwrap_or(Duration::MAX) + hop * hops;
         }
         time
     }
 
-    /// The time by which faults can hold up a write or a fetch.
+    /// Bounds the total delay that faults can add to a write or fetch.
     fn fault_delay_bound(
         &self,
         index: NamespaceIx,
@@ -286,7 +290,7 @@ impl Case {
     ) -> Duration {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
-        // A catch-up waits for idle servers, which can take any time.
+        // Catch-up runs only on idle servers, so a concurrency limit can starve it indefinitely.
         let has_unlimited_concurrency = namespace.placement.at.iter().all(|&at| {
             let station = namespace.station(ServerRole::Replicas, ServiceKind::ReplicaWrite, at);
             station.is_none_or(|station| self.stations[station].concurrency.is_none())
@@ -305,7 +309,7 @@ impl Case {
 
             let fault_duration = until.since(from);
             let stall = match fault.effect {
-                // A connection stays silent until its first retry after the fault.
+                // A connection stalls until its first retransmission after the fault ends.
                 FaultEffect::Link { impairment, .. } => match impairment {
                     LinkImpairment::Down => resumes_after(from..until).since(from),
                     LinkImpairment::Lossy(_) => {
@@ -313,7 +317,7 @@ impl Case {
                     }
                     LinkImpairment::Slow { .. } => return Duration::MAX,
                 },
-                // A backlog takes as long to work off as its slowdown makes it.
+                // A slowdown builds a backlog with no known bound on its drain time.
                 FaultEffect::Slow { .. } => return Duration::MAX,
                 _ => fault_duration,
             };
@@ -335,7 +339,7 @@ impl Case {
         time
     }
 
-    /// The longest time from a read of the replicas until no cache serves its value.
+    /// Bounds how long caches can keep serving a value after it was read from the replicas.
     fn cache_staleness_bound(
         &self,
         index: NamespaceIx,
@@ -345,22 +349,23 @@ impl Case {
         let namespace = &self.namespaces[index];
         let delays = Delays::upper_bounds(self, index, tail.draws);
 
-        // A read of several replicas goes through one of them, and may wait for a leader or a
-        // repair.
+        // A multi-replica read goes through a coordinator and may also wait for the leader or a
+        // read repair.
         let policy = &namespace.policy;
         let mut fetch = match namespace.placement.count() {
             1 => hop * 2,
             _ if policy.orders_writes() || policy.coupling().is_some() => hop * 6,
             _ => hop * 4,
         };
-        // A fetch that waits for the log gets older meanwhile, and later reads can join it.
+        // A fetch ages while it waits for the log, and later reads can coalesce onto it.
         if policy.uses_log() {
             fetch += policy.tail_lag(tail.draws) + policy.commit_notice_delay();
         }
 
         let tiers: Vec<&TierSpec> = namespace.tiers().collect();
         let mut time = Duration::ZERO;
-        // A poll replaces the value behind a capped tier, but not the expiry that caps it.
+        // Track upstream expiry separately: polling refreshes the upstream value, but not the
+        // expiry that caps the downstream TTL.
         let mut upstream_expiry = Duration::ZERO;
         for tier in tiers.iter().rev() {
             let lifetimes = tier.lifetimes();
@@ -389,9 +394,9 @@ impl Case {
             time = until_expiry + fetch;
         }
 
-        // Only a lease keeps a fetch from storing the old value after the purge has passed, and
-        // only if what it reads is up to date. It doesn't cover a write-through, whose
-        // acknowledgment can arrive after the purge of a newer write.
+        // A purge can race with an in-flight fetch that then caches the old value. Only a lease
+        // closes that race, and only if replica reads are fresh. Leases don't protect
+        // write-throughs, whose acknowledgment can arrive after a newer write's purge.
         if let [only_tier] = tiers[..]
             && let Some(purge) = &only_tier.purge
             && purge.lease
@@ -407,8 +412,8 @@ impl Case {
         time + delays.cache_service
     }
 
-    /// Returns the longest time that one message takes on a write's way to a namespace's readers,
-    /// including its wait in a queue.
+    /// Bounds the delay of any single message between a write and the namespace's readers,
+    /// including queueing delay.
     fn longest_hop(&self, index: NamespaceIx, tail: TailAssumption) -> Duration {
         let peers: BTreeSet<LocationIx> = self
             .with_sources(index)

@@ -1,4 +1,5 @@
-//! Lists the faults, peaks, and cold start of a case, and names the phases around them.
+//! Collects a case's incidents and defines the phases around them, so that results can be reported
+//! per phase.
 
 use std::fmt;
 use std::ops::Range;
@@ -15,21 +16,22 @@ use crate::workload::ArrivalProcess;
 /// A fault, a traffic peak, or a cold start.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Incident {
-    /// The name of the fault, the peak or the flash crowd; for bursts, that of their clients.
-    /// Incidents with the same name share their phases.
+    /// The fault, peak, or flash crowd name. Bursts use their client group's name. Incidents with
+    /// the same name share phases.
     pub name: String,
-    /// What happens.
+    /// The incident type.
     pub kind: IncidentKind,
-    /// Where it happens; empty if everywhere. See [`Case::fault_locations`] for faults.
+    /// The affected locations, or empty for a global incident. For faults, see
+    /// [`Case::fault_locations`].
     pub locations: Vec<LocationIx>,
-    /// When it happens.
+    /// When the incident is active.
     pub timing: IncidentTiming,
-    /// Whether it's a fault with a start but no end.
+    /// Whether this is a scheduled fault that never ends.
     pub is_permanent: bool,
 }
 
 impl Incident {
-    /// Returns the scheduled periods, of which constant and random faults have none.
+    /// Returns the scheduled periods, or an empty slice for a constant or random fault.
     pub fn periods(&self) -> &[Range<Time>] {
         match &self.timing {
             IncidentTiming::Fixed(periods) => periods,
@@ -38,12 +40,12 @@ impl Incident {
     }
 }
 
-/// What happens in an incident.
+/// The type of an incident.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IncidentKind {
-    /// A fault.
+    /// An injected fault.
     Fault(FaultKind),
-    /// The traffic of all clients rises: a table `[peak.NAME]`.
+    /// A traffic increase across all clients, defined by a `[peak.NAME]` table.
     Peak,
     /// Clients arrive in bursts.
     Bursts,
@@ -54,7 +56,7 @@ pub enum IncidentKind {
 }
 
 impl IncidentKind {
-    /// Whether the incident adds traffic.
+    /// Returns true if the incident adds traffic.
     pub fn is_peak(self) -> bool {
         !matches!(self, IncidentKind::Fault(_) | IncidentKind::ColdStart)
     }
@@ -63,44 +65,44 @@ impl IncidentKind {
 /// When an incident is active.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum IncidentTiming {
-    /// In these periods, in every trial. They are in order of time, and cut at the end of the
-    /// trial.
+    /// Active during the same periods in every trial. The periods are sorted and clipped to the
+    /// trial's end.
     Fixed(Vec<Range<Time>>),
-    /// All the time, as part of the steady state.
+    /// Always active, and therefore part of the steady state.
     Constant,
-    /// At other times in each trial.
+    /// Active at random times that differ between trials.
     Random,
 }
 
 edgelag_base::named! {
-    /// The kind of a phase.
+    /// A phase's position relative to an incident or the daily traffic cycle.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     pub enum Stage {
         /// The steady state before the first fault or peak.
         Before = "before",
-        /// While an incident is active. A cold start or a permanent fault counts as active until
-        /// the system settles.
+        /// The incident is active. A cold start or permanent fault stays in this stage until the
+        /// system settles.
         During = "during",
-        /// From the end of an incident until errors, stale reads, backlog, and origin load are
-        /// back at their baseline.
+        /// The incident has ended, but errors, stale reads, backlog, or origin load have yet to
+        /// return to baseline.
         Recovery = "recovery",
         /// The steady state after recovery.
         After = "after",
-        /// The hour in which a daily curve has the most traffic.
+        /// The peak hour of the daily traffic curve.
         BusiestHour = "busiest_hour",
     }
 }
 
-/// A part of the measured time.
+/// A portion of the measurement window that gets its own results.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Phase {
-    /// The name of the incident; `None` for all incidents together.
+    /// The incident name, or `None` for all incidents combined.
     pub incident: Option<String>,
     pub stage: Stage,
 }
 
 impl Phase {
-    /// A stage of all incidents together.
+    /// Creates the phase that covers `stage` for all incidents combined.
     pub const fn for_all(stage: Stage) -> Phase {
         Phase {
             incident: None,
@@ -109,7 +111,7 @@ impl Phase {
     }
 }
 
-/// Writes `during` for all incidents together, and `during:outage` for one.
+/// Formats a combined phase as `during` and a per-incident phase as `during:outage`.
 impl fmt::Display for Phase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.incident {
@@ -119,18 +121,18 @@ impl fmt::Display for Phase {
     }
 }
 
-/// Why a case has no phases for an incident.
+/// The error returned when a phase lookup by incident name fails.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum UnknownPhase {
     /// No incident has this name.
     #[error("there is no fault or peak named `{name}`")]
     NoSuchIncident {
-        /// The name that was asked for.
+        /// The requested name.
         name: String,
-        /// The names of the incidents of the case.
+        /// The valid incident names.
         known: Vec<String>,
     },
-    /// The case has more than `Case::MAX_NAMED_INCIDENTS` names.
+    /// The case has more than `Case::MAX_NAMED_INCIDENTS` distinct incident names.
     #[error(
         "with more than {} faults and peaks, only combined results are available",
         Case::MAX_NAMED_INCIDENTS
@@ -139,14 +141,16 @@ pub enum UnknownPhase {
 }
 
 impl Case {
-    /// With more names than this, incidents share their phases. The limit bounds time and memory.
+    /// The maximum number of incident names that get separate phases. Larger cases report only
+    /// combined phases, to bound run time and memory.
     pub const MAX_NAMED_INCIDENTS: usize = 16;
 
-    /// Lists the faults, then the peaks, then the cold start. The list is computed on each call.
+    /// Lists all incidents: faults first, then peaks, then the cold start. The result isn't cached.
     pub fn incidents(&self) -> Vec<Incident> {
         let mut incidents = Vec::new();
 
-        // A fault that strikes locations independently has one entry for each location.
+        // A fault that hits locations independently is stored once per location, so merge its
+        // entries.
         let is_same_fault = |a: &Fault, b: &Fault| a.location.is_some() && a.name == b.name;
         for parts in self.faults.chunk_by(is_same_fault) {
             incidents.push(self.fault_incident(parts));
@@ -167,13 +171,13 @@ impl Case {
         }
 
         for client_group in &self.client_groups {
-            // Later steps only repeat the bursts of the first one.
+            // A triggered group only mirrors the bursts of the group that drives it.
             if !client_group.is_triggered() {
                 incidents.extend(self.burst_incidents(client_group));
             }
         }
 
-        // A warm-up excludes the cold start from the results.
+        // With a warm-up, the cold start falls outside the measurement window.
         if self.starts_cold
             && self.warmup == Time::ZERO
             && self.namespaces.iter().any(Namespace::has_caches)
@@ -190,10 +194,10 @@ impl Case {
         incidents
     }
 
-    /// Lists the incidents that divide the measured time into phases.
+    /// Lists the incidents that split the measurement window into phases.
     ///
-    /// Constant and random faults are part of the steady state, as is anything that spans all of
-    /// the measured time.
+    /// Constant faults, random faults, and incidents that span the whole window count as steady
+    /// state and are excluded.
     pub fn timed_incidents(&self) -> Vec<Incident> {
         let is_inside = |time: Time| self.warmup < time && time < self.duration;
         let mut incidents = self.incidents();
@@ -210,8 +214,11 @@ impl Case {
         !self.timed_incidents().is_empty()
     }
 
-    /// The clients on the two sides of a partition, the side that the fault names first; `None`
-    /// unless the case has exactly one partition, at a fixed time and with clients on both sides.
+    /// Returns a filter for the clients on each side of a network partition, starting with the side
+    /// that the fault names.
+    ///
+    /// Returns `None` unless the case has exactly one partition, which must be non-random and have
+    /// clients on both sides.
     pub fn partition_sides(&self) -> Option<[LocationFilter; 2]> {
         let is_partition =
             |incident: &Incident| incident.kind == IncidentKind::Fault(FaultKind::Partition);
@@ -277,8 +284,8 @@ impl Case {
         }
     }
 
-    /// The locations that a fault strikes. For links, these are the locations of the first end that
-    /// does not contain all locations. The list is empty if the fault strikes everywhere.
+    /// Returns the locations affected by `fault`, or an empty list if it's global. For a link
+    /// fault, returns the first endpoint set that doesn't cover every location.
     pub fn fault_locations(&self, fault: &Fault) -> Vec<LocationIx> {
         match &fault.effect {
             FaultEffect::Link { ends, .. } => ends.targeted_locations(),
@@ -297,7 +304,7 @@ impl Case {
         }
     }
 
-    /// The bursts and flash crowds of a population.
+    /// Returns a client group's bursts and flash crowds.
     fn burst_incidents(&self, client_group: &ClientGroup) -> Vec<Incident> {
         let mut peaks: Vec<Incident> = Vec::new();
         for stream in &client_group.streams {
@@ -309,7 +316,7 @@ impl Case {
                 None => (&client_group.name, IncidentKind::Bursts),
             };
 
-            // The streams of one peak follow one another, one for each location.
+            // A peak has one stream per location, and those streams are adjacent.
             match peaks.last_mut() {
                 Some(peak) if peak.name == *name && peak.kind == kind => {
                     peak.locations.push(stream.location);
@@ -326,11 +333,11 @@ impl Case {
         peaks
     }
 
-    /// The phase with the results for the incidents of this name. If the case has no others, this
-    /// is the phase of all incidents together.
+    /// Looks up the phase for `stage` of the incident called `name`. Returns the combined phase if
+    /// that's the only incident name.
     ///
     /// # Errors
-    /// No incident has this name, or the case has too many to report each.
+    /// Fails if `name` is unknown or the case has too many incidents to report separately.
     pub fn phase(&self, stage: Stage, name: &str) -> Result<Phase, UnknownPhase> {
         let names = distinct_names(&self.timed_incidents());
         if !names.contains(name) {
@@ -350,7 +357,8 @@ impl Case {
         }
     }
 
-    /// Returns the names of the incidents that get their own phases. A lone incident needs none.
+    /// Returns the names of incidents that get their own phases. The set is empty if there is only
+    /// one name, or too many.
     pub fn separate_incidents(&self) -> IndexSet<String> {
         let names = distinct_names(&self.timed_incidents());
         if (2..=Case::MAX_NAMED_INCIDENTS).contains(&names.len()) {

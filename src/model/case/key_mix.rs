@@ -1,16 +1,15 @@
-//! The combined popularity of a namespace's keys, when its populations choose keys in different
-//! ways.
+//! Models a namespace's overall key popularity when its client groups use different distributions.
 
 use edgelag_base::{Duration, NamespaceIx};
 
 use super::Case;
 use crate::workload::{OpKind, Popularity};
 
-/// Smaller shares are rounding errors.
+/// Weights up to this value are treated as rounding error.
 const MIN_WEIGHT: f64 = 1e-9;
 
-/// The popularities by which the clients of a namespace choose their keys, each with its share of
-/// the operations.
+/// A mixture of key popularity distributions, each weighted by its fraction of the namespace's
+/// operations.
 #[derive(Clone, Debug)]
 pub struct KeyMix<'a> {
     /// Never empty.
@@ -24,9 +23,9 @@ struct WeightedPopularity<'a> {
 }
 
 impl<'a> KeyMix<'a> {
-    /// The mix for the reads of a namespace, including the gets of updates.
+    /// Builds the mixture for a namespace's reads, including the read phase of updates.
     pub fn for_reads(case: &'a Case, namespace: NamespaceIx) -> KeyMix<'a> {
-        // At first, the weights are operations per second.
+        // Accumulate weights in operations per second, then normalize them.
         let mut components = Vec::new();
         let mut total_rate = 0.0;
         for client_group in case.clients(namespace) {
@@ -50,7 +49,7 @@ impl<'a> KeyMix<'a> {
             component.weight /= total_rate;
         }
 
-        // All other operations follow the popularity of the namespace.
+        // The remaining operations use the namespace's default popularity.
         let assigned_weight: f64 = components.iter().map(|component| component.weight).sum();
         let remainder = WeightedPopularity {
             popularity: case.namespaces[namespace].catalog.popularity(),
@@ -62,8 +61,9 @@ impl<'a> KeyMix<'a> {
         KeyMix { components }
     }
 
-    /// The expected number of distinct keys among this many operations, if all begin within
-    /// `within`. If the clients use different keys, it is an upper bound.
+    /// Returns the expected number of distinct keys accessed by `operations` operations that all
+    /// start within `window`. For multiple distributions, the result is an upper bound because it
+    /// ignores overlap.
     pub fn expected_distinct(&self, operations: f64, window: Duration) -> f64 {
         if let [component] = self.components[..] {
             return component.popularity.expected_distinct(operations, window);
@@ -83,8 +83,8 @@ impl<'a> KeyMix<'a> {
     }
 }
 
-/// Adds `weight` to the component with this popularity, or appends a new component. Reads and
-/// updates may use the same popularity, and then share one component.
+/// Adds `weight` to the component for `popularity`, creating it if needed. Reads and updates that
+/// use the same distribution share a component.
 fn add_weight<'a>(
     components: &mut Vec<WeightedPopularity<'a>>,
     popularity: &'a Popularity,

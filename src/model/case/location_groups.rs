@@ -1,4 +1,4 @@
-//! Groups of locations whose reads have to be simulated together, because they share upper caches.
+//! Finds the locations whose reads must be simulated together because they share an upper cache.
 
 use edgelag_base::LocationIx;
 
@@ -6,8 +6,9 @@ use super::{Case, Namespace, UpperTier};
 use crate::cache::Tier;
 
 impl Case {
-    /// The locations that read or probe, grouped by shared upper caches. If writes are simulated
-    /// before reads, the groups are independent of each other.
+    /// Partitions locations into groups connected by shared upper caches, omitting groups that
+    /// produce no measurements. Once writes have been simulated, each group's reads can run
+    /// independently.
     pub fn location_groups(&self) -> Vec<Vec<LocationIx>> {
         let mut partition = LocationPartition::new(self.locations.len());
         for upper in self.upper_tiers() {
@@ -32,8 +33,8 @@ impl Case {
             .filter_map(|namespace| namespace.upper.as_ref())
     }
 
-    /// Joins all locations whose upper caches stand at the same location, even if the caches belong
-    /// to different namespaces. Such caches share the capacity of that location.
+    /// Merges locations whose upper caches are colocated. Colocated caches compete for capacity,
+    /// even across namespaces.
     fn merge_by_shared_capacity(&self, partition: &mut LocationPartition) {
         let mut first_user_at = vec![None; self.locations.len()];
 
@@ -46,14 +47,14 @@ impl Case {
         }
     }
 
-    /// Whether simulating the reads yields any measurements for a location.
+    /// Returns true if simulating reads produces any measurements at `location`.
     fn has_measurements(&self, location: LocationIx) -> bool {
         let reads = self
             .namespaces
             .iter()
             .any(|namespace| namespace.visibility.reads_at(location));
 
-        // Limited caches report their entries even if only writes fill them.
+        // A bounded cache reports its occupancy even if only writes populate it.
         let is_limited =
             |namespace: &Namespace| namespace.limited_caches(Tier::Edge, location).is_some();
         reads || self.namespaces.iter().any(is_limited)
@@ -69,21 +70,21 @@ fn merge_by_shared_cache(partition: &mut LocationPartition, upper: &UpperTier) {
     }
 }
 
-/// Disjoint groups of locations, by their positions in the case.
+/// A disjoint-set (quick-find) structure over location indices.
 struct LocationPartition {
-    /// The label of each location. Locations are in the same group if they have the same label.
+    /// The group label for each location.
     labels: Vec<usize>,
 }
 
 impl LocationPartition {
-    /// Each location in a group of its own.
+    /// Creates one singleton group per location.
     fn new(location_count: usize) -> LocationPartition {
         LocationPartition {
             labels: (0..location_count).collect(),
         }
     }
 
-    /// Adds the whole group of `location` to the group of `target`.
+    /// Merges `location`'s group into `target`'s group.
     fn merge(&mut self, location: usize, target: usize) {
         let old_label = self.labels[location];
         let new_label = self.labels[target];
@@ -95,8 +96,7 @@ impl LocationPartition {
         }
     }
 
-    /// One group for each label, with the locations that have it. The group is empty if the label
-    /// is no longer in use.
+    /// Returns the groups, indexed by label. Unused labels yield empty groups.
     fn into_groups(self) -> Vec<Vec<LocationIx>> {
         let mut groups = vec![Vec::new(); self.labels.len()];
         for (location, label) in self.labels.into_iter().enumerate() {

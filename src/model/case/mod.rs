@@ -1,9 +1,8 @@
-//! One case of a scenario, with all names resolved to indices. A [`Case`] has passed all checks, so
-//! simulating it cannot reveal an error in the scenario.
+//! The simulator's input: one case from a scenario, with every name resolved to an index. A
+//! [`Case`] is fully validated, so the simulator never has to handle scenario errors.
 //!
-//! This file has the struct and its general methods. The methods for a single topic are in the file
-//! of that topic: `shortcuts.rs`, `incidents.rs`, `sites.rs`, `trace.rs`, `change_stream.rs`,
-//! `flow.rs`, `peaks.rs`, `renewal.rs`, `sample/`, `trial_limits.rs`.
+//! This file defines the struct and its general-purpose methods. Topic-specific methods live in
+//! submodules such as `incidents`, `flow`, `trace`, and `sample`.
 
 mod change_stream;
 mod client_group;
@@ -77,67 +76,69 @@ pub use time_grid::{Episode, Segment, SegmentPosition, TimeGrid};
 pub use trace::{LocationFraction, Trace, TraceCounts};
 pub use trial_limits::TrialLimits;
 
-/// One simulated case: a point of a sweep, a variant, or the whole scenario.
+/// One configuration to simulate: a sweep point, a variant, or the whole scenario.
 #[derive(Clone, Debug)]
 pub struct Case {
-    /// The values of the swept keys, such as `r=1 w=2`, or the name of the variant; empty without
-    /// either.
+    /// The sweep values (such as `r=1 w=2`) or the variant name. Empty if the scenario has neither.
     pub label: String,
-    /// Seed of all random draws.
+    /// The root seed for all RNG streams.
     pub seed: u64,
-    /// How many independent trials it gets.
+    /// How many independent trials to run.
     pub rounds: Rounds,
-    /// Until this time, zero or earlier, the caches fill and no request waits for a server or a
-    /// link.
+    /// When queueing starts, at or before time zero. Earlier requests warm the caches without
+    /// waiting for servers or links.
     pub queues_start_at: Time,
-    /// Whether the trial starts with empty caches instead of a steady state.
+    /// Whether trials start with empty caches rather than in steady state.
     pub starts_cold: bool,
-    /// End of the warm-up. Operations that start earlier are not measured.
+    /// When the warm-up ends. Operations that start earlier aren't measured.
     pub warmup: Time,
-    /// End of the measured time. Traffic continues for each namespace's [`Namespace::cooldown`].
+    /// When the measurement window ends. Traffic continues through each [`Namespace::cooldown`].
     pub duration: Time,
     /// All locations that the scenario uses, indexed by [`LocationIx`].
     pub locations: Vec<Location>,
-    /// Delays between the locations.
+    /// The latency model for messages between locations.
     pub network: Arc<Network>,
-    /// The namespaces, which are simulated together, indexed by [`NamespaceIx`].
+    /// The namespaces, indexed by [`NamespaceIx`]. A trial simulates them all together.
     pub namespaces: Vec<Namespace>,
-    /// The clients of all namespaces, indexed by [`ClientGroupIx`](edgelag_base::ClientGroupIx).
+    /// The client groups across all namespaces, indexed by
+    /// [`ClientGroupIx`](edgelag_base::ClientGroupIx).
     pub client_groups: Vec<ClientGroup>,
-    /// The operations that follow one another, indexed by [`FlowIx`](edgelag_base::FlowIx).
+    /// The scripted user journeys, indexed by [`FlowIx`](edgelag_base::FlowIx).
     pub flows: Vec<Flow>,
-    /// The faults.
+    /// The faults to inject.
     pub faults: Vec<Fault>,
-    /// Peaks of traffic, in order of time. They do not overlap, and start before the end of the
-    /// trial. The populations already have streams for the operations that they add.
+    /// Traffic peaks in chronological order. They never overlap, and each starts before the trial
+    /// ends. The client groups already include streams for the extra traffic.
     pub peaks: Vec<Peak>,
-    /// The part of the traffic that its trials simulate; all of it if `None`.
+    /// The subset of traffic to simulate, or `None` to simulate everything.
     pub sample: Option<Arc<SamplingPlan>>,
-    /// What stops a trial.
+    /// The limits at which a trial is stopped.
     pub limits: TrialLimits,
-    /// All pools of servers, indexed by [`StationIx`](edgelag_base::StationIx).
+    /// The stations (queues with servers), indexed by [`StationIx`](edgelag_base::StationIx).
     pub stations: Vec<StationSpec>,
-    /// Bandwidth of the link of each location, `None` if unlimited; empty if none is limited.
+    /// Link bandwidth per location, where `None` means unlimited. Empty if all links are unlimited.
     pub bandwidths: Vec<Option<Bandwidth>>,
-    /// Capacity of the caches that the namespaces at each location share, `None` if they share
-    /// none; empty if no site has a capacity.
+    /// Per-location cache capacity shared across namespaces, or `None` where nothing is shared.
+    /// Empty if no location sets a capacity.
     pub capacities: Vec<Option<Capacity>>,
-    /// The limits that the results must meet.
+    /// The SLOs that the results are checked against.
     pub thresholds: Vec<Threshold>,
-    /// What ranks the cases that pass their thresholds; the same in all cases of a
-    /// scenario.
+    /// How to rank the cases that pass their thresholds. All cases in a scenario share one
+    /// objective.
     pub objective: Option<Objective>,
-    /// The metrics that the summary leads with, after those of the objective and the thresholds.
+    /// The metrics to list at the top of the summary, right after the objective and threshold
+    /// metrics.
     pub featured_metrics: Vec<MetricSelector>,
 }
 
 impl Case {
-    /// A key that sorts locations by their distance from `from`, and equally near ones by name.
+    /// Returns a sort key that orders locations by distance from `from`, breaking ties by name.
     pub fn distance_key(&self, from: LocationIx, to: LocationIx) -> (Option<Duration>, &str) {
         (self.network.distance(from, to), &self.locations[to].name)
     }
 
-    /// The faults that affect a namespace, each with its position in [`Case::faults`].
+    /// Iterates over the faults that affect a namespace, along with their indices in
+    /// [`Case::faults`].
     pub fn faults_affecting(&self, index: NamespaceIx) -> impl Iterator<Item = (usize, &Fault)> {
         let orders_by_clock = self.namespaces[index].conflicts.uses_clocks();
         self.faults
@@ -146,28 +147,28 @@ impl Case {
             .filter(move |(_, fault)| fault.effect.affects_namespace(index, orders_by_clock))
     }
 
-    /// The greatest number of reads that a group of locations may have to be simulated key by key.
+    /// The maximum number of reads for which a location group is simulated one key at a time.
     ///
-    /// Going key by key requires all reads of the group in memory, at most 100 MB. A group with
-    /// more reads is simulated in order of time. The limit matters only if writes are simulated
-    /// before reads.
+    /// That mode buffers all of the group's reads, and this limit caps the buffer at 100 MB. Larger
+    /// groups run in chronological order. The limit applies only when writes are simulated before
+    /// reads.
     pub const MAX_READS_BY_KEY: f64 = (1 << 21) as f64;
 
-    /// Returns true if an operation that starts at this time is measured.
+    /// Returns whether an operation's start time falls within the measurement window.
     #[inline]
     pub fn measures(&self, started_at: Time) -> bool {
         (self.warmup..self.duration).contains(&started_at)
     }
 
-    /// Returns true if a write that commits at this time is measured. Without a cooldown, even the
-    /// last commit belongs to a measured operation.
+    /// Returns whether a write committed at time `at` is measured. Without a cooldown, commits
+    /// after the measurement window count too, since their operations started inside it.
     #[inline]
     pub fn measures_commit(&self, index: NamespaceIx, at: Time) -> bool {
         self.measures(at)
             || (at >= self.duration && self.namespaces[index].cooldown == Duration::ZERO)
     }
 
-    /// Start time of the first clients.
+    /// Returns when the first clients start.
     pub fn starts_at(&self) -> Time {
         self.namespaces
             .iter()
@@ -176,7 +177,8 @@ impl Case {
             .unwrap_or(Time::ZERO)
     }
 
-    /// Returns when a namespace's clients send requests, from its warm-up through its cooldown.
+    /// Returns the time range in which a namespace's clients send requests, including warm-up and
+    /// cooldown.
     pub fn traffic_times(&self, index: NamespaceIx) -> Range<Time> {
         let namespace = &self.namespaces[index];
         namespace.starts_at..self.duration + namespace.cooldown
@@ -188,17 +190,17 @@ impl Case {
         self.duration + cooldowns.max().unwrap_or_default()
     }
 
-    /// The indices of all namespaces.
+    /// Iterates over all namespace indices.
     pub fn namespace_indices(&self) -> impl Iterator<Item = NamespaceIx> + use<> {
         (0..self.namespaces.len()).map(NamespaceIx::from_position)
     }
 
-    /// How long clients start operations in a trial, including the time that isn't measured.
+    /// Returns how long clients generate traffic in a trial, including warm-up and cooldown.
     pub fn simulated_span(&self) -> Duration {
         self.traffic_end().since(self.starts_at())
     }
 
-    /// The populations that use a namespace.
+    /// Iterates over the client groups that use `namespace`.
     pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &ClientGroup> + Clone {
         self.namespaces[namespace]
             .client_groups
@@ -217,22 +219,24 @@ impl Case {
             .chain(observers)
     }
 
-    /// Clients in closed loops: when they start the next operation depends on the last answer.
+    /// Iterates over the closed-loop client groups, which wait for each response before sending the
+    /// next request.
     pub fn closed_loop_clients(&self) -> impl Iterator<Item = &ClientGroup> {
         self.client_groups
             .iter()
             .filter(|client_group| client_group.has_closed_loop())
     }
 
-    /// Clients with sessions. Their operations are simulated in order of time across all locations.
+    /// Iterates over the client groups with sessions. Their operations are simulated in
+    /// chronological order across all locations.
     pub fn session_clients(&self) -> impl Iterator<Item = &ClientGroup> {
         self.client_groups
             .iter()
             .filter(|client_group| client_group.sessions.is_some())
     }
 
-    /// Expected number of operations of a trial, with isolated writes, but without the operations
-    /// of closed loops, whose number depends on latencies.
+    /// Returns the expected operation count per trial. Includes isolated writes but not closed-loop
+    /// operations, whose count depends on latency.
     pub fn operations(&self) -> f64 {
         let client_operations: f64 = self
             .client_groups
@@ -272,7 +276,7 @@ impl Case {
             .sum()
     }
 
-    /// Whether committed writes may be lost, because faults destroy disks or backups are promoted.
+    /// Returns whether a disk failure or a failover to a backup could lose committed writes.
     pub fn may_lose_writes(&self) -> bool {
         let loses_disks = self.faults.iter().any(|fault| fault.effect.loses_disk());
         let has_lossy_failover = self
@@ -283,9 +287,11 @@ impl Case {
         loses_disks || has_lossy_failover
     }
 
-    /// Whether a namespace is put to a test in which it could lose acknowledged writes: by lost
-    /// disks, by a change of its leader, or by clocks. Only then does "none lost" say anything.
-    /// Replicas that merge count the updates that they keep instead.
+    /// Returns whether this case exposes `namespace` to anything that could lose acknowledged
+    /// writes: disk loss, a leader change, or clock-based conflict resolution. Otherwise, reporting
+    /// zero lost writes would be vacuous.
+    ///
+    /// Namespaces that merge conflicting writes count surviving updates instead.
     pub fn tests_for_lost_writes(&self, namespace: &Namespace) -> bool {
         let may_change_leader = namespace.has_faults && namespace.policy.election().is_some();
         let is_tested = self.may_lose_writes() || may_change_leader;
@@ -293,8 +299,8 @@ impl Case {
         (is_tested && !namespace.conflicts.merges()) || namespace.conflicts.uses_clocks()
     }
 
-    /// Returns what `lost_writes` means in this case: a rate if only steady causes can lose writes,
-    /// and otherwise a count per incident.
+    /// Resolves the `lost_writes` metric for this case: a rate if writes can only be lost in steady
+    /// state, or a per-incident count otherwise.
     pub fn lost_writes_key(&self) -> MetricKey {
         let can_lose_writes = self
             .namespaces
@@ -307,7 +313,7 @@ impl Case {
         }
     }
 
-    /// The caches of a namespace that its writes purge, tier by tier.
+    /// Returns the cache groups that writes to `namespace` purge, in tier order.
     pub fn purged_caches(&self, namespace: NamespaceIx) -> Vec<CacheGroup> {
         let Namespace {
             local, edge, upper, ..
@@ -337,8 +343,8 @@ impl Case {
         purged
     }
 
-    /// Locations where local or edge caches of a namespace store anything, in ascending order:
-    /// where its clients read or write through the cache.
+    /// Returns the sorted locations whose local or edge caches can hold entries for `namespace`:
+    /// standby locations, and anywhere its clients read or write through the cache.
     fn filled_locations(
         &self,
         namespace: NamespaceIx,

@@ -1,4 +1,4 @@
-//! A namespace of a case: its keys, replicas and caches, and how its writes are observed.
+//! A namespace's resolved configuration: keys, replicas, caches, and write visibility measurement.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -15,91 +15,94 @@ use crate::quota::{ExhaustedLimits, QuotaSpec};
 use crate::replication::{CatchUp, Placement, Policy};
 use crate::workload::Keys;
 
-/// Keys with the same placement, replication and caches.
+/// A set of keys that share a placement, replication policy, and cache tiers.
 #[derive(Clone, Debug)]
 pub struct Namespace {
-    /// The `NAME` of `[namespace.NAME]`.
+    /// The `NAME` in `[namespace.NAME]`.
     pub name: String,
-    /// When its clients start: before time zero, early enough for its caches to reach their
-    /// long-run state.
+    /// The client start time, far enough before time zero for the caches to reach steady state.
     pub starts_at: Time,
-    /// The limits of its quota that have no burst left by then.
+    /// The quota limits whose burst allowance is already spent when the clients start.
     pub exhausted: ExhaustedLimits,
-    /// How long its clients continue after the measured time, so that the last measured operations
-    /// meet the same traffic as all others.
+    /// How long clients keep running after the measurement window, so that the last measured
+    /// operations see the same load as the rest.
     pub cooldown: Duration,
-    /// Its keys, with their popularity and the sizes of their values.
+    /// The keyspace, including key popularity and value sizes.
     pub catalog: Keys,
-    /// Locations of its replicas.
+    /// The replica locations.
     pub placement: Placement,
-    /// How writes reach the replicas and how reads are answered.
+    /// The replication policy, which controls how writes propagate and reads are served.
     pub policy: Policy,
-    /// Rules of the caches in the processes of the application, if it has any.
+    /// The in-process cache settings, if any.
     pub local: Option<TierSpec>,
-    /// Rules of the edge caches, if it has any.
+    /// The edge cache settings, if any.
     pub edge: Option<TierSpec>,
-    /// The tier of caches between the edge caches and the replicas, if it has one.
+    /// The optional cache tier between the edge caches and the replicas.
     pub upper: Option<UpperTier>,
-    /// How long `serve` caches a list of keys at a location; zero if each list asks the replicas.
+    /// How long `serve` caches a key listing at each location. Zero sends every list request to the
+    /// replicas.
     pub list_ttl: Duration,
-    /// The stream that brings its writes, if clients write to another namespace.
+    /// The change stream that feeds this namespace, if clients write to a different one.
     pub change_stream: Option<ChangeStream>,
-    /// The namespaces whose `change_stream` has this one as its source, ascending.
+    /// The namespaces that consume this namespace's change stream, in ascending order.
     pub receivers: Vec<NamespaceIx>,
-    /// The stations that do its work at each location; empty if no work takes time.
+    /// The stations that serve this namespace, indexed by location. Empty if no work has a service
+    /// time.
     pub stations: Vec<StationTable>,
-    /// Its edge and upper caches of limited capacity at each location; empty if there are none.
+    /// The capacity-limited edge and upper caches, indexed by location. Empty if there are none.
     pub limited_tiers: Vec<LimitedTiers>,
-    /// The replica locations without clients to which clients can fail over, ascending.
+    /// Failover targets that host a replica but have no clients of their own, in ascending order.
     pub standby: Vec<LocationIx>,
-    /// The populations that use it, ascending.
+    /// The client groups that use this namespace, in ascending order.
     pub client_groups: Vec<ClientGroupIx>,
-    /// How the visibility of its writes is observed.
+    /// How trials measure write visibility.
     pub visibility: VisibilityPlan,
-    /// How conflicting writes of a key are resolved.
+    /// The resolution strategy for conflicting writes to a key.
     pub conflicts: ConflictsSpec,
-    /// How replicas that were down catch up.
+    /// How replicas catch up after an outage.
     pub catch_up: CatchUp,
-    /// Request quota; unlimited if `None`.
+    /// The request quota, or `None` if unlimited.
     pub quota: Option<QuotaSpec>,
     /// How read-modify-write updates are executed.
     pub updates: UpdatesSpec,
-    /// Timeout of a request to the replicas, if there is one.
+    /// The timeout for replica requests, if any.
     pub timeout: Option<Duration>,
-    /// Timeout of a write to the replicas, if there is one; not longer than `timeout`.
+    /// The timeout for replica writes, if any. Never exceeds `timeout`.
     pub write_timeout: Option<Duration>,
-    /// The time until a failed replica restarts on another machine with all its data, if it does.
+    /// How long a failed replica takes to restart on another machine with its data intact. `None`
+    /// disables restarts.
     pub restart_after: Option<Duration>,
-    /// Whether its replicas' concurrency is only a preset's assumption.
+    /// Whether the replica concurrency limit is just a preset's assumption.
     pub has_assumed_capacity: bool,
-    /// Published limits of its system, if known.
+    /// The modeled system's published limits, if known.
     pub limits: Option<SystemLimits>,
-    /// Its prices, if the cost is calculated.
+    /// The pricing model, or `None` if cost isn't calculated.
     pub price: Option<Price>,
-    /// Whether any fault or replica outage affects it.
+    /// Whether any fault or replica outage affects this namespace.
     pub has_faults: bool,
-    /// Whether an operation may end without a response, for any reason.
+    /// Whether operations can fail for any reason.
     pub may_fail: bool,
 }
 
 impl Namespace {
-    /// Whether it has caches of any tier.
+    /// Returns true if any cache tier is configured.
     pub fn has_caches(&self) -> bool {
         self.local.is_some() || self.edge.is_some() || self.upper.is_some()
     }
 
-    /// Yields the locations of its replicas and upper caches, possibly with repeats.
+    /// Iterates over the replica and upper cache locations. May yield duplicates.
     pub(super) fn hosts(&self) -> impl Iterator<Item = LocationIx> {
         let uppers = self.upper.iter().flat_map(|upper| &upper.at);
         self.placement.at.iter().chain(uppers).copied()
     }
 
-    /// Returns true if a write also purges other keys, so that a sample has to include every key.
+    /// Returns true if keys share purge tags. A write then purges other keys too, so a sample must
+    /// include every key.
     pub fn purges_by_tag(&self) -> bool {
         self.tiers().filter_map(|tier| tier.purge.as_ref()).any(|purge| matches!(purge.by, PurgeBy::Tags(tags) if (tags as usize) < self.catalog.count()))
     }
 
-    /// Whether timers ask its replicas for news. It then has the metric `polls`.
+    /// Returns true if replicas or caches poll for updates, which enables the `polls` metric.
     pub fn polls(&self) -> bool {
         self.policy.poll_timer().is_some()
             || self
@@ -107,24 +110,25 @@ impl Namespace {
                 .any(|tier| tier.lifetimes().poll_interval.is_some())
     }
 
-    /// Whether its bill has the machines of its replicas.
+    /// Returns true if the pricing model charges for replica machines.
     pub fn pays_for_machines(&self) -> bool {
         let price = self.price.as_ref();
         price.is_some_and(|price| price.charges(CostItem::Machines))
     }
 
-    /// What customers can change, if a vendor runs its store; `None` if everything can be changed.
+    /// Returns the settings that a managed service lets customers change, or `None` if there are no
+    /// restrictions.
     pub fn adjustable(&self) -> Option<&[AdjustableSetting]> {
         self.limits.as_ref()?.adjustable.as_deref()
     }
 
-    /// The shortest TTL that its system allows in edge caches; zero without such a limit.
+    /// Returns the minimum edge cache TTL that the system allows, or zero if it has no minimum.
     pub fn min_ttl(&self) -> Duration {
         let min_ttl = self.limits.as_ref().and_then(|limits| limits.min_ttl);
         min_ttl.unwrap_or(Duration::ZERO)
     }
 
-    /// The rules of a tier of its caches; `None` if it has no such tier.
+    /// Returns the settings for `tier`, or `None` if it isn't configured.
     #[inline]
     pub fn tier(&self, tier: Tier) -> Option<&TierSpec> {
         match tier {
@@ -134,18 +138,18 @@ impl Namespace {
         }
     }
 
-    /// The rules of all its tiers, in the order in which a read passes them.
+    /// Iterates over the configured tiers, starting closest to the client.
     pub fn tiers(&self) -> impl DoubleEndedIterator<Item = &TierSpec> {
         Tier::ALL.into_iter().filter_map(|tier| self.tier(tier))
     }
 
-    /// How long entries live in each of its tiers, in the order in which a read passes them.
+    /// Iterates over each tier's entry lifetimes, starting closest to the client.
     pub fn lifetimes(&self) -> impl DoubleEndedIterator<Item = Lifetimes<'_>> {
         self.tiers().map(TierSpec::lifetimes)
     }
 
-    /// The tier that reads reach first. Without caches this is the edge tier, which has no rules
-    /// then.
+    /// Returns the tier closest to the client. Defaults to the edge tier, even if the namespace has
+    /// no caches.
     #[inline]
     pub fn first_tier(&self) -> Tier {
         if self.local.is_some() {
@@ -155,13 +159,14 @@ impl Namespace {
         }
     }
 
-    /// The rules of the tier that reads reach first; `None` without caches.
+    /// Returns the settings for the tier closest to the client, or `None` if there are no caches.
     #[inline]
     pub fn first_tier_spec(&self) -> Option<&TierSpec> {
         self.local.as_ref().or(self.edge.as_ref())
     }
 
-    /// The tier that a tier asks after a miss; `None` if it asks the replicas.
+    /// Returns the tier that `tier` fetches from on a miss, or `None` if it fetches from the
+    /// replicas.
     #[inline]
     pub fn upstream_tier(&self, tier: Tier) -> Option<Tier> {
         match tier {
@@ -171,7 +176,7 @@ impl Namespace {
         }
     }
 
-    /// The tier whose fetches a tier answers; `None` if it answers clients.
+    /// Returns the tier that fetches from `tier`, or `None` if `tier` serves clients directly.
     #[inline]
     pub fn downstream_tier(&self, tier: Tier) -> Option<Tier> {
         match tier {
@@ -182,38 +187,38 @@ impl Namespace {
     }
 }
 
-/// The caches that local caches or edge caches ask after a miss.
+/// The cache tier that serves misses from local or edge caches (an origin shield).
 #[derive(Clone, Debug)]
 pub struct UpperTier {
-    /// TTLs, purges and the like, which are the same at all its locations.
+    /// The cache settings, such as TTLs and purges, shared by every location in the tier.
     pub rules: TierSpec,
-    /// The locations with an upper cache.
+    /// The locations that host an upper cache.
     pub at: Vec<LocationIx>,
-    /// For each location of the case, the index in `at` of the upper cache that it uses.
+    /// Maps each location in the case to its upper cache, as an index into `at`.
     pub serving: Vec<u16>,
 }
 
 impl UpperTier {
-    /// The location of the upper cache that the reads of an edge location pass.
+    /// Returns the location of the upper cache that serves `edge`.
     #[inline]
     pub fn location_for(&self, edge: LocationIx) -> LocationIx {
         self.at[usize::from(self.serving[edge])]
     }
 }
 
-/// All caches of one tier of a namespace at one location.
+/// A namespace's caches for a single tier and location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CacheGroup {
-    /// The local caches of a location.
+    /// The local caches at a location.
     Local(LocationIx),
-    /// The edge caches of a location.
+    /// The edge caches at a location.
     Edge(LocationIx),
-    /// The upper caches, by the index of their location in [`UpperTier::at`].
+    /// The upper caches at a location, given as an index into [`UpperTier::at`].
     Upper(u16),
 }
 
 impl CacheGroup {
-    /// The caches of a tier that are at a location; `None` if a namespace has none there.
+    /// Returns the `tier` caches hosted at `location`, or `None` if the namespace has none there.
     pub fn at(namespace: &Namespace, tier: Tier, location: LocationIx) -> Option<CacheGroup> {
         namespace.tier(tier)?;
         match tier {
@@ -227,7 +232,7 @@ impl CacheGroup {
         }
     }
 
-    /// The caches of a tier that the reads of a location pass.
+    /// Returns the `tier` caches that serve reads from `reader`.
     pub fn serving(namespace: &Namespace, tier: Tier, reader: LocationIx) -> CacheGroup {
         match (tier, &namespace.upper) {
             (Tier::Upper, Some(upper)) => CacheGroup::Upper(upper.serving[reader]),
@@ -236,7 +241,7 @@ impl CacheGroup {
         }
     }
 
-    /// The tier to which the caches belong.
+    /// Returns this group's tier.
     pub const fn tier(self) -> Tier {
         match self {
             CacheGroup::Local(_) => Tier::Local,
@@ -245,7 +250,7 @@ impl CacheGroup {
         }
     }
 
-    /// Location and purge rules of the caches; `None` if writes do not purge them.
+    /// Returns this group's location and purge settings, or `None` if writes don't purge it.
     pub fn purge(self, namespace: &Namespace) -> Option<(LocationIx, &PurgeSpec)> {
         let rules = namespace.tier(self.tier())?.purge.as_ref()?;
         let location = match self {
@@ -255,7 +260,7 @@ impl CacheGroup {
         Some((location, rules))
     }
 
-    /// Whether reads at a location use these caches.
+    /// Returns true if reads from `reader` go through these caches.
     pub fn serves(self, namespace: &Namespace, reader: LocationIx) -> bool {
         match self {
             CacheGroup::Local(location) | CacheGroup::Edge(location) => location == reader,
@@ -267,91 +272,92 @@ impl CacheGroup {
     }
 }
 
-/// How a trial observes when writes become visible. There are three methods, none of which changes
-/// what clients see:
+/// Configures how a trial measures time to visibility. None of the three methods affects what
+/// clients see:
 ///
 /// - *Probes* read a key at fixed delays after a commit.
-/// - *Isolated writes* are additional writes, each with one read.
-/// - *Followed writes* are watched until no location that reads can return an older value.
+/// - *Isolated writes* are extra writes, each paired with a single read.
+/// - *Tracked writes* are monitored until no reader location can return an older value.
 #[derive(Clone, Debug)]
 pub struct VisibilityPlan {
-    /// Delays between a commit and its probes.
+    /// The probe delays, measured from the commit.
     pub delays: Vec<Duration>,
-    /// Locations that send probes.
+    /// The locations that send probes.
     pub from: Vec<LocationIx>,
-    /// Share of the writes that are probed.
+    /// The fraction of writes to probe.
     pub probed_fraction: Probability,
-    /// Number of isolated writes per trial. If there are any, `t_visibility` is estimated from them
-    /// alone.
+    /// The number of isolated writes per trial. If nonzero, the `t_visibility` estimate uses only
+    /// these writes.
     pub isolated_writes: u64,
-    /// All locations that read, or read back. The spread of a followed write is observed there.
+    /// Every location that issues reads or read-backs. Tracked writes are monitored at these
+    /// locations.
     pub readers: Vec<LocationIx>,
-    /// Share of the writes that are followed until they have spread.
+    /// The fraction of writes to track until they have fully propagated.
     pub tracked_fraction: Probability,
-    /// Writes that begin later are not shown as examples. Only the quick ones among them spread
-    /// within the trial.
+    /// The latest start time for an example write. Later writes would be a biased selection,
+    /// because only the fast ones propagate before the trial ends (right-censoring).
     pub examples_until: Time,
 }
 
 impl VisibilityPlan {
-    /// Whether clients or probes read at a location.
+    /// Returns true if clients or probes read at `location`.
     pub(crate) fn reads_at(&self, location: LocationIx) -> bool {
         self.readers.contains(&location) || self.from.contains(&location)
     }
 }
 
-/// Published limits of the system that stores a namespace. They do not change the simulation:
-/// edgelag warns if the scenario exceeds them, and comparisons do not rank the system. Limits that
-/// reject requests belong to `quota`.
+/// The published limits of the system behind a namespace. These limits don't affect the simulation.
+/// If the scenario exceeds one, edgelag prints a warning and leaves the system unranked in
+/// comparisons. Use `quota` for limits that reject requests.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SystemLimits {
     /// Maximum total size of all values, such as `"5MB"`; default unlimited.
     pub data: Option<Bytes>,
-    /// Maximum size of a value; default unlimited.
+    /// Maximum size of a single value; default unlimited.
     pub value: Option<Bytes>,
     /// Maximum number of keys; default unlimited.
     pub keys: Option<u64>,
-    /// Minimum number of locations with replicas; default 1.
+    /// Minimum number of replica locations; default 1.
     pub min_regions: Option<usize>,
-    /// Maximum number of locations with replicas; default unlimited.
+    /// Maximum number of replica locations; default unlimited.
     pub max_regions: Option<usize>,
-    /// Maximum rate of writes, updates and deletes across all clients; default unlimited.
+    /// Maximum combined rate of writes, updates, and deletes across all clients; default unlimited.
     pub writes: Option<Rate>,
-    /// Minimum TTL of edge caches, and in the `ttl` column of traces; default none.
+    /// Minimum TTL for edge caches and for the `ttl` column in traces; default none.
     pub min_ttl: Option<Duration>,
-    /// Minimum time after which a written value expires (`expires` of clients and traces); default
-    /// none.
+    /// Minimum expiration time for a written value (`expires` in clients and traces); default none.
     pub min_expiry: Option<Duration>,
-    /// The settings that customers of a hosted service can change, such as `["ttl"]`. `edgelag why`
-    /// tries no other changes to its caches and replicas. By default, everything is adjustable.
+    /// The settings that a managed service lets customers change, such as `["ttl"]`. `edgelag why`
+    /// limits its cache and replica fixes to these settings. By default, everything is adjustable.
     pub(crate) adjustable: Option<Vec<AdjustableSetting>>,
-    /// The preset for the vendor's more consistent product, such as `"durable-objects"`, which
-    /// `edgelag why` tests as a fix; default none.
+    /// The preset for the same vendor's product with stronger consistency, such as
+    /// `"durable-objects"`, which `edgelag why` tries as a fix; default none.
     pub alternative: Option<String>,
-    /// Where the limits are published, and when.
+    /// Where and when the limits were published.
     pub source: String,
 }
 
-/// A choice that a service gives its customers.
+/// A setting that a managed service lets customers change.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum AdjustableSetting {
-    /// The TTL of edge caches, down to `min_ttl`.
+    /// The edge cache TTL, down to `min_ttl`.
     Ttl,
-    /// Whether reads use the caches at all.
+    /// Whether reads bypass the caches.
     Bypass,
-    /// Other cache settings: the upper tier, "not found", coalescing, and expired entries.
+    /// Other cache settings: the upper tier, negative caching, request coalescing, and serving
+    /// expired entries.
     Caching,
     /// Whether and how writes purge the caches.
     Purge,
     /// Which replicas serve a read.
     Reads,
-    /// Whether a write waits for more replicas.
+    /// Whether writes wait for additional replicas.
     Writes,
-    /// The interval at which replicas pull, gossip or receive snapshots.
+    /// How often replicas pull, gossip, or receive snapshots.
     Interval,
-    /// Bounds on the staleness of replicas.
+    /// Replica staleness bounds.
     Bounds,
     /// Session tokens.
     Token,

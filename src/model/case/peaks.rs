@@ -1,4 +1,4 @@
-//! The traffic of a case at its peaks, for estimates of load.
+//! Finds when traffic peaks and how high it gets, for load estimates.
 
 use std::ops::Range;
 
@@ -12,7 +12,8 @@ const HOUR: Duration = Duration::from_secs(3_600);
 const DAY: Duration = Duration::from_nanos(24 * HOUR.as_nanos());
 
 impl Case {
-    /// Returns the operations per second at `time`, not counting peaks.
+    /// Returns the steady and daily-curve traffic at `time` in operations per second, excluding
+    /// peaks.
     pub fn regular_rate_at(&self, time: Time) -> f64 {
         let streams = self
             .client_groups
@@ -35,10 +36,11 @@ impl Case {
         streams.any(|stream| stream.process.has_daily_cycle())
     }
 
-    /// Returns the hour with the most traffic, once for each measured day. If machines get busy, only
-    /// the traffic of the busiest replica counts, because other time zones may peak at other hours.
+    /// Returns the busiest hour of each measured day.
     ///
-    /// The list is empty without a daily curve, or if the trial measures no more than an hour.
+    /// Time zones peak at different hours, so if any replica can come under heavy load, hours are
+    /// ranked by the busiest replica's utilization instead of total traffic. Returns an empty list
+    /// if the case has no daily curve or measures an hour or less.
     pub fn busiest_hour(&self) -> Vec<Range<Time>> {
         const STEPS_PER_HOUR: usize = 4;
         const STEP: Duration = Duration::from_nanos(HOUR.as_nanos() / STEPS_PER_HOUR as u64);
@@ -84,8 +86,11 @@ impl Case {
             .collect()
     }
 
-    /// Lists the streams of each replica whose machines could get busy under a daily curve, with the
-    /// utilization that one request per second adds. It ignores caches, and treats writes as reads.
+    /// Lists the streams that feed each replica station, paired with the utilization that one
+    /// request per second adds.
+    ///
+    /// Only stations that see a daily curve and can exceed 50% utilization are included. The
+    /// estimate ignores caches and treats writes as reads.
     fn replica_demands(&self) -> Vec<Vec<(&TrafficStream, f64)>> {
         const BUSY_UTILIZATION: f64 = 0.5;
 
@@ -125,27 +130,27 @@ impl Case {
         demands
     }
 
-    /// Returns the factor by which a peak multiplies rates at `time`, or 1 outside of peaks.
+    /// Returns the traffic multiplier at `time`, or 1 if no peak is active.
     pub fn peak_factor_at(&self, time: Time) -> f64 {
         let ended_count = self.peaks.partition_point(|peak| peak.until <= time);
         let active = self.peaks.get(ended_count).filter(|peak| peak.from <= time);
         active.map_or(1.0, |peak| 1.0 + (peak.factor - 1.0) * peak.height(time))
     }
 
-    /// The greatest factor by which a peak multiplies rates; 1 without peaks.
+    /// Returns the largest traffic multiplier across all peaks, or 1 if there are none.
     pub fn max_peak_factor(&self) -> f64 {
         let factors = self.peaks.iter().map(|peak| peak.factor);
         factors.fold(1.0, f64::max)
     }
 
-    /// The peak with the largest factor, if there are any.
+    /// Returns the peak with the largest multiplier, if any.
     pub fn highest_peak(&self) -> Option<&Peak> {
         self.peaks
             .iter()
             .max_by(|left, right| left.factor.total_cmp(&right.factor))
     }
 
-    /// The operations per second of a stream at the full height of a peak.
+    /// Returns the operations per second that `stream` contributes while `peak` is at full height.
     pub fn rate_at_peak(&self, stream: &TrafficStream, peak: &Peak) -> f64 {
         match &stream.peak {
             Some(name) if *name == peak.name => stream.per_second / peak.mean_height(self.duration),

@@ -1,22 +1,26 @@
-//! How many trials a case gets.
+//! Schedules trials in rounds so that a case can stop early once it's decided.
+//!
+//! This is a group sequential design. Every interim analysis widens the confidence intervals, so
+//! rounds grow geometrically to keep their number small. With 10 initial trials and a budget of
+//! 300, the run checks results after 10, 40, 160, and 300 trials.
 
 use edgelag_base::limits::TRIALS;
 
-/// Each round multiplies the number of trials by this factor.
+/// The factor by which the cumulative trial count grows per round.
 const GROWTH: u32 = 4;
 
-/// The numbers of trials after which a run looks at a case, and decides whether to go on.
+/// The cumulative trial counts at which a run checks whether a case can stop.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Rounds {
     pilot: u32,
     first: u32,
     last: u32,
-    /// The factor on the default budget; `None` if the scenario fixes the number of trials.
+    /// The default budget's multiplier, or `None` if the scenario fixes the trial count.
     effort: Option<f64>,
 }
 
 impl Rounds {
-    /// One round with this many trials.
+    /// Creates a single-round schedule with exactly `trials` trials.
     pub fn fixed(trials: u32) -> Rounds {
         Rounds {
             pilot: trials,
@@ -26,12 +30,15 @@ impl Rounds {
         }
     }
 
-    /// Rounds that grow from `first` trials, which must not be 0, to at most `effort` times the
-    /// trials that the default budget allows.
+    /// Creates a geometric schedule that starts at `first` trials and grows up to
+    /// `effort * affordable`.
+    ///
+    /// `first` must be nonzero. `affordable` is the trial count that fits in the default budget.
     pub fn growing(first: u32, affordable: f64, effort: f64) -> Rounds {
         let max_trials = (effort * affordable).min(f64::from(TRIALS)) as u32;
         let mut last = first;
-        // Each look widens the intervals, so it must be worth at least half as many trials again.
+        // Every interim analysis widens the intervals, so a round must add at least 50% more trials
+        // to pay off.
         while max_trials >= last + last.div_ceil(2) {
             last = max_trials.min(GROWTH * last);
         }
@@ -43,9 +50,10 @@ impl Rounds {
         }
     }
 
-    /// Lets the first round end after as few as `trials`, if those use up the budget.
+    /// Sets the pilot size, so that the first round can stop after as few as `trials` if they
+    /// exhaust the budget.
     ///
-    /// That decision looks only at their cost, not at their results, so it is no interim analysis.
+    /// Stopping depends only on cost, never on results, so it doesn't count as an interim analysis.
     #[must_use]
     pub fn with_pilot(self, trials: u32) -> Rounds {
         Rounds {
@@ -54,20 +62,22 @@ impl Rounds {
         }
     }
 
-    /// The factor on the default budget; `None` if the scenario fixes the number of trials.
+    /// Returns the default budget's multiplier, or `None` if the scenario fixes the trial count.
     pub fn effort(self) -> Option<f64> {
         self.effort
     }
 
-    /// Drops the trials that exceed the budget, now that their real cost is known. It never adds
-    /// any, because the confidence intervals allow only for the planned number of rounds.
+    /// Shrinks the schedule to fit the budget once the actual cost per trial is known.
+    ///
+    /// The schedule never grows, because the confidence intervals are only corrected for the
+    /// planned number of rounds.
     #[must_use]
     pub fn limited_to(self, affordable: f64) -> Rounds {
         let Some(effort) = self.effort else {
             return self;
         };
 
-        // A low effort drops later rounds, but doesn't shorten the first.
+        // An effort below 1 drops later rounds without shortening the first.
         let first = ((effort.max(1.0) * affordable).round() as u32).clamp(self.pilot, self.first);
         Rounds {
             first,
@@ -78,32 +88,33 @@ impl Rounds {
         }
     }
 
-    /// The number of trials, if the scenario fixes it.
+    /// Returns the trial count if the scenario fixes it.
     pub fn fixed_trials(self) -> Option<u32> {
         self.effort.is_none().then_some(self.first)
     }
 
-    /// Returns the trials that always run, and whose events measure the cost of a trial.
+    /// Returns the number of pilot trials. The pilot always runs, and its event count determines
+    /// the cost per trial.
     pub fn pilot(self) -> u32 {
         self.pilot
     }
 
-    /// Returns the trials after which a case can first be decided.
+    /// Returns the first round's trial count, the earliest point at which a case can be decided.
     pub fn first(self) -> u32 {
         self.first
     }
 
-    /// The trials that use up the budget.
+    /// Returns the cumulative trial count after the final round, when the budget is spent.
     pub fn last(self) -> u32 {
         self.last
     }
 
-    /// The total after the round that follows the one with `trials`; `None` after the last one.
+    /// Returns the next cumulative trial count after `trials`, or `None` if no rounds remain.
     pub fn after(self, trials: u32) -> Option<u32> {
         (trials < self.last).then(|| self.last.min(trials.saturating_mul(GROWTH)))
     }
 
-    /// The number of trials after each round; at least one.
+    /// Iterates over the cumulative trial count after each round. Always yields at least one item.
     pub fn totals(self) -> impl Iterator<Item = u32> {
         std::iter::successors(Some(self.first), move |&trials| self.after(trials))
     }

@@ -1,23 +1,27 @@
-//! The features that depend on operations which a sample would leave out, and what users can do
-//! about each. `needs.rs` finds them in a case; `sample/eligibility.rs` decides whether they matter.
+//! Sampling skips operations, which breaks any feature that depends on them. This module lists
+//! those features and a workaround for each.
+//!
+//! `constraints.rs` detects the blockers in a case, and `sample/eligibility.rs` decides whether
+//! they actually prevent sampling.
 
-/// What a sample can leave out.
+/// A dimension along which sampling skips work.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum SamplingDimension {
-    /// Most keys. Every sample does.
+    /// Skips most keys. Every sample does this.
     Keys,
-    /// Most reads of hot keys that start no fetch.
+    /// Skips most hot-key reads that don't trigger a fetch.
     HotReads,
-    /// Most of the calm time.
+    /// Skips most of the steady-state time.
     Time,
-    /// More of the time without writes than of that with them.
+    /// Undersamples periods without writes relative to periods with writes.
     QuietTime,
 }
 
 edgelag_base::named! {
-    /// A feature that depends on operations which a sample would leave out. If several apply, users
-    /// see the first. Its name is its key in the table of its clients or its namespace, or else in
-    /// the scenario; `*` stands for any name.
+    /// A feature that depends on operations that sampling would skip.
+    ///
+    /// If several blockers apply, only the first is reported. Each name is the feature's TOML key,
+    /// relative to its client table, its namespace table, or the scenario root. `*` is a wildcard.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub(super) enum SamplingBlocker {
         Trace = "trace",
@@ -56,17 +60,17 @@ edgelag_base::named! {
     }
 }
 
-/// Words about a [`SamplingBlocker`].
+/// The user-facing explanation of a [`SamplingBlocker`].
 pub(super) struct BlockerDescription {
-    /// A clause that begins with the verb. Its subject is the clients, the namespace or the
+    /// A verb phrase, such as "replays a trace", whose subject is the client group, namespace, or
     /// scenario.
     pub(super) predicate: &'static str,
-    /// What to change, and what that changes.
+    /// A workaround and its effect on the results.
     pub(super) fix: &'static str,
 }
 
 impl SamplingBlocker {
-    /// Whether it can rule out an omission.
+    /// Returns true if this feature can prevent sampling along `dimension`.
     pub(super) fn blocks(self, dimension: SamplingDimension) -> bool {
         use SamplingBlocker as D;
         use SamplingDimension::{HotReads, Keys, QuietTime, Time};

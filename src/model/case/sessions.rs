@@ -1,4 +1,4 @@
-//! Users with sessions: how they move between locations, and carry tokens.
+//! User session settings: roaming between locations and session tokens.
 
 use std::collections::BTreeMap;
 
@@ -7,62 +7,64 @@ use serde::Deserialize;
 
 use edgelag_base::{Duration, LocationIx, Probability};
 
-/// How the users of a population move.
+/// Controls how a client group's users are placed and routed.
 #[derive(Clone, Debug)]
 pub struct UserSessions {
-    /// The number of users whose home is at each location of the population; at least 1. `None` if
-    /// each flow has a new user.
+    /// The user count (at least 1) per home location, or `None` if every flow starts with a new
+    /// user.
     pub users: Option<BTreeMap<LocationIx, u32>>,
-    /// Probability that an operation enters at another location than the user's current one.
+    /// The probability that an operation is routed away from the user's current location.
     pub route_change: Probability,
-    /// Whether the user then stays at that location.
+    /// Whether the user stays at the new location after a route change.
     pub sticky: bool,
-    /// How long after the response to a user's write the leader serves all reads of that user,
-    /// past the caches; never if `None`.
+    /// How long a user's reads bypass caches and go to the leader, measured from that user's last
+    /// write response. `None` disables this pinning.
     pub primary_after_write: Option<Duration>,
 }
 
 impl UserSessions {
-    /// Whether a read can take another way than it would without sessions.
+    /// Returns true if sessions can reroute reads through roaming or leader pinning.
     pub fn changes_routes(&self) -> bool {
         self.route_change != Probability::ZERO || self.primary_after_write.is_some()
     }
 }
 
-/// A session token. If the namespace has a leader, it is the latest position in the log that a user
-/// has seen or written, and covers all keys. For other replicas and for caches, it is the newest
-/// such version of each key. Caches that are behind are bypassed; replicas follow `when_behind`.
+/// A session token, which tracks the newest data that a user has read or written. If the namespace
+/// has a leader, the token is a log position that covers all keys. For leaderless replicas and for
+/// caches, it holds one version per key. Reads bypass caches that are behind the token, and
+/// `when_behind` controls what replicas do.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Token {
-    /// What happens to a read at a replica that is behind the token.
+    /// How a replica handles a read when it is behind the token.
     pub when_behind: WhenBehind,
-    /// Timeout for such a read, measured from its arrival at the replica; none by default.
+    /// Timeout for a read at a lagging replica, measured from its arrival there; none by default.
     pub timeout: Option<Duration>,
-    /// Which reads the token applies to at a follower; default `log`.
+    /// Whether a follower must catch up on the whole log or only on the requested key; default
+    /// `log`.
     #[serde(default)]
     pub covers: TokenScope,
 }
 
-/// What a follower must have applied to satisfy a session token.
+/// How far a follower must catch up to satisfy a session token.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TokenScope {
-    /// The user's position in the log, whichever key is read: a bookmark, LSN or GTID.
+    /// Catch up to the user's log position regardless of the key, as with a bookmark, LSN, or GTID.
     #[default]
     Log,
-    /// Only the newest version of the requested key that the user knows.
+    /// Catch up only to the newest version of the requested key that the user has read or written.
     Key,
 }
 
-/// What happens to a read at a replica that is behind the user's token.
+/// How a replica handles a read when it is behind the user's session token.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum WhenBehind {
-    /// Wait until the replica has caught up with the token.
+    /// Wait until the replica catches up to the token.
     Wait,
-    /// Forward to the next nearest replica; wait at the last one.
+    /// Forward the read to the next-nearest replica. If none is left, wait.
     OtherReplica,
-    /// Forward to the replica that orders all writes.
+    /// Forward the read to the primary, which orders all writes.
     Primary,
 }

@@ -1,4 +1,4 @@
-//! Derives from the workload how evenly a replica's machines are loaded.
+//! Estimates load skew across a replica's machines from the workload's key distribution.
 
 use edgelag_base::NamespaceIx;
 
@@ -7,7 +7,7 @@ use crate::station::{Balance, Sharding};
 use crate::workload::{Popularity, PopularitySpec};
 
 impl Sharding {
-    /// Shards each replica of a namespace over this many machines, which must not be zero.
+    /// Shards each replica of a namespace across `machines` machines. The count must be nonzero.
     pub fn new(case: &Case, index: NamespaceIx, machines: u32) -> Sharding {
         if machines == 1 {
             return Sharding::ONE_MACHINE;
@@ -18,8 +18,8 @@ impl Sharding {
         }
     }
 
-    /// Estimates the busiest machine's requests relative to the average machine's, or returns 1
-    /// if the busiest machine is unknown.
+    /// Estimates the max-to-mean ratio of request rates across machines. Returns 1 if the busiest
+    /// machine is unknown.
     pub fn imbalance(self, popularity: &Popularity) -> f64 {
         if self.balance != Balance::Ranked {
             return 1.0;
@@ -30,9 +30,10 @@ impl Sharding {
 
 impl Balance {
     fn new(case: &Case, index: NamespaceIx, machines: u32) -> Balance {
-        /// With this many keys per machine, one more key makes no difference.
+        /// The keys per machine at which one extra key adds negligible skew.
         const MANY_KEYS: usize = 100;
-        /// An arbitrary subset of the keys needs far more, because its error is a square root.
+        /// An arbitrary key subset needs far more keys per machine, because its skew only shrinks
+        /// as 1/√n.
         const MANY_KEYS_IN_SUBSET: usize = 10_000;
 
         let namespace = &case.namespaces[index];

@@ -1,20 +1,20 @@
-//! Which shortcuts the simulation of a case may take. Each decision follows from the [`ExecutionConstraints`] of
-//! its features.
+//! Decides which fast paths are safe for a case, based on the [`ExecutionConstraints`] that its
+//! features impose.
 
 use super::Case;
 use super::constraints::{ExecutionConstraint, ExecutionConstraints};
 
-/// Every group of keys has to draw the arrivals of all keys, which is about a tenth of the work of
-/// a trial. So more groups than this would gain little.
+/// Every key group must generate the arrivals for all keys, which is about 10% of a trial's work.
+/// By Amdahl's law, more groups would barely help.
 const MAX_KEY_GROUPS: usize = 8;
 
-/// If writes are simulated before reads, their log takes about 80 bytes for each write and replica.
-/// This limit keeps it below 200 MB.
+/// Keeps the write log under 200 MB when writes are simulated ahead of reads. The log takes about
+/// 80 bytes per write per replica.
 const MAX_LOGGED_REPLICA_WRITES: f64 = 2e6;
 
 impl Case {
-    /// Whether reads and writes have to be simulated together, in order of time. Otherwise all
-    /// writes can be simulated before all reads, and their log fits into memory.
+    /// Returns true if reads and writes must be interleaved in time order. Otherwise, all writes
+    /// can be simulated first, and the write log fits in memory.
     pub fn needs_time_order(&self) -> bool {
         let constraints = ExecutionConstraints::for_case(self);
         constraints.has(ExecutionConstraint::TimeOrder)
@@ -22,7 +22,7 @@ impl Case {
             || self.expected_replica_writes() > MAX_LOGGED_REPLICA_WRITES
     }
 
-    /// The expected number of writes in a trial, each times the replicas of its namespace.
+    /// Returns the expected writes per trial, counting each write once per replica.
     fn expected_replica_writes(&self) -> f64 {
         let mut per_second = 0.0;
         for clients in &self.client_groups {
@@ -32,21 +32,21 @@ impl Case {
         per_second * self.simulated_span().as_secs_f64()
     }
 
-    /// Whether a request for one key can remove other keys from a cache. If so, reads cannot be
-    /// simulated key by key.
+    /// Returns true if a request for one key can evict other keys from a cache, which rules out
+    /// simulating reads one key at a time.
     pub fn keys_interact(&self) -> bool {
         ExecutionConstraints::for_case(self).has(ExecutionConstraint::KeysTogetherInCaches)
     }
 
-    /// Whether one key can be simulated without the reads of all other keys. The writes of the
-    /// other keys are still simulated.
+    /// Returns true if simulating one key can skip all reads of other keys. Writes to those keys
+    /// are still simulated.
     pub fn keys_are_independent(&self) -> bool {
         let constraints = ExecutionConstraints::for_case(self);
         !constraints.has(ExecutionConstraint::TimeOrder)
             && !constraints.has(ExecutionConstraint::KeysTogetherInCaches)
     }
 
-    /// The number of groups of keys, at most `threads`, whose operations can be simulated apart.
+    /// Returns the number of key groups that can be simulated independently, up to `threads`.
     pub fn key_groups(&self, threads: usize) -> usize {
         let constraints = ExecutionConstraints::for_case(self);
         if constraints.has(ExecutionConstraint::KeysTogether)

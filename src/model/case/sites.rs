@@ -1,4 +1,4 @@
-//! Servers, links and limited caches.
+//! Looks up the finite resources at each location: servers, network links, and cache capacity.
 
 use edgelag_base::{Bandwidth, LocationIx, NamespaceIx, StationIx};
 
@@ -7,7 +7,7 @@ use crate::cache::{Capacity, CapacityLimit, Tier};
 use crate::station::{ServerRole, ServiceKind, StationOwner};
 
 impl ServerRole {
-    /// The role of a cache tier; `None` for local caches, which run inside the application.
+    /// Returns the server role for `tier`, or `None` for local caches, which run in-process.
     pub fn from_tier(tier: Tier) -> Option<ServerRole> {
         match tier {
             Tier::Local => None,
@@ -16,7 +16,7 @@ impl ServerRole {
         }
     }
 
-    /// The cache tier; `None` for replicas.
+    /// Returns the role's cache tier, or `None` for replicas.
     pub fn tier(self) -> Option<Tier> {
         match self {
             ServerRole::Replicas => None,
@@ -26,31 +26,32 @@ impl ServerRole {
     }
 }
 
-/// The stations that do the work of one namespace at one location.
+/// Maps each server role and service kind to a station, for one namespace at one location.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StationTable([[Option<StationIx>; ServiceKind::ALL.len()]; ServerRole::ALL.len()]);
 
 impl StationTable {
-    /// Gives a kind of work to a station.
+    /// Assigns `station` to handle `kind` work for `role`.
     pub fn assign(&mut self, role: ServerRole, kind: ServiceKind, station: StationIx) {
         self.0[role as usize][kind as usize] = Some(station);
     }
 }
 
-/// The caches of one tier at one location, if their capacity is limited.
+/// The sizing of a bounded cache tier at one location.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct LimitedCaches {
-    /// Number of sub-caches.
+    /// The number of sub-caches.
     pub count: u16,
-    /// Capacity of each sub-cache.
+    /// The capacity per sub-cache.
     pub capacity: Capacity,
-    /// Approximate number of entries that fit into each sub-cache; at most the number of keys.
+    /// The estimated number of entries that fit in one sub-cache, capped at the key count.
     pub entries: f64,
-    /// Whether they belong to a site, so that all namespaces at the location share them.
+    /// Whether a `site` table sets the capacity, in which case all namespaces at the location share
+    /// the caches.
     pub is_shared: bool,
 }
 
-/// The edge and upper caches of limited capacity that a namespace uses at one location.
+/// A namespace's bounded edge and upper caches at one location.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct LimitedTiers {
     edge: Option<LimitedCaches>,
@@ -58,11 +59,11 @@ pub struct LimitedTiers {
 }
 
 impl LimitedCaches {
-    /// Divides a capacity among the sub-caches of a tier that these namespaces use. `None` if there
-    /// are no namespaces.
+    /// Splits `total` across the sub-caches of a tier shared by `namespaces`. Returns `None` if the
+    /// list is empty or its first namespace lacks the tier.
     fn new(total: Capacity, tier: Tier, namespaces: &[&Namespace]) -> Option<LimitedCaches> {
         let count = namespaces.first()?.tier(tier)?.sub_caches;
-        // Each process has the whole capacity of a local cache.
+        // Local cache capacity is per process, so it isn't split.
         let parts = if tier == Tier::Local {
             1
         } else {
@@ -97,7 +98,8 @@ impl LimitedCaches {
 }
 
 impl Namespace {
-    /// The station that does a kind of work at a location; `None` if that work takes no time.
+    /// Returns the station that handles `kind` work for `role` at a location, or `None` if the work
+    /// has no service time.
     #[inline]
     pub fn station(
         &self,
@@ -108,12 +110,12 @@ impl Namespace {
         self.stations.get(at.index())?.0[role as usize][kind as usize]
     }
 
-    /// The station that serves the reads of the replica at a location.
+    /// Returns the station that serves replica reads at a location, if any.
     pub fn read_station(&self, at: LocationIx) -> Option<StationIx> {
         self.station(ServerRole::Replicas, ServiceKind::ReplicaRead, at)
     }
 
-    /// The caches of a tier at a location, if there are any and their capacity is limited.
+    /// Returns the sizing of `tier` at a location, or `None` if the tier is absent or unbounded.
     pub fn limited_caches(&self, tier: Tier, at: LocationIx) -> Option<LimitedCaches> {
         match tier {
             Tier::Local => self.dedicated_limited_caches(tier),
@@ -122,36 +124,37 @@ impl Namespace {
         }
     }
 
-    /// The caches of a tier at any location where no site replaces them.
+    /// Returns the sizing of `tier` from the namespace's capacity setting, ignoring any `site`
+    /// override.
     pub fn dedicated_limited_caches(&self, tier: Tier) -> Option<LimitedCaches> {
         let capacity = self.tier(tier)?.capacity.as_ref()?;
         LimitedCaches::new(*capacity.get_ref(), tier, &[self])
     }
 
-    /// Whether the capacity of its edge caches is limited at any location.
+    /// Returns true if the namespace has a bounded edge cache at any location.
     pub fn has_limited_edge_caches(&self) -> bool {
         self.limited_tiers.iter().any(|tiers| tiers.edge.is_some())
     }
 }
 
 impl Case {
-    /// Whether requests can wait for a server or a link.
+    /// Returns true if requests can queue for a server or a link.
     pub fn has_queues(&self) -> bool {
         self.limited_stations().next().is_some() || !self.bandwidths.is_empty()
     }
 
-    /// Whether any request takes service time, or any link has a limited bandwidth.
+    /// Returns true if the case models any service times or bandwidth limits.
     pub fn has_stations_or_links(&self) -> bool {
         !self.stations.is_empty() || !self.bandwidths.is_empty()
     }
 
-    /// The bandwidth of the link of a location; `None` if it is unlimited.
+    /// Returns a location's link bandwidth, or `None` if it's unlimited.
     #[inline]
     pub fn bandwidth(&self, at: LocationIx) -> Option<Bandwidth> {
         *self.bandwidths.get(at.index())?
     }
 
-    /// The locations whose egress is reported: those with a station or a limited link.
+    /// Returns the locations that report egress because they have a station or a bandwidth limit.
     pub fn locations_with_egress(&self) -> Vec<LocationIx> {
         let locations = (0..self.bandwidths.len()).map(LocationIx::from_position);
         let mut egress_locations: Vec<_> = locations
@@ -163,7 +166,8 @@ impl Case {
         egress_locations
     }
 
-    /// Iterates over the stations that can queue, with their concurrency across all machines.
+    /// Iterates over the concurrency-limited stations, each with its total concurrency across
+    /// machines.
     pub fn limited_stations(&self) -> impl Iterator<Item = (StationIx, u32)> {
         let stations = self.stations.iter().enumerate();
         stations.filter_map(|(position, station)| {
@@ -174,7 +178,7 @@ impl Case {
         })
     }
 
-    /// Names a station in a message, after "the servers of".
+    /// Formats a station's name to complete the phrase "the servers of …".
     pub fn station_name(&self, station: StationIx) -> String {
         let station = &self.stations[station];
         let location = &self.locations[station.at].name;
@@ -189,7 +193,7 @@ impl Case {
         }
     }
 
-    /// Returns the stations that limit the capacity of a namespace's replica, if any do.
+    /// Returns the concurrency-limited stations that serve the namespace's replica at a location.
     pub fn replica_stations(&self, namespace: &Namespace, at: LocationIx) -> Vec<StationIx> {
         let role = ServerRole::Replicas;
         let mut stations: Vec<StationIx> = role
@@ -202,8 +206,8 @@ impl Case {
         stations
     }
 
-    /// The locations of the replicas or caches of a namespace, ascending. It has edge caches
-    /// wherever its clients or probes are.
+    /// Returns the sorted locations where a namespace has `role` servers. Edge caches, if
+    /// configured, run wherever the namespace has clients or probes.
     pub fn hosts(&self, index: NamespaceIx, role: ServerRole) -> Vec<LocationIx> {
         let namespace = &self.namespaces[index];
 
@@ -222,7 +226,7 @@ impl Case {
         hosts
     }
 
-    /// For each location, the namespaces that have replicas or caches of this role there.
+    /// Returns the namespaces that have `role` servers, indexed by location.
     pub fn namespaces_by_host(&self, role: ServerRole) -> Vec<Vec<NamespaceIx>> {
         let mut by_host = vec![Vec::new(); self.locations.len()];
         for index in self.namespace_indices() {
@@ -233,18 +237,19 @@ impl Case {
         by_host
     }
 
-    /// Whether the capacity of any edge or upper cache is limited.
+    /// Returns true if any edge or upper cache is bounded.
     pub fn has_limited_caches(&self) -> bool {
         let mut namespaces = self.namespaces.iter();
         namespaces.any(|namespace| !namespace.limited_tiers.is_empty())
     }
 
-    /// Whether any site has a capacity, which the namespaces there share.
+    /// Returns true if any location has a cache capacity that its namespaces share.
     pub fn has_shared_caches(&self) -> bool {
         !self.capacities.is_empty()
     }
 
-    /// Computes [`Namespace::limited_tiers`] from the capacities of sites and tiers.
+    /// Populates [`Namespace::limited_tiers`]. A location's shared capacity overrides the per-tier
+    /// settings.
     pub fn divide_capacities(&mut self) {
         for (role, tier) in [
             (ServerRole::Edge, Tier::Edge),
@@ -273,7 +278,8 @@ impl Case {
         }
     }
 
-    /// The caches that these namespaces share, if a site sets the capacity of their location.
+    /// Returns the sizing of the caches that `tenants` share, or `None` if the location has no
+    /// shared capacity.
     fn shared_caches(
         &self,
         tier: Tier,

@@ -1,19 +1,19 @@
-//! The keys that a sweep varies, for tables and charts.
+//! Describes swept parameters for use in tables and charts.
 
-/// A key that a sweep varies.
+/// One swept scenario key and the values it takes.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SweepAxis {
-    /// The dotted key.
+    /// The key's full dotted path.
     pub path: String,
-    /// Its name in labels: the last part of the path if that is unique.
+    /// The display name, shortened to the last path component when that's unambiguous.
     pub name: String,
-    /// Its values as written in the scenario.
+    /// The values as written in the scenario.
     pub values: Vec<String>,
-    /// Its values as numbers in the base unit; empty if any value is not a number or the units
+    /// The values converted to the base unit. Empty if any value is non-numeric or the units
     /// differ.
     pub numbers: Vec<f64>,
-    /// The base unit: `s`, `1/s`, `B` or `1`.
+    /// The base unit: `s`, `1/s`, `B`, or `1`.
     pub unit: &'static str,
-    /// For each case of the scenario, the index of its value in `values`.
+    /// Maps each of the scenario's cases to an index into `values`.
     pub indices: Vec<usize>,
 }

@@ -1,54 +1,57 @@
-//! Thresholds and objectives: the limits that the results must meet, and what is optimized.
+//! Defines how cases are judged: thresholds (SLOs) decide which cases pass, and an objective ranks
+//! them.
 
 use super::{MetricKey, Phase, Stage};
 
-/// A metric and the part of a case that it covers.
+/// A metric plus filters on namespace, flow, location, and time.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct MetricSelector {
-    /// What is measured.
+    /// The metric and statistic to select.
     pub metric: MetricKey,
-    /// The name of a namespace. Without one, the worst namespace counts; costs and traffic are
-    /// added.
+    /// The namespace name. `None` selects the worst namespace, or the sum for cost and traffic
+    /// metrics.
     pub namespace: Option<String>,
-    /// For a flow metric, the name of a client with steps. Without one, the worst flow counts.
+    /// For flow metrics, the name of the client that defines the flow. `None` selects the worst
+    /// flow.
     pub flow: Option<String>,
-    /// Where it is measured.
+    /// The locations to include.
     pub locations: LocationFilter,
-    /// When it is measured.
+    /// The phases to include.
     pub period: TimeFilter,
 }
 
-/// The locations that a metric covers. For the load of servers, they are sites.
+/// The locations that a selector covers. For server load metrics, these are server locations.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum LocationFilter {
-    /// The operations of all locations form one sample.
+    /// Pools operations from all locations into one sample.
     Together,
-    /// Each location has a value of its own, and the worst one counts.
+    /// Evaluates each location separately and takes the worst.
     Each,
-    /// The location with this code, such as `FRA`.
+    /// Selects one location by code, such as `FRA`.
     One(String),
-    /// The locations on one side of a partition form one sample. Only for rates and means.
+    /// Pools the locations on one side of a network partition. Supports only rates and means.
     Side(Vec<String>),
 }
 
-/// The time that a selector covers.
+/// The phases that a selector covers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum TimeFilter {
-    /// Every phase, with the worst one counting. A case without phases has only the whole run.
+    /// Takes the worst value across phases, or the whole-run value if the case has no phases.
     Worst,
-    /// Normal operation: the first steady phase, or the whole run if the case has no incidents.
+    /// Selects normal operation: the first steady phase, or the whole run if the case has no
+    /// incidents.
     Normal,
-    /// One phase.
+    /// Selects a specific phase.
     Phase(Phase),
 }
 
 impl TimeFilter {
-    /// Selects a stage of all incidents combined.
+    /// Selects `stage`, pooled across all incidents.
     pub const fn stage(stage: Stage) -> TimeFilter {
         TimeFilter::Phase(Phase::for_all(stage))
     }
 
-    /// Selects the time during the incident with this name.
+    /// Selects the phase in which the named incident is active.
     pub fn during(incident: &str) -> TimeFilter {
         TimeFilter::Phase(Phase {
             incident: Some(incident.to_owned()),
@@ -58,7 +61,7 @@ impl TimeFilter {
 }
 
 impl MetricSelector {
-    /// The metric of a whole case, in its worst phase.
+    /// Creates a case-wide selector for `metric` in its worst phase.
     pub fn new(metric: MetricKey) -> MetricSelector {
         MetricSelector {
             metric,
@@ -69,7 +72,7 @@ impl MetricSelector {
         }
     }
 
-    /// Restricts the selection to the namespace with this name.
+    /// Restricts the selector to the named namespace.
     #[must_use]
     pub fn in_namespace(self, name: &str) -> MetricSelector {
         MetricSelector {
@@ -78,7 +81,7 @@ impl MetricSelector {
         }
     }
 
-    /// Restricts the selection to the flows of the client with this name.
+    /// Restricts the selector to the named client's flows.
     #[must_use]
     pub fn in_flow(self, client: &str) -> MetricSelector {
         MetricSelector {
@@ -87,19 +90,19 @@ impl MetricSelector {
         }
     }
 
-    /// Replaces the locations.
+    /// Sets the location filter.
     #[must_use]
     pub fn at_locations(self, locations: LocationFilter) -> MetricSelector {
         MetricSelector { locations, ..self }
     }
 
-    /// Replaces the period.
+    /// Sets the time filter.
     #[must_use]
     pub fn in_period(self, period: TimeFilter) -> MetricSelector {
         MetricSelector { period, ..self }
     }
 
-    /// The code of the location, if a single one is selected.
+    /// Returns the location code if the selector names a single location.
     pub fn single_location(&self) -> Option<&str> {
         match &self.locations {
             LocationFilter::One(code) => Some(code),
@@ -120,28 +123,28 @@ impl From<&MetricSelector> for MetricSelector {
     }
 }
 
-/// A limit on one metric.
+/// An SLO that compares one metric against a limit.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Threshold {
-    /// The threshold as the user wrote it, with single spaces. Several thresholds can share a text:
-    /// `error_rate < 1%` limits both failed reads and failed writes.
+    /// The source text, with whitespace normalized. It isn't unique: `error_rate < 1%` expands to
+    /// one threshold for reads and one for writes.
     pub text: String,
-    /// The left side of the comparison.
+    /// The left-hand side of the comparison.
     pub selector: MetricSelector,
-    /// How the value must compare with the limit.
+    /// The comparison operator.
     pub operator: Operator,
-    /// The right side of the comparison, in the unit of the metric.
+    /// The right-hand side of the comparison, in the metric's unit.
     pub limit: f64,
 }
 
 impl Threshold {
-    /// Whether this value is within the limit.
+    /// Returns true if `value` satisfies the threshold.
     pub fn allows(&self, value: f64) -> bool {
         self.operator.holds(value, self.limit)
     }
 }
 
-/// How a threshold compares a value with its limit.
+/// A threshold's comparison operator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Operator {
     /// `<`
@@ -152,12 +155,12 @@ pub enum Operator {
     Greater,
     /// `>=`
     GreaterOrEqual,
-    /// `==`: demands that an event never occurred, or that it always occurred.
+    /// `==`, used to assert that an event never or always occurs.
     Equal,
 }
 
 impl Operator {
-    /// As thresholds write it, such as `<=`.
+    /// Returns the operator in threshold syntax, such as `<=`.
     pub fn symbol(self) -> &'static str {
         match self {
             Operator::Less => "<",
@@ -168,7 +171,7 @@ impl Operator {
         }
     }
 
-    /// Whether `value OPERATOR limit` is true.
+    /// Evaluates `value <operator> limit`.
     pub(crate) fn holds(self, value: f64, limit: f64) -> bool {
         match self {
             Operator::Less => value < limit,
@@ -179,25 +182,25 @@ impl Operator {
         }
     }
 
-    /// Whether the limit is a minimum: `>` or `>=`.
+    /// Returns true for `>` and `>=`, which make the limit a lower bound.
     pub fn is_lower_bound(self) -> bool {
         matches!(self, Operator::Greater | Operator::GreaterOrEqual)
     }
 }
 
-/// The metric that ranks the cases that pass their thresholds.
+/// The optimization target used to rank passing cases.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Objective {
-    /// The metric as the user wrote it.
+    /// The metric's source text.
     pub text: String,
-    /// What is optimized.
+    /// The metric to optimize.
     pub selector: MetricSelector,
-    /// Whether the lowest value is the best; otherwise the highest is.
+    /// True to minimize the metric, false to maximize it.
     pub minimize: bool,
 }
 
 impl Objective {
-    /// `minimize` or `maximize`.
+    /// Returns the optimization direction, `minimize` or `maximize`.
     pub fn sense(&self) -> &'static str {
         if self.minimize {
             "minimize"
@@ -206,7 +209,7 @@ impl Objective {
         }
     }
 
-    /// The value, negated if it is maximized, so that lower is always better.
+    /// Converts `value` to a lower-is-better score by negating it when maximizing.
     pub fn cost(&self, value: f64) -> f64 {
         if self.minimize { value } else { -value }
     }

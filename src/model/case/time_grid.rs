@@ -1,13 +1,14 @@
-//! Divides a trial's time so that results can be split into phases afterward.
+//! Buckets simulated time so that results can be split into phases after the fact.
 //!
-//! Nobody knows when recovery ends until the trials have run. So trials count at two resolutions,
-//! and the analysis draws the line later:
+//! The end of a recovery isn't known until the trials have run. Trials therefore record at two
+//! resolutions, and the analysis picks the phase boundaries later:
 //!
-//! - A *bin* is short and holds a few counters, enough to see when errors or backlogs end.
-//! - A *segment* is a set of bins and holds every measurement. A phase is a set of segments.
+//! - A *bin* is a short interval with just enough counters to detect when errors stop or backlogs
+//!   drain.
+//! - A *segment* is a set of bins with a full set of measurements. Phases are built from segments.
 //!
-//! Both grow geometrically after each incident. If a fault ends at 60 s, segments end at 65 s,
-//! 66.25 s, 67.8 s, and so on, however long the trial is.
+//! Both widen geometrically after each incident. If a fault ends at 60 s, segments end at 65 s,
+//! 66.25 s, 67.8 s, and so on, regardless of the trial length.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -18,43 +19,45 @@ use edgelag_base::{Duration, Time};
 
 use super::{Case, Incident, SLICES, slice_width};
 
-/// Shorter phases would have too few requests for percentiles.
+/// A shorter recovery phase would have too few requests to estimate percentiles.
 const MIN_RECOVERY: Duration = Duration::from_secs(5);
 const MIN_BIN_WIDTH: Duration = Duration::from_millis(20);
 
-/// A segment's length is the time since the incident divided by this, and likewise for bins.
+/// Each segment spans `1 / SEGMENT_DIVISOR` of the time elapsed since the incident. `BIN_DIVISOR`
+/// does the same for bins.
 const SEGMENT_DIVISOR: u64 = 4;
 const BIN_DIVISOR: u64 = 16;
 
-/// Only this many incident starts and ends are followed by short bins, which bounds memory.
+/// Caps how many incident starts and ends get fine-grained bins, to bound memory use.
 const MAX_REFINED_CHANGES: usize = 64;
 
-/// A queue can take this long to show the damage of a step change.
+/// The time that a step change can take to show up as a queue backlog.
 const STEP_CHANGE_ONSET: Duration = Duration::from_secs(30);
 
-/// The time up to the end of an incident, and the calm that follows it.
+/// An active period that runs until an incident ends, followed by a calm period.
 ///
-/// An incident inside a longer one gets its own episode, so that its recovery is measured. With a
-/// peak from 50 s to 350 s and a fault from 60 s to 80 s, the first episode is active from 50 s to
-/// 80 s, and the peak is ongoing in its calm. The second starts and ends at 350 s.
+/// A nested incident gets its own episode so that its recovery can be measured. Take a peak from 50
+/// s to 350 s and a fault from 60 s to 80 s. The first episode is active from 50 s to 80 s, and the
+/// peak continues through its calm period. The second has an empty active period at 350 s.
 #[derive(Clone, Debug)]
 pub struct Episode {
-    /// From the first start since the previous episode, if there is one, to the end.
+    /// The span from the first incident start since the previous episode to the incident end. Empty
+    /// if no new incident started.
     pub active: Range<Time>,
-    /// The start of the next episode, or the end of the trial.
+    /// The end of the calm period, when the next episode starts or the trial ends.
     pub calm_until: Time,
-    /// The incidents that the system recovers from in the calm.
+    /// The incidents that the system recovers from during the calm period.
     pub ended: BTreeSet<String>,
-    /// The incidents that continue through the calm.
+    /// The incidents that stay active through the calm period.
     pub ongoing: BTreeSet<String>,
-    /// Whether the calm starts with a cold start or a permanent fault. Neither has a scheduled end,
-    /// so the incident lasts until the system settles into a steady state.
+    /// Whether the calm period starts with a cold start or a permanent fault. Neither has a
+    /// scheduled end, so the incident lasts until the system reaches a steady state.
     pub is_step_change: bool,
     pub has_permanent_fault: bool,
 }
 
 impl Episode {
-    /// Iterates over the names of all incidents involved.
+    /// Iterates over the names of both ended and ongoing incidents.
     pub fn names(&self) -> impl Iterator<Item = &String> {
         self.ended.union(&self.ongoing)
     }
@@ -64,7 +67,7 @@ impl Episode {
         !self.ongoing.is_empty()
     }
 
-    /// Extends the episode to cover a later one.
+    /// Merges a later episode into this one.
     pub fn absorb(&mut self, later: &Episode) {
         self.active.end = later.active.end;
         self.calm_until = later.calm_until;
@@ -75,36 +78,38 @@ impl Episode {
     }
 }
 
-/// The bins that share one set of measurements. Repeats of an incident share their segments.
+/// Identifies a set of bins whose measurements are pooled. A recurring incident reuses the same
+/// segments each time.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Segment {
-    /// The incidents that are active, not counting step changes.
+    /// The active incidents, excluding step changes.
     pub active: BTreeSet<String>,
-    /// In a calm, the incidents that ended last.
+    /// The most recently ended incidents. Empty outside calm periods.
     pub ended: BTreeSet<String>,
     pub position: SegmentPosition,
     pub in_busiest_hour: bool,
 }
 
-/// Where a segment lies relative to the incidents.
+/// A segment's position in the incident timeline.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum SegmentPosition {
     BeforeFirst,
     Active,
-    /// It starts this long after an episode's active time.
+    /// The segment starts at this offset into an episode's calm period.
     Calm(Duration),
 }
 
-/// The bins, segments, and episodes that all trials of a case share.
+/// The layout of bins, segments, and episodes, shared by all of a case's trials.
 #[derive(Clone, Debug, Default)]
 pub struct TimeGrid {
-    /// Bin boundaries from zero to the end of the trial. They include every slice boundary.
+    /// Sorted bin boundaries from zero to the end of the trial, including every slice boundary.
     edges: Vec<Time>,
-    /// `None` during the warm-up. Empty if the case has no phases.
+    /// Each bin's segment index, or `None` for warm-up bins. Empty if the case has no phases.
     segment_by_bin: Vec<Option<usize>>,
     segments: IndexSet<Segment>,
     episodes: Vec<Episode>,
-    /// From each incident start that interrupts a calm to the next incident end.
+    /// The intervals from each incident start that interrupts a calm period to the next incident
+    /// end.
     onsets: Vec<Range<Time>>,
 }
 
@@ -139,7 +144,8 @@ impl TimeGrid {
         grid
     }
 
-    /// Returns the segment that contains `time`. It lists only the incidents in `named`.
+    /// Returns the segment that contains `time`. Only `named_incidents` can appear in its active
+    /// set.
     fn classify(
         &self,
         time: Time,
@@ -181,7 +187,7 @@ impl TimeGrid {
         &self.episodes
     }
 
-    /// Returns the segments, of which a case without phases has none.
+    /// Returns the segments. The set is empty if the case has no phases.
     pub fn segments(&self) -> &IndexSet<Segment> {
         &self.segments
     }
@@ -211,7 +217,8 @@ impl TimeGrid {
         first_bin_from(times.start)..first_bin_from(times.end.max(times.start))
     }
 
-    /// Calls `visit` with each bin that overlaps `times`, and the overlap in nanoseconds.
+    /// Calls `visit` for each bin that overlaps `times`, passing the bin index and the overlap in
+    /// nanoseconds.
     #[inline]
     pub fn for_each_overlap(&self, times: Range<Time>, mut visit: impl FnMut(usize, u64)) {
         for bin in self.bin_at(times.start)..self.bin_count() {
@@ -230,13 +237,14 @@ impl TimeGrid {
         *self.segment_by_bin.get(bin)?
     }
 
-    /// Returns the onsets that start after `times.start`, and no later than `times.end`.
+    /// Returns the incident onsets that start in `(times.start, times.end]`.
     pub fn onsets_in(&self, times: Range<Time>) -> &[Range<Time>] {
         &self.onsets
             [self.onset_count_at(times.start)..self.onset_count_at(times.end.max(times.start))]
     }
 
-    /// Returns when an incident interrupts something that started in a calm, if one does.
+    /// Returns the start time of the first incident that interrupts `times`. Returns `None` if
+    /// there is none, or if `times` doesn't start in a calm period.
     pub fn interruption(&self, times: Range<Time>) -> Option<Time> {
         let earlier = &self.onsets[..self.onset_count_at(times.start)];
         let was_calm = earlier.last().is_none_or(|last| last.end <= times.start);
@@ -261,23 +269,23 @@ fn contains(sorted_periods: &[Range<Time>], time: Time) -> bool {
         .is_some_and(|period| period.start <= time)
 }
 
-/// One period of an incident.
+/// One active period of a possibly recurring incident.
 struct Occurrence<'a> {
     incident: &'a Incident,
-    /// Empty for a step change.
+    /// The active period, which is empty for a step change.
     times: Range<Time>,
 }
 
 impl Occurrence<'_> {
-    /// Returns true if it starts so soon after a step change at `time` that it would dilute the
-    /// damage. A short fault can't, so it gets an episode of its own.
+    /// Returns true if this occurrence starts soon enough after a step change at `time` to dilute
+    /// the step change's measured impact. Short faults never do, so they get their own episodes.
     fn overlaps_step_change(&self, time: Time) -> bool {
         let is_long = self.times.end.since(self.times.start) > STEP_CHANGE_ONSET;
         self.times.start < time + STEP_CHANGE_ONSET && (is_long || self.incident.kind.is_peak())
     }
 }
 
-/// Lists the occurrences in the measured time, sorted by start.
+/// Lists the incident occurrences after the warm-up, sorted by start time.
 fn find_occurrences<'a>(case: &Case, incidents: &'a [Incident]) -> Vec<Occurrence<'a>> {
     let mut occurrences = Vec::new();
     for incident in incidents {
@@ -347,7 +355,8 @@ fn find_episodes(case: &Case, occurrences: &[Occurrence]) -> Vec<Episode> {
                 .any(|occurrence| occurrence.incident.is_permanent),
         };
 
-        // A permanent fault shows its steady state only after the incidents around it have ended.
+        // Carry permanent faults forward, since they only reach a steady state once overlapping
+        // incidents end.
         running.retain(|occurrence| {
             occurrence.times.end > end || (occurrence.incident.is_permanent && episode.is_nested())
         });
@@ -359,8 +368,9 @@ fn find_episodes(case: &Case, occurrences: &[Occurrence]) -> Vec<Episode> {
     episodes
 }
 
-/// Returns true if a fault that started during an incident continues after that incident's `end`.
-/// The fault's own failover would then look like a recovery, so the two share an episode.
+/// Returns true if the incident that ends at `end` is outlasted by a fault that started during it.
+/// The two must then share an episode, or the fault's failover would be mistaken for the incident's
+/// recovery.
 fn is_outlasted(running: &[&Occurrence], end: Time) -> bool {
     let Some(ending) = running
         .iter()
@@ -426,7 +436,8 @@ fn bin_edges(
     edges
 }
 
-/// Yields offsets that each exceed the previous one by `1 / divisor`, and by at least `min_step`.
+/// Yields geometrically growing offsets, starting at `first`. Each step adds `offset / divisor` or
+/// `min_step`, whichever is larger.
 fn geometric_offsets(
     first: Duration,
     divisor: u64,

@@ -1,4 +1,4 @@
-//! Traces that clients replay. Each trace was read and checked when the scenario was loaded.
+//! Recorded workloads that clients replay. Traces are parsed and validated when the scenario loads.
 
 use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
@@ -11,41 +11,41 @@ use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, SourceFile, Time};
 use super::{Case, ClientGroup};
 use crate::workload::{ArrivalProcess, CompactRows, TraceKeys, TraceReader, TraceRow, TraceRows};
 
-/// A file of recorded operations that has been read once and checked.
+/// A validated file of recorded operations.
 #[derive(Clone, Debug)]
 pub struct Trace {
-    /// The file, as the scenario names it.
+    /// The file path as written in the scenario.
     pub file: String,
-    /// The keys of all traces of the namespace.
+    /// The key table shared by all of the namespace's traces.
     pub keys: Arc<TraceKeys>,
-    /// What the check found.
+    /// Row statistics from the validation pass.
     pub counts: TraceCounts,
-    /// The locations of the clients. A row that names no location is assigned one of them at
-    /// random.
+    /// The distribution used to assign a random client location to rows that lack one.
     pub location_fractions: Vec<LocationFraction>,
-    /// Names of the columns that have no meaning for edgelag.
+    /// The names of columns that edgelag doesn't recognize.
     pub ignored_columns: Vec<String>,
-    /// Its replayed rows; `None` if there are too many to keep them in memory.
+    /// The rows to replay, or `None` if there are too many to keep in memory.
     pub rows: Option<Arc<CompactRows>>,
-    /// The resolution of the file's times in seconds, if the scenario sets none and they look
-    /// rounded. Rows in memory are then spread over it.
+    /// The inferred timestamp resolution in seconds, if timestamps look rounded and the scenario
+    /// sets no resolution. In-memory rows that share a timestamp are spread across this interval.
     pub coarse_seconds: Option<u64>,
-    /// The file itself. Each trial reads it again, to check or to replay it.
+    /// The underlying file, which each trial rereads to verify or replay it.
     pub source: SourceFile,
-    /// How its rows are parsed.
+    /// The row parser.
     pub reader: TraceReader,
-    /// The timestamp in the file that corresponds to the start of a trial.
+    /// The file timestamp that maps to time zero in a trial.
     pub start: u64,
-    /// The first row that cannot be replayed, with its line number and the problem.
+    /// The line number and error message for the first invalid row.
     pub first_row_error: Option<String>,
-    /// Set if a trial finds that the file is gone or has changed since the check; the text is the
-    /// reason. All clones share it, so the command can report it after the trials.
+    /// The error recorded when a trial finds that the file was removed or modified after
+    /// validation. Clones share this cell so that the command can report the error once the trials
+    /// finish.
     pub read_error: Arc<OnceLock<String>>,
 }
 
 impl Trace {
-    /// Why its reads and writes have to be simulated together; `None` if they can be simulated one
-    /// after the other.
+    /// Returns the reason that reads and writes must be interleaved, or `None` if they can be
+    /// simulated in separate passes.
     pub(crate) fn coupling(&self) -> Option<TraceCoupling> {
         let Some(rows) = &self.rows else {
             return Some(TraceCoupling::TooLong);
@@ -60,8 +60,8 @@ impl Trace {
         }
     }
 
-    /// Its rows from the beginning. If the file cannot be opened any more, returns `None` and marks
-    /// the trace as unreadable.
+    /// Reopens the file at its first row. On failure, marks the trace unreadable and returns
+    /// `None`.
     pub fn open(&self) -> Option<TraceRows> {
         match TraceRows::open(&self.source, &self.reader) {
             Ok(rows) => Some(rows),
@@ -72,30 +72,32 @@ impl Trace {
         }
     }
 
-    /// Records that the file is gone or has changed since the check. Only the first reason is kept.
+    /// Records that the file was removed or modified after validation. The first reason wins.
     pub fn mark_unreadable(&self, reason: String) {
         self.read_error.get_or_init(|| reason);
     }
 
-    /// The reason given to [`Trace::mark_unreadable`]; `None` if the trace is readable.
+    /// Returns the first reason passed to [`Trace::mark_unreadable`], if any.
     pub fn read_error(&self) -> Option<&str> {
         self.read_error.get().map(String::as_str)
     }
 
-    /// Whether the text is a time as written in the file.
+    /// Returns true if `text` parses as a timestamp in the file's format.
     pub fn is_timestamp(&self, text: &str) -> bool {
         self.reader.is_time(text)
     }
 
-    /// Converts a time as written in the file to the time in a trial; `None` if it is no time, or
-    /// before the start. Also returns the period over which rows with this time are spread.
+    /// Converts a file timestamp to trial time, paired with the interval across which rows with
+    /// that timestamp are spread.
+    ///
+    /// Returns `None` if `text` isn't a valid timestamp or precedes the trial start.
     pub fn time_in_trial(&self, text: &str) -> Option<(Time, Duration)> {
         let at = self.reader.parse_trial_time(text, self.start)?;
         let spread = self.reader.resolution().unwrap_or(Duration::ZERO);
         Some((at, spread))
     }
 
-    /// Formats the timestamp at which trials start, for messages; `None` if it is 0.
+    /// Formats the start timestamp for display, or returns `None` if it's zero.
     pub fn describe_start(&self) -> Option<String> {
         if self.start == 0 {
             return None;
@@ -104,31 +106,31 @@ impl Trace {
     }
 }
 
-/// A location that can be drawn for a row that names none.
+/// One entry in the CDF used to pick a location for trace rows that lack one.
 #[derive(Clone, Copy, Debug)]
 pub struct LocationFraction {
-    /// A location of the clients that replay the trace.
+    /// One of the replaying client group's locations.
     pub location: LocationIx,
-    /// The share of this location and all before it in the list, 0 to 1.
+    /// The cumulative probability up to and including this entry, from 0 to 1.
     pub cumulative: f64,
 }
 
-/// Why reads and writes of a trace have to be simulated together, in order of time. Each message
+/// The reason that a trace's reads and writes must be interleaved in time order. Each message
 /// completes the phrase "a trace …".
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Error)]
 pub(crate) enum TraceCoupling {
-    /// It is too long for the memory.
+    /// The trace is too large to keep in memory.
     #[error("of more than {:.1} million rows", COMPACT_TRACE_ROWS as f64 / 1e6)]
     TooLong,
-    /// Its rows set TTLs.
+    /// Some rows set a cache TTL or a value expiry.
     #[error("whose rows set TTLs")]
     Ttls,
-    /// A write follows a read at the same instant.
+    /// A write follows a read with the same timestamp.
     #[error("with writes after reads at the same instant")]
     ReadsBeforeWrites,
 }
 
-/// Lowers `shortest` to `span`, if that is given.
+/// Updates the running minimum `shortest` with `span`, ignoring `None`.
 #[inline]
 fn update_min(shortest: &mut Option<Duration>, span: Option<Duration>) {
     if let Some(span) = span {
@@ -136,31 +138,30 @@ fn update_min(shortest: &mut Option<Duration>, span: Option<Duration>) {
     }
 }
 
-/// Counts of the rows of a trace. A trial that reads the file again counts again, and so notices if
-/// the file has changed.
+/// Row statistics for a trace. Trials that reread the file recompute them to detect modifications.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct TraceCounts {
-    /// Replayed rows.
+    /// The number of replayed rows.
     pub rows: u64,
-    /// Rows at or after the end of the trial.
+    /// The number of rows at or after the trial end.
     pub after_end: u64,
-    /// Rows before the start of a trial.
+    /// The number of rows before the trial start.
     pub before_start: u64,
-    /// Rows that cannot be replayed and are skipped.
+    /// The number of rows skipped as invalid.
     pub invalid: u64,
-    /// Replayed rows that set a TTL for caches.
+    /// The number of replayed rows that set a cache TTL.
     pub with_ttl: u64,
-    /// Replayed rows that set when the written value expires.
+    /// The number of replayed rows that set a value expiry.
     pub with_expiry: u64,
-    /// The shortest TTL for caches that a replayed row sets.
+    /// The minimum cache TTL among replayed rows.
     pub shortest_ttl: Option<Duration>,
-    /// The shortest time after which the value of a replayed row expires.
+    /// The minimum value lifetime among replayed rows.
     pub shortest_expiry: Option<Duration>,
-    /// Start time of the last replayed row.
+    /// The last replayed row's start time.
     pub last_replayed_at: Time,
-    /// Start time of the last row after the end of the trial.
+    /// The final row's start time. Only set if the trace runs past the trial end.
     pub end: Time,
-    /// A hash of all replayed rows, in their order.
+    /// An order-sensitive hash of the replayed rows.
     pub fingerprint: u64,
 }
 
@@ -183,16 +184,17 @@ impl TraceCounts {
         update_min(&mut self.shortest_ttl, row.ttl);
         update_min(&mut self.shortest_expiry, row.expires);
 
-        // Pack the row into two 64-bit words. Rotations and shifts keep its fields from canceling
-        // each other.
+        // Pack the row into two 64-bit words, rotating and shifting fields so that they don't
+        // cancel under XOR.
         let location = location.map_or(u16::MAX, |location| location.0);
         let times = at.as_nanos() ^ ttl.rotate_left(17) ^ expires.rotate_left(34);
         let operation = (u64::from(key) << 20) ^ (u64::from(location) << 2) ^ row.kind as u64;
         self.add_to_fingerprint(times, operation);
     }
 
-    /// Two steps of a multiplicative hash, with the odd constants of SplitMix64. It runs for every
-    /// row, and only has to notice accidental changes.
+    /// Mixes two words into the fingerprint using a multiplicative hash with SplitMix64's odd
+    /// constants. A cheap hash is the right fit: it runs on every row and only needs to detect
+    /// accidental changes.
     #[inline]
     fn add_to_fingerprint(&mut self, first: u64, second: u64) {
         let hash = (self.fingerprint.rotate_left(5) ^ first).wrapping_mul(0x9E37_79B9_7F4A_7C15);
@@ -201,14 +203,14 @@ impl TraceCounts {
 }
 
 impl Case {
-    /// Clients that replay a trace.
+    /// Iterates over the client groups that replay a trace.
     pub fn trace_clients(&self) -> impl Iterator<Item = &ClientGroup> {
         self.client_groups
             .iter()
             .filter(|client_group| client_group.trace.is_some())
     }
 
-    /// The keys that the traces of a namespace name, if it has traces.
+    /// Returns the keys that appear in a namespace's traces, or `None` if it has no traces.
     pub fn traced_keys(&self, namespace: NamespaceIx) -> Option<&TraceKeys> {
         let trace = self
             .clients(namespace)
@@ -216,7 +218,7 @@ impl Case {
         Some(&trace.keys)
     }
 
-    /// The name of a key: as in the traces of its namespace, otherwise its number.
+    /// Returns a key's name from the namespace's traces, falling back to its numeric ID.
     pub fn key_name(&self, namespace: NamespaceIx, key: KeyId) -> String {
         let traced_name = self
             .traced_keys(namespace)
@@ -224,9 +226,9 @@ impl Case {
         traced_name.map_or_else(|| key.0.to_string(), Cow::into_owned)
     }
 
-    /// Whether `group` has several locations, and one of them replays reads of a trace. The order
-    /// of the rows then decides between reads at the same instant, so the reads have to be
-    /// simulated in that order.
+    /// Returns true if `group` has multiple locations and at least one replays reads from a trace.
+    /// Row order breaks ties between simultaneous reads, so such a group must simulate its reads in
+    /// that order.
     pub fn needs_trace_order(&self, group: &[LocationIx]) -> bool {
         if group.len() < 2 {
             return false;

@@ -1,28 +1,30 @@
-//! Limits on what only shows while a trial runs. A trial that exceeds one is stopped.
+//! Stops runaway trials by limiting resource use that can't be predicted up front.
 
 use super::Case;
 
-/// By default, timers may fire this often in any trial, which takes about a second.
+/// The default allowance of timer firings that every trial gets, about one second of wall-clock
+/// time.
 const BASE_TIMERS: f64 = 1e7;
-/// By default, they may also fire this often for each operation. That is enough to retry the hint
-/// of every write each 10 s for a day.
+/// The additional default allowance per operation, enough to retry every write's hinted handoff
+/// every 10 s for a day.
 const TIMERS_PER_OPERATION: f64 = 1e4;
-/// The default is at most that of the operations of a whole run.
+/// The cap on the default allowance, matching the default operation limit for a whole run.
 const MAX_DEFAULT_TIMERS: f64 = 2e10;
 
-/// The limits of each trial of a case.
+/// Per-trial resource limits. A trial that exceeds one is aborted.
 #[derive(Clone, Copy, Debug)]
 pub struct TrialLimits {
-    /// Maximum number of requests that wait for servers at once.
+    /// The maximum number of requests queued for servers at once.
     pub waiting: u64,
-    /// Maximum number of operations of closed loops: a trial's share of the limit of the run.
+    /// The maximum number of closed-loop operations, which is this trial's portion of the run-wide
+    /// limit.
     pub operations: u64,
-    /// Maximum number of times that repeating timers fire, if the scenario sets it.
+    /// The maximum number of repeating timer firings, if the scenario overrides the default.
     pub timers: Option<u64>,
 }
 
 impl Case {
-    /// How often the repeating timers of a trial may fire.
+    /// Returns the maximum number of repeating timer firings per trial.
     pub fn max_timers(&self) -> u64 {
         if let Some(timers) = self.limits.timers {
             return timers;
@@ -33,7 +35,7 @@ impl Case {
         timers.min(MAX_DEFAULT_TIMERS) as u64
     }
 
-    /// The expected operations of closed loops in a trial, if answers took no time.
+    /// Returns the expected closed-loop operations per trial, assuming zero latency.
     fn max_closed_loop_operations(&self) -> f64 {
         let mut per_second = 0.0;
         for stream in self

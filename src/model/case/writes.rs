@@ -1,4 +1,7 @@
-//! The writes that reach a namespace, and how much they tell about its stale reads.
+//! Estimates how much evidence a namespace's writes provide about its stale-read rate.
+//!
+//! The raw write count can overstate that evidence. If stale reads come from lost purges and 1
+//! write in 1,000 loses a purge, then 10,000 writes have an effective sample size of only about 10.
 
 use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time};
@@ -8,32 +11,34 @@ use crate::network::Leg;
 use crate::replication::ReplicaLags;
 use crate::workload::OpKind;
 
-/// Keys whose ranks are within this factor count as equally popular.
+/// The growth factor for popularity rank buckets. Keys in a bucket are treated as equally popular.
 const RANK_STEP: f64 = 1.25;
 
 impl Case {
-    /// The clients whose writes reach a namespace, directly or through streams of changes.
+    /// Iterates over the client groups that write to a namespace, directly or through change
+    /// streams.
     pub fn writers(&self, index: NamespaceIx) -> impl Iterator<Item = &ClientGroup> + Clone {
         self.clients(self.ultimate_source(index))
             .filter(|clients| clients.writes_per_second() > 0.0)
     }
 
-    /// Follows change streams back to the namespace that clients write to, which may be `index`.
+    /// Follows change streams upstream to the namespace that clients write to, which may be `index`
+    /// itself.
     pub fn ultimate_source(&self, index: NamespaceIx) -> NamespaceIx {
         self.streams_into(index)
             .last()
             .map_or(index, |stream| stream.source)
     }
 
-    /// The writes per second that reach a namespace.
+    /// Returns a namespace's incoming writes per second, including those from change streams.
     pub fn write_rate(&self, index: NamespaceIx) -> f64 {
         self.writers(index)
             .map(ClientGroup::writes_per_second)
             .sum()
     }
 
-    /// Returns true if plain writes, deletes, or expiry reset the values that updates increment. The
-    /// longer a trial, the fewer increments would then survive to its end.
+    /// Returns true if plain writes, deletes, or expiry can reset the counters that updates
+    /// increment. If so, the fraction of increments that survive shrinks as the trial gets longer.
     pub fn resets_counters(&self, index: NamespaceIx) -> bool {
         let resets = |clients: &ClientGroup| {
             clients.expires.is_some()
@@ -42,21 +47,21 @@ impl Case {
         !self.namespaces[index].conflicts.merges() && self.writers(index).any(resets)
     }
 
-    /// The rate of equally important writes that would give the stale-read rate the same relative
-    /// variance as the actual writes do. `None` unless there are reads, and writes at random times.
+    /// Returns the effective sample size per second for the stale-read rate: the rate of equally
+    /// weighted writes that would yield the same relative variance as the actual writes.
     ///
-    /// It is far below the write rate if a few keys have most of the reads, or if only writes whose
-    /// purge is lost matter. This is Kish's effective sample size, (Σ w a)² / Σ w a², for keys that
-    /// are written at the rates w, and of which each write causes a stale reads.
+    /// The formula is Kish's, (Σ w a)² / Σ w a², where `w` is a key's write rate and `a` is its
+    /// stale reads per write. The result is far below the raw write rate if a few hot keys get most
+    /// reads, or if only lost purges matter. Under sampling, the rate applies to the measured
+    /// windows, which oversample rare writes.
     ///
-    /// With a sample, it is the rate in the measured windows, where rare writes are more
-    /// frequent.
+    /// Returns `None` unless the namespace has both reads and randomly timed writes.
     pub fn effective_write_rate(&self, index: NamespaceIx) -> Option<f64> {
         self.effective_write_rate_with(index, self.sample.as_deref())
     }
 
-    /// How many times as often a sample meets the writes that matter as the traffic does; at least
-    /// 1.
+    /// Returns the factor by which importance sampling raises the effective write rate. The factor
+    /// is at least 1.
     pub fn write_enrichment(&self, index: NamespaceIx) -> f64 {
         let rates = self
             .effective_write_rate(index)
@@ -70,7 +75,7 @@ impl Case {
         plan: Option<&SamplingPlan>,
     ) -> Option<f64> {
         let namespace = &self.namespaces[index];
-        // Periodic writes have a random phase.
+        // Even periodic writes count as random, because their phase is randomized.
         let is_random = |clients: &ClientGroup| self.arrival_source(clients).trace.is_none();
         if !self.writers(index).any(is_random) {
             return None;
@@ -85,8 +90,8 @@ impl Case {
             .sum();
         let loss_variance = exposure.relative_variance(caches);
 
-        // The mean square of what one write does, if its mean is 1. A sample reduces it by having
-        // more of the rare writes and losses.
+        // The second moment of one write's impact, normalized to a mean of 1. Oversampling rare
+        // writes and purge losses reduces it.
         let mean_square = |writes: f64| {
             let write_moment = 1.0 + exposure.rare_lag_variance(writes);
             let Some((plan, rare_writes)) = plan.zip(plan.and_then(|plan| plan.rare_writes)) else {
@@ -103,7 +108,8 @@ impl Case {
             let reads = self.key_rate(self.clients(index), &[OpKind::Read], key);
             let writes = self.key_rate(self.writers(index), &WRITE_KINDS, key);
 
-            // Cold keys are rarely cached, and a write does nothing to a key that is stale already.
+            // Discount cold keys, which are rarely cached, and writes to keys that are already
+            // stale.
             let hit_ratio = exposure.hit_ratio(reads / caches);
             let fresh_probability = 1.0 / (1.0 + writes * exposure.mean());
             let stale_reads = reads * hit_ratio * fresh_probability;
@@ -115,7 +121,7 @@ impl Case {
     }
 
     /// Returns an upper bound on the fraction of reads whose key was written within the preceding
-    /// `window`. It's 1 if reads may be correlated with writes, as in a flow.
+    /// `window`. Returns 1 if reads may be correlated with writes, as in a flow.
     pub fn recently_written_fraction(&self, index: NamespaceIx, window: Duration) -> f64 {
         let readers = self
             .clients(index)
@@ -138,7 +144,8 @@ impl Case {
         fraction.min(1.0)
     }
 
-    /// The rate at which some clients start operations of these kinds on one key.
+    /// Returns the per-second rate at which `clients` issue operations of the given `kinds` on
+    /// `key`.
     fn key_rate<'a>(
         &self,
         clients: impl Iterator<Item = &'a ClientGroup>,
@@ -165,8 +172,7 @@ impl Case {
     }
 }
 
-/// Returns true if clients start operations at independent times, on keys that follow the
-/// namespace's popularity.
+/// Returns true if the group has independent arrivals and uses the namespace's key distribution.
 fn acts_independently(clients: &ClientGroup) -> bool {
     let is_smooth = |stream: &TrafficStream| {
         stream.process.is_steady() || stream.process.has_daily_cycle() || stream.peak.is_some()
@@ -178,7 +184,8 @@ fn acts_independently(clients: &ClientGroup) -> bool {
         && clients.streams.iter().all(is_smooth)
 }
 
-/// A typical key of each group of similar ranks, with the size of the group.
+/// Splits `count` popularity ranks into geometric buckets, yielding each bucket's middle key and
+/// size.
 fn rank_buckets(count: u32) -> impl Iterator<Item = (KeyId, f64)> {
     let next = move |&first: &u32| {
         let next = (f64::from(first) * RANK_STEP) as u32;
@@ -191,21 +198,22 @@ fn rank_buckets(count: u32) -> impl Iterator<Item = (KeyId, f64)> {
         .map(|(first, end)| (KeyId(first.midpoint(end - 1)), f64::from(end - first)))
 }
 
-/// How long the caches of a namespace expose an old value, in seconds.
+/// A model of how long a namespace's caches serve a stale value after a write.
 struct Exposure {
-    /// If no purge arrives; 0 without caches.
+    /// The exposure in seconds if no purge arrives, or 0 without caches.
     ttl: f64,
-    /// If one does.
+    /// The exposure in seconds if a purge arrives.
     until_purge: f64,
-    /// The probability that none does.
+    /// The probability that no purge arrives.
     loss_probability: f64,
-    /// The discretized distribution of each delay that a write can meet on its way to a reader.
+    /// The discretized distribution of each replication or change stream lag between a write and
+    /// its readers.
     lags: Vec<Vec<PointMass>>,
 }
 
 impl Exposure {
     fn new(case: &Case, namespace: &Namespace) -> Exposure {
-        /// Keeps the mean exposure above zero in a network without delays.
+        /// Keeps the mean exposure positive on a zero-latency network.
         const MIN_TRANSIT: Duration = Duration::from_nanos(1);
 
         let origin = namespace.placement.at[0];
@@ -249,7 +257,8 @@ impl Exposure {
         exposure
     }
 
-    /// The probability that a cache holds a key that it is asked for at this rate.
+    /// Estimates the hit ratio for a key that gets `read_rate` reads per second at one cache.
+    /// Returns 1 without caches.
     fn hit_ratio(&self, read_rate: f64) -> f64 {
         if self.ttl == 0.0 {
             return 1.0;
@@ -257,21 +266,24 @@ impl Exposure {
         read_rate * self.ttl / (1.0 + read_rate * self.ttl)
     }
 
-    /// The mean time for which one write leaves an old value in a cache.
+    /// Returns the mean time in seconds that a cache stays stale after a write.
     fn mean(&self) -> f64 {
         self.until_purge + self.loss_probability * self.ttl
     }
 
     /// Returns the relative variance that rare, long lags add to a write's exposure, for a key with
-    /// this many `writes` per second. Trials that drew none of them would agree on a value that is
-    /// too low.
+    /// `write_rate` writes per second.
+    ///
+    /// The observed variance can miss this term: trials that never sample the tail all agree on an
+    /// underestimate.
     fn rare_lag_variance(&self, write_rate: f64) -> f64 {
-        /// Trials reveal the variance of more frequent lags by themselves.
+        /// Lags more likely than this already show up in the between-trial variance.
         const MAX_PROBABILITY: f64 = 0.01;
-        /// Rare lags matter if they cause at least this fraction of the stale reads.
+        /// Rare lags are ignored unless they cause more than this fraction of stale reads.
         const MIN_EFFECT: f64 = 0.15;
 
-        // A purge that arrives before the write lets the cache fetch the old value again.
+        // If the purge outruns the write, the cache can refetch the stale value and keep it for a
+        // full TTL.
         let exposure = |lag: f64| {
             let cache_time = if lag > self.until_purge {
                 self.until_purge + self.ttl
@@ -301,8 +313,8 @@ impl Exposure {
         self.lags.iter().map(tail_variance).fold(0.0, f64::max)
     }
 
-    /// The variance of the exposure by one write, divided by the square of its mean. Each of the
-    /// `caches` loses purges on its own.
+    /// Returns the squared coefficient of variation of one write's exposure, assuming that each of
+    /// the `caches` loses purges independently.
     fn relative_variance(&self, caches: f64) -> f64 {
         let variance =
             self.loss_probability * (1.0 - self.loss_probability) * self.ttl * self.ttl / caches;

@@ -1,4 +1,4 @@
-//! Clocks with skew and drift.
+//! Models clock skew and drift, which can make last-writer-wins discard the newer write.
 
 use rand::RngExt;
 use schemars::JsonSchema;
@@ -9,12 +9,12 @@ use edgelag_base::{Duration, InputError, LocationIx, RngStream, Time};
 
 use super::ConflictsSpec;
 
-/// Skew and drift of the clocks that timestamp writes. Each location draws its own clock error in
-/// each trial.
+/// Skew and drift for the clocks that timestamp writes. Every location gets a new random clock
+/// error in each trial.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ClockSpec {
-    /// Offset from true time at the start.
+    /// Initial offset from true time.
     pub(crate) skew: Skew,
     /// Standard deviation of the clock drift in parts per million; 0 to 1,000, default 0.
     #[serde(default)]
@@ -25,9 +25,10 @@ pub struct ClockSpec {
 }
 
 impl ClockSpec {
-    /// The difference that two clocks exceed within this time in about 3 of 1,000 trials.
+    /// Returns a bound on how far two clocks diverge within `elapsed`. About 0.3% of trials exceed
+    /// the bound.
     pub fn divergence_bound(&self, elapsed: Duration) -> Duration {
-        // Three standard deviations of the difference of two normal numbers.
+        // Three sigma, times √2 for the difference of two independent normal variables.
         const DEVIATIONS: f64 = 3.0 * std::f64::consts::SQRT_2;
 
         let skew_bound = match self.skew {
@@ -38,13 +39,13 @@ impl ClockSpec {
     }
 }
 
-/// Distribution of the clock offsets.
+/// Distribution of initial clock offsets.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Skew {
-    /// Normal with mean 0 and this standard deviation.
+    /// Normally distributed with mean 0 and the given standard deviation.
     Normal(Duration),
-    /// Uniform, up to this offset in either direction.
+    /// Uniformly distributed between plus and minus the given offset.
     Uniform(Duration),
 }
 
@@ -55,11 +56,11 @@ pub(crate) enum StampClock {
     /// The clock at the coordinator's location.
     #[default]
     Coordinator,
-    /// The clock at the location where the write enters.
+    /// The clock at the location where the client's write enters the system.
     Client,
 }
 
-/// A standard deviation of drift in parts per million.
+/// Standard deviation of clock drift, in parts per million.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(try_from = "f64")]
 #[schemars(with = "f64")]
@@ -84,41 +85,42 @@ const PPM: f64 = 1e-6;
 /// Clock errors are clamped to this number of standard deviations.
 const MAX_DEVIATIONS: f64 = 8.0;
 
-/// The shortest tick: one microsecond.
+/// The finest timestamp resolution, one microsecond.
 const MIN_TICK_NANOS: f64 = 1_000.0;
 
-/// The first 2^30 ticks of a clock have equal length. Later ticks grow; see [`tick_number`].
+/// The number of fixed-length ticks before the scale turns logarithmic; see [`tick_number`].
 const LINEAR_TICKS: f64 = (1u32 << 30) as f64;
 
-/// Beyond [`LINEAR_TICKS`], the range from a reading to twice that reading has 2^25 ticks. So ticks
-/// get longer, and stamps fit into 31 bits until the end of simulated time.
+/// Timestamp precision past [`LINEAR_TICKS`]. Each doubling of the clock reading adds only 2^25
+/// ticks, which keeps timestamps within 31 bits through the end of simulated time.
 const BITS_PER_DOUBLING: u32 = 25;
 
-/// A fault that makes the clock of one location wrong, in addition to its normal error.
+/// An injected offset and drift on one location's clock, added to its baseline error.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct ClockFault {
-    /// The location of the clock.
+    /// The location whose clock is affected.
     pub location: LocationIx,
-    /// Start of the fault.
+    /// When the fault starts.
     pub starts_at: Time,
-    /// Offset in nanoseconds from the start of the fault on; negative if the clock falls behind.
+    /// The step applied when the fault starts, in nanoseconds. A negative value sets the clock
+    /// back.
     pub offset_nanos: f64,
     /// Additional drift, in nanoseconds per nanosecond.
     pub drift: f64,
 }
 
-/// The normal error of one clock.
+/// A clock's baseline skew and drift, excluding faults.
 #[derive(Clone, Copy, Debug)]
 struct ClockError {
     skew_nanos: f64,
-    /// In nanoseconds per nanosecond.
+    /// Drift rate, in nanoseconds gained per elapsed nanosecond.
     drift: f64,
 }
 
 impl ClockError {
     fn draw(spec: &ClockSpec, rng_stream: RngStream) -> ClockError {
-        // Draw `skew_deviations` even for a uniform skew, which does not use it. The drift is then
-        // the same for both kinds of skew.
+        // Always draw `skew_deviations`, even though uniform skew ignores it, so that switching
+        // skew distributions doesn't change the drift.
         let mut rng = rng_stream.rng();
         let skew_deviations = standard_normal(&mut rng).clamp(-MAX_DEVIATIONS, MAX_DEVIATIONS);
         let drift_deviations = standard_normal(&mut rng).clamp(-MAX_DEVIATIONS, MAX_DEVIATIONS);
@@ -137,33 +139,32 @@ impl ClockError {
     }
 }
 
-/// The clocks of all locations in one trial.
+/// The per-location clocks that timestamp writes during a trial.
 ///
-/// A time stamp is a number of ticks. The length of a tick is chosen so that the stamps of a trial
-/// fit into 30 bits: it is one microsecond for short trials, and longer for long trials. Slow
-/// clients or messages can cause writes long after the end of the trial. For these writes, ticks
-/// grow longer with time.
+/// Timestamps count ticks. A tick is one microsecond, or longer if needed to fit the trial into 30
+/// bits. Slow clients or messages can produce writes long after the trial ends, so ticks beyond
+/// that range get progressively longer to avoid overflow.
 pub struct Clocks {
     stamp_clock: StampClock,
     is_hybrid: bool,
-    /// The start of the trial, from which clocks count.
+    /// The trial's start time, which clock readings are relative to.
     epoch: Time,
     tick_nanos: f64,
-    /// Added to every clock, so that none is negative.
+    /// An offset added to all readings to keep them nonnegative.
     bias_nanos: f64,
-    /// The error of each location's clock.
+    /// Baseline clock errors, indexed by location.
     errors: Vec<ClockError>,
-    /// For each location, the latest time stamp that has reached it.
+    /// The highest timestamp each location has received.
     latest_seen: Vec<u32>,
     active_faults: Vec<ClockFault>,
 }
 
 impl Clocks {
-    /// Draws the clocks of a trial from `begins` to `duration`; `None` if the conflict rule uses no
-    /// clocks.
+    /// Creates clocks with random errors for a trial that runs from `starts_at` to `ends_at`.
+    /// Returns `None` if `conflicts` doesn't use timestamps.
     ///
-    /// `rng_streams` has one stream for each location. `faults` lists all clock faults that can
-    /// occur.
+    /// `rng_streams` must yield one stream per location, and `faults` must include every clock
+    /// fault that can occur.
     pub fn new(
         conflicts: &ConflictsSpec,
         rng_streams: impl Iterator<Item = RngStream>,
@@ -175,8 +176,8 @@ impl Clocks {
             return None;
         };
 
-        // Allow for twice the length of the trial, because writes that are in progress at the
-        // end of the trial still finish.
+        // Budget for twice the trial length, since in-flight writes keep running after the trial
+        // ends.
         let max_elapsed = 2.0 * nanos(ends_at.since(starts_at));
         let bias_nanos = max_error_nanos(spec, faults, max_elapsed);
         let max_reading = max_elapsed + 2.0 * bias_nanos;
@@ -197,15 +198,15 @@ impl Clocks {
         })
     }
 
-    /// The time stamp, 1 or more, of a write that has entered at `entry` and now reaches
-    /// `coordinator`.
+    /// Returns the timestamp for a write that entered at `entry` and reaches `coordinator` at
+    /// `now`. Timestamps start at 1.
     pub fn stamp(&mut self, entry: LocationIx, coordinator: LocationIx, now: Time) -> u32 {
         let location = match self.stamp_clock {
             StampClock::Coordinator => coordinator,
             StampClock::Client => entry,
         };
 
-        // Stamp 0 belongs to the initial value.
+        // Timestamp 0 is reserved for the initial value.
         let stamp = tick_number(self.reading_nanos(location, now) / self.tick_nanos) + 1;
         if self.is_hybrid {
             stamp.max(self.latest_seen[location] + 1)
@@ -214,7 +215,7 @@ impl Clocks {
         }
     }
 
-    /// What the clock of a location shows.
+    /// Reads the physical clock at `location`, including skew, drift, and active faults.
     fn reading_nanos(&self, location: LocationIx, now: Time) -> f64 {
         let mut fault_error = 0.0;
         for fault in &self.active_faults {
@@ -230,12 +231,12 @@ impl Clocks {
         reading.max(MIN_TICK_NANOS)
     }
 
-    /// Starts a clock fault. The errors of simultaneous faults add up.
+    /// Activates `fault`. Overlapping faults are additive.
     pub fn start_fault(&mut self, fault: ClockFault) {
         self.active_faults.push(fault);
     }
 
-    /// Ends a clock fault; the normal clock error remains.
+    /// Deactivates `fault`. The clock keeps its baseline error.
     pub fn end_fault(&mut self, fault: ClockFault) {
         if let Some(index) = self
             .active_faults
@@ -246,8 +247,8 @@ impl Clocks {
         }
     }
 
-    /// Records that a write with this time stamp has reached a location. A hybrid clock there gives
-    /// only later stamps from now on.
+    /// Records that `location` received a write with timestamp `stamp`. From then on, a hybrid
+    /// clock at that location issues only higher timestamps.
     pub fn observe(&mut self, location: LocationIx, stamp: u32) {
         self.latest_seen[location] = self.latest_seen[location].max(stamp);
     }
@@ -257,7 +258,8 @@ fn nanos(span: Duration) -> f64 {
     span.as_nanos() as f64
 }
 
-/// A bound of the error of any clock within `max_elapsed` nanoseconds, even if all faults coincide.
+/// Returns an upper bound on any clock's error over `max_elapsed` nanoseconds, even if all `faults`
+/// overlap.
 fn max_error_nanos(
     spec: &ClockSpec,
     faults: impl Iterator<Item = ClockFault>,
@@ -276,17 +278,15 @@ fn max_error_nanos(
     bound
 }
 
-/// The number of the tick that contains a clock reading. `ticks` is the reading divided by the
-/// normal length of a tick. Up to [`LINEAR_TICKS`], the result is this quotient rounded down; beyond,
-/// it grows logarithmically.
+/// Quantizes a clock reading, given in base tick lengths, to a tick number. The scale is linear
+/// (rounding down) up to [`LINEAR_TICKS`] and logarithmic after that.
 fn tick_number(ticks: f64) -> u32 {
     if ticks < LINEAR_TICKS {
         return ticks as u32;
     }
 
-    // The bits of a positive `f64` are its exponent followed by its mantissa, so as integers they
-    // sort like the numbers. Keeping only the leading `BITS_PER_DOUBLING` bits of the mantissa
-    // divides each doubling into 2^25 ticks.
+    // A positive `f64` stores its exponent above its mantissa, so its bit pattern increases with
+    // its value. Truncating the mantissa to `BITS_PER_DOUBLING` bits gives 2^25 ticks per doubling.
     let dropped_bits = f64::MANTISSA_DIGITS - 1 - BITS_PER_DOUBLING;
     let long_ticks = (ticks.to_bits() >> dropped_bits) - (LINEAR_TICKS.to_bits() >> dropped_bits);
     LINEAR_TICKS as u32 + long_ticks as u32
@@ -315,9 +315,9 @@ mod tests {
         Clocks::new(&spec, rng_streams, Time::ZERO, duration, iter::empty()).unwrap()
     }
 
-    /// Pairs of writes up to the end of simulated time, separated by a ten-millionth of the elapsed
-    /// time or by one tick if that is longer. The later write must have the later time stamp, and
-    /// the stamp must fit into the 31 bits of a version.
+    /// Checks that timestamps keep increasing and fit in a version's 31 bits through the end of
+    /// simulated time. Each pair of writes is spaced by 1e-7 of the elapsed time plus at least one
+    /// tick.
     #[test]
     fn timestamps_increase_long_after_trial_ends() {
         for duration in [1_000_000_000, 10_000_000_000, 3_600_000_000_000, 1 << 55] {

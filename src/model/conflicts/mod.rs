@@ -1,4 +1,4 @@
-//! Conflict resolution between writes of the same key, and methods for updates.
+//! Write conflict resolution and read-modify-write strategies.
 
 mod clock;
 mod updates;
@@ -9,32 +9,33 @@ use serde::Deserialize;
 pub use clock::{ClockFault, ClockSpec, Clocks};
 pub use updates::{Retries, UpdatesSpec};
 
-/// Conflict resolution for writes of the same key. With `arrival`, `clock` and `hybrid-clock`, one
-/// write wins and the other is lost. With the other rules, replicas merge concurrent writes.
+/// How conflicting writes to a key are resolved. `arrival`, `clock`, and `hybrid-clock` keep one
+/// write and discard the other. The remaining rules merge concurrent writes.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum ConflictsSpec {
-    /// Last writer wins by arrival: the write that reached its coordinator last wins.
+    /// Last writer wins, ordered by when each write reaches its coordinator.
     #[default]
     Arrival,
-    /// Last writer wins by timestamp; clocks have skew and drift.
+    /// Last writer wins, ordered by timestamps from clocks with skew and drift.
     Clock(ClockSpec),
-    /// Like `clock`, but a clock that receives a later timestamp advances to it, so a write is
-    /// ordered after every write it has seen (hybrid logical clocks; Kulkarni et al., OPODIS 2014).
+    /// Like `clock`, but each clock jumps forward to any later timestamp it receives, so a new
+    /// write is ordered after every write that clock has seen (hybrid logical clocks; Kulkarni et
+    /// al., OPODIS 2014).
     HybridClock(ClockSpec),
-    /// Keeps concurrent writes as siblings: reads return all of them, and an update merges the
-    /// siblings it has read (dotted version vectors, as in Riak). A put without a preceding read
-    /// replaces nothing. A delete replaces the values at its coordinating replica.
+    /// Keeps concurrent writes as siblings (dotted version vectors, as in Riak). A read returns all
+    /// siblings, and an update merges the ones it read. A blind put replaces nothing. A delete
+    /// replaces the values held by its coordinating replica.
     Siblings,
-    /// Counter: each write and each update is an increment, and all increments count.
+    /// A counter CRDT. Every write or update is an increment, and concurrent increments all count.
     Counter,
-    /// Set: each write and each update adds an element. A delete removes the elements present at
-    /// its coordinating replica; elements added concurrently remain (observed-remove set).
+    /// An observed-remove set. Every write or update adds an element. A delete removes only the
+    /// elements held by its coordinating replica, so concurrent additions survive.
     Set,
 }
 
 impl ConflictsSpec {
-    /// Whether replicas merge received values with their own.
+    /// Returns true if replicas merge concurrent writes instead of picking a winner.
     pub const fn merges(&self) -> bool {
         matches!(
             self,
@@ -42,7 +43,7 @@ impl ConflictsSpec {
         )
     }
 
-    /// Whether the later time stamp wins.
+    /// Returns true if conflicts are resolved by comparing timestamps.
     pub const fn uses_clocks(&self) -> bool {
         matches!(
             self,

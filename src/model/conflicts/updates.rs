@@ -1,4 +1,4 @@
-//! How clients perform read-modify-write updates, and how they retry operations that fail.
+//! Client settings for read-modify-write updates and retries.
 
 use schemars::JsonSchema;
 use serde::de::Error;
@@ -11,19 +11,18 @@ use edgelag_base::{Duration, InputError, Probability, defaults};
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum UpdatesSpec {
-    /// The client reads, then writes. If another client writes between the two steps, its write is
-    /// lost.
+    /// The client reads and then writes unconditionally, overwriting any write that another client
+    /// made in between.
     #[default]
     ReadThenWrite,
     /// The write succeeds only if the value is unchanged since the read. Otherwise the client reads
     /// again and retries.
     CompareAndSet(Retries),
-    /// The replica that orders the writes applies the changes itself, one after another, as in a
-    /// Durable Object.
+    /// The replica that orders writes applies each update itself, serially, like a Durable Object.
     AtOwner,
 }
 
-/// How a client retries.
+/// A client's retry and backoff policy.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Retries {
@@ -33,26 +32,27 @@ pub struct Retries {
         deserialize_with = "bounded_count"
     )]
     pub retries: u8,
-    /// Wait before the first retry; default 0s.
+    /// Delay before the first retry; default 0s.
     #[serde(default)]
     pub backoff: Duration,
-    /// How the wait grows with each further retry; it doubles by default.
+    /// How the delay grows from one retry to the next; it doubles by default.
     #[serde(default)]
     pub(crate) growth: BackoffGrowth,
-    /// Maximum wait; default 20 s, as in the AWS SDKs.
+    /// Cap on the delay before jitter is applied; default 20 s, as in the AWS SDKs.
     #[serde(default = "Retries::default_longest")]
     pub longest: Duration,
-    /// Uniform variation of each wait: `"60%"` turns 125 ms into 50 to 200 ms. The default, `true`,
-    /// means 100%. Without jitter, operations that fail together also retry together.
+    /// Uniform random variation in each delay: `"60%"` turns 125 ms into 50 to 200 ms. The default,
+    /// `true`, means 100%. Without jitter, operations that fail together retry in lockstep.
     #[serde(default = "Jitter::full")]
     pub jitter: Jitter,
-    /// Retry budget of the clients at one location, as a share of the operations they begin;
-    /// default unlimited. A token bucket also allows bursts of up to 10 retries, as in Finagle and
-    /// gRPC.
+    /// Retry budget shared by the clients at each location, as a fraction of the operations they
+    /// start; default unlimited. A token bucket also allows bursts of up to 10 retries, as in
+    /// Finagle and gRPC.
     pub budget: Option<Probability>,
 }
 
-/// Reads the number of retries. Whatever else stands there usually means "until it works".
+/// Deserializes the retry count. An invalid value is usually an attempt to retry forever, so the
+/// error explains that retries must be bounded.
 fn bounded_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u8, D::Error> {
     u8::deserialize(deserializer).map_err(|_| {
         let message = format!(
@@ -65,15 +65,16 @@ fn bounded_count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u8, D::Er
 }
 
 impl Retries {
-    /// Maximum number of retries.
+    /// The largest allowed value of `retries`.
     pub const MAX: u8 = 100;
 
-    /// The longest wait if the scenario sets none.
+    /// Returns the default backoff cap, 20 seconds.
     pub fn default_longest() -> Duration {
         defaults::seconds::<20>()
     }
 
-    /// The mean wait before a retry that follows `earlier_retries` others, in nanoseconds.
+    /// Returns the mean backoff before the next retry, in nanoseconds. `earlier_retries` is 0 for
+    /// the first retry.
     pub fn mean_backoff_nanos(&self, earlier_retries: u8) -> f64 {
         let growth = match self.growth {
             BackoffGrowth::Constant => 1.0,
@@ -84,7 +85,7 @@ impl Retries {
     }
 }
 
-/// How much the backoff varies.
+/// Random variation applied to each retry delay.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(
     untagged,
@@ -92,9 +93,9 @@ impl Retries {
 )]
 #[schemars(inline)]
 pub enum Jitter {
-    /// By up to 100%, or not at all.
+    /// `true` varies the delay by up to 100%, and `false` disables jitter.
     Switch(bool),
-    /// By up to this share.
+    /// Varies the delay by up to this fraction in either direction.
     Share(Probability),
 }
 
@@ -103,7 +104,7 @@ impl Jitter {
         Jitter::Switch(true)
     }
 
-    /// The largest difference from the mean wait, as a share of it; 0 to 1.
+    /// Returns the maximum deviation from the mean backoff, as a fraction from 0 to 1.
     pub fn fraction(self) -> f64 {
         match self {
             Jitter::Switch(is_on) => f64::from(is_on),
@@ -116,11 +117,11 @@ impl Jitter {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum BackoffGrowth {
-    /// All waits are `backoff`.
+    /// Every retry waits for `backoff`.
     Constant,
-    /// Each wait is longer than the one before by `backoff`.
+    /// The delay increases by `backoff` with each retry.
     Linear,
-    /// Each wait is twice as long as the one before.
+    /// The delay doubles with each retry.
     #[default]
     Exponential,
 }

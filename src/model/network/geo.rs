@@ -1,18 +1,16 @@
-//! Round-trip times from geography. Cables do not follow great circles: from Europe to the Gulf
-//! they pass through the Red Sea. The path length is therefore the great circle within a region,
-//! and the shortest path over a graph of hubs between regions.
+//! Estimates round-trip times from geographic coordinates.
 //!
-//! The hubs, the links and the constants of the backbone profile were fitted to public round-trip
-//! measurements of two clouds (2026; see the page Network of the guide).
+//! Long-haul cables don't follow great circles: traffic from Europe to the Gulf detours through the
+//! Red Sea. So we use great-circle distance only within a region, and take the shortest path
+//! through a graph of cable hubs between regions.
 //!
-//! On these two clouds, the estimate is within 7% of the measurement for half of all pairs, and
-//! within 22% for nine tenths. On clouds that were not used for the fit, these errors are 6 to 7
-//! % and 12 to 21%. For comparison, two providers differ by 5.5 to 7.7% in the median between the
-//! same two cities.
+//! The hubs, links, and backbone profile constants were fitted to public RTT measurements from two
+//! cloud providers (2026; see the guide's Network page). On those providers, the error across
+//! location pairs is 7% at the median and 22% at p90. On held-out providers, it is 6–7% and 12–21%.
+//! For comparison, the median difference between two providers on the same city pair is 5.5–7.7%.
 //!
-//! The largest errors occur where a cloud seems to route traffic around the other side of the
-//! world, between India and Europe or between Africa and Asia. There, the measurement is up to
-//! three times the estimate.
+//! The worst outliers are India–Europe and Africa–Asia, where a provider appears to route the long
+//! way around the globe. Measured RTTs there reach three times the estimate.
 
 use std::sync::LazyLock;
 
@@ -20,17 +18,17 @@ use edgelag_base::geography::{Area, Coordinates, great_circle_km};
 
 use super::profile::Profile;
 
-/// One end of a path: its coordinates and the region whose hubs it uses.
+/// A network path endpoint and the region it routes through.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct PathEnd {
-    /// The location where packets start or arrive.
+    /// The endpoint's geographic position.
     pub coordinates: Coordinates,
-    /// The region whose hubs connect it to other regions.
+    /// The region whose hubs carry this endpoint's inter-region traffic.
     pub region: Area,
 }
 
 impl PathEnd {
-    /// An end that uses the region of the nearest hub.
+    /// Creates an endpoint at `coordinates` and assigns it to the nearest hub's region.
     pub fn near(coordinates: Coordinates) -> PathEnd {
         PathEnd {
             coordinates,
@@ -39,8 +37,7 @@ impl PathEnd {
     }
 }
 
-/// A [`PathEnd`] and its distances to the hubs of its region. Computing the distances once saves
-/// work for every path from or to this end.
+/// A [`PathEnd`] with precomputed distances to its region's hubs, for reuse across path queries.
 #[derive(Clone, Debug)]
 pub struct HubDistances {
     end: PathEnd,
@@ -49,15 +46,15 @@ pub struct HubDistances {
 
 #[derive(Clone, Copy, Debug)]
 struct HubDistance {
-    /// The index of the hub in its graph.
+    /// Index into `HubGraph::hubs`.
     hub: usize,
     km: f64,
 }
 
-/// Cities where long-distance cables meet, and the shortest path between any two of them.
+/// A graph of hubs (cities where long-haul cables meet) with precomputed all-pairs shortest paths.
 pub struct HubGraph {
     hubs: Vec<Hub>,
-    /// The shortest path lengths in kilometers, by the indices of both hubs.
+    /// `km[a][b]` is the shortest distance from hub `a` to hub `b`, in kilometers.
     km: Vec<Vec<f64>>,
 }
 
@@ -65,7 +62,7 @@ static WORLD: LazyLock<HubGraph> =
     LazyLock::new(|| HubGraph::parse(include_str!("hubs.csv"), include_str!("hub_links.csv")));
 
 impl HubGraph {
-    /// The built-in graph, which covers the whole earth.
+    /// Returns the built-in worldwide graph.
     pub fn world() -> &'static HubGraph {
         &WORLD
     }
@@ -75,7 +72,7 @@ impl HubGraph {
             .map(|row| Hub::parse(row).unwrap_or_else(|| panic!("hubs.csv: {row}")))
             .collect();
 
-        // Hubs of one region are connected over land; the table lists the other links.
+        // Land links within a region are implicit. `link_table` supplies the rest.
         let mut km: Vec<Vec<f64>> = hubs
             .iter()
             .map(|from| hubs.iter().map(|to| from.land_km(to)).collect())
@@ -103,7 +100,7 @@ impl HubGraph {
             .expect("the world has hubs")
     }
 
-    /// Computes the distances from an end to the hubs of its region.
+    /// Computes the great-circle distance from `end` to each hub in its region.
     pub fn hub_distances(&self, end: PathEnd) -> HubDistances {
         let mut hubs = Vec::new();
         for (index, hub) in self.hubs.iter().enumerate() {
@@ -115,8 +112,8 @@ impl HubGraph {
         HubDistances { end, hubs }
     }
 
-    /// The path length in kilometers: at least the great circle, and bitwise equal in both
-    /// directions.
+    /// Returns the path length in kilometers. The result is never less than the great-circle
+    /// distance, and is bit-identical in both directions.
     pub(crate) fn path_km(&self, from: &HubDistances, to: &HubDistances) -> f64 {
         if from.end.region == to.end.region {
             return great_circle_km(from.end.coordinates, to.end.coordinates);
@@ -125,8 +122,8 @@ impl HubGraph {
         let mut shortest = f64::INFINITY;
         for departure in &from.hubs {
             for arrival in &to.hubs {
-                // Floating-point addition is not associative. Adding the two outer distances first
-                // gives exactly the same sum in both directions.
+                // Floating-point addition isn't associative, so sum the two endpoint legs first to
+                // keep the result exactly symmetric.
                 let to_hubs = departure.km + arrival.km;
                 let between_hubs = self.km[departure.hub][arrival.hub];
                 shortest = shortest.min(to_hubs + between_hubs);
@@ -135,7 +132,8 @@ impl HubGraph {
         shortest
     }
 
-    /// The typical round-trip time between two ends in milliseconds, without jitter.
+    /// Estimates the typical round-trip time between two endpoints, in milliseconds, excluding
+    /// jitter.
     pub fn round_trip_ms(&self, profile: Profile, from: &HubDistances, to: &HubDistances) -> f64 {
         profile.round_trip_ms(self.path_km(from, to))
     }
@@ -145,8 +143,8 @@ struct Hub {
     code: &'static str,
     coordinates: Coordinates,
     region: Area,
-    /// A landing point without a land route to the other hubs of its region. Other locations of the
-    /// region still reach it: Cairo, for example, connects through Alexandria.
+    /// Whether this hub is a cable landing point with no land route to the region's other hubs.
+    /// Endpoints in the region can still use it, as Cairo uses Alexandria.
     sea_only: bool,
 }
 
@@ -173,7 +171,7 @@ impl Hub {
         })
     }
 
-    /// The distance between two hubs over land; infinite if there is no land route.
+    /// Returns the overland distance to `other`, or infinity if there is no land route.
     fn land_km(&self, other: &Hub) -> f64 {
         if self.code == other.code {
             0.0
@@ -185,12 +183,13 @@ impl Hub {
     }
 }
 
-/// The lines of a table after its header.
+/// Iterates over a CSV table's rows, skipping the header.
 fn rows(table: &'static str) -> impl Iterator<Item = &'static str> {
     table.lines().skip(1)
 }
 
-/// The indices of the two hubs that a row names.
+/// Parses a `from,to` row into hub indices. Returns `None` if the row is malformed or a hub is
+/// unknown.
 fn parse_link(row: &str, hubs: &[Hub]) -> Option<[usize; 2]> {
     let (from, to) = row.split_once(',')?;
     let from = hubs.iter().position(|hub| hub.code == from)?;
@@ -198,8 +197,7 @@ fn parse_link(row: &str, hubs: &[Hub]) -> Option<[usize; 2]> {
     Some([from, to])
 }
 
-/// Turns a matrix of the lengths of direct links into a matrix of the lengths of shortest paths
-/// (Floyd-Warshall algorithm).
+/// Runs Floyd-Warshall in place, replacing direct link lengths with shortest path lengths.
 fn find_shortest_paths(km: &mut [Vec<f64>]) {
     let hubs = km.len();
     for via in 0..hubs {
@@ -235,7 +233,8 @@ mod tests {
         );
     }
 
-    /// Poles, antipodes, the date line, and cities near and far from hubs, each in every region.
+    /// Returns edge-case endpoints, repeated for every region: poles, antipodes, the date line, and
+    /// cities near and far from hubs.
     fn ends() -> Vec<PathEnd> {
         let points = [
             at(90.0, 0.0),
@@ -266,9 +265,9 @@ mod tests {
         world.path_km(&world.hub_distances(from), &world.hub_distances(to))
     }
 
-    /// By hand, from the rounded lengths of the links in km. Marseille to Dubai by sea: 2537 to
-    /// Alexandria, 1421 Jeddah, 1176 Djibouti, 1328 Salalah, 920 Dubai. Perth to Mumbai: 3916 to
-    /// Singapore, 3901 Mumbai; through Chennai it would be 27 more.
+    /// Expected values are summed by hand from rounded link lengths, in km. Marseille to Dubai goes
+    /// by sea: Alexandria (2537), Jeddah (1421), Djibouti (1176), Salalah (1328), Dubai (920).
+    /// Perth to Mumbai is Singapore (3916), Mumbai (3901); going via Chennai would add 27.
     #[test]
     fn paths_follow_cables() {
         let marseille = end(43.3, 5.4, Area::Europe);
@@ -280,8 +279,8 @@ mod tests {
         assert_close(path_km(perth, mumbai), 7_817.0, 1.0);
     }
 
-    /// By hand: from Tel Aviv to an end at the same coordinates that uses the hubs of Europe,
-    /// packets travel to the nearest of the hubs, Alexandria, and back: twice 472 km.
+    /// Both endpoints are in Tel Aviv, but one is assigned to Europe. Packets must detour through
+    /// the nearest hub, Alexandria, so the hand-computed distance is 2 × 472 km.
     #[test]
     fn endpoints_use_only_regional_hubs() {
         let in_levant = end(32.0, 34.8, Area::Levant);
@@ -291,9 +290,8 @@ mod tests {
         assert_close(path_km(in_levant, in_europe), 944.0, 1.5);
     }
 
-    /// Invariants: both directions have the same length; no path is shorter than the great circle
-    /// (except for rounding); no packet is faster than light in glass, 0.979 ms per 100 km and
-    /// back.
+    /// Checks that paths are symmetric, no shorter than the great circle (up to rounding), and no
+    /// faster than light in fiber (0.979 ms of RTT per 100 km).
     #[test]
     fn invariants_hold_even_at_poles_and_antipodes() {
         let world = HubGraph::world();
@@ -316,7 +314,7 @@ mod tests {
         }
     }
 
-    /// Each of the cities is in the same country as its nearest hub, or in a neighboring one.
+    /// Each test city's nearest hub is in the same country or a neighboring one.
     #[test]
     fn nearest_hub_determines_region() {
         assert_eq!(PathEnd::near(at(48.2, 16.4)).region, Area::Europe);

@@ -1,9 +1,9 @@
-//! Network delays between the locations of a case.
+//! Models how long a message takes to travel between two locations.
 //!
-//! An *exchange* is a request and its response; each of these messages is a *leg*. The *initiator*
-//! sends the request, and the *responder* answers it. These roles do not change with the leg: for a
-//! response, the sender is the responder. Parameters named `from` and `to` mean the sender and the
-//! receiver of one message, except in a [`LinkRule`].
+//! A round trip has two *legs*: the *initiator* sends a request, and the *responder* sends a
+//! response. Both keep their roles for the whole round trip. In contrast, `from` and `to` name a
+//! single message's sender and receiver (except in a [`LinkRule`]). If Paris queries Tokyo, the
+//! response has `initiator` Paris but `from` Tokyo.
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, LocationIx, Rng, RngStream};
@@ -11,44 +11,44 @@ use edgelag_base::{Duration, LocationIx, Rng, RngStream};
 use super::profile::Profile;
 use super::spec::Leg;
 
-/// A rule that sets the delays of some legs between some pairs of locations.
+/// A delay override for selected legs and location pairs.
 #[derive(Clone, Debug)]
 pub struct LinkRule {
-    /// The locations that begin the exchange; `None` for any.
+    /// Initiators to match, or `None` to match all.
     pub from: Option<Vec<LocationIx>>,
-    /// The locations that respond; `None` for any.
+    /// Responders to match, or `None` to match all.
     pub to: Option<Vec<LocationIx>>,
-    /// The delays in the order of [`Leg::ALL`]; `None` for legs that the rule leaves as they are.
+    /// Per-leg delays, in [`Leg::ALL`] order. `None` keeps the leg's existing delay.
     pub legs: [Option<Dist<Duration>>; Leg::ALL.len()],
 }
 
-/// The network of a case. It is the same in all trials, and for all seeds.
+/// A case's network latency model, shared by all trials and independent of the seed.
 ///
-/// A message takes the base delay of its pair of locations plus jitter, unless a [`LinkRule`] sets the
-/// delay of its leg.
+/// By default, a message's delay is the link's base delay plus jitter. A matching [`LinkRule`]
+/// replaces both.
 #[derive(Clone, Debug)]
 pub struct Network {
     location_count: usize,
-    /// The delay in one direction, by [`Network::pair_index`].
+    /// One-way delays, indexed by [`Network::pair_index`].
     base_delays: Vec<Duration>,
     jitter: Option<Dist<Duration>>,
-    /// The formula that gave the base delays; `None` if the scenario states them.
+    /// The geographic profile behind the base delays, or `None` if the scenario sets them
+    /// explicitly.
     profile: Option<Profile>,
-    /// The delays that routes set.
+    /// Delay overrides from all link rules.
     rule_delays: Vec<Dist<Duration>>,
-    /// Indices into `route_delays`, by [`Network::leg_index`]. Empty if there are no routes.
+    /// Maps a [`Network::leg_index`] to an index into `rule_delays`. Empty if there are no rules.
     rule_delay_indices: Vec<Option<u16>>,
-    /// Whether any of `route_delays` is half of a round trip. If false,
-    /// [`Network::halves_round_trips`] can skip its lookup for every message.
+    /// Whether `rule_delays` contains a halved round-trip distribution. If not,
+    /// [`Network::halves_round_trips`] skips its per-message lookup.
     has_halved_delays: bool,
 }
 
 impl Network {
-    /// Creates a network of `location_count` locations.
+    /// Builds a network that connects `location_count` locations.
     ///
-    /// `round_trip` returns the base round-trip time of a pair; each direction takes half of it.
-    /// `jitter` is added to each message. The last of the `routes` that matches a pair and leg
-    /// overrides all other delays.
+    /// A pair's one-way delay is half its `round_trip` time, plus per-message `jitter`. `rules`
+    /// override that delay, and the last rule to match a pair and leg wins.
     pub fn new(
         location_count: usize,
         round_trip: impl Fn(LocationIx, LocationIx) -> Duration,
@@ -77,16 +77,17 @@ impl Network {
         network
     }
 
-    /// Records that the base delays come from the geographic formula of this profile.
+    /// Records which geographic profile produced the base delays.
     #[must_use]
     pub fn with_profile(mut self, profile: Profile) -> Network {
         self.profile = Some(profile);
         self
     }
 
-    /// The profile of the geographic formula, if the delay of any leg between two different
-    /// locations comes from it; see [`Profile::accuracy`]. `None` if the scenario states all these
-    /// delays, or has a single location.
+    /// Returns the geographic profile if any leg between distinct locations relies on it, in which
+    /// case [`Profile::accuracy`] applies.
+    ///
+    /// Returns `None` if the scenario sets all those delays explicitly or has only one location.
     pub fn profile_in_use(&self) -> Option<Profile> {
         let profile = self.profile?;
 
@@ -127,18 +128,19 @@ impl Network {
         }
     }
 
-    /// The base delay in one direction, without jitter.
+    /// Returns the one-way base delay, which excludes jitter.
     #[inline]
     pub(crate) fn base(&self, from: LocationIx, to: LocationIx) -> Duration {
         self.base_delays[self.pair_index(from, to)]
     }
 
-    /// The sum of the base delays of both directions, which may differ.
+    /// Returns the round-trip time without jitter. Sums both directions because links can be
+    /// asymmetric.
     pub fn base_round_trip(&self, from: LocationIx, to: LocationIx) -> Duration {
         self.base(from, to) + self.base(to, from)
     }
 
-    /// The base delay of a leg between the initiator and the responder.
+    /// Returns the base delay in the direction that `leg` travels.
     pub(super) fn leg_base_delay(
         &self,
         leg: Leg,
@@ -152,13 +154,13 @@ impl Network {
         }
     }
 
-    /// How far `to` is from `from`, to sort locations by: the base round-trip time. `from` itself
-    /// is nearer than all others, and has `None`.
+    /// Returns a sort key that orders locations by base round-trip time from `from`. The key for
+    /// `from` itself is `None`, so it always sorts first.
     pub fn distance(&self, from: LocationIx, to: LocationIx) -> Option<Duration> {
         (to != from).then(|| self.base_round_trip(from, to))
     }
 
-    /// Draws the travel time of one message from its sender to its receiver.
+    /// Samples the one-way delay for a message sent from `from` to `to`.
     #[inline]
     pub fn delay(
         &self,
@@ -174,8 +176,8 @@ impl Network {
         }
     }
 
-    /// The delay distribution of one leg from its sender to its receiver. Keep it to draw the
-    /// travel times of many messages without further lookups.
+    /// Looks up the delay distribution for `leg` messages sent from `from` to `to`. Reuse the
+    /// result to avoid a lookup per message.
     #[inline]
     pub fn link_delay(&self, leg: Leg, from: LocationIx, to: LocationIx) -> LinkDelay<'_> {
         let rule_delay = if leg.is_response() {
@@ -196,12 +198,13 @@ impl Network {
         }
     }
 
-    /// Lists every distribution that a message's delay can be drawn from.
+    /// Iterates over all delay distributions: the jitter and every link rule override.
     pub fn random_delays(&self) -> impl Iterator<Item = &Dist<Duration>> {
         self.jitter.iter().chain(&self.rule_delays)
     }
 
-    /// The delay beyond the shortest of its link that at most one of this many `messages` exceeds.
+    /// Returns a tail bound on delay above a link's minimum. At most one in `messages` messages is
+    /// expected to exceed it.
     pub fn extra_delay_tail_bound(&self, messages: f64) -> Duration {
         let mut max_nanos = 0;
         for delay in self.random_delays() {
@@ -211,8 +214,8 @@ impl Network {
         Duration::from_nanos(max_nanos)
     }
 
-    /// Identifies the delay that a route sets for a message from its sender to its receiver, if
-    /// any.
+    /// Returns the index of the delay override for a message sent from `from` to `to`, or `None` if
+    /// no link rule matches.
     pub fn message_rule_index(&self, leg: Leg, from: LocationIx, to: LocationIx) -> Option<usize> {
         if leg.is_response() {
             self.rule_delay_index(leg, to, from)
@@ -221,7 +224,8 @@ impl Network {
         }
     }
 
-    /// The delay that a route sets for a leg between the initiator and the responder, if any.
+    /// Returns the delay override for this leg and location pair, or `None` if no link rule
+    /// matches.
     #[inline]
     pub fn rule_delay(
         &self,
@@ -233,10 +237,10 @@ impl Network {
         Some(&self.rule_delays[index])
     }
 
-    /// Whether the delay of this leg is half of a draw from a distribution of whole round trips.
+    /// Returns true if this leg's delay is sampled by halving a round-trip time.
     ///
-    /// The request and the response must then use the same draw. With two independent draws, a slow
-    /// half would usually meet a fast half, and long round trips would be too rare.
+    /// In that case, the request and response must share one sample. Independent samples would
+    /// usually pair a slow half with a fast half and understate tail latency.
     #[inline]
     pub fn halves_round_trips(
         &self,
@@ -250,7 +254,7 @@ impl Network {
                 .is_some_and(Dist::is_halved)
     }
 
-    /// The travel time of a leg, if it is the same for all messages.
+    /// Returns the leg's delay, or `None` if it varies from message to message.
     pub fn constant_delay(
         &self,
         leg: Leg,
@@ -268,8 +272,8 @@ impl Network {
         Some(self.leg_base_delay(leg, initiator, responder) + jitter)
     }
 
-    /// The typical travel time of a request and its response, without jitter. A leg
-    /// whose delay a route sets contributes its median.
+    /// Returns a typical round-trip time by summing the median delays of the request and response
+    /// `legs`. Ignores jitter.
     pub fn median_round_trip(
         &self,
         legs: [Leg; 2],
@@ -281,7 +285,8 @@ impl Network {
             + self.median_delay(response, initiator, responder)
     }
 
-    /// The typical travel time of one leg, as in [`Network::median_round_trip`].
+    /// Returns the median of the leg's delay override, or its base delay if no link rule matches.
+    /// Ignores jitter.
     pub fn median_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> Duration {
         match self.rule_delay(leg, initiator, responder) {
             Some(delay) => delay.median(),
@@ -297,7 +302,8 @@ impl Network {
         &self.rule_delays
     }
 
-    /// The position of [`Network::rule_delay`] in [`Network::rule_delays`].
+    /// Returns the index into [`Network::rule_delays`] for this leg and location pair, or `None` if
+    /// no link rule matches.
     #[inline]
     pub(super) fn rule_delay_index(
         &self,
@@ -311,13 +317,13 @@ impl Network {
         self.rule_delay_indices[self.leg_index(leg, initiator, responder)].map(usize::from)
     }
 
-    /// The position in a list with one entry for each ordered pair of locations.
+    /// Flattens `(from, to)` into a row-major index.
     #[inline]
     fn pair_index(&self, from: LocationIx, to: LocationIx) -> usize {
         from.index() * self.location_count + to.index()
     }
 
-    /// The position in a list with one entry for each leg and ordered pair of locations.
+    /// Flattens `(leg, initiator, responder)` into a row-major index.
     #[inline]
     fn leg_index(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> usize {
         let pair_count = self.base_delays.len();
@@ -325,37 +331,36 @@ impl Network {
     }
 }
 
-/// The first `count` locations.
 fn locations(count: usize) -> impl Iterator<Item = LocationIx> {
     (0..count).map(LocationIx::from_position)
 }
 
-/// The delay of messages of one leg between two locations.
+/// The one-way delay distribution for a specific leg and location pair.
 #[derive(Clone, Copy, Debug)]
 pub struct LinkDelay<'a> {
     base: Duration,
-    /// Drawn and added for each message.
+    /// Sampled per message and added to `base`.
     random: Option<&'a Dist<Duration>>,
 }
 
 impl LinkDelay<'_> {
-    /// The fixed part of the travel time; no message is faster.
+    /// Returns the delay's fixed component, which is a lower bound for every message.
     pub fn base(&self) -> Duration {
         self.base
     }
 
-    /// What each message takes in addition to [`LinkDelay::base`].
+    /// Returns the distribution of the per-message delay added to [`LinkDelay::base`].
     pub fn random_part(&self) -> Dist<Duration> {
         let random = self.random.cloned();
         random.unwrap_or_else(|| Dist::constant(Duration::ZERO))
     }
 
-    /// The shortest travel time.
+    /// Returns the smallest possible delay.
     pub fn min_delay(&self) -> Duration {
         self.base + self.random.map_or(Duration::ZERO, Dist::min)
     }
 
-    /// A travel time that at most one of this many `messages` exceeds.
+    /// Returns a delay that at most one in `messages` messages is expected to exceed.
     pub fn tail_bound(&self, messages: f64) -> Duration {
         self.base
             + self
@@ -363,7 +368,7 @@ impl LinkDelay<'_> {
                 .map_or(Duration::ZERO, |random| random.tail_bound(messages))
     }
 
-    /// Draws the travel time of one message.
+    /// Samples one message's delay.
     #[inline]
     pub fn delay(&self, rng: &mut Rng) -> Duration {
         match self.random {
@@ -372,7 +377,7 @@ impl LinkDelay<'_> {
         }
     }
 
-    /// Draws a travel time in nanoseconds for each element of `delays`.
+    /// Fills `delays` with sampled delays, in nanoseconds.
     pub fn sample_each(&self, rng: &mut Rng, delays: &mut [f64]) {
         match self.random {
             Some(random) => random.sample_into(rng, delays),

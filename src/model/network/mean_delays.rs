@@ -1,4 +1,4 @@
-//! Mean network delays, for estimates that need no simulation.
+//! Mean network delays for analytical estimates.
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, LocationIx};
@@ -6,18 +6,18 @@ use edgelag_base::{Duration, LocationIx};
 use super::links::Network;
 use super::spec::Leg;
 
-/// The mean delay of each leg between any two locations.
+/// A view of a network that reports the mean delay for any leg and location pair.
 #[derive(Clone, Debug)]
 pub struct MeanDelays<'a> {
     network: &'a Network,
     jitter_seconds: f64,
-    /// The mean of each of [`Network::rule_delays`].
+    /// Mean delays, parallel to [`Network::rule_delays`].
     rule_seconds: Vec<f64>,
 }
 
 impl<'a> MeanDelays<'a> {
-    /// Computes the means. Random delays are clamped to `max`, because heavy tails
-    /// may have no mean.
+    /// Precomputes each delay distribution's mean. Caps random delays at `max`, since a
+    /// heavy-tailed distribution may not have a finite mean.
     pub fn new(network: &'a Network, max: Duration) -> MeanDelays<'a> {
         let mean_seconds = |delay: &Dist<Duration>| delay.clamped_mean(max) / 1e9;
 
@@ -28,13 +28,13 @@ impl<'a> MeanDelays<'a> {
         }
     }
 
-    /// Mean travel time of a request and its response, in seconds.
+    /// Returns the mean round-trip time over the request and response `legs`, in seconds.
     pub fn round_trip(&self, legs: [Leg; 2], initiator: LocationIx, responder: LocationIx) -> f64 {
         let [request, response] = legs;
         self.one_way(request, initiator, responder) + self.one_way(response, initiator, responder)
     }
 
-    /// Mean travel time of a message between the initiator and the responder, in seconds.
+    /// Returns the mean one-way delay for `leg`, in seconds.
     pub fn one_way(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> f64 {
         if let Some(index) = self.network.rule_delay_index(leg, initiator, responder) {
             return self.rule_seconds[index];
@@ -65,7 +65,8 @@ mod tests {
         );
     }
 
-    /// By hand: 40 ms in each direction and 10 ms of jitter; a leg with its own delay takes 5 ms.
+    /// A default leg averages 40 ms + 10 ms of jitter, for a 100 ms round trip. Overriding one leg
+    /// with 5 ms gives 55 ms.
     #[test]
     fn means_include_jitter_and_leg_overrides() {
         let legs = LegsSpec {

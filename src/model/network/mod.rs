@@ -1,7 +1,7 @@
-//! Network delays between locations.
+//! Models network delay between locations.
 //!
-//! Base delays come from geography ([`HubGraph`]) or from a table ([`RoundTrips`]). A [`Network`]
-//! adds jitter and special routes.
+//! Base delays are estimated from geography ([`HubGraph`]) or looked up in a table
+//! ([`RoundTrips`]). [`Network`] adds jitter and per-route overrides.
 
 mod geo;
 mod links;

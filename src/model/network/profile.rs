@@ -1,42 +1,45 @@
-//! Round-trip time as a function of path length.
+//! Estimates round-trip times from geographic distance.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// The type of network path.
+/// The kind of network that connects the locations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Profile {
-    /// Between data centers of one cloud, on its private network.
+    /// A cloud provider's private network between its data centers.
     Backbone,
-    /// Between hosts on the public internet.
+    /// Host-to-host paths over the public internet.
     PublicInternet,
 }
 
-/// Round-trip time as a piecewise linear function of the path length. The first part is steeper
-/// because short paths have more detours and more routers per kilometer.
+/// A piecewise linear model of round-trip time versus path length. The near segment is steeper
+/// because short paths are less direct and cross more routers per kilometer.
 struct LatencyModel {
-    /// The round-trip time within one city.
+    /// The intercept: the round-trip time within a city.
     base_ms: f64,
     near_ms_per_100_km: f64,
     far_ms_per_100_km: f64,
 }
 
-/// Path length at which the slope changes.
+/// The breakpoint between the near and far segments.
 const NEAR_KM: f64 = 1000.0;
 
-/// How far the round-trip times of a [`Profile`] are from measured ones, as shares of these.
+/// A [`Profile`]'s prediction error against measured round-trip times.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Accuracy {
-    /// Half of the pairs of locations have a smaller error.
+    /// The median error across location pairs, as a fraction of the measured value.
     pub median_error: f64,
-    /// The measurements, as a noun phrase for readers.
+    /// A user-facing noun phrase that describes the data set.
     pub source: &'static str,
 }
 
 impl Profile {
-    /// Backbone: fitted to the public round-trip measurements of two clouds, 2026. Public internet:
-    /// the same form, not validated against these measurements. See the guide, page Network.
+    /// Returns this profile's coefficients.
+    ///
+    /// The backbone model is fitted to public 2026 round-trip measurements from two cloud
+    /// providers. The public internet model has the same form but wasn't validated against that
+    /// data. See the guide's Network page.
     const fn latency_model(self) -> LatencyModel {
         match self {
             Self::Backbone => LatencyModel {
@@ -52,8 +55,8 @@ impl Profile {
         }
     }
 
-    /// The typical round-trip time in milliseconds for a path of this many kilometers (≥ 0). For
-    /// 0 km it is the time between two data centers in one city, not the time inside a data center.
+    /// Estimates the typical round-trip time for a path of `path_km` (≥ 0) kilometers. Zero means
+    /// two data centers in the same city, not two hosts in the same data center.
     pub(crate) fn round_trip_ms(self, path_km: f64) -> f64 {
         let model = self.latency_model();
         let near_km = path_km.min(NEAR_KM);
@@ -64,8 +67,8 @@ impl Profile {
         model.base_ms + near_ms + far_ms
     }
 
-    /// The error of `Profile::round_trip_ms` for real pairs of locations; `None` if the profile
-    /// was never compared with measurements. Confidence intervals do not include this error.
+    /// Returns this profile's error against real-world round-trip times, or `None` if it hasn't
+    /// been validated. Confidence intervals don't account for this model error.
     pub const fn accuracy(self) -> Option<Accuracy> {
         match self {
             Self::Backbone => Some(Accuracy {
@@ -82,14 +85,16 @@ impl Profile {
 mod tests {
     use super::*;
 
-    /// Backbone 0.75 + 10 · 2.05 + 20 · 1.33 and public internet 4.9 + 5 · 2.85, by hand.
+    /// The expected values are 0.75 + 10 · 2.05 + 20 · 1.33 (backbone) and 4.9 + 5 · 2.85 (public
+    /// internet).
     #[test]
     fn slope_changes_at_1000_km() {
         assert!((Profile::Backbone.round_trip_ms(3_000.0) - 47.85).abs() < 1e-9);
         assert!((Profile::PublicInternet.round_trip_ms(500.0) - 19.15).abs() < 1e-9);
     }
 
-    /// Light in glass fibre with a refractive index of 1.468 takes 0.979 ms for 100 km and back.
+    /// In optical fiber (refractive index 1.468), light needs 0.979 ms for a round trip over a 100
+    /// km path.
     #[test]
     fn round_trips_respect_speed_of_light() {
         for profile in [Profile::Backbone, Profile::PublicInternet] {

@@ -1,4 +1,5 @@
-//! Tables of round-trip times between named locations.
+//! Parses measured round-trip times from CSV. Providers all format their tables differently, so the
+//! parser infers the layout and units from the header.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -9,24 +10,25 @@ use edgelag_base::csv_line::detect_delimiter;
 use edgelag_base::dist::{Dist, PercentileKey, Percentiles, Quantile};
 use edgelag_base::{Duration, Quantity, parse_measured_nanos};
 
-/// Round-trip times by the names of both locations.
+/// Round-trip time distributions, keyed by a pair of location names.
 #[derive(Clone, Debug, Default)]
 pub struct RoundTrips {
     by_pair: BTreeMap<(String, String), Dist<Duration>>,
 }
 
-/// One measured pair of a matrix.
+/// The round-trip measurements for one location pair.
 #[derive(Clone, PartialEq, Debug)]
 pub struct MeasuredPair {
-    /// The location that asks.
+    /// The source location.
     pub from: String,
-    /// The location that answers.
+    /// The destination location.
     pub to: String,
-    /// Round-trip times in nanoseconds. If the table gives a single value, it counts as the median.
+    /// Round-trip percentiles, in nanoseconds. A value without a percentile label is treated as the
+    /// median.
     pub percentiles: Vec<Quantile>,
 }
 
-/// Why a table is invalid.
+/// An error from parsing a round-trip table.
 #[derive(Debug, thiserror::Error)]
 pub enum MatrixError {
     /// A required column is missing.
@@ -38,12 +40,12 @@ pub enum MatrixError {
     /// A row is invalid.
     #[error("line {line}: {reason}")]
     Row {
-        /// Line number in the file, from 1; 0 if it is not known.
+        /// The 1-based line number, or 0 if unknown.
         line: u64,
-        /// What is wrong with the row.
+        /// A description of the problem.
         reason: String,
     },
-    /// The file has no rows after its header.
+    /// The table contains no measurements.
     #[error("no rows")]
     Empty,
 }
@@ -54,22 +56,23 @@ impl MatrixError {
     }
 }
 
-/// What clouds write where a pair was not measured.
+/// Placeholders that cloud providers use for unmeasured pairs.
 const MISSING: [&str; 6] = ["", "-", "–", "n/a", "N/A", "null"];
 
-/// The default unit of values, in nanoseconds.
+/// The default unit, in nanoseconds.
 const MILLISECOND: f64 = 1e6;
 
-/// The quantile that is assumed if a pair has only one value.
+/// The quantile level assigned to values without a percentile label.
 const MEDIAN: f64 = 0.5;
 
 impl RoundTrips {
-    /// Reads a table as [`parse_measured_pairs`] does. If only one direction of a pair is given,
-    /// its value applies to both.
+    /// Parses a table in any format that [`parse_measured_pairs`] accepts. A pair listed in only
+    /// one direction is treated as symmetric.
     ///
     /// # Errors
     ///
-    /// A column is missing, a row is invalid, or the percentiles of a pair form no distribution.
+    /// Fails if a column is missing, a row is invalid, the table is empty, or a pair's percentiles
+    /// don't form a valid distribution.
     pub fn from_csv(bytes: &[u8]) -> Result<RoundTrips, MatrixError> {
         let mut by_pair = BTreeMap::new();
         for pair in parse_measured_pairs(bytes)? {
@@ -79,7 +82,7 @@ impl RoundTrips {
         Ok(RoundTrips { by_pair })
     }
 
-    /// A table of distributions by the names of both locations.
+    /// Builds a table from `((from, to), distribution)` entries.
     pub fn from_pairs(
         pairs: impl Iterator<Item = ((String, String), Dist<Duration>)>,
     ) -> RoundTrips {
@@ -88,14 +91,15 @@ impl RoundTrips {
         }
     }
 
-    /// The round-trip time between two locations, whichever direction the table has.
+    /// Looks up the round-trip distribution from `from` to `to`, falling back to the reverse
+    /// direction.
     pub fn between(&self, from: &str, to: &str) -> Option<&Dist<Duration>> {
         self.get_directed(from, to)
             .or_else(|| self.get_directed(to, from))
     }
 
-    /// Replaces the names of the locations. If two pairs then have the same names, one that already
-    /// had them takes precedence.
+    /// Applies `rename` to every location name. If two pairs collide, a pair whose names didn't
+    /// change wins.
     #[must_use]
     pub fn renamed(self, rename: impl Fn(&str) -> &str) -> RoundTrips {
         let mut by_pair = BTreeMap::new();
@@ -114,7 +118,7 @@ impl RoundTrips {
 }
 
 impl MeasuredPair {
-    /// A constant for a single value, else a distribution through the percentiles.
+    /// Builds a distribution that interpolates the percentiles, or a constant if there's only one.
     fn distribution(&self) -> Result<Dist<Duration>, MatrixError> {
         if let [only] = self.percentiles[..] {
             return Ok(Dist::constant(Duration::from_base(only.value)));
@@ -127,17 +131,19 @@ impl MeasuredPair {
     }
 }
 
-/// Reads a table of round-trip times, and returns its pairs in the order of the file.
+/// Parses a round-trip table into location pairs, in file order. Accepts two layouts:
 ///
-/// The table has either a pair in each row, with the columns `from`, `to` and `rtt_ms` or
-/// percentiles such as `p50_ms`, or the locations in its first row and column. Fields are separated
-/// by commas, semicolons or tabs; with the latter two, numbers may have decimal commas. Values are
-/// in milliseconds unless they or their column name another unit. Pairs without a value are left
-/// out.
+/// - A list with one pair per row: `from`, `to`, and either `rtt_ms` or percentile columns such as
+///   `p50_ms`.
+/// - A matrix with location names in the first row and column.
+///
+/// The delimiter can be a comma, semicolon, or tab. The last two allow decimal commas. Values
+/// default to milliseconds unless the cell or its header specifies a unit. Unmeasured pairs are
+/// skipped.
 ///
 /// # Errors
 ///
-/// A column is missing, a row is invalid, or no pair has a value.
+/// Fails if a column is missing, a row is invalid, or the table contains no measurements.
 pub fn parse_measured_pairs(bytes: &[u8]) -> Result<Vec<MeasuredPair>, MatrixError> {
     let header = bytes.split(|&byte| byte == b'\n').next();
     let delimiter = detect_delimiter(header.unwrap_or_default());
@@ -174,7 +180,7 @@ fn line_number(position: Option<&csv::Position>) -> u64 {
     position.map_or(0, csv::Position::line)
 }
 
-/// A table while its rows are read.
+/// Accumulates location pairs from a table, one row at a time.
 struct TableParser {
     headers: StringRecord,
     layout: TableLayout,
@@ -182,25 +188,25 @@ struct TableParser {
     pairs: PairList,
 }
 
-/// The pairs of locations in the order in which they first appear.
+/// An insertion-ordered collection of location pairs.
 #[derive(Default)]
 struct PairList {
     list: Vec<MeasuredPair>,
-    /// By the names of both locations.
+    /// An index over `list`, keyed by `(from, to)`.
     by_name: BTreeMap<(String, String), PairEntry>,
 }
 
 #[derive(Clone, Copy)]
 struct PairEntry {
-    /// The index in the list of pairs.
+    /// An index into `PairList::list`.
     index: usize,
-    /// The line on which the pair first appeared. All its values must be on this line.
+    /// The line that introduced the pair. Values on any other line are rejected as duplicates.
     line: u64,
 }
 
 impl PairList {
-    /// Adds a share and its round-trip time to a pair. A pair may come up again only on the same
-    /// line, and with another share.
+    /// Records one percentile for a pair. Fails if the pair appeared on a different line or already
+    /// has a value at this quantile level.
     fn add_percentile(
         &mut self,
         from: &str,
@@ -238,8 +244,8 @@ impl PairList {
 }
 
 impl TableParser {
-    /// Adds the values of a row. In a list, they are the percentiles of one pair. In a matrix, each
-    /// belongs to a different pair, whose destination is the header of its column.
+    /// Parses one row and records its values. A list row holds one pair's percentiles. A matrix row
+    /// holds one value per destination, named by the column header.
     fn add_row(&mut self, record: &StringRecord) -> Result<(), MatrixError> {
         let line = line_number(record.position());
         if record.len() > self.headers.len() {
@@ -271,10 +277,10 @@ impl TableParser {
         Ok(())
     }
 
-    /// Parses a field as a round-trip time in nanoseconds. `None` if the text is not a time, or the
-    /// time is implausibly long.
+    /// Parses a cell into a round-trip time in nanoseconds. Returns `None` if the value is
+    /// malformed or implausibly large.
     fn parse_round_trip(&self, text: &str, column: &ValueColumn) -> Option<f64> {
-        /// More than eleven days.
+        /// About 11.6 days.
         const MAX_NANOS: f64 = 1e15;
 
         if text.contains(',') && !self.allows_decimal_comma {
@@ -289,7 +295,8 @@ impl TableParser {
     }
 }
 
-/// The field of a row in one of the two columns of locations. Rows may be shorter than the header.
+/// Returns the location name in field `index`. Fails if the row is too short, naming `column` in
+/// the error.
 fn location_name<'r>(
     record: &'r StringRecord,
     index: usize,
@@ -311,39 +318,39 @@ fn invalid_time_error(line: u64, text: &str) -> MatrixError {
     )
 }
 
-/// Which columns of a table have the names and the values.
+/// The positions of a table's location and value columns.
 struct TableLayout {
     from: usize,
-    /// `None` for a matrix, whose headers are the locations.
+    /// The destination column, or `None` for a matrix, where the header names the destinations.
     to: Option<usize>,
     values: Vec<ValueColumn>,
-    /// Whether a value is the time of one message, which takes half of a round trip.
+    /// Whether the values are one-way delays, which must be doubled to get round-trip times.
     is_one_way: bool,
 }
 
 struct ValueColumn {
     index: usize,
-    /// The percentile that its values stand for, as a share.
+    /// The column's quantile level, such as 0.99 for `p99`.
     q: f64,
-    /// The unit, in nanoseconds, of values that are written without a unit.
+    /// The unit for bare numbers, in nanoseconds.
     unit_nanos: f64,
 }
 
 impl TableLayout {
-    /// Guesses the layout from the words in the headers, which differ from provider to provider.
+    /// Infers the layout from header keywords, since column names vary by provider.
     fn detect(headers: &StringRecord) -> Result<TableLayout, MatrixError> {
         let titles: Vec<ColumnTitle> = headers.iter().map(ColumnTitle::new).collect();
         let is_one_way = titles.iter().any(ColumnTitle::is_one_way);
 
         match find_location_columns(&titles) {
-            // A list, with one pair in each row.
+            // List layout: one pair per row.
             (Some(from), Some(to)) => Ok(TableLayout {
                 from,
                 to: Some(to),
                 values: list_value_columns(&titles, from, to)?,
                 is_one_way,
             }),
-            // A matrix. Its origins are in the first column, whatever the title of that column.
+            // Matrix layout: the first column holds the sources, regardless of its title.
             (_, None) if is_matrix(&titles) => Ok(TableLayout {
                 from: 0,
                 to: None,
@@ -356,7 +363,8 @@ impl TableLayout {
     }
 }
 
-/// The columns of the origin and of the destination, as far as the titles name them.
+/// Returns the source and destination column indices, with `None` for a column that can't be
+/// identified.
 fn find_location_columns(titles: &[ColumnTitle]) -> (Option<usize>, Option<usize>) {
     let find = |words: &[&str]| titles.iter().position(|title| title.has_any(words));
     let from = find(&["from", "source", "src", "origin"]);
@@ -364,13 +372,14 @@ fn find_location_columns(titles: &[ColumnTitle]) -> (Option<usize>, Option<usize
 
     match (from, to) {
         (None, None) if starts_with_pair(titles) => (Some(0), Some(1)),
-        // A title such as `from/to` is the corner of a matrix.
+        // A title that matches both, like `from/to`, is a matrix's corner cell.
         _ if from == to => (from, None),
         _ => (from, to),
     }
 }
 
-/// Whether the first two titles are like `Region A` and `Region B`, and more columns follow.
+/// Returns true if there are at least three titles and the first two look like a pair, such as
+/// `Region A` and `Region B`.
 fn starts_with_pair(titles: &[ColumnTitle]) -> bool {
     let [first, second, third, ..] = titles else {
         return false;
@@ -381,12 +390,12 @@ fn starts_with_pair(titles: &[ColumnTitle]) -> bool {
         && (third.is_latency() || !has_same_prefix(third))
 }
 
-/// Whether the titles after the first one can be the names of at least two locations.
+/// Returns true if the header looks like a corner cell followed by two or more location names.
 fn is_matrix(titles: &[ColumnTitle]) -> bool {
     titles.len() >= 3 && !titles[1..].iter().any(ColumnTitle::is_latency)
 }
 
-/// In a matrix, all columns but the first contain values. The title of the first column may name
+/// Returns a value column for every matrix column after the first. The corner cell may specify
 /// their unit.
 fn matrix_value_columns(titles: &[ColumnTitle]) -> Vec<ValueColumn> {
     (1..titles.len())
@@ -394,7 +403,8 @@ fn matrix_value_columns(titles: &[ColumnTitle]) -> Vec<ValueColumn> {
         .collect()
 }
 
-/// The columns of percentiles, or else the column of times that is most likely the typical one.
+/// Selects the value columns for the list layout. Uses all percentile columns if there are any, and
+/// otherwise the column most likely to hold typical latency.
 fn list_value_columns(
     titles: &[ColumnTitle],
     from: usize,
@@ -420,7 +430,7 @@ fn list_value_columns(
     Ok(vec![title.value_column(index, MEDIAN)])
 }
 
-/// What a title says about its times. The first kind is the best one to take for the round trip.
+/// The kind of statistic a column holds, ordered from best to worst as a round-trip estimate.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum StatisticKind {
     Typical,
@@ -429,7 +439,8 @@ enum StatisticKind {
     Variation,
 }
 
-/// The header of one column, as words in lower case: `RTT p99.9 (ms)` has three.
+/// A column header split into lowercase words. For example, `RTT p99.9 (ms)` becomes `rtt`,
+/// `p99.9`, and `ms`.
 struct ColumnTitle {
     words: Vec<String>,
 }
@@ -450,7 +461,7 @@ impl ColumnTitle {
             .any(|word| keywords.contains(&word.as_str()))
     }
 
-    /// Whether the title says `one-way`, or `owd` for "one-way delay".
+    /// Returns true if the title contains a form of `one-way` or `owd` (one-way delay).
     fn is_one_way(&self) -> bool {
         let has_one_way = self
             .words
@@ -475,10 +486,11 @@ impl ColumnTitle {
         }
     }
 
-    /// The unit that the last word names, in nanoseconds: 1e6 for `rtt_ms`. `None` if the last word
-    /// is not a unit.
+    /// Parses the title's unit suffix into nanoseconds, such as 1e6 for `rtt_ms`. Returns `None` if
+    /// the last word isn't a unit.
     fn unit_nanos(&self) -> Option<f64> {
-        // No round trip is measured in minutes: `min` is the minimum, and `m` may be anything.
+        // Minutes are left out on purpose: in a latency table, `min` means minimum and `m` is
+        // ambiguous.
         const UNITS: [&str; 8] = ["ns", "us", "µs", "μs", "ms", "s", "sec", "seconds"];
 
         let unit = self.words.last()?;
@@ -486,11 +498,11 @@ impl ColumnTitle {
             return None;
         }
 
-        // The length of a unit is the time "one of it", such as `1ms`.
+        // Parse a string like `1ms` to get the scale factor.
         parse_measured_nanos(&format!("1{unit}"), MILLISECOND)
     }
 
-    /// The share of the first percentile that the title names, such as 0.99 for `p99`.
+    /// Returns the quantile level of the title's first percentile label, such as 0.99 for `p99`.
     fn percentile(&self) -> Option<f64> {
         for word in &self.words {
             if let Some(PercentileKey::At(q)) = PercentileKey::parse(word) {
@@ -500,7 +512,7 @@ impl ColumnTitle {
         None
     }
 
-    /// A column of values in the unit of this title.
+    /// Creates a value column with this title's unit, defaulting to milliseconds.
     fn value_column(&self, index: usize, q: f64) -> ValueColumn {
         ValueColumn {
             index,
@@ -538,7 +550,7 @@ mod tests {
         assert_eq!(parse_measured_pairs(table.as_bytes()).unwrap().len(), 1);
     }
 
-    /// Each table says that the round trip takes 80 ms.
+    /// Every input encodes an 80 ms round trip.
     #[test]
     fn unrelated_title_words_do_not_scale_values() {
         for (title, value) in [

@@ -1,4 +1,4 @@
-//! The legs of an exchange, and the parts of a scenario's network section that the model uses.
+//! Defines the message legs and the scenario's network settings that the model uses directly.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -8,10 +8,10 @@ use edgelag_base::dist::Dist;
 
 use super::profile::Profile;
 
-/// The role of a message. Each role can have its own delay distribution.
+/// A message's role in a round trip. Each leg can have its own delay distribution.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Leg {
-    /// Request from a location to an upper cache or a coordinator.
+    /// A location's request to an upstream cache or a coordinator.
     Request,
     /// Response to `Request`.
     Response,
@@ -26,7 +26,7 @@ pub enum Leg {
 }
 
 impl Leg {
-    /// All legs, in the order of [`LegsSpec`].
+    /// Every leg, in [`LegsSpec`] field order.
     pub const ALL: [Leg; 6] = [
         Leg::Request,
         Leg::Response,
@@ -36,26 +36,26 @@ impl Leg {
         Leg::WriteAck,
     ];
 
-    /// Whether the message returns to the initiator of the exchange.
+    /// Returns true if this leg travels from the responder back to the initiator.
     pub const fn is_response(self) -> bool {
         matches!(self, Leg::Response | Leg::ReadResponse | Leg::WriteAck)
     }
 }
 
-/// Network delays from geographic distances.
+/// Derives network delays from the geographic distance between locations.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GeoSpec {
-    /// Type of network path.
+    /// The kind of network that connects the locations.
     pub profile: Profile,
 }
 
-/// Delay distributions for individual steps of an exchange, drawn for each message. Steps without a
-/// value use the delays of the rest of the network.
+/// Delay distributions for specific message types, sampled once per message. Any type you omit
+/// keeps its normal network delay.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LegsSpec {
-    /// Request from a location to an upper cache or a coordinator.
+    /// Request from a location to an upstream cache or a coordinator.
     pub(crate) request: Option<Dist<Duration>>,
     /// Response to `request`.
     pub(crate) response: Option<Dist<Duration>>,
@@ -70,7 +70,7 @@ pub struct LegsSpec {
 }
 
 impl LegsSpec {
-    /// The legs in the order of [`Leg::ALL`].
+    /// Converts the spec into an array of delays in [`Leg::ALL`] order.
     pub fn into_legs(self) -> [Option<Dist<Duration>>; Leg::ALL.len()] {
         [
             self.request,

@@ -7,25 +7,25 @@ use serde::Deserialize;
 
 use super::PriceSpec;
 
-/// The published prices of a provider.
+/// A provider's published pricing for one product.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PriceList {
-    /// One line that describes the product.
+    /// A one-line product description.
     pub about: String,
-    /// Source of the prices.
+    /// Where the prices were published.
     pub source: String,
-    /// Date on which the source showed them.
+    /// The date the prices were retrieved.
     pub date: String,
-    /// How the provider bills, and what the list omits.
+    /// Notes on the provider's billing rules and any charges the list leaves out.
     pub notes: Vec<String>,
-    /// The prices, as a scenario would write them.
+    /// The prices, in the same format as a scenario's price section.
     pub price: PriceSpec,
-    /// What the product costs in each of these built-in locations, in any unit. The prices of the
-    /// list are those of the first one.
+    /// Relative cost per built-in location, in arbitrary units. The first entry is the baseline
+    /// that `price` applies to.
     #[serde(default)]
     regions: IndexMap<String, f64>,
-    /// The name of another list, whose `regions` apply instead.
+    /// The name of another list whose `regions` replace this list's.
     regions_as_in: Option<String>,
 }
 
@@ -34,14 +34,14 @@ static TEXT: &str = include_str!("lists.toml");
 static LISTS: LazyLock<IndexMap<String, PriceList>> =
     LazyLock::new(|| toml::from_str(TEXT).unwrap_or_else(|error| panic!("lists.toml: {error}")));
 
-/// All price lists by name, in the order of the file.
+/// Returns the built-in price lists, keyed by name and in file order.
 pub fn price_lists() -> &'static IndexMap<String, PriceList> {
     &LISTS
 }
 
 impl PriceList {
-    /// The names of built-in locations, each with the multiple of the prices that a replica costs
-    /// there. Empty if the list does not distinguish regions.
+    /// Returns `(location name, price multiplier)` pairs for replicas at built-in locations. The
+    /// result is empty if the list has no regional pricing.
     pub fn region_factors(&self) -> Vec<(&str, f64)> {
         let regions = match &self.regions_as_in {
             Some(other) => &price_lists()[other].regions,
@@ -57,9 +57,10 @@ impl PriceList {
             .collect()
     }
 
-    /// The text of the list in the file, with its source and notes; `None` if the name is unknown.
+    /// Returns the named list's raw TOML, including its source and notes, or `None` if there's no
+    /// such list.
     pub fn text(name: &str) -> Option<&'static str> {
-        // In the file, each list is one block without empty lines.
+        // This relies on `lists.toml` having blank lines between lists but never inside one.
         let header = format!("[{name}]");
         TEXT.split("\n\n").find(|block| block.starts_with(&header))
     }

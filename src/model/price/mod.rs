@@ -1,4 +1,4 @@
-//! Prices and cost items of providers.
+//! Models provider pricing so that simulated usage can be turned into a monthly bill.
 
 mod lists;
 mod spec;
@@ -9,32 +9,32 @@ pub use spec::{Money, PriceSpec};
 pub use tariff::{ItemPrice, Price, Tariff};
 
 edgelag_base::named! {
-    /// A cost item of a bill.
+    /// A line item on a bill.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     pub enum CostItem {
-        /// Successful client reads, and the reads of updates.
+        /// Successful client reads, including the read half of each update.
         Reads = "reads",
-        /// Successful client writes, and the writes of updates.
+        /// Successful client writes, including the write half of each update.
         Writes = "writes",
         /// Successful client deletes.
         Deletes = "deletes",
-        /// Reads that reached the replicas because no cache answered them.
+        /// Reads that missed every cache and reached the replicas.
         OriginRequests = "origin_requests",
-        /// Bytes that the replicas returned for these reads.
+        /// Bytes returned by the replicas for origin requests.
         OriginBytes = "origin_bytes",
-        /// Egress: value bytes returned to clients.
+        /// Value bytes returned to clients.
         Egress = "egress",
-        /// Bytes of written values that are sent to replicas in other regions.
+        /// Value bytes replicated across regions.
         Transfer = "transfer",
-        /// Stored bytes of values, per month.
+        /// Value bytes stored, billed monthly.
         Storage = "storage",
-        /// The machines of the replicas, per month.
+        /// Replica machines, billed monthly.
         Machines = "machines",
-        /// The fixed monthly price.
+        /// The flat monthly fee.
         Base = "base",
     }
 }
 
-/// A month of 30 days, in seconds; costs are scaled to it. Providers that bill by the hour use
-/// 730 h, which is 1.4% more.
+/// The billing period in seconds. All costs are scaled to this 30-day month. Providers with hourly
+/// billing assume 730 hours, which is 1.4% longer.
 pub const MONTH: f64 = edgelag_base::Rate::SECONDS_PER_MONTH;

@@ -1,4 +1,4 @@
-//! The price section of a scenario.
+//! Parses a scenario's price section and merges it with a built-in price list.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -11,39 +11,40 @@ use super::{CostItem, Price};
 const MILLION: f64 = 1e6;
 const GIGABYTE: f64 = 1e9;
 
-/// Prices of a namespace in US dollars: a public price list, individual prices, or a list with some
-/// prices replaced.
+/// A namespace's pricing, in US dollars. Use a built-in price list, set prices individually, or
+/// start from a list and override some of them.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PriceSpec {
-    /// Name of a built-in price list; `edgelag list prices` shows them. Other keys in this table
-    /// replace the corresponding prices of the list.
+    /// Name of a built-in price list (see `edgelag list prices`). Any other key in this table
+    /// overrides the list's price.
     pub list: Option<Spanned<String>>,
-    /// Successful client reads, including cache hits, the reads of updates, and polls. Local cache
-    /// hits are free.
+    /// Price for successful client reads, including cache hits, polls, and the read half of each
+    /// update. Local cache hits are free.
     pub(crate) reads: Option<RequestPrice>,
-    /// Successful client writes and the writes of updates.
+    /// Price for successful client writes, including the write half of each update.
     pub(crate) writes: Option<RequestPrice>,
-    /// Successful client deletes.
+    /// Price for successful client deletes.
     pub(crate) deletes: Option<RequestPrice>,
-    /// Cache misses that reached the replicas, and polls.
+    /// Price for polls and for cache misses that reach the replicas.
     pub(crate) origin_requests: Option<RequestPrice>,
-    /// Bytes that the replicas returned for these reads.
+    /// Price for bytes that the replicas return for origin requests.
     pub(crate) origin_bytes: Option<VolumePrice>,
-    /// Egress: value bytes returned to clients.
+    /// Price for value bytes returned to clients.
     pub(crate) egress: Option<VolumePrice>,
-    /// Bytes of written values that are sent to replicas in other regions, once to each region.
-    /// Locations within 100 km of each other are one region.
+    /// Price for cross-region replication traffic. Each written value is billed once per
+    /// destination region. Locations within 100 km of each other count as one region.
     pub(crate) transfer: Option<VolumePrice>,
-    /// Stored bytes: the values that exist at the start of a trial.
+    /// Price for storage, based on the size of the values that exist when a trial starts.
     pub(crate) storage: Option<VolumePrice>,
-    /// Monthly price of each of a replica's `machines`, whatever its `concurrency`.
+    /// Monthly price per machine. A replica is billed for its `machines`, regardless of
+    /// `concurrency`.
     pub machine_per_month: Option<Money>,
-    /// Fixed price per month, independent of use.
+    /// Flat monthly fee, regardless of usage.
     pub(crate) base_per_month: Option<Money>,
 }
 
-/// An amount in US dollars, 0 to a billion.
+/// An amount in US dollars, from 0 to 1 billion.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug, Deserialize, JsonSchema)]
 #[serde(try_from = "f64")]
 #[schemars(with = "f64")]
@@ -61,7 +62,7 @@ impl TryFrom<f64> for Money {
     }
 }
 
-/// Price of requests per month.
+/// Request pricing, billed monthly.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RequestsSpec {
@@ -70,30 +71,31 @@ pub(crate) struct RequestsSpec {
     /// Number of free requests per month; default 0.
     #[serde(default)]
     pub(crate) included: u64,
-    /// Whether each region is billed, with its own allowance; default false: each request is
-    /// billed once.
+    /// Whether to bill requests in every region, each with its own free allowance; default false,
+    /// which bills each request once.
     #[serde(default)]
     pub(crate) each_region: bool,
-    /// Size of a billed unit: a request with a larger value is billed as several. Only for
-    /// `origin_requests`, `writes` and `deletes`; by default values of any size are one unit.
+    /// Billing unit size: a request with a larger value counts as multiple requests. Applies only
+    /// to `origin_requests`, `writes`, and `deletes`. By default, each request is one unit
+    /// regardless of size.
     pub(crate) unit: Option<Bytes>,
-    /// Whether a strongly consistent read costs twice as much, as in DynamoDB; default false. Only
-    /// for `origin_requests`.
+    /// Whether strongly consistent reads cost double, as in DynamoDB; default false. Applies only
+    /// to `origin_requests`.
     #[serde(default)]
     pub(crate) double_if_strong: bool,
 }
 
-/// Price of stored or transferred bytes per month. A gigabyte is 10^9 bytes.
+/// Storage or data transfer pricing, billed monthly. A gigabyte is 10^9 bytes.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct VolumeSpec {
     /// US dollars per gigabyte, or per gigabyte-month for storage.
     pub(crate) each_gb: Money,
-    /// Free volume; default 0.
+    /// Free monthly allowance; default 0.
     #[serde(default)]
     pub(crate) included: Bytes,
-    /// Only for `storage`: whether each region is billed, with its own allowance; default false:
-    /// each value is billed once.
+    /// Whether to bill storage in every region, each with its own free allowance; default false,
+    /// which bills each value once. Applies only to `storage`.
     #[serde(default)]
     pub(crate) each_region: bool,
 }
@@ -152,7 +154,7 @@ impl From<VolumePrice> for ItemPrice {
     }
 }
 
-/// A fixed price for each unit, with nothing included.
+/// Converts an amount into a flat per-unit price with no free allowance.
 impl From<Money> for ItemPrice {
     fn from(Money(dollars_per_unit): Money) -> ItemPrice {
         ItemPrice {
@@ -169,8 +171,8 @@ impl From<Money> for ItemPrice {
 }
 
 impl PriceSpec {
-    /// Combines these prices with a price list. The list supplies every price that `self` does not
-    /// set. All replicas have the same prices until [`Price::replica_factors`] is filled.
+    /// Resolves the final prices, falling back to `list` for any that `self` leaves unset. Regional
+    /// pricing doesn't apply until the caller fills in [`Price::replica_factors`].
     pub fn with_defaults_from(&self, list: Option<&PriceSpec>) -> Price {
         let mut items = Vec::new();
         for item in CostItem::ALL {

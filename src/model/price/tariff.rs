@@ -1,49 +1,49 @@
-//! Monthly cost as a function of use.
+//! Converts usage into monthly cost.
 
 use edgelag_base::ReplicaIx;
 
 use super::CostItem;
 
-/// The prices of a namespace.
+/// A namespace's resolved pricing.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Price {
-    /// The cost items that have a price, each once, in the order of [`CostItem::ALL`].
+    /// One entry per priced item, in [`CostItem::ALL`] order.
     pub items: Vec<(CostItem, ItemPrice)>,
-    /// For each replica, the factor of its region: machines, requests and storage cost this multiple
-    /// of their price there. Empty if all regions cost the same.
+    /// Each replica's regional price multiplier, which applies to machines, requests, and storage.
+    /// Empty if prices don't vary by region.
     pub replica_factors: Vec<f64>,
 }
 
-/// How one cost item is billed.
+/// The billing rules for one cost item.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ItemPrice {
-    /// The price of a quantity.
+    /// The unit price and free allowance.
     pub tariff: Tariff,
-    /// Whether the quantity is billed for each region with replicas.
+    /// Whether usage is billed in every region that hosts a replica.
     pub each_region: bool,
-    /// The size of a billed unit in bytes, at least 1: a request with a larger value is billed as
-    /// several. `None` if the size does not matter.
+    /// The billing unit in bytes (at least 1). A request with a larger value counts as multiple
+    /// requests. `None` if billing ignores size.
     pub unit: Option<u64>,
-    /// Whether a strongly consistent read takes twice as many units.
+    /// Whether strongly consistent reads consume twice the units.
     pub double_if_strong: bool,
 }
 
 impl Price {
-    /// Whether a cost item can cost anything.
+    /// Returns true if `item` has a nonzero price.
     pub fn charges(&self, item: CostItem) -> bool {
         self.item_price(item)
             .is_some_and(|price| !price.tariff.is_free())
     }
 
-    /// Whether some quantity of any item is free each month.
+    /// Returns true if any item has a free monthly allowance.
     pub fn has_allowance(&self) -> bool {
         self.items
             .iter()
             .any(|(_, price)| price.tariff.included > 0.0)
     }
 
-    /// How many units beyond the first are billed for a request whose value has this size. With a
-    /// unit of 1 kB, a value of 2.5 kB is billed as three units, so the result is 2.
+    /// Returns the number of billing units a `bytes`-sized request consumes beyond the first. For
+    /// example, a 2.5 kB value consumes three 1 kB units, so this returns 2.
     pub fn extra_units(&self, item: CostItem, bytes: u64) -> u64 {
         match self.item_price(item).and_then(|price| price.unit) {
             Some(unit) => bytes.saturating_sub(1) / unit,
@@ -66,13 +66,14 @@ impl Price {
         }
     }
 
-    /// The factor of the region of a replica; 1 if all regions cost the same.
+    /// Returns the replica's regional price multiplier, or 1 if prices don't vary by region.
     pub fn replica_factor(&self, replica: ReplicaIx) -> f64 {
         let factor = self.replica_factors.get(replica.index());
         factor.copied().unwrap_or(1.0)
     }
 
-    /// The monthly price of one machine of a replica in US dollars; 0 if machines have no price.
+    /// Returns the monthly per-machine price in the replica's region, in US dollars, or 0 if no
+    /// machine price is set.
     pub fn machine_price(&self, replica: ReplicaIx) -> f64 {
         let price = self.item_price(CostItem::Machines);
         price.map_or(0.0, |price| price.tariff.cost(self.replica_factor(replica)))
@@ -87,18 +88,18 @@ impl Price {
     }
 }
 
-/// The price of a quantity used within a month.
+/// A linear price on monthly usage above a free allowance.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Tariff {
-    /// The quantity that `dollars_per_unit` refers to, such as a million requests or a gigabyte.
+    /// The amount of usage that `dollars_per_unit` buys, such as a million requests or a gigabyte.
     pub(super) unit: f64,
-    /// The quantity that is free.
+    /// The free monthly allowance.
     pub(super) included: f64,
     pub(super) dollars_per_unit: f64,
 }
 
 impl Tariff {
-    /// The cost in US dollars of a month's quantity: requests, bytes or machines.
+    /// Returns the cost in US dollars of using `quantity` requests, bytes, or machines in a month.
     pub fn cost(&self, quantity: f64) -> f64 {
         let billed = (quantity - self.included).max(0.0);
         billed / self.unit * self.dollars_per_unit

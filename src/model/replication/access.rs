@@ -1,5 +1,5 @@
-//! Access of a policy to the replicas of its namespace: read-write for clients, read-only for
-//! observers. The policy behaves the same in both cases; writes of an observer have no effect.
+//! Lets observers run the same policy code as clients without side effects. Clients get read-write
+//! access to a namespace's replicas, while observers get a read-only view that discards writes.
 
 use edgelag_base::{KeyId, ReplicaIx, Time, Version};
 
@@ -7,12 +7,12 @@ use super::log::Log;
 use super::merged_states::{OwnedState, StateTable, StateView};
 use super::replicas::Replicas;
 
-/// The versions of the replicas, as a policy sees and changes them.
+/// A policy's handle to the versions stored on the replicas.
 #[derive(Debug)]
 pub enum ReplicaAccess<'a> {
-    /// For a client's operation.
+    /// Mutable access for a client operation.
     ReadWrite(&'a mut Replicas),
-    /// For an observer's read, with the joins that it has computed.
+    /// Read-only access for an observer, plus scratch space for its joins.
     ReadOnly(&'a Replicas, &'a mut ReadJoins),
 }
 
@@ -24,7 +24,7 @@ impl ReplicaAccess<'_> {
         }
     }
 
-    /// The version that a replica returns to a read of a key at `now`.
+    /// Returns the version of `key` that `replica` would serve at `now`.
     pub(super) fn read(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         self.replicas().read(replica, key, now)
     }
@@ -36,12 +36,12 @@ impl ReplicaAccess<'_> {
             .apply_expiry(key, version, now)
     }
 
-    /// The log, if the replicas keep one.
+    /// Returns the replication log, if the replicas keep one.
     pub(super) fn log(&self) -> Option<&Log> {
         self.replicas().log()
     }
 
-    /// Whether a replica has `version`, or one that makes it ignore `version`.
+    /// Returns true if `replica` already stores `version` or a version that supersedes it.
     pub(super) fn holds(
         &self,
         replica: ReplicaIx,
@@ -52,7 +52,7 @@ impl ReplicaAccess<'_> {
         let current = self.read(replica, key, now);
 
         match self {
-            // Only the observer knows the states of its temporary versions.
+            // Temporary versions aren't in the shared table, so resolve them through `joins`.
             ReplicaAccess::ReadOnly(replicas, joins) if replicas.merges() => {
                 joins.covers(replicas, current, version)
             }
@@ -60,7 +60,7 @@ impl ReplicaAccess<'_> {
         }
     }
 
-    /// The join of two versions of a key.
+    /// Reconciles two versions of `key` by merging them or picking the winner.
     pub(super) fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         match self {
             ReplicaAccess::ReadWrite(replicas) => replicas.join(key, a, b),
@@ -68,8 +68,8 @@ impl ReplicaAccess<'_> {
         }
     }
 
-    /// Stores a version at a replica if access is read-write. Returns the version that the replica
-    /// then has.
+    /// Writes `version` to `replica` and returns the replica's resulting version. Read-only access
+    /// skips the write.
     pub(super) fn store(
         &mut self,
         replica: ReplicaIx,
@@ -83,8 +83,8 @@ impl ReplicaAccess<'_> {
         }
     }
 
-    /// Returns a replica to an older version if access is read-write. Replicas that merge never
-    /// go back.
+    /// Rolls `replica` back to an older `version`. Does nothing if access is read-only or the
+    /// replicas merge writes.
     pub(super) fn revert(&mut self, replica: ReplicaIx, key: KeyId, version: Version) {
         if let ReplicaAccess::ReadWrite(replicas) = self
             && !replicas.merges()
@@ -94,23 +94,24 @@ impl ReplicaAccess<'_> {
     }
 }
 
-/// Version numbers from this one on are temporary. The shared table never has that many states, so
-/// the two ranges do not overlap.
+/// The lowest temporary version number. The shared state table never grows this large, so its
+/// version numbers can't collide with temporary ones.
 const FIRST_TEMPORARY: u32 = 1 << 30;
 
-/// The joins that the reads of observers have computed. Only replicas that merge need them.
+/// Scratch space for the merged states that observer reads produce. Only used when replicas merge
+/// writes.
 ///
-/// An observer must not add states to the shared table, because that would change the version
-/// numbers that clients see later. So a join that is not in the table gets a temporary number,
-/// which only observers see.
+/// Interning these states in the shared table would shift the version numbers that clients see
+/// later. Instead, a state that's missing from the table gets a temporary version number, visible
+/// only to observers.
 #[derive(Debug, Default)]
 pub struct ReadJoins {
-    /// The states of the versions from [`FIRST_TEMPORARY`] on.
+    /// States indexed by version number minus [`FIRST_TEMPORARY`].
     temporary: Vec<OwnedState>,
 }
 
 impl ReadJoins {
-    /// Like [`Replicas::covers`], but also for temporary versions.
+    /// Extends [`Replicas::covers`] to handle temporary versions.
     pub fn covers(&self, replicas: &Replicas, current: Version, version: Version) -> bool {
         match replicas.states() {
             Some(table) => self
@@ -120,7 +121,7 @@ impl ReadJoins {
         }
     }
 
-    /// Like [`Replicas::included`], but also for temporary versions.
+    /// Extends [`Replicas::included`] to handle temporary versions.
     pub fn included<'a>(&'a self, replicas: &'a Replicas, version: Version) -> &'a [u32] {
         match replicas.states() {
             Some(table) => self.state(table, version).included(),
@@ -128,7 +129,8 @@ impl ReadJoins {
         }
     }
 
-    /// Like [`Replicas::join`], but a new state becomes a temporary version.
+    /// Joins two versions like [`Replicas::join`], but allocates a temporary version if the result
+    /// is a new state.
     fn join(&mut self, replicas: &Replicas, key: KeyId, a: Version, b: Version) -> Version {
         let Some(table) = replicas.states() else {
             return if replicas.ignores(key, a, b) { a } else { b };

@@ -1,4 +1,4 @@
-//! Bounded staleness: limits how far a replica that answers a read may lag.
+//! Enforces bounded staleness, so that a replica can't serve reads when it lags too far behind.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -11,42 +11,42 @@ use super::effect::Effect;
 use super::log::{LogPosition, LogTarget};
 use super::replica_op::ReplicaOp;
 
-/// How far a follower may fall behind the leader or primary and still serve reads. The limits apply
-/// to the whole replica, not to each key. Set at least one of `versions` and `age`.
+/// Limits how far a follower can lag behind the leader or primary and still serve reads. Lag is
+/// measured per replica, not per key. Set `versions`, `age`, or both.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StalenessBounds {
     /// Maximum lag in log entries, counted from the first missing write; 1 or more.
     pub(crate) versions: Option<u32>,
-    /// Maximum time since the first missing write, and since the last contact with the leader;
-    /// above 0s.
+    /// Maximum age of both the follower's oldest missing write and its last contact with the
+    /// leader; above 0s.
     pub age: Option<Duration>,
-    /// Who waits when a follower exceeds the bounds. By default, nobody does: the leader serves the
-    /// read.
+    /// Which requests block when a follower exceeds the bounds. By default none do, and the read is
+    /// redirected to the leader.
     #[serde(default)]
     pub(crate) waits: BoundEnforcement,
 }
 
-/// Who waits if a follower exceeds the bounds.
+/// Which requests block when a follower exceeds the staleness bounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum BoundEnforcement {
-    /// Nobody: the client asks the leader instead, as with Consul, YugabyteDB, MongoDB and
-    /// CockroachDB.
+    /// The client falls back to the leader instead of blocking, as in Consul, YugabyteDB, MongoDB,
+    /// and CockroachDB.
     #[default]
     Nobody,
-    /// The reader, until the follower has what the bounds required when the read arrived.
+    /// A read blocks until the follower is within the bounds, measured as of the read's arrival.
     Reader,
-    /// Readers, and also writers, which wait until every follower not known to be down is within
-    /// the bounds.
+    /// Both reads and writes block. A write waits until all followers are within the bounds, except
+    /// those known to be down.
     Writer,
 }
 
 impl StalenessBounds {
-    /// Checks that the bounds limit something, and allow some staleness.
+    /// Checks that at least one bound is set and that neither is zero.
     ///
-    /// `current_reads` is the setting that makes reads of this policy never stale, such as
-    /// `reads = "lease"`. The messages recommend it.
+    /// The error for a zero bound suggests `fresh_reads_setting`, the policy's option for reads
+    /// that are never stale, such as `reads = "lease"`.
     pub(super) fn check(self, fresh_reads_setting: &str) -> Result<(), ConfigError> {
         if self.versions.is_none() && self.age.is_none() {
             let problem = "the bounds have no limit: set `versions`, `age` or both";
@@ -70,8 +70,8 @@ impl StalenessBounds {
         self.waits == BoundEnforcement::Writer
     }
 
-    /// Answers a read from the version of `replica` if that is within the bounds. Otherwise the
-    /// leader answers, or the read waits. After the wait, call this again.
+    /// Serves `read` from `replica` if the replica is within the bounds. Otherwise, redirects the
+    /// read to the leader or blocks it. Call this again when a blocked read resumes.
     pub(super) fn serve_read(
         self,
         replica: ReplicaIx,
@@ -87,14 +87,15 @@ impl StalenessBounds {
         } else if self.waits == BoundEnforcement::Nobody && !is_at_leader {
             context.effects.push(Effect::Redirect { to: leader });
         } else {
-            // With `BoundEnforcement::Nobody`, the read is already at the leader's location, so a redirect
-            // would take it nowhere. It waits too.
+            // Even under `BoundEnforcement::Nobody`, a read that's already at the leader's location
+            // must wait, since there's nowhere to redirect it.
             context.await_log(replica, target);
         }
     }
 
-    /// Lets a write wait if writers are throttled, and it would take a replica beyond the bounds.
-    /// Returns whether it waits. After the wait, call this again.
+    /// Applies backpressure: if writers are throttled, blocks a write that would push a replica
+    /// past the bounds. Returns true if the write blocked, in which case call this again when it
+    /// resumes.
     pub(super) fn throttle(self, write: &ReplicaOp, context: &mut PolicyContext) -> bool {
         if !self.throttles_writers() {
             return false;
@@ -115,8 +116,9 @@ impl StalenessBounds {
         true
     }
 
-    /// What both bounds demand of a follower of `leader` at the arrival of a request that adds
-    /// `new_entries` to the log. Later writes do not move this target, so no request starves.
+    /// Computes how far a follower of `leader` must catch up to satisfy both bounds, for a request
+    /// that appends `new_entries` to the log. The target is fixed as of `arrival`, so later writes
+    /// can't starve the request.
     fn target(
         self,
         arrival: Time,
@@ -135,7 +137,7 @@ impl StalenessBounds {
             target.position = target.position.max(min_position);
         }
 
-        // The followers of a replaced primary know nothing of the writes of its successor.
+        // A deposed primary's followers don't know about the new primary's writes.
         if context
             .placement
             .leader

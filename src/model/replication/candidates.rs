@@ -1,22 +1,22 @@
-//! Which replicas may serve a read, whatever its random stream.
+//! Describes which replicas a read could query, across all of its random choices.
 
 use edgelag_base::ReplicaIx;
 
-/// The replicas among which a read chooses those that it asks.
+/// The replicas a read may query, and how many it needs.
 #[derive(Clone, Debug)]
 pub struct Candidates {
-    /// The replicas that it always asks.
+    /// Replicas that are always queried.
     pub certain: Vec<ReplicaIx>,
-    /// Those that it asks by chance, or in a hedged request.
+    /// Replicas that may be picked at random or receive a hedged request.
     pub possible: Vec<ReplicaIx>,
-    /// How many replicas it asks at first, without a hedged request.
+    /// The number of replicas queried up front, before any hedging.
     pub queried: u16,
-    /// How many responses it waits for, 1 or more.
+    /// The number of responses the read waits for (at least 1).
     pub needed: u16,
 }
 
 impl Candidates {
-    /// A read that leaves nothing to chance.
+    /// Creates the candidate set for a read that always queries exactly the replicas in `certain`.
     pub(super) fn exactly(certain: Vec<ReplicaIx>, needed: u16) -> Candidates {
         Candidates {
             queried: certain.len() as u16,

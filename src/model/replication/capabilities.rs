@@ -1,7 +1,8 @@
-//! What a replication policy declares about itself.
+//! Lets the simulator reason about a replication policy without special-casing each one.
 //!
-//! Validation, sampling and the fast paths rely on these declarations, so none has a default.
-//! `properties.rs` derives everything else from them.
+//! Each policy declares its capabilities, and `properties.rs` derives all other properties from
+//! them. There are deliberately no defaults, because validation, sampling, and the fast paths trust
+//! these declarations.
 
 use edgelag_base::{Duration, ReplicaIx};
 
@@ -12,7 +13,7 @@ use super::read_plan::ReadPlan;
 use super::replica_set::ReplicaSet;
 use super::store_repair::Repair;
 
-/// What the rest of the program may assume about a policy without knowing which one it is.
+/// The behavior and guarantees that a policy declares to the rest of the simulator.
 #[derive(Clone, Debug)]
 pub(super) struct Capabilities {
     pub(super) copies: ReplicationScope,
@@ -20,30 +21,32 @@ pub(super) struct Capabilities {
     pub(super) propagation: Propagation,
     pub(super) recovery: Recovery,
     pub(super) reads: ReadPlan,
-    /// Whether a read sees every write that committed before it began, as long as nothing fails.
+    /// Whether, absent faults, a read sees every write that committed before the read started.
     pub(super) reads_are_fresh: bool,
 }
 
 /// Which replicas may store a key.
 #[derive(Clone, Debug)]
 pub(super) enum ReplicationScope {
-    /// All of them.
+    /// Every replica.
     Everywhere,
-    /// All but these.
+    /// Every replica outside the given set.
     Except(ReplicaSet),
-    /// This many first ones. The others are stand-ins, which start empty.
+    /// The first N replicas. The rest are initially empty stand-ins.
     Sloppy(u16),
-    /// This many consecutive replicas on a ring.
+    /// N consecutive replicas on a ring.
     Ring(u16),
-    /// Only the key's home, which serves all requests for it.
+    /// Only the key's home replica, which serves every request for that key.
     AtHome(KeyHomes),
 }
 
-/// Who accepts a write. `merges` says whether the writer has the key's current value, so that it
-/// can merge the write into it and propagate the result.
+/// The node that accepts writes.
+///
+/// `merges` is true if that node holds the key's current value and can therefore merge in a write
+/// and replicate the result.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Writer {
-    /// One replica orders the writes of all keys.
+    /// A single leader orders writes across all keys.
     Leader(Leadership),
     /// The only replica that stores the key.
     Owner,
@@ -53,101 +56,106 @@ pub(super) enum Writer {
     Coordinator { merges: bool },
 }
 
-/// Which replica leads, and what happens when it fails.
+/// A policy's initial leader and failover behavior.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Leadership {
     pub(super) initial: ReplicaIx,
-    /// `None` if a failed leader is never replaced.
+    /// Failover settings, or `None` if a failed leader is never replaced.
     pub(super) election: Option<Election>,
-    /// How long a partitioned leader keeps accepting writes; `None` if it never stops.
+    /// How long a partitioned leader keeps accepting writes, or `None` if it's never fenced.
     pub(super) fence_after: Option<Duration>,
-    /// Whether a leader that lost its disk comes back empty instead of copying other replicas.
+    /// Whether a leader restarts empty after disk loss instead of restoring from other replicas.
     pub(super) wipes_backups: bool,
-    /// The time from a commit until the leader notifies its followers; `None` if they serve writes
-    /// without waiting for that.
+    /// Delay before the leader notifies followers of a commit, or `None` if followers expose writes
+    /// without waiting for the notice.
     pub(super) commit_notice: Option<Duration>,
 }
 
-/// How a write reaches the replicas while nothing fails.
+/// How writes reach the replicas in fault-free operation.
 #[derive(Clone, Debug)]
 pub(super) enum Propagation {
-    /// There is no other copy to update.
+    /// Each key has a single copy, so nothing propagates.
     None,
-    /// The writer sends it immediately, so only the network delays it.
+    /// The writer sends each write immediately, so the only lag is network delay.
     Direct {
-        /// Whether every replica in the namespace eventually receives it.
+        /// Whether each write eventually reaches every replica in the namespace.
         reaches_all: bool,
-        /// Whether the writer leaves out some of the key's replicas.
+        /// Whether the writer sends to only a subset of the key's replicas.
         skips_replicas: bool,
     },
-    /// The writer sends it to all replicas immediately, but some miss it until it is repaired.
+    /// The writer broadcasts each write immediately, but a replica may miss it and need repair.
     Lossy(Repair),
-    /// All other replicas follow the writer, with a fan-out and replication lag.
+    /// Writes fan out from the writer to all other replicas, subject to replication lag.
     Followers(Propagator),
-    /// Replicas pass it on to random peers at this interval.
+    /// Replicas periodically gossip writes to random peers.
     Gossip { every: Duration },
-    /// It reaches all replicas, with lags that only the policy's author knows.
+    /// Writes reach every replica, but the policy doesn't declare its lag.
     Opaque,
 }
 
-/// How a replica gets the writes that it missed during a fault.
+/// How a replica recovers the writes it missed during a fault.
 #[derive(Clone, Debug)]
 pub(super) enum Recovery {
-    /// The simulation resends them when the replica returns: from the leader, if there is one.
+    /// The simulator replays missed writes when the replica rejoins, sending them from the leader
+    /// if there is one.
     CatchUp,
-    /// Only through read repair and these mechanisms, which the policy runs itself.
+    /// The policy handles recovery itself, using only read repair, hinted handoff, and
+    /// anti-entropy.
     Repair {
-        /// The longest time from a replica's return until it gets its hints; `None` without hints.
+        /// Maximum delay before a recovered replica gets its hints, or `None` if hinted handoff is
+        /// off.
         hint_delay: Option<Duration>,
         anti_entropy: Option<GossipScheduleSpec>,
     },
 }
 
-/// How a failed leader is replaced.
+/// Settings for leader failover, either by vote or by external promotion.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Election {
-    /// Election timeout: a replica starts an election after one to two timeouts without hearing
-    /// from the leader. A promotion takes exactly this time.
+    /// Election timeout. A replica calls an election once the leader has been silent for one to two
+    /// timeouts. External promotion takes exactly one timeout.
     pub timeout: Duration,
-    /// The replicas that vote; empty if an external service promotes a replica, without votes.
+    /// Voting replicas. Empty if an external service promotes the new leader.
     pub voters: ReplicaSet,
-    /// The voters that store nothing.
+    /// Voters that hold no data.
     pub arbiters: ReplicaSet,
-    /// The replicas that can become the leader.
+    /// Replicas eligible to become leader.
     pub electable: ReplicaSet,
-    /// How long a leader without contact to a majority continues to answer reads alone; `None` if
-    /// it never does.
+    /// How long a leader keeps serving local reads after losing contact with a majority, or `None`
+    /// if it holds no read lease.
     pub lease: Option<Duration>,
-    /// How long the initial leader's location must be healthy to take the lead back, if it does.
+    /// How long the initial leader's location must stay healthy before it reclaims leadership.
+    /// `None` disables failback.
     pub failback: Option<Duration>,
-    /// The number of acknowledgments that commit a write, or `None` for a majority.
+    /// Number of acknowledgments required to commit a write, or `None` for a majority.
     pub(super) write_concern: Option<u16>,
 }
 
 impl Election {
-    /// Whether an external service promotes a replica, which need not have all committed writes.
+    /// Returns whether an external service picks the new leader. A promoted replica may be missing
+    /// committed writes.
     pub const fn is_promotion(self) -> bool {
         self.voters.is_empty()
     }
 
-    /// The number of acknowledgments that commit a write.
+    /// Returns the number of acknowledgments required to commit a write.
     pub fn write_quorum(self) -> u16 {
         self.write_concern
             .unwrap_or_else(|| self.data_bearing_majority())
     }
 
-    /// Returns true if a new leader can lack writes that its predecessor acknowledged.
+    /// Returns whether a failover can lose acknowledged writes.
     pub fn can_lose_writes(self) -> bool {
         self.is_promotion() || self.write_quorum() < self.data_bearing_majority()
     }
 
-    /// Returns the size of a majority, capped at the number of voters that store the log.
+    /// Returns the majority size, capped at the number of data-bearing voters.
     pub(super) fn data_bearing_majority(self) -> u16 {
         let data_voters = self.voters.difference(self.arbiters);
         (self.majority() as u16).min(data_voters.count())
     }
 
-    /// The number of votes that win an election.
+    /// Returns the number of votes required to win an election.
     pub fn majority(self) -> usize {
         usize::from(self.voters.count()) / 2 + 1
     }

@@ -1,22 +1,21 @@
-//! How replicas that were down catch up.
+//! Models how a replica recovers the writes it missed during an outage.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use edgelag_base::{Duration, Rate};
 
-/// How a replica catches up after an outage, if the policy resends missed writes. Its servers store
-/// them whenever no request is waiting, and each is visible once stored. If the policy has a
-/// leader, the replica applies newer writes only after that.
+/// Controls how a replica catches up after an outage, for policies that resend missed writes. The
+/// replica's servers work through the backlog whenever no request is queued, and each write becomes
+/// visible once stored. Under a leader-based policy, newer writes wait behind the backlog.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CatchUp {
-    /// Number of missed writes that the replica receives per second; default 100_000/s. The
-    /// transfer starts after one round trip. Without a leader, only the last write of each key is
-    /// transferred.
+    /// Transfer rate for missed writes; default 100_000/s. The transfer starts after one round
+    /// trip. Leaderless policies transfer only the latest write per key.
     pub(crate) rate: Rate,
-    /// Whether the replica serves clients from its old data while it catches up; default true.
-    /// Otherwise other replicas serve these clients.
+    /// Whether the replica serves stale data while catching up; default true. If false, its clients
+    /// use other replicas.
     pub serves: bool,
 }
 
@@ -30,7 +29,7 @@ impl Default for CatchUp {
 }
 
 impl CatchUp {
-    /// The message for the user if the settings are invalid.
+    /// Returns a user-facing error message if the settings are invalid.
     pub fn validation_error(self) -> Option<&'static str> {
         if self.rate.as_per_second() <= 0.0 {
             return Some("`rate` must be greater than 0/s");
@@ -39,14 +38,15 @@ impl CatchUp {
         None
     }
 
-    /// Missed writes whose `lag` is not over yet follow later, in batches at this interval. One by
-    /// one, they would be at most 5% earlier, and far slower to simulate.
+    /// Returns the batching interval for missed writes whose replication `lag` hasn't elapsed yet.
+    /// Batching adds at most 5% to the lag and is much cheaper to simulate than delivering writes
+    /// individually.
     pub fn batch_interval(lag: Duration) -> Duration {
         Duration::from_nanos(lag.as_nanos() / 20)
     }
 
-    /// The time that a replica needs to receive this number of missed writes, without the round
-    /// trip of its request.
+    /// Returns how long it takes to transfer a backlog of `writes` writes, excluding the initial
+    /// round trip.
     pub fn transfer_time(self, writes: u64) -> Duration {
         let nanos = writes as f64 * 1e9 / self.rate.as_per_second();
         Duration::from_nanos_f64(nanos)

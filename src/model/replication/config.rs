@@ -1,13 +1,13 @@
-//! The error type and the lookup of locations with which all policies check their parameters.
+//! Shared helpers for validating policy parameters.
 
 use edgelag_base::{LocationIx, ReplicaIx};
 
 use super::placement::Placement;
 
-/// Finds a location or node of the scenario by its name.
+/// A callback that resolves a location or node name from the scenario.
 pub(super) type FindLocation<'a> = &'a dyn Fn(&str) -> Option<LocationIx>;
 
-/// The replicas that a name stands for: all those of a location, or the one on a node.
+/// Resolves `name` to all replicas at that location, or to the single replica on that node.
 pub(super) fn replicas_named(
     name: &str,
     placement: &Placement,
@@ -17,19 +17,19 @@ pub(super) fn replicas_named(
     location.flat_map(|at| placement.replicas_at(at)).collect()
 }
 
-/// An invalid parameter of a replication policy.
+/// An error in a replication policy's configuration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ConfigError {
-    /// The name of the parameter in the scenario; `None` if the policy as a whole is wrong.
+    /// The offending scenario key, or `None` if the error applies to the whole policy.
     pub field: Option<&'static str>,
-    /// The key within that parameter, if it is a table with one wrong entry.
+    /// The offending entry's key, if `field` is a table.
     pub entry: Option<String>,
-    /// What is wrong, and which values are valid.
+    /// A message that explains the problem and gives the valid values.
     pub problem: String,
 }
 
 impl ConfigError {
-    /// An error that the diagnostic shows at the parameter `field`.
+    /// Creates an error that points at `field`.
     pub(super) fn new(field: &'static str, problem: impl Into<String>) -> ConfigError {
         ConfigError {
             field: Some(field),
@@ -38,7 +38,7 @@ impl ConfigError {
         }
     }
 
-    /// An error that the diagnostic shows at the key `entry` of the table `field`.
+    /// Creates an error that points at `entry` within the `field` table.
     pub(super) fn for_entry(
         field: &'static str,
         entry: &str,
@@ -50,7 +50,7 @@ impl ConfigError {
         }
     }
 
-    /// An error for which no single parameter is to blame.
+    /// Creates an error that applies to the whole policy rather than one parameter.
     pub(super) fn for_policy(problem: impl Into<String>) -> ConfigError {
         ConfigError {
             field: None,

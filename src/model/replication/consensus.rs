@@ -1,11 +1,13 @@
-//! A replicated log with majority consensus, as in Raft (Ongaro, Ousterhout, USENIX ATC 2014) or
-//! Multi-Paxos. The leader sends each write to all voters, in order. A write commits when the
-//! leader knows that a majority, including itself, has it in the log. The leader then applies it
-//! and notifies the followers of the commit.
+//! Models leader-based consensus, as in Raft (Ongaro and Ousterhout, USENIX ATC 2014) or
+//! Multi-Paxos.
 //!
-//! When the leader fails, the new leader has every write that a majority had. A write without
-//! majority acknowledgment to the old leader is lost, and its client times out. (Raft might still
-//! commit it; its client cannot tell the difference.)
+//! The leader replicates writes to all voters in log order and commits each one once a majority has
+//! logged it. The leader counts itself, so with five voters it needs two follower acks. It then
+//! applies the write and sends the followers a commit notice.
+//!
+//! After a failover, the new leader has every majority-acknowledged write. Other writes are lost,
+//! and their clients time out. (Real Raft might still commit such a write, but the client can't
+//! tell the difference.)
 
 use std::collections::BTreeMap;
 
@@ -31,11 +33,12 @@ use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::replica_set::ReplicaSet;
 use super::requester::Destination;
 
-/// A replicated log with a leader and majority consensus, as in Raft.
+/// Leader-based log replication with majority consensus, as in Raft.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConsensusSpec {
-    /// Location of the initial leader; by default the first replica without another role.
+    /// Location of the initial leader; by default the first replica that isn't a witness, arbiter,
+    /// or learner.
     pub(crate) leader: Option<String>,
     /// How reads are served; default `lease`.
     #[serde(default)]
@@ -44,31 +47,31 @@ pub struct ConsensusSpec {
     /// `"majority"`. With fewer, as with `w: 1` in MongoDB, an election can lose acknowledged
     /// writes. That requires `uncommitted_reads`.
     pub(crate) w: Option<WriteConcern>,
-    /// Locations of replicas that vote, store the log and acknowledge writes, but serve no reads
-    /// and never lead, as in Spanner.
+    /// Locations of witness replicas, as in Spanner. Witnesses vote, store the log, and acknowledge
+    /// writes, but never serve reads or become leader.
     #[serde(default)]
     pub(crate) witnesses: Vec<String>,
-    /// Locations of members that only vote in elections, as in MongoDB. Arbiters store nothing, so
-    /// the other voters must form a write's majority. If there are too few, all of them must
-    /// acknowledge it.
+    /// Locations of arbiters, as in MongoDB. Arbiters vote in elections but store no data, so a
+    /// write's majority must come from data-bearing voters. If those are too few for a majority,
+    /// all of them must acknowledge the write.
     #[serde(default)]
     pub(crate) arbiters: Vec<String>,
-    /// Locations of replicas that follow the log but do not vote. Writes do not wait for them.
+    /// Locations of non-voting replicas. Learners receive the log, but writes don't wait for them.
     #[serde(default)]
     pub(crate) learners: Vec<String>,
     /// Election timeout; default 1s. A replica starts an election after one to two timeouts without
     /// hearing from the leader.
     #[serde(default = "defaults::seconds::<1>")]
     pub(crate) election_timeout: Duration,
-    /// Failback delay: the initial leader's location takes the lead back once it has been healthy
-    /// for this long; default never. The handoff briefly delays requests, but fails none.
+    /// How long the initial leader's location must stay healthy before it reclaims leadership;
+    /// default never. The handoff delays requests briefly but doesn't fail them.
     pub(crate) failback: Option<Duration>,
-    /// Leader lease: how long the leader may answer reads alone after its last contact with a
-    /// majority. At most, and by default, `election_timeout`, so that two leaders never serve reads
-    /// at once. Relevant only if faults isolate the leader.
+    /// How long the leader can serve reads locally after it last heard from a majority. Defaults to
+    /// `election_timeout` and can't exceed it, so two leaders never serve reads at once. The lease
+    /// only matters when a fault isolates the leader.
     pub(crate) lease: Option<Duration>,
-    /// Delay before the leader sends the commit notice to the followers; default 0s. Use the
-    /// heartbeat interval if notices travel with the next heartbeat.
+    /// Delay before the leader notifies followers of a commit; default 0s. If commit notices
+    /// piggyback on heartbeats, set this to the heartbeat interval.
     #[serde(default)]
     pub(crate) commit_notice: Duration,
     /// Minimum time from a write's arrival at the leader to its commit, as in Spanner and
@@ -77,33 +80,33 @@ pub struct ConsensusSpec {
     /// `bounds.age`.
     #[serde(default)]
     pub(crate) commit_wait: Duration,
-    /// Replication lag: delay before a follower receives a write or the notice of its commit, in
-    /// addition to the network delay; default none. The distribution is independent of the write
-    /// rate.
+    /// Replication lag, added to the network delay when a write or commit notice travels to a
+    /// follower; default none. The lag distribution doesn't depend on the write rate.
     pub(crate) lag: Option<Dist<Duration>>,
-    /// Replay lag: time from receiving a write until a follower can serve it; default none. Its
-    /// vote does not wait for this.
+    /// Time between a follower receiving a write and being able to serve it; default none. Replay
+    /// lag doesn't delay the follower's acknowledgment.
     pub(crate) replay_lag: Option<Dist<Duration>>,
     /// Lag overrides for individual replicas, by location: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
-    /// Whether members serve a write before they know it has committed, as with read concern
-    /// "local" in MongoDB; default false. Needs `reads = "local"`, or `"lease"`, which is then no
-    /// longer linearizable. Members roll back the writes that a newly elected leader lacks.
+    /// Whether members expose writes before knowing they have committed, like MongoDB's "local"
+    /// read concern; default false. Requires `reads = "local"` or `"lease"`, and makes lease reads
+    /// non-linearizable. After an election, members roll back any writes the new leader doesn't
+    /// have.
     #[serde(default)]
     pub(crate) uncommitted_reads: bool,
-    /// Maximum staleness of reads at followers; needs `reads = "local"`. Default unlimited.
+    /// Staleness limits for follower reads; requires `reads = "local"`. Default unlimited.
     pub bounds: Option<StalenessBounds>,
 }
 
-/// How many voters acknowledge a write.
+/// The number of voters that must acknowledge a write.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected a number or \"majority\"")]
 #[schemars(inline)]
 pub(crate) enum WriteConcern {
-    /// This many, including the leader.
+    /// A fixed number of voters, including the leader.
     Count(u16),
-    /// More than half.
+    /// More than half of the voters.
     Named(Majority),
 }
 
@@ -118,31 +121,32 @@ pub(crate) enum Majority {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum ConsensusRead {
-    /// By the leader alone while its lease is valid. Linearizable.
+    /// The leader serves reads locally while it holds a valid lease. Linearizable.
     #[default]
     Lease,
-    /// By the leader, after a majority has confirmed its leadership, as in etcd. The member that a
-    /// client contacts requests this confirmation. Each member has one request in progress at a
-    /// time; reads that arrive meanwhile share its next request. Linearizable.
+    /// The leader serves reads after a majority confirms its leadership, as in etcd. The member
+    /// that receives a read requests the confirmation. Each member keeps at most one request in
+    /// flight and batches new reads into the next one. Linearizable.
     ReadIndex,
-    /// By the leader, after a majority has the read in its log. Linearizable.
-    Log,
-    /// By the nearest replica, as with Raft's read index. The replica asks the leader what has
-    /// committed, and answers when it has applied all of that. The leader needs a valid lease.
+    /// The leader appends each read to the log and serves it once a majority has the entry.
     /// Linearizable.
+    Log,
+    /// The nearest replica fetches the leader's commit index (Raft's read index) and serves the
+    /// read once it has applied the log that far. The leader must hold a valid lease. Linearizable.
     Follower,
-    /// By the nearest replica, from its applied state. Reads can be stale.
+    /// The nearest replica serves reads from its applied state, which can be stale.
     Local,
-    /// Like `local`, but by the leader only if no follower is available, as with
-    /// `secondaryPreferred` in MongoDB.
+    /// Works like `local`, but avoids the leader unless no follower is available, as with MongoDB's
+    /// `secondaryPreferred`.
     Secondary,
-    /// By the nearest replica, from the state committed this long ago: reads at a closed timestamp.
-    /// A replica that lacks the log up to that time waits for it.
+    /// The nearest replica serves the committed state as of this long ago (a closed-timestamp
+    /// read). The read blocks until the replica's log reaches that timestamp.
     Past(Duration),
 }
 
 impl ConsensusSpec {
-    /// Checks the election timeout, and that the lease ends before another leader can be elected.
+    /// Checks that the election timeout is nonzero and that the lease expires before a new leader
+    /// can be elected.
     fn check_timeouts(&self) -> Result<(), ConfigError> {
         let timeout = self.election_timeout;
 
@@ -196,7 +200,7 @@ impl ConsensusSpec {
 }
 
 impl ConsensusRead {
-    /// Whether the leader answers, rather than the nearest replica.
+    /// Returns true if reads go to the leader rather than the nearest replica.
     fn is_at_leader(self) -> bool {
         match self {
             ConsensusRead::Lease | ConsensusRead::ReadIndex | ConsensusRead::Log => true,
@@ -207,8 +211,8 @@ impl ConsensusRead {
         }
     }
 
-    /// How the messages that confirm the leadership are delivered. A read through the log must not
-    /// overtake earlier writes, so its messages arrive in order.
+    /// Returns the delivery mode for leadership confirmation messages. Log reads need in-order
+    /// delivery so that they can't overtake earlier writes.
     fn confirmation_delivery(self) -> Delivery {
         if self == ConsensusRead::Log {
             Delivery::InOrder
@@ -218,20 +222,20 @@ impl ConsensusRead {
     }
 }
 
-/// Which replica does what.
+/// The role assignments within a consensus group.
 #[derive(Clone, Copy, Debug)]
 struct Roles {
     initial_leader: ReplicaIx,
-    /// The replicas that acknowledge writes: all except learners and arbiters.
+    /// Data-bearing voters, which acknowledge writes. Excludes learners and arbiters.
     voters: ReplicaSet,
-    /// The voters that serve no reads and never lead.
+    /// Voters that never serve reads or become leader.
     witnesses: ReplicaSet,
-    /// The members that vote only in elections.
+    /// Members that vote in elections but store no data.
     arbiters: ReplicaSet,
 }
 
 impl Roles {
-    /// Finds the replicas that the scenario names, and checks that each has only one role.
+    /// Resolves the names in `spec` to replicas, and rejects any replica with more than one role.
     fn new(
         spec: &ConsensusSpec,
         placement: &Placement,
@@ -290,7 +294,7 @@ impl Roles {
     }
 }
 
-/// The replicas that `name` in the parameter `field` stands for; at least one.
+/// Resolves `name` to one or more replicas. Fails with an error on `field` if none match.
 fn resolve_name(
     field: &'static str,
     name: &str,
@@ -305,7 +309,8 @@ fn resolve_name(
     Ok(replicas)
 }
 
-/// The replicas at the locations that the parameter `field` lists. Adds them to those `with_role`.
+/// Resolves the `names` listed under `field` and adds their replicas to `assigned_replicas`. Fails
+/// if a name matches no replica or a replica already has a role.
 fn assign_role(
     field: &'static str,
     names: &[String],
@@ -334,7 +339,7 @@ fn assign_role(
     Ok(replicas)
 }
 
-/// A checked consensus policy.
+/// A validated consensus policy.
 #[derive(Clone, Debug)]
 pub struct Consensus {
     roles: Roles,
@@ -414,12 +419,13 @@ impl Consensus {
         (timestamp > context.now).then(|| timestamp.since(context.now))
     }
 
-    /// The current leader, which an election may have changed.
+    /// Returns the most recently elected leader, or the initial leader if there hasn't been an
+    /// election.
     fn leader(&self, placement: &Placement) -> ReplicaIx {
         placement.leader.unwrap_or(self.roles.initial_leader)
     }
 
-    /// The replicas to which the current leader sends its log.
+    /// Returns the replicas that receive the log: all but the current leader and the arbiters.
     fn followers(&self, placement: &Placement) -> impl Iterator<Item = ReplicaIx> + use<> {
         let arbiters = self.roles.arbiters;
         placement
@@ -427,7 +433,6 @@ impl Consensus {
             .filter(move |&replica| !arbiters.contains(replica))
     }
 
-    /// The voters except the current leader.
     fn voting_followers(&self, placement: &Placement) -> ReplicaSet {
         let mut voters = self.roles.voters;
         voters.remove(self.leader(placement));
@@ -485,7 +490,8 @@ impl Consensus {
         self.record_ack(write, context);
     }
 
-    /// Counts one more voter that has the write in its log.
+    /// Records that a voter has logged the write. On reaching the write quorum, commits as soon as
+    /// the commit wait allows.
     fn record_ack(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         write.responses += 1;
         if write.responses != self.election().write_quorum() {
@@ -500,11 +506,12 @@ impl Consensus {
         }
     }
 
-    /// Applies a write at the leader, responds to the client, and lets all other replicas apply it.
+    /// Commits a write: applies it on the leader, acknowledges the client, and sends commit notices
+    /// to the followers.
     fn commit(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         let leader = self.leader(context.placement);
         if self.spec.uncommitted_reads {
-            // No member waits for the commit to apply the write.
+            // Members apply writes without waiting for the commit, so they need no notice.
             context.commit_once(write);
             return;
         }
@@ -521,11 +528,12 @@ impl Consensus {
         }
     }
 
-    /// Lets a follower that has put a write into its log vote for it.
+    /// Handles a write that `follower` has just logged, and acknowledges it if the follower is a
+    /// voter.
     ///
-    /// It serves the write once it has both stored it and learned of its commit. With a slow disk,
-    /// the commit notice comes first. `responded` has the followers where one of the two has
-    /// happened.
+    /// Unless `uncommitted_reads` is set, a follower must both store a write and receive its commit
+    /// notice before serving it. With a slow disk, the notice can come first, so `responded` tracks
+    /// the followers that have seen either event.
     fn receive_write(
         &self,
         follower: ReplicaIx,
@@ -558,15 +566,15 @@ impl Consensus {
         }
         write.responded.insert(follower);
 
-        // If a fault has swallowed the write, the notice brings it along, but it must still be
-        // stored.
+        // If a fault dropped the original write, the notice carries the entry, but the follower
+        // still has to store it.
         if !write.needs_no_store.contains(follower) && !context.holds(follower, write) {
             let participant = Participant::Replica(follower);
             context.send(participant, participant, Message::Store);
         }
     }
 
-    /// Lets a follower apply a write as soon as its replay lag allows.
+    /// Applies `write` on `follower` once any replay lag has elapsed.
     fn replay(&self, follower: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         if self.lags.delays_replay(follower) {
             context.await_replay(follower);
@@ -599,7 +607,8 @@ impl Consensus {
         }
     }
 
-    /// Counts one more voter that has confirmed the leader.
+    /// Records a voter's leadership confirmation, and serves the read once a majority has
+    /// confirmed.
     fn record_confirmation(&self, read: &mut ReplicaOp, context: &mut PolicyContext) {
         read.responses += 1;
         if read.responses == self.majority() {
@@ -622,7 +631,7 @@ impl Consensus {
                 let delivery = self.spec.reads.confirmation_delivery();
                 respond(replica, Message::LeaderConfirmed, delivery, context);
             }
-            // A former leader stays silent, because it does not know the latest commits.
+            // A deposed leader doesn't respond, since its commit index may be stale.
             Message::ReadIndex if replica == self.leader(context.placement) => {
                 let index = Message::ReadIndexReply(context.log().position(replica));
                 respond(replica, index, Delivery::Independent, context);
@@ -643,8 +652,8 @@ impl Consensus {
     ) {
         let placement = context.placement;
 
-        // The coordinator of a follower read is not the leader, so handle its reply before the
-        // check of the leadership below.
+        // Follower reads aren't coordinated by the leader, so this must come before the leadership
+        // check.
         if let Message::ReadIndexReply(position) = message {
             context.await_log(replica_op.serving_replica(), position.into());
             return;
@@ -655,8 +664,8 @@ impl Consensus {
             return;
         }
 
-        // A coordinator that has lost its leadership ignores late responses: the voters have
-        // notified it of the new leader.
+        // A deposed leader drops late responses, since the voters have already told it about its
+        // successor.
         if placement.at[self.leader(placement)] != replica_op.coordinator {
             return;
         }
@@ -672,8 +681,8 @@ impl Consensus {
     fn election(&self) -> Election {
         let timeout = self.spec.election_timeout;
 
-        // Only these two kinds of read rely on the lease. All other kinds ask a majority each time,
-        // or do not involve the leader.
+        // The other read modes need no lease: they either contact a majority on every read or
+        // bypass the leader.
         let lease = match self.spec.reads {
             ConsensusRead::Lease | ConsensusRead::Follower => {
                 Some(self.spec.lease.unwrap_or(timeout))
@@ -699,7 +708,7 @@ impl Consensus {
 impl Protocol for Consensus {
     fn capabilities(&self) -> Capabilities {
         let reads = match self.spec.reads {
-            // The simulation holds back reads at a leader whose lease has expired.
+            // The simulator itself blocks reads on a leader whose lease has expired.
             ConsensusRead::Lease | ConsensusRead::Local | ConsensusRead::Secondary => {
                 match self.spec.bounds {
                     Some(bounds) => ReadPlan::Steps(ReadSteps::CheckBounds(bounds)),
@@ -779,8 +788,8 @@ impl Protocol for Consensus {
     }
 }
 
-/// Answers with the version committed `age` before the read arrived, as soon as the replica has the
-/// log up to that time.
+/// Serves a snapshot read as of `age` before the read arrived. Blocks the read until the replica's
+/// log reaches that timestamp.
 fn read_past(replica: ReplicaIx, age: Duration, read: &ReplicaOp, context: &mut PolicyContext) {
     let log = context.log();
     let target = log.as_of(read.started_at.earlier_by(age));

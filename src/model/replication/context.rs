@@ -1,4 +1,4 @@
-//! The context in which a policy handles a message, and the steps that all policies are made of.
+//! Gives policies access to replica state, plus shared primitives such as send, apply, and commit.
 
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 
@@ -10,54 +10,55 @@ use super::placement::Placement;
 use super::replica_op::ReplicaOp;
 use crate::hedge_delay::LatencyQuantiles;
 
-/// The state of a namespace's replicas at an instant, and the buffer for the effects of the policy.
+/// A policy's view of one namespace while it handles an event, plus the buffer for its effects.
 #[derive(Debug)]
 pub struct PolicyContext<'a> {
-    /// Where the replicas are, which one leads, and which are known to be down.
+    /// Replica locations, the current leader, and known failures.
     pub placement: &'a Placement,
-    /// What the replicas store.
+    /// Access to the replicas' stored versions.
     pub replicas: ReplicaAccess<'a>,
-    /// The simulated time at which the exchange begins or the message arrives.
+    /// The current simulated time.
     pub now: Time,
-    /// Whether the exchange has no other message or timer pending that could still deliver its
-    /// version. Pull requests do not count, because they carry no version.
+    /// True if no other pending message or timer could still deliver this op's version. Pull
+    /// requests carry no version, so they don't count.
     pub no_other_delivery: bool,
-    /// The periodic contacts between replicas, if the policy has any.
+    /// The contact schedule, for policies that use gossip or anti-entropy.
     pub contacts: &'a mut GossipSchedule,
-    /// The latencies of earlier reads at their coordinators, if the policy needs them.
+    /// Past read latencies per coordinator, tracked only if the policy needs them.
     pub read_latencies: &'a LatencyQuantiles<LocationIx>,
-    /// The random stream of the namespace, for schedules that all operations share.
+    /// The namespace's RNG stream, used for schedules shared across operations.
     pub rng_stream: RngStream,
-    /// What the simulation carries out after the policy has returned.
+    /// The effects that the simulator runs once the policy returns.
     pub effects: &'a mut Effects,
 }
 
 impl PolicyContext<'_> {
-    /// The version that a replica returns to a read now.
+    /// Reads the current version of `key` at `replica`.
     pub(super) fn read(&self, replica: ReplicaIx, key: KeyId) -> Version {
         self.replicas.read(replica, key, self.now)
     }
 
-    /// The log of the leader.
+    /// Returns the leader's log.
     ///
     /// # Panics
-    /// The policy's read plan needs no log; see [`Policy::uses_log`](super::Policy::uses_log).
+    /// Panics if the policy's read plan doesn't use a log. See
+    /// [`Policy::uses_log`](super::Policy::uses_log).
     pub(super) fn log(&self) -> &Log {
         self.replicas.log().expect("the policy has asked for a log")
     }
 
-    /// Whether a replica has the version of an exchange, or one that covers it.
+    /// Returns whether `replica` stores the op's version or one that supersedes it.
     pub(super) fn holds(&self, replica: ReplicaIx, replica_op: &ReplicaOp) -> bool {
         self.replicas
             .holds(replica, replica_op.key, replica_op.version, self.now)
     }
 
-    /// Sends a message immediately and independently of others.
+    /// Sends `message` immediately, with no ordering guarantee.
     pub(super) fn send(&mut self, from: Participant, to: Participant, message: Message) {
         self.effects.push(Effect::send(from, to, message));
     }
 
-    /// Sends a message from the coordinator to a replica, immediately and independently of others.
+    /// Sends `message` from the coordinator to `replica` immediately, with no ordering guarantee.
     pub(super) fn send_to(&mut self, replica: ReplicaIx, message: Message) {
         self.send(
             Participant::Coordinator,
@@ -75,18 +76,17 @@ impl PolicyContext<'_> {
         });
     }
 
-    /// Pauses the exchange until a replica has reached a target in the log; it resumes with
-    /// [`Message::CaughtUp`].
+    /// Suspends the op until `replica` reaches `target`, which triggers [`Message::CaughtUp`].
     pub(super) fn await_log(&mut self, replica: ReplicaIx, target: LogTarget) {
         self.effects.push(Effect::AwaitLog { replica, target });
     }
 
-    /// Pauses a write until a follower has replayed it; it resumes with [`Timer::Replayed`].
+    /// Suspends a write until `replica` replays it, which triggers [`Timer::Replayed`].
     pub(super) fn await_replay(&mut self, replica: ReplicaIx) {
         self.effects.push(Effect::AwaitReplay { replica });
     }
 
-    /// Stores the version of an exchange at a replica, unless that has a newer one.
+    /// Applies the op's version at `replica`, unless the replica already has a newer one.
     pub(super) fn apply(&mut self, replica: ReplicaIx, replica_op: &ReplicaOp) {
         self.store(replica, replica_op.key, replica_op.version);
     }
@@ -96,8 +96,8 @@ impl PolicyContext<'_> {
         self.effects.push(Effect::Applied { replica, key, held });
     }
 
-    /// Handles a request of the coordinator in the usual way: the replica acknowledges
-    /// a write or repair after applying it, and answers a read with its version.
+    /// Runs the default replica-side request handler: applies and acks a write or repair, or
+    /// replies to a read with the stored version.
     pub(super) fn serve(&mut self, replica: ReplicaIx, request: Message, replica_op: &ReplicaOp) {
         let response = if let Some(version) = replica_op.version_to_store(request) {
             self.store(replica, replica_op.key, version);
@@ -117,15 +117,15 @@ impl PolicyContext<'_> {
         );
     }
 
-    /// Read repair: sends the newest version that a read has found to the replicas that returned an
-    /// older version.
+    /// Performs read repair by sending the newest version seen to each replica that returned a
+    /// stale one.
     pub(super) fn repair_outdated(&mut self, replica_op: &ReplicaOp) {
         for replica in replica_op.outdated_replicas().iter() {
             self.send_to(replica, Message::Repair(replica_op.version));
         }
     }
 
-    /// Responds to the client with a version that was read or written now.
+    /// Replies to the client with `version`, stamped with the current time.
     pub(super) fn reply(&mut self, version: Version) {
         self.effects.push(Effect::Reply {
             version,
@@ -133,13 +133,13 @@ impl PolicyContext<'_> {
         });
     }
 
-    /// Responds to the client with the current version of a replica.
+    /// Reads `key` at `replica` and sends the result to the client.
     pub(super) fn reply_stored(&mut self, replica: ReplicaIx, key: KeyId) {
         let version = self.read(replica, key);
         self.reply(version);
     }
 
-    /// Responds to the client with the join of the responses that a read has collected.
+    /// Replies to the client with the join of all read responses received so far.
     pub(super) fn reply_collected(&mut self, replica_op: &ReplicaOp) {
         self.effects.push(Effect::Reply {
             version: replica_op.version,
@@ -147,13 +147,13 @@ impl PolicyContext<'_> {
         });
     }
 
-    /// Carries out a write at one replica alone: applies it, commits it and responds to the client.
+    /// Applies a write at `replica`, then commits and replies without waiting for other replicas.
     pub(super) fn write_locally(&mut self, replica: ReplicaIx, replica_op: &ReplicaOp) {
         self.apply(replica, replica_op);
         self.commit(replica_op);
     }
 
-    /// Counts an acknowledgment of a write, and commits it with the `needed`-th one.
+    /// Counts one ack and commits the write once `quorum` acks have arrived.
     pub(super) fn count_acknowledgment(&mut self, replica_op: &mut ReplicaOp, quorum: u16) {
         replica_op.responses += 1;
         if replica_op.responses >= quorum {
@@ -161,8 +161,8 @@ impl PolicyContext<'_> {
         }
     }
 
-    /// Commits a write that has enough acknowledgments. Only the first call has an effect, so
-    /// later acknowledgments do not answer the client again.
+    /// Commits a write that has reached its quorum. Repeat calls are no-ops, so late acks can't
+    /// cause duplicate replies.
     pub(super) fn commit_once(&mut self, replica_op: &mut ReplicaOp) {
         if !replica_op.has_quorum {
             replica_op.has_quorum = true;
@@ -170,7 +170,7 @@ impl PolicyContext<'_> {
         }
     }
 
-    /// Commits a write, and responds to its client.
+    /// Commits a write and replies to the client.
     pub(super) fn commit(&mut self, replica_op: &ReplicaOp) {
         self.effects.push(Effect::Commit);
         self.reply(replica_op.version);

@@ -1,10 +1,9 @@
-//! Policies that a program defines with the library: the trait that it implements, and how the
-//! simulation runs it.
+//! Lets library users plug in their own replication policies.
 //!
-//! The location of the client coordinates. A write commits when the policy accepts the
-//! acknowledgments that have arrived there.
+//! The client's location acts as the coordinator. It collects acks and commits a write once the
+//! policy accepts them as a quorum.
 //!
-//! The trait numbers replicas with plain `u16`, so that its users need no type of this crate.
+//! Replica IDs are plain `u16`s so that implementers don't need this crate's index types.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -24,54 +23,54 @@ use super::placement::Placement;
 use super::replica_op::ReplicaOp;
 use super::replica_set::ReplicaSet;
 
-/// An exchange records its acknowledgments in a [`ReplicaSet`].
+/// The replica limit for custom policies, imposed by the [`ReplicaSet`] that tracks acks.
 const MAX_REPLICAS: usize = ReplicaSet::CAPACITY as usize;
 
-/// How many random values are tried to find the replicas that a read can ask.
+/// The number of random samples used to discover a policy's possible read quorums.
 const CANDIDATE_DRAWS: u64 = 256;
 
-/// A custom replication policy: which replicas a read queries, which route a write takes, and
-/// when a write commits.
+/// A user-defined replication policy that picks read quorums, routes writes, and decides when they
+/// commit.
 ///
-/// Replicas are numbered from 0, in the order of `replicas` in the scenario. Caches, networks,
-/// servers, faults and timeouts work as with the built-in policies. A replica that was down fetches
-/// the writes that it has missed.
+/// Replica IDs are zero-based indices into the scenario's `replicas` list. Caches, networks,
+/// servers, faults, and timeouts behave as they do for built-in policies. After an outage, a
+/// replica catches up on the writes it missed.
 ///
-/// Each result must depend only on the arguments and on constants of the policy: edgelag calls the
-/// methods repeatedly, from multiple threads, and out of chronological order. For random choices,
-/// use [`Operation::random`]. A run panics if a result contains a replica that does not exist, or
-/// if senders form a cycle.
+/// Every method must be a pure function of its arguments and the policy's constants, because
+/// edgelag calls it repeatedly, from multiple threads, and out of chronological order. Use
+/// [`Operation::random`] for randomness. The run panics if a method returns a nonexistent replica
+/// or if the senders form a cycle.
 pub trait ReplicationPolicy: Debug + Send + Sync {
-    /// Which replicas a read queries, and how many responses it waits for.
+    /// Chooses which replicas a read queries and how many responses it waits for.
     ///
-    /// To measure the staleness window, edgelag tries 256 values of [`Operation::random`]. It can
-    /// overlook a replica that fewer than about 2% of reads query.
+    /// When measuring the staleness window, edgelag samples 256 values of [`Operation::random`], so
+    /// it may miss a replica that gets less than about 2% of reads.
     fn read(&self, read: &Operation) -> ReadQuorum;
 
-    /// Who sends a write to `replica`: another replica, which forwards the write after storing it,
-    /// or the client's location (`None`, the default). Every replica sends its acknowledgment
-    /// directly to the client's location.
+    /// Returns the upstream replica that stores a write and then forwards it to `replica`. With
+    /// `None` (the default), the client's location sends the write. Acks always go straight to the
+    /// client's location.
     ///
-    /// edgelag calls this method again each time a node has received the write. If the result
-    /// changes between these calls, for example because it depends on [`Operation::is_down`],
-    /// `replica` can receive the write twice or never.
+    /// edgelag reevaluates this method at every hop. If the result changes along the way (say,
+    /// because it depends on [`Operation::is_down`]), `replica` may receive the write twice or not
+    /// at all.
     fn sender(&self, _write: &Operation, _replica: u16) -> Option<u16> {
         None
     }
 
-    /// How long the sender waits before it sends a write to `replica`; by default not at all. If
-    /// this is more than a second, the scenario needs a `warmup` that is as long.
+    /// Returns how long the sender holds a write before sending it to `replica`. The default is
+    /// zero. If the lag exceeds one second, the scenario's `warmup` must be at least as long.
     fn lag(&self, _write: &Operation, _replica: u16) -> Duration {
         Duration::ZERO
     }
 
-    /// Whether a write commits, and its client gets the response, once these replicas have
-    /// acknowledged it. `acknowledged` is in ascending order and never empty.
+    /// Returns whether acks from these replicas are enough to commit the write and reply to the
+    /// client. `acknowledged` is nonempty and sorted in ascending order.
     fn commits(&self, write: &Operation, acknowledged: &[u16]) -> bool;
 }
 
-/// The replicas that a read queries, and how many of them must respond. The read returns the newest
-/// version among those responses.
+/// A set of replicas to query and the number of responses to wait for. The newest version among
+/// those responses wins.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadQuorum {
     replicas: ReplicaSet,
@@ -79,10 +78,11 @@ pub struct ReadQuorum {
 }
 
 impl ReadQuorum {
-    /// Queries the replicas in `ask`, and waits for the first `wait_for` responses.
+    /// Creates a quorum that queries `replica_ids` and waits for the first `wait_for` responses.
     ///
     /// # Panics
-    /// `wait_for` is 0 or exceeds the number of distinct replicas, or a replica is 64 or higher.
+    /// Panics if `wait_for` is 0 or exceeds the number of distinct replicas, or if any ID is 64 or
+    /// higher.
     pub fn new(replica_ids: &[u16], wait_for: u16) -> ReadQuorum {
         let all_fit = replica_ids
             .iter()
@@ -96,28 +96,28 @@ impl ReadQuorum {
         ReadQuorum { replicas, wait_for }
     }
 
-    /// Queries a single replica.
+    /// Creates a quorum that queries only `replica`.
     ///
     /// # Panics
-    /// `replica` is 64 or higher.
+    /// Panics if `replica` is 64 or higher.
     pub fn one(replica: u16) -> ReadQuorum {
         ReadQuorum::new(&[replica], 1)
     }
 
-    /// Visits the replicas in ascending order, and returns the number of responses needed.
+    /// Calls `visit` on each replica in ascending order and returns the required response count.
     pub(super) fn for_each(self, visit: impl FnMut(ReplicaIx)) -> u16 {
         self.replicas.iter().for_each(visit);
         self.wait_for
     }
 }
 
-/// What a [`ReplicationPolicy`] knows about a read or write.
+/// A read or write, as seen by a [`ReplicationPolicy`].
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Operation<'a> {
-    /// The number of the key.
+    /// The key's numeric ID.
     pub key: u32,
-    /// All replicas, nearest to the client first.
+    /// All replica IDs, sorted by increasing distance from the client.
     pub nearest: &'a [u16],
     /// 64 random bits for this operation, derived from the seed.
     pub random: u64,
@@ -126,8 +126,8 @@ pub struct Operation<'a> {
 }
 
 impl<'a> Operation<'a> {
-    /// Describes an exchange to the policy. [`Operation::nearest`] borrows from `buffer`, which
-    /// avoids an allocation.
+    /// Builds the policy's view of `replica_op`. `buffer` backs [`Operation::nearest`] to avoid an
+    /// allocation.
     fn new(
         replica_op: &ReplicaOp,
         placement: &'a Placement,
@@ -147,21 +147,21 @@ impl<'a> Operation<'a> {
         }
     }
 
-    /// Whether the client's location has noticed that a replica is down or unreachable.
+    /// Returns whether the client's location has detected that `replica` is down or unreachable.
     pub fn is_down(&self, replica: u16) -> bool {
         self.placement
             .is_known_down(self.location, ReplicaIx(replica))
     }
 }
 
-/// The policies that a program has added, by the names that scenarios use for them.
+/// Registered custom policies, keyed by the name used in scenarios.
 pub type CustomPolicies = BTreeMap<String, Arc<dyn ReplicationPolicy>>;
 
-/// The name under which a custom policy was registered with the library.
+/// The name of a custom policy registered through the library API.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 pub struct CustomSpec(pub String);
 
-/// Runs a [`ReplicationPolicy`], and panics if it returns an invalid result.
+/// An adapter that drives a [`ReplicationPolicy`] and panics on invalid results.
 #[derive(Clone, Debug)]
 pub struct CustomProtocol {
     policy: Arc<dyn ReplicationPolicy>,
@@ -191,7 +191,7 @@ impl CustomProtocol {
         })
     }
 
-    /// The quorum that the policy chooses for a read.
+    /// Returns the policy's quorum for `read`, asserting that every replica in it exists.
     pub(super) fn read_quorum(&self, read: &ReplicaOp, placement: &Placement) -> ReadQuorum {
         let mut buffer = [0; MAX_REPLICAS];
         let operation = Operation::new(read, placement, &mut buffer);
@@ -207,10 +207,10 @@ impl CustomProtocol {
         quorum
     }
 
-    /// The quorums that the policy may choose for a read.
+    /// Samples the policy to discover which quorums it may choose for `read`.
     ///
-    /// The policy is a black box, so this samples it. Assuming that it may ask any replica would
-    /// report a staleness window for policies that are never stale, such as chain replication.
+    /// The policy is a black box, but we can't just assume that it reads from any replica. That
+    /// would report a staleness window for protocols that have none, such as chain replication.
     pub(super) fn candidates(&self, read: &ReplicaOp, placement: &Placement) -> Vec<Candidates> {
         let mut quorums = Vec::new();
 
@@ -230,7 +230,7 @@ impl CustomProtocol {
             .collect()
     }
 
-    /// Sends a write from `sender` to each replica for which the policy names this sender.
+    /// Forwards a write to every replica directly downstream of `sender`.
     pub(super) fn forward_write(
         &self,
         sender: Participant,
@@ -267,12 +267,12 @@ impl CustomProtocol {
         }
     }
 
-    /// Whether the chain of senders leads from a replica back to the client's location, through
-    /// replicas that exist.
+    /// Returns whether following senders upstream from `replica` reaches the coordinator without
+    /// hitting a cycle or a nonexistent replica.
     fn has_route_to(&self, write: &Operation, mut replica: u16) -> bool {
         let replica_count = write.placement.count();
 
-        // A chain with more links than there are replicas is a circle.
+        // A path with more hops than replicas must contain a cycle.
         for _ in 0..replica_count {
             match self.policy.sender(write, replica) {
                 None => return true,
@@ -284,7 +284,7 @@ impl CustomProtocol {
         false
     }
 
-    /// Whether the acknowledgments so far are enough for the policy to commit a write.
+    /// Returns whether the policy accepts the acks received so far as a write quorum.
     pub(super) fn commits(&self, replica_op: &ReplicaOp, placement: &Placement) -> bool {
         let mut buffer = [0; MAX_REPLICAS];
         let write = Operation::new(replica_op, placement, &mut buffer);

@@ -1,4 +1,4 @@
-//! Runs a custom policy like a built-in one.
+//! Adapts custom policies to the `Protocol` trait that built-in policies implement.
 
 use edgelag_base::{KeyId, LocationIx};
 
@@ -59,8 +59,8 @@ impl Protocol for CustomProtocol {
             return;
         }
 
-        // From here on, the message has arrived at the coordinator.
-        // It ignores responses that arrive after the client has its result.
+        // The message is for the coordinator, which ignores late acks once it has replied to the
+        // client.
         if replica_op.has_quorum {
             return;
         }

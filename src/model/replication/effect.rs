@@ -1,171 +1,172 @@
-//! What a policy receives and what it can cause: messages between the participants of an exchange,
-//! timers, and the effects that the simulation carries out.
+//! The interface between policies and the simulator. A policy receives messages and timer events,
+//! and emits effects for the simulator to run.
 
 use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
 
 use super::log::{LogPosition, LogTarget};
 
-/// A participant of an exchange.
+/// A node involved in a replica op.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Participant {
-    /// The node that runs the exchange for the client.
+    /// The node that drives the op on the client's behalf.
     Coordinator,
-    /// A replica, by its position in the namespace's list.
+    /// A replica, identified by its index within the namespace.
     Replica(ReplicaIx),
 }
 
-/// A message between participants of an exchange.
+/// A protocol message or local event within a replica op.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Message {
-    /// Store the written version.
+    /// Tells a replica to store the write's version.
     Store,
-    /// Read repair: store this version, the newest that the read has found so far.
+    /// Tells a stale replica to store the newest version that the read has seen (read repair).
     Repair(Version),
-    /// Store the version of the exchange, and forward it to the other replicas of the region.
+    /// Tells a replica to store the op's version and forward it to its peers in the same region.
     Relay,
     /// Acknowledges [`Message::Store`] or [`Message::Repair`].
     Stored {
-        /// The replica that stored it.
+        /// The acknowledging replica.
         by: ReplicaIx,
     },
-    /// Store this version, which spreads between replicas. No acknowledgment is expected.
+    /// Gossips the op's version to a peer, which stores it without sending an ack.
     Spread,
-    /// Store this older version again if the receiver has the delete of the exchange, whose
-    /// tombstone has expired.
+    /// Resurrects this deleted version if the receiver has only the op's expired tombstone.
     Revive(Version),
-    /// Requests the stored version of the key.
+    /// Requests the replica's version of the key.
     Read,
-    /// The write has committed: make the version that [`Message::Store`] put into the log visible
-    /// to reads.
+    /// Announces the commit, so the replica can expose the version logged by [`Message::Store`] to
+    /// reads.
     Apply,
-    /// Requests the leader's position in the log (read index).
+    /// Requests the leader's log position (the read index).
     ReadIndex,
-    /// Responds to [`Message::ReadIndex`]: the read must wait until its replica has reached it.
+    /// Replies to [`Message::ReadIndex`] with the position that the replica must reach before
+    /// serving the read.
     ReadIndexReply(LogPosition),
-    /// Asks a voter to confirm the leadership of the sender.
+    /// Requests a voter's confirmation that the sender is still the leader.
     ConfirmLeader,
-    /// Confirms the leadership.
+    /// Confirms that the voter still recognizes the leader.
     LeaderConfirmed,
-    /// Requests the version if the receiver has it and the sender does not.
+    /// Requests the op's version from a gossip peer, which replies only if it has that version.
     Pull {
         /// The requesting replica.
         by: ReplicaIx,
     },
-    /// Local notification: the replica has what the exchange has waited for.
+    /// Signals locally that the replica has caught up far enough for the op to resume.
     CaughtUp,
-    /// Local notification: a timer has expired.
+    /// Signals locally that a timer fired.
     Timer(Timer),
     /// Responds to [`Message::Read`] with the stored version.
     ReadReply {
-        /// The replica that answers.
+        /// The responding replica.
         by: ReplicaIx,
-        /// What the replica had; "not found" if the value had expired.
+        /// The stored version, or "not found" if the value has expired.
         version: Version,
-        /// When the replica read it.
+        /// The time at which the replica served the read.
         read_at: Time,
     },
 }
 
-/// The purpose of a timer.
+/// Identifies which of a replica op's timers fired.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Timer {
-    /// The next contact between replicas, which may spread the version.
+    /// Triggers the next gossip contact.
     Contact,
-    /// Replicas that have not responded by now count as silent.
+    /// Marks the ack deadline. Replicas that miss it are considered unresponsive.
     AckTimeout,
-    /// The next delivery attempt of a hint to this replica.
+    /// Triggers the next hinted handoff attempt for this replica.
     HandOff(ReplicaIx),
-    /// A hedged read to one more replica.
+    /// Triggers a hedged read to one extra replica.
     Hedge,
-    /// The end of a fixed waiting time.
+    /// Ends a fixed delay, such as a commit wait.
     WaitOver,
-    /// A follower has replayed the write, and may apply it. See [`Effect::AwaitReplay`].
+    /// Signals that a follower has replayed the write and may apply it. See
+    /// [`Effect::AwaitReplay`].
     Replayed,
 }
 
-/// The order of a message relative to others between the same two nodes.
+/// The ordering guarantee for messages between a pair of nodes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Delivery {
-    /// Independent: draws its own delay and may overtake others.
+    /// The message gets its own random delay and may be reordered.
     Independent,
-    /// Arrives after all earlier messages, as over one connection. To a replica, this is its log:
-    /// the simulation adds the lag that the replica has at the moment.
+    /// Messages arrive in FIFO order, as on a single connection. For a receiving replica, this
+    /// models log shipping, so the simulator adds the replica's current lag.
     InOrder,
-    /// Travels in one batch with all messages of this label, and shares their delay.
+    /// Messages with the same batch ID travel together and share one delay.
     Batched(u32),
 }
 
-/// An action that the simulation carries out for a policy.
+/// An action that a policy requests from the simulator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Effect {
     /// Sends a message to another participant.
     Send {
-        /// Where the message leaves.
+        /// The sender.
         from: Participant,
-        /// Where the policy receives it, unless a fault drops it.
+        /// The recipient. A fault may drop the message in transit.
         to: Participant,
-        /// What the receiver is to do. The exchange supplies the key and the version.
+        /// The payload. The key and version come from the replica op.
         message: Message,
         /// Delay before sending, in addition to the network delay.
         extra_delay: Duration,
-        /// The order relative to other messages.
+        /// The message's ordering guarantee.
         delivery: Delivery,
     },
-    /// Starts a timer. It cannot be canceled: the policy ignores a timer that has nothing to do.
+    /// Starts a timer. Timers can't be canceled, so policies must ignore obsolete ones.
     StartTimer {
         /// The participant that receives [`Message::Timer`].
         at: Participant,
-        /// The time from now until it expires.
+        /// The delay until the timer fires.
         after: Duration,
-        /// Distinguishes it from other timers of the exchange.
+        /// The tag that identifies this timer within the op.
         timer: Timer,
     },
-    /// Delivers [`Message::CaughtUp`] to a replica as soon as it has followed the log far enough.
+    /// Delivers [`Message::CaughtUp`] to `replica` once it reaches `target` in the log.
     AwaitLog {
-        /// The replica that is behind.
+        /// The lagging replica.
         replica: ReplicaIx,
-        /// What ends the wait.
+        /// The replication progress to wait for.
         target: LogTarget,
     },
-    /// Lets the replay lag of the exchange's write begin at a follower that may not apply it yet.
+    /// Starts the write's replay lag at a follower that isn't allowed to apply the write yet.
     StartReplay {
-        /// The follower that has received the write.
+        /// The follower that received the write.
         replica: ReplicaIx,
     },
-    /// Delivers [`Timer::Replayed`] to a follower after its replay lag, and after all writes that
-    /// it awaits already. The lag begins now, unless [`Effect::StartReplay`] has begun it.
+    /// Delivers [`Timer::Replayed`] to a follower once its replay lag has elapsed and all
+    /// previously queued writes have replayed. The lag starts now, unless [`Effect::StartReplay`]
+    /// started it earlier.
     AwaitReplay {
-        /// The follower that has received the write.
+        /// The follower that received the write.
         replica: ReplicaIx,
     },
-    /// Sends a read back to its requester, who asks another replica.
+    /// Bounces a read back to the requester, which retries at another replica.
     Redirect {
-        /// The replica to ask instead.
+        /// The replica to query instead.
         to: ReplicaIx,
     },
-    /// Reports that a replica has applied the exchange's version of the key, or already had a
-    /// newer one.
+    /// Reports that a replica applied the op's version or already had a newer one.
     Applied {
         /// The replica that applied the version.
         replica: ReplicaIx,
-        /// The key of the exchange.
+        /// The affected key.
         key: KeyId,
-        /// The version that the replica now has.
+        /// The replica's resulting version.
         held: Version,
     },
-    /// The write commits now, as the policy defines it.
+    /// Marks the write's commit point, as defined by the policy.
     Commit,
-    /// Responds to the client with the version that was written or read.
+    /// Sends the op's result to the client.
     Reply {
-        /// What the client receives: the version written, or the join of the versions read.
+        /// The version written, or the join of all versions read.
         version: Version,
-        /// When it was read; for a write, the current time.
+        /// The time at which the version was read. Writes use the current time.
         read_at: Time,
     },
 }
 
 impl Effect {
-    /// A message that is sent immediately and independently of others.
+    /// Creates a `Send` effect with no extra delay and no ordering guarantee.
     pub(super) const fn send(from: Participant, to: Participant, message: Message) -> Effect {
         Effect::Send {
             from,
@@ -177,6 +178,6 @@ impl Effect {
     }
 }
 
-/// The effects of one step of a policy, in the order in which the simulation carries them out. The
-/// buffer is reused, so that a step allocates nothing.
+/// The effects emitted by one policy step, in execution order. The buffer is reused to avoid
+/// per-step allocations.
 pub type Effects = Vec<Effect>;

@@ -1,8 +1,7 @@
-//! Epidemic spread of one version through contacts between replicas.
+//! Spreads a write to all of its home replicas by push or pull gossip (epidemic dissemination).
 //!
-//! The exchange that wrote the version also spreads it, so the exchange lives on after its client
-//! has the response. A timer wakes the exchange at each contact, until all home replicas have the
-//! version.
+//! Each write's replica op drives its own gossip, so the op outlives the client reply. A timer
+//! wakes the op at every contact until all home replicas have the version.
 
 use edgelag_base::{ReplicaIx, Time, Version};
 
@@ -12,15 +11,15 @@ use super::gossip_schedule::GossipScheduleSpec;
 use super::homes::HomeReplicas;
 use super::replica_op::ReplicaOp;
 
-/// The spread of a write among the home replicas of its key.
+/// Gossips one write among its key's home replicas.
 pub(super) struct Epidemic<'a> {
     pub(super) spec: &'a GossipScheduleSpec,
     pub(super) homes: HomeReplicas,
 }
 
 impl Epidemic<'_> {
-    /// Waits for the next contact, unless all home replicas have the version or the simulated time
-    /// has ended.
+    /// Schedules the next contact, unless every home replica has the write or simulated time has
+    /// run out.
     pub(super) fn keep_spreading(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         if context.now >= Time::END {
             return;
@@ -32,7 +31,7 @@ impl Epidemic<'_> {
         }
     }
 
-    /// Handles the messages and the timer that belong to contacts. Ignores every other message.
+    /// Handles gossip messages and the contact timer, ignoring everything else.
     pub(super) fn receive(
         &self,
         at: Participant,
@@ -62,9 +61,9 @@ impl Epidemic<'_> {
         }
     }
 
-    /// Carries out the contacts of this instant.
+    /// Pushes or pulls the write over every contact that is due now.
     fn spread_write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
-        // The version can be gone for good, for example with the only disk that stored it.
+        // Stop if the write is permanently lost, e.g., because the only disk holding it failed.
         let is_lost =
             context.no_other_delivery && !self.homes.iter().any(|home| context.holds(home, write));
         if is_lost {
@@ -98,11 +97,10 @@ impl Epidemic<'_> {
         self.keep_spreading(write, context);
     }
 
-    /// Carries out the contacts of this instant for a delete whose tombstone has expired.
+    /// Gossips deleted values after their tombstone has expired (data resurrection).
     ///
-    /// A replica that has missed the delete still has the old value. It gives this value back to
-    /// replicas that have dropped the tombstone. The contacts end when no replica has the old
-    /// value, or no replica is left to take it back.
+    /// A replica that missed the delete still has the old value, and passes it to peers that have
+    /// purged the tombstone. Gossip stops once either group is empty.
     fn spread_old_values(&self, delete: &ReplicaOp, context: &mut PolicyContext) {
         let now = context.now;
         let held_by = |replica| context.replicas.read(replica, delete.key, now);
@@ -154,21 +152,22 @@ impl Epidemic<'_> {
     }
 }
 
-/// Whether a replica that holds `held` has missed a delete, and still has a value.
+/// Returns whether `stored` is a live value that predates `delete`.
 fn is_old_value(stored: Version, delete: &ReplicaOp) -> bool {
     stored < delete.version && !stored.is_absent()
 }
 
-/// Whether the sender has an old value, and the receiver nothing but the expired tombstone.
+/// Returns whether the sender still has a deleted value and the receiver has only the expired
+/// tombstone.
 fn can_revive(sender_version: Version, receiver_version: Version, delete: &ReplicaOp) -> bool {
     is_old_value(sender_version, delete) && receiver_version == delete.version
 }
 
-/// Stores an old value again at a replica that has forgotten the delete.
+/// Resurrects `old` at a replica that has purged the tombstone.
 fn revive(replica: ReplicaIx, old: Version, delete: &ReplicaOp, context: &mut PolicyContext) {
     let key = delete.key;
 
-    // Another version may have arrived while the old value was on its way.
+    // The replica may have received another version while `old` was in flight.
     if context.read(replica, key) != delete.version {
         return;
     }

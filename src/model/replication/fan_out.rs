@@ -1,4 +1,4 @@
-//! Propagation of writes from one replica to its followers.
+//! Propagates writes from a source replica to its followers by push, polling, or a relay tree.
 
 use std::fmt::Debug;
 use std::ops::Range;
@@ -18,40 +18,41 @@ use super::lags::{LagParameters, LagStep, ReplicaLags, UpperBoundFn};
 use super::placement::Placement;
 use super::replica_op::ReplicaOp;
 
-/// How writes reach the followers.
+/// How writes propagate to followers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum FanOut {
-    /// Each write separately; writes can overtake each other.
+    /// The source sends each write independently, so writes can arrive out of order.
     #[default]
     PerKey,
-    /// In log order.
+    /// The source streams writes to each follower in log order.
     Log,
-    /// Each follower polls for new writes at this interval. A poll request takes no time in
-    /// the model; only the response has a network delay. The metric `polls` counts the polls.
+    /// Each follower polls for new writes at this interval. Poll requests are modeled as
+    /// instantaneous, so only responses incur network delay. The `polls` metric counts the
+    /// requests.
     Pull(Duration),
-    /// Along a tree, in log order: the source sends to this number of nearest followers, and each
-    /// follower forwards to the same number of further followers.
+    /// Writes flow in log order down a tree with this branching factor. The source sends to its
+    /// nearest followers, which relay to more distant ones.
     Tree(u16),
 }
 
-/// How often the clients at each location write to a namespace.
+/// A namespace's write rate per client location.
 pub trait WriteRates: Debug + Send + Sync {
     /// Returns the expected writes per second.
     fn rate_at(&self, location: LocationIx, time: Time) -> f64;
 }
 
-/// Sends writes to the followers, with a checked [`FanOut`] and replication lag.
+/// Sends writes to followers according to a validated [`FanOut`] and lag settings.
 #[derive(Clone, Debug)]
 pub(super) struct Propagator {
     fan_out: FanOut,
     pub(super) lags: ReplicaLags,
-    /// The writes that trigger pulls, with `pull_on_write`.
+    /// The client write rates that drive extra pulls, if `pull_on_write` is enabled.
     pull_triggers: Option<Arc<dyn WriteRates>>,
 }
 
 impl Propagator {
-    /// Checks the values of `fan_out` and the lags, and that each `lag` has an effect.
+    /// Validates `fan_out` and the lag settings, rejecting any `lag` that would have no effect.
     pub(super) fn new(
         fan_out: FanOut,
         lags: LagParameters,
@@ -102,10 +103,11 @@ impl Propagator {
         Ok(())
     }
 
-    /// Returns the time until a write by one of the follower's clients makes it pull `write`.
+    /// Returns the delay until a local client write triggers `follower` to pull `write`, if one
+    /// ever does.
     ///
-    /// Later writes are drawn as a Poisson process instead of being observed. That keeps keys
-    /// independent, so a sample of the keys has the same staleness as all of them.
+    /// Future writes are modeled as a Poisson process rather than observed. This keeps keys
+    /// independent, so key sampling doesn't bias staleness.
     fn time_to_triggered_pull(
         &self,
         follower: ReplicaIx,
@@ -126,7 +128,7 @@ impl Propagator {
         (rate > 0.0).then(|| Duration::from_secs_f64(unit_gap / rate))
     }
 
-    /// Followers receive writes straight from the source, in log order.
+    /// Creates a propagator that streams writes directly to each follower in log order.
     pub(super) fn in_log_order(lags: ReplicaLags) -> Propagator {
         Propagator {
             fan_out: FanOut::Log,
@@ -135,22 +137,23 @@ impl Propagator {
         }
     }
 
-    /// Whether followers receive or apply writes in order.
+    /// Returns whether followers receive or apply writes in log order.
     pub(super) fn preserves_order(&self) -> bool {
         matches!(self.fan_out, FanOut::Log | FanOut::Tree(_)) || self.lags.delays_any_replay()
     }
 
-    /// Whether followers forward writes to other followers.
+    /// Returns whether followers forward writes to other followers.
     pub(super) const fn relays(&self) -> bool {
         matches!(self.fan_out, FanOut::Tree(_))
     }
 
-    /// Whether each write goes straight to each follower, without waiting for a period to end.
+    /// Returns whether the source pushes writes straight to every follower, with no polling or
+    /// relaying.
     pub(super) const fn is_direct(&self) -> bool {
         matches!(self.fan_out, FanOut::PerKey | FanOut::Log)
     }
 
-    /// Whether writes wait for a poll or any lag.
+    /// Returns whether polling or a configured lag delays writes.
     pub(super) fn delays_writes(&self) -> bool {
         self.poll_timer().is_some() || !self.lags.distributions().is_empty()
     }
@@ -162,13 +165,14 @@ impl Propagator {
         }
     }
 
-    /// The time until followers lag as much as in steady state: one interval between transfers, and
-    /// twice the mean lag. Lags count as at most `max`.
+    /// Estimates how long follower lag takes to reach steady state: one poll interval plus twice
+    /// the mean lag. Lags are clamped to `max`.
     pub(super) fn typical_lag(&self, max: Duration) -> Duration {
         self.poll_interval() + self.lags.typical(max)
     }
 
-    /// See [`Policy::longest_lag`](super::Policy::longest_lag).
+    /// Returns an upper bound on follower lag. See
+    /// [`Policy::longest_lag`](super::Policy::longest_lag).
     pub(super) fn longest_lag(&self, upper_bound: UpperBoundFn) -> Duration {
         if self.relays() {
             return Duration::MAX;
@@ -176,7 +180,7 @@ impl Propagator {
         self.poll_interval() + self.lags.longest(upper_bound)
     }
 
-    /// The time between two transfers.
+    /// Returns the poll interval, or zero if writes are pushed.
     const fn poll_interval(&self) -> Duration {
         match self.fan_out {
             FanOut::Pull(every) => every,
@@ -184,7 +188,7 @@ impl Propagator {
         }
     }
 
-    /// Sends a write from `source`, the replica of its coordinator, to the followers.
+    /// Fans a write out to the followers. `source` is the coordinator's replica.
     pub(super) fn send(&self, source: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         let placement = context.placement;
         let followers = placement.replicas_except(source);
@@ -221,7 +225,8 @@ impl Propagator {
         }
     }
 
-    /// The children of a follower in the tree below `root`; none without [`FanOut::Tree`].
+    /// Returns `follower`'s children in the relay tree rooted at `root`. Followers have children
+    /// only with [`FanOut::Tree`].
     pub(super) fn children(
         &self,
         root: ReplicaIx,
@@ -235,7 +240,7 @@ impl Propagator {
         tree_children.into_iter().flatten()
     }
 
-    /// Forwards a write that `replica` has received to its children in the tree below `root`.
+    /// Relays a write from `replica` to its children in the tree rooted at `root`.
     pub(super) fn forward(&self, root: ReplicaIx, replica: ReplicaIx, context: &mut PolicyContext) {
         for child in self.children(root, replica, context.placement) {
             context.effects.push(Effect::Send {
@@ -249,7 +254,7 @@ impl Propagator {
     }
 }
 
-/// Sends the write of an exchange from its coordinator to a follower.
+/// Sends a `Store` from the coordinator to a follower.
 fn send_write(
     to: ReplicaIx,
     extra_delay: Duration,
@@ -265,14 +270,14 @@ fn send_write(
     });
 }
 
-/// When the followers of a namespace poll. Each one has a random phase.
+/// The polling schedule for a namespace's followers. Each follower has a random phase offset.
 #[derive(Clone, Copy, Debug)]
 pub struct PollTimer {
     every: Duration,
 }
 
 impl PollTimer {
-    /// How often the timer of a follower fires in a period, which does not end before it starts.
+    /// Counts `follower`'s scheduled polls during `period`. Requires `period.start <= period.end`.
     pub fn count(
         self,
         follower: ReplicaIx,
@@ -284,23 +289,23 @@ impl PollTimer {
         first_after.number.abs_diff(first.number)
     }
 
-    /// The first poll of a follower at or after `now`.
+    /// Returns `follower`'s first poll at or after `now`.
     fn next(self, follower: ReplicaIx, namespace_stream: RngStream, now: Time) -> NextPeriod {
         let stream = namespace_stream
             .named("pull")
             .substream(u64::from(follower.0));
         let phase = Duration::from_nanos(stream.rng().random_range(0..self.every.as_nanos()));
 
-        // On a clock that is `phase` behind, polls are at the starts of periods.
+        // Shift the clock back by `phase` so that polls land on period boundaries.
         now.earlier_by(phase).next_period(self.every)
     }
 }
 
-/// The children of `parent` in the tree below `root`.
+/// Returns `parent`'s children in the relay tree rooted at `root`.
 ///
-/// The replicas are sorted by distance from the root and form a heap. The children of the replica
-/// at position k are the `width` replicas from position k × `width` + 1. With a `width` of 2, the
-/// root has the children 1 and 2, and position 1 has the children 3 and 4.
+/// The tree is an implicit d-ary heap over the replicas, sorted by distance from the root. Node `k`
+/// has up to `width` children, starting at index `k * width + 1`. With a `width` of 2, the root
+/// feeds nodes 1 and 2, and node 1 feeds nodes 3 and 4.
 fn children(
     root: ReplicaIx,
     parent: ReplicaIx,

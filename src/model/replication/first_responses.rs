@@ -1,5 +1,5 @@
-//! Reads that ask several replicas and wait for the first R responses, with optional hedging and
-//! read repair.
+//! Quorum reads, which query several replicas and wait for the first R responses. Hedging and read
+//! repair are optional.
 
 use edgelag_base::{ReplicaIx, Time, Version};
 
@@ -13,31 +13,32 @@ use super::quorum::spec::ReadRepair;
 use super::replica_op::ReplicaOp;
 use crate::hedge_delay::HedgeAfter;
 
-/// A read that returns the newest version among the first responses.
+/// A read plan that returns the newest version among the first R responses.
 #[derive(Clone, Debug)]
 pub(super) struct FirstResponses {
     pub(super) targets: ReadTargets,
     pub(super) repair: ReadRepair,
 }
 
-/// Which replicas a read asks, and how many of them must respond.
+/// The rule for choosing a read's replicas and quorum size.
 #[derive(Clone, Debug)]
 pub(super) enum ReadTargets {
-    /// A selection from a pool, plus one more replica if the read takes longer than `hedge`.
+    /// The read selects replicas from a pool, and queries one more if it runs longer than `hedge`.
     Pool {
         pool: ReplicaPool,
         selection: ReplicaChoice,
         hedge: Option<HedgeAfter>,
-        /// At least this many replicas have a committed write.
+        /// The minimum number of replicas that store a committed write.
         write_quorum: u16,
     },
-    /// A custom policy decides for each read.
+    /// A custom policy picks the quorum for each read.
     Custom(CustomProtocol),
 }
 
-/// What follows from the plan without sending messages.
+/// Plan properties that can be computed without sending messages.
 impl FirstResponses {
-    /// Whether a read may take more than one round of requests to the replicas that it selects.
+    /// Returns whether a read may need more than one round trip to its selected replicas, due to a
+    /// sloppy quorum, hedging, or blocking repair.
     #[inline]
     pub(super) fn may_need_extra_steps(&self) -> bool {
         let may_query_others = match &self.targets {
@@ -53,7 +54,7 @@ impl FirstResponses {
         self.repair != ReadRepair::None
     }
 
-    /// Returns how many responses a read waits for, unless that varies.
+    /// Returns the quorum size, or `None` if a custom policy picks it per read.
     pub(super) fn quorum(&self) -> Option<u16> {
         match self.targets {
             ReadTargets::Pool { selection, .. } => Some(selection.needed),
@@ -69,7 +70,8 @@ impl FirstResponses {
         }
     }
 
-    /// See [`Route::for_each_queried`](super::Route::for_each_queried).
+    /// Calls `visit` on each replica selected for `read` and returns the quorum size. Hedge targets
+    /// and sloppy quorum stand-ins aren't visited.
     #[inline]
     pub(super) fn for_each_queried(
         &self,
@@ -88,7 +90,8 @@ impl FirstResponses {
         }
     }
 
-    /// See [`Route::candidates`](super::Route::candidates).
+    /// Returns the replica sets that could serve `read`. See
+    /// [`Route::candidates`](super::Route::candidates).
     pub(super) fn candidates(&self, read: &ReplicaOp, placement: &Placement) -> Vec<Candidates> {
         match &self.targets {
             ReadTargets::Pool {
@@ -102,7 +105,7 @@ impl FirstResponses {
     }
 }
 
-/// The messages of a read.
+/// Message handling.
 impl FirstResponses {
     pub(super) fn start(&self, read: &mut ReplicaOp, context: &mut PolicyContext) {
         let placement = context.placement;
@@ -142,12 +145,12 @@ impl FirstResponses {
             } => self.receive_read_reply(by, version, read_at, read, context),
             Message::Stored { by } => self.receive_repair_ack(by, read, context),
             Message::Timer(Timer::Hedge) => self.send_hedged_read(read, context),
-            // A read causes no other messages.
+            // Reads generate no other messages.
             _ => {}
         }
     }
 
-    /// Asks one more replica, unless the read already has its R responses.
+    /// Queries one extra replica if the read is still short of its quorum.
     fn send_hedged_read(&self, read: &ReplicaOp, context: &mut PolicyContext) {
         if read.responses < read.needed_responses()
             && let ReadTargets::Pool {
@@ -159,8 +162,8 @@ impl FirstResponses {
         }
     }
 
-    /// Handles a replica's response to a read. The R-th response answers the client, unless a
-    /// blocking repair must come first.
+    /// Handles a read response. Once the quorum is reached, the coordinator replies to the client,
+    /// unless blocking read repair has to finish first.
     fn receive_read_reply(
         &self,
         by: ReplicaIx,
@@ -169,14 +172,14 @@ impl FirstResponses {
         read: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
-        // A replica that a hedged read has asked twice counts once.
+        // Hedging can query the same replica twice, so drop duplicate responses.
         if read.responded.contains(by) {
             return;
         }
 
         let quorum = read.needed_responses();
 
-        // After the first R responses, only asynchronous repair has a use for more.
+        // Responses beyond the quorum matter only for asynchronous read repair.
         let is_late = read.responses >= quorum;
         if is_late && self.repair != ReadRepair::Asynchronous {
             return;
@@ -203,8 +206,7 @@ impl FirstResponses {
         }
     }
 
-    /// Handles the acknowledgment of a read repair. With blocking repair, the last acknowledgment
-    /// triggers the reply to the client.
+    /// Handles a read repair ack. With blocking repair, the final ack releases the client reply.
     fn receive_repair_ack(&self, by: ReplicaIx, read: &mut ReplicaOp, context: &mut PolicyContext) {
         read.needs_no_store.insert(by);
 

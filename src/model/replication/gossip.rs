@@ -1,6 +1,7 @@
-//! Gossip: every replica accepts writes, and contacts between replicas spread them, as in Corrosion
-//! or in Demers et al. (PODC 1987). A write commits when the replica where it entered has applied
-//! it.
+//! Leaderless replication by gossip, as in Corrosion or Demers et al. (PODC 1987).
+//!
+//! Any replica can accept a write, which commits as soon as that replica applies it. Periodic
+//! contacts then spread the write to the others.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -21,12 +22,12 @@ use super::read_plan::ReadPlan;
 use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
 
-/// Gossip between replicas.
+/// Replication by gossip between peers.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(transparent)]
 pub struct GossipSpec(GossipScheduleSpec);
 
-/// A checked gossip policy.
+/// A validated gossip policy.
 #[derive(Clone, Debug)]
 pub struct Gossip {
     schedule: GossipScheduleSpec,
@@ -97,9 +98,10 @@ impl Protocol for Gossip {
     }
 }
 
-/// The time in which a write reaches most replicas. At best, each round of contacts doubles the
-/// number of replicas that have the write, which takes log₂(n) rounds. The estimate is twice
-/// that, because some contacts reach replicas that already have the write.
+/// Estimates how long a write takes to reach most replicas.
+///
+/// In the best case, coverage doubles every round, for log₂(n) rounds in total. We double that to
+/// allow for redundant contacts.
 pub(super) fn typical_lag(every: Duration, replica_count: u16) -> Duration {
     let rounds = 2.0 * log2(f64::from(replica_count));
     every.mul_f64(rounds)

@@ -1,6 +1,7 @@
-//! Periodic contacts between replicas, as in gossip and anti-entropy (Demers et al.: Epidemic
-//! algorithms for replicated database maintenance, PODC 1987). The schedule of contacts is the same
-//! for all keys.
+//! Decides when replicas contact each other for gossip and anti-entropy. All keys share one
+//! schedule.
+//!
+//! See Demers et al., "Epidemic Algorithms for Replicated Database Maintenance," PODC 1987.
 
 use rand::RngExt;
 use rand_distr::Poisson;
@@ -14,19 +15,19 @@ use super::homes::HomeReplicas;
 use super::replica_op::ReplicaOp;
 use super::sampling::SelectionSampler;
 
-/// Periodic contacts between replicas.
+/// The schedule on which replicas contact their peers to sync data.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GossipScheduleSpec {
-    /// Interval between the contacts that a replica starts; above 0s.
+    /// Interval between a replica's gossip rounds; above 0s.
     pub(crate) every: Duration,
-    /// Number of random other replicas per contact, from 1; default 1.
+    /// Number of random peers a replica contacts per round, 1 or more; default 1.
     #[serde(default = "defaults::number::<u16, 1>")]
     pub(crate) fan_out: u16,
-    /// Direction of data transfer: `push`, `pull` or `both` (default).
+    /// Data transfer direction: `push`, `pull`, or `both` (default).
     #[serde(default)]
     pub(crate) direction: Direction,
-    /// When in each interval a replica starts its contacts; default `spread`.
+    /// How gossip rounds are timed within each interval; default `spread`.
     #[serde(default)]
     pub(crate) timing: GossipTiming,
     /// Tombstone lifetime, like `gc_grace_seconds` in Cassandra; default unlimited. Once a
@@ -35,34 +36,34 @@ pub struct GossipScheduleSpec {
     pub(crate) tombstones: Option<Duration>,
 }
 
-/// Direction of data transfer during a contact.
+/// Which way data flows when a replica contacts a peer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Direction {
-    /// The initiator sends its data.
+    /// The initiator sends its data to the peer.
     Push,
-    /// The initiator requests the data of the other replica.
+    /// The initiator fetches the peer's data.
     Pull,
-    /// Both.
+    /// The initiator both pushes and pulls.
     #[default]
     Both,
 }
 
-/// When in each interval a replica starts its contacts.
+/// How gossip rounds are timed within each interval.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum GossipTiming {
-    /// Each replica at its own fixed offset.
+    /// Rounds are staggered: each replica has its own fixed offset.
     #[default]
     Spread,
-    /// All replicas at the same time, in rounds.
+    /// All replicas gossip at the same time, in lockstep.
     InStep,
-    /// At random times, as a Poisson process.
+    /// Each replica gossips at random times, following a Poisson process.
     Poisson,
 }
 
 impl GossipScheduleSpec {
-    /// Checks the settings for contacts among this number of replicas.
+    /// Validates the schedule for a cluster of `replica_count` replicas.
     pub(super) fn check(&self, replica_count: u16) -> Result<(), ConfigError> {
         if self.every == Duration::ZERO {
             return Err(ConfigError::new("every", "`every` must be longer than 0s"));
@@ -86,7 +87,8 @@ impl GossipScheduleSpec {
         Ok(())
     }
 
-    /// Draws how often a replica starts contacts in one period: once, or once on average.
+    /// Samples the number of rounds a replica starts in one period: exactly one, or one on average
+    /// with Poisson timing.
     fn sample_round_count(&self, period_rng: &mut Rng) -> u64 {
         match self.timing {
             GossipTiming::Spread | GossipTiming::InStep => 1,
@@ -97,8 +99,8 @@ impl GossipScheduleSpec {
         }
     }
 
-    /// Draws the time from the start of a period to a round of contacts. `initiator_stream` is the
-    /// same in all periods, so it gives a replica its fixed offset.
+    /// Samples a round's offset within its period. `Spread` timing uses `initiator_stream`, which
+    /// doesn't vary by period, so each replica keeps a fixed offset.
     fn sample_offset(&self, initiator_stream: RngStream, period_rng: &mut Rng) -> Duration {
         let period_nanos = self.every.as_nanos();
         let nanos = match self.timing {
@@ -109,12 +111,12 @@ impl GossipScheduleSpec {
         Duration::from_nanos(nanos)
     }
 
-    /// Whether replicas drop tombstones, and so can take a deleted value back.
+    /// Returns true if tombstones are garbage-collected, which can resurrect deleted values.
     pub(super) fn expires_tombstones(&self) -> bool {
         self.tombstones.is_some()
     }
 
-    /// Whether an exchange has deleted a key and its tombstone has expired.
+    /// Returns true if `replica_op` is a delete whose tombstone has expired by `now`.
     pub(super) fn tombstone_has_expired(&self, replica_op: &ReplicaOp, now: Time) -> bool {
         let Some(lifetime) = self.tombstones else {
             return false;
@@ -134,7 +136,7 @@ impl Direction {
     }
 }
 
-/// A contact between two replicas. Contacts sort by time, and then by their replicas.
+/// One scheduled sync between two replicas, ordered by time, then initiator, then partner.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct GossipContact {
     at: Time,
@@ -142,10 +144,11 @@ pub(super) struct GossipContact {
     pub(super) partner: ReplicaIx,
 }
 
-/// The schedule of a namespace's contacts, drawn on demand for one period of `every` at a time.
+/// A namespace's gossip schedule, generated lazily, one `every` period at a time.
 ///
-/// It remembers two periods, because exchanges alternate between the contacts of this instant and
-/// the next contact, which may lie in the next period.
+/// The schedule keeps a two-entry LRU cache of periods. Replica ops alternate between looking up
+/// the current contacts and the next one, which may fall in the following period, so a single entry
+/// would thrash.
 #[derive(Debug, Default)]
 pub struct GossipSchedule {
     most_recent: PeriodContacts,
@@ -153,7 +156,7 @@ pub struct GossipSchedule {
 }
 
 impl GossipSchedule {
-    /// The time of the next contact after `now`.
+    /// Returns the time of the first contact strictly after `now`.
     pub(super) fn next_after(
         &mut self,
         spec: &GossipScheduleSpec,
@@ -163,7 +166,7 @@ impl GossipSchedule {
     ) -> Time {
         let mut period = now.period(spec.every);
 
-        // With Poisson timing, a period can pass without any contact.
+        // Poisson timing can leave a period empty, so keep searching.
         loop {
             let contacts =
                 self.contacts_in_period(spec, homes.ring_size(), period, namespace_stream);
@@ -175,7 +178,7 @@ impl GossipSchedule {
         }
     }
 
-    /// The contacts of home replicas with one another at exactly this instant.
+    /// Returns the contacts scheduled for exactly `now` in which both replicas belong to `homes`.
     pub(super) fn contacts_at(
         &mut self,
         spec: &GossipScheduleSpec,
@@ -193,7 +196,7 @@ impl GossipSchedule {
         })
     }
 
-    /// All contacts of a period, in order of time.
+    /// Returns the contacts in `period`, sorted by time. Generates them on a cache miss.
     fn contacts_in_period(
         &mut self,
         spec: &GossipScheduleSpec,
@@ -201,8 +204,8 @@ impl GossipSchedule {
         period: i64,
         namespace_stream: RngStream,
     ) -> &[GossipContact] {
-        // On a miss, try the other remembered period. If that misses too, the swap has put the
-        // less recently used one into `last_used`, where it is overwritten.
+        // On a miss, swap in the other entry. If that also misses, it's the least recently used
+        // entry, so evict it.
         if self.most_recent.period != Some(period) {
             std::mem::swap(&mut self.most_recent, &mut self.least_recent);
         }
@@ -215,18 +218,18 @@ impl GossipSchedule {
     }
 }
 
-/// The contacts of one period.
+/// A cache entry that holds one period's contacts.
 #[derive(Debug, Default)]
 struct PeriodContacts {
-    /// The number of the period; `None` until one is drawn.
+    /// The period index, or `None` if the entry is still empty.
     period: Option<i64>,
-    /// In order of time.
+    /// Sorted by time.
     contacts: Vec<GossipContact>,
 }
 
 impl PeriodContacts {
-    /// Draws the contacts of `period`, and discards the previous contacts. Each period has its own
-    /// random stream, so the result does not depend on the order in which periods are drawn.
+    /// Overwrites this entry with the contacts for `period`. Each period has its own RNG stream, so
+    /// the schedule doesn't depend on generation order.
     fn generate(
         &mut self,
         spec: &GossipScheduleSpec,
@@ -245,7 +248,7 @@ impl PeriodContacts {
             let mut period_rng = stream.substream(period as u64).substream(label).rng();
             let initiator_stream = stream.substream(label);
 
-            // In one round, the initiator contacts `fan_out` random partners at the same instant.
+            // In each round, the initiator contacts `fan_out` random partners simultaneously.
             for _ in 0..spec.sample_round_count(&mut period_rng) {
                 let at = period_start + spec.sample_offset(initiator_stream, &mut period_rng);
                 let mut sampler = SelectionSampler {

@@ -1,7 +1,7 @@
-//! The recorded history of the replicas: which version each replica stored at each time.
+//! Point-in-time lookups of the version stored at each replica.
 //!
-//! If reads cannot affect writes or wait for them, the direct execution runs all writes first and
-//! records this history. The reads then look their versions up in it.
+//! When reads can neither affect nor block on writes, partitioned execution simulates all writes
+//! first and records this history. Each read then becomes a lookup.
 
 use std::sync::Arc;
 
@@ -9,29 +9,29 @@ use edgelag_base::{InitialVersions, KeyId, KeySet, ReplicaIx, Time, Version};
 
 use super::expirations::Expirations;
 
-/// A record that a replica has received a version. Afterward the replica stores that version, or
-/// another version that covers it.
+/// A record of a replica receiving a version. The replica ends up with that version or one that
+/// supersedes it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct AppliedVersion {
     /// The key that was written.
     pub key: KeyId,
     /// The replica that received the version.
     pub replica: ReplicaIx,
-    /// The version that the replica stores afterward.
+    /// The replica's resulting version.
     pub held: Version,
-    /// From when reads at the replica find `held`.
+    /// The time at which `held` becomes visible to reads at this replica.
     pub at: Time,
 }
 
-/// A version, and the time from which it was stored.
+/// A version and the time at which a replica stored it.
 #[derive(Clone, Copy, Debug)]
 struct HeldVersion {
     since: Time,
     version: Version,
 }
 
-/// The version that was stored at a time, given all versions of a key in order of time. `None`
-/// before the first one.
+/// Binary searches a key's chronologically sorted `versions` for the one current at `at`. Returns
+/// `None` if `at` precedes them all.
 #[inline]
 fn held_at(versions: &[HeldVersion], at: Time) -> Option<Version> {
     let end = versions.partition_point(|entry| entry.since <= at);
@@ -39,20 +39,20 @@ fn held_at(versions: &[HeldVersion], at: Time) -> Option<Version> {
     Some(latest.version)
 }
 
-/// The recorded history of all replicas.
+/// A timeline of stored versions per replica and key.
 #[derive(Debug)]
 pub struct VersionHistory {
     initial: InitialVersions,
-    /// The keys that were written. Only these keys have entries in `replicas`, where the index of a
-    /// key is its rank in this set.
+    /// The keys with at least one write. The histories in `replicas` cover only these keys, indexed
+    /// by rank in this set.
     written_keys: Arc<KeySet>,
     replicas: Vec<ReplicaHistory>,
     expirations: Expirations,
 }
 
 impl VersionHistory {
-    /// Builds the history of `count` replicas from the initial version of each key and the versions
-    /// applied to the `written` keys, in order of time.
+    /// Builds the history from each key's initial version and the `applied` records, which must be
+    /// in chronological order and refer only to `written_keys`.
     pub fn new(
         replica_count: u16,
         initial: InitialVersions,
@@ -81,7 +81,7 @@ impl VersionHistory {
         &self.expirations
     }
 
-    /// The version that a replica stored at a time, expired or not.
+    /// Returns the version that `replica` stored at time `at`, ignoring expiration.
     #[inline]
     pub(super) fn version_at(&self, replica: ReplicaIx, key: KeyId, at: Time) -> Version {
         if let Some(rank) = self.written_keys.rank(key)
@@ -93,7 +93,8 @@ impl VersionHistory {
         self.initial.get(key)
     }
 
-    /// See [`Replicas::prefetch`](super::Replicas::prefetch).
+    /// Loads the key's history into the CPU cache. See
+    /// [`Replicas::prefetch`](super::Replicas::prefetch).
     #[inline]
     pub(super) fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
         let history = &self.replicas[replica];
@@ -103,18 +104,18 @@ impl VersionHistory {
     }
 }
 
-/// The recorded history of one replica, in two flat lists instead of one list for each key.
+/// One replica's history, in compressed sparse row (CSR) layout to avoid a `Vec` per key.
 #[derive(Debug)]
 struct ReplicaHistory {
-    /// The versions of the key with rank `r` are `versions[starts[r]..starts[r + 1]]`.
+    /// Offsets by key rank: rank `r` maps to `versions[starts[r]..starts[r + 1]]`.
     starts: Vec<u32>,
-    /// Grouped by key, and within a key in order of time.
+    /// All versions, sorted by key and then by time.
     versions: Vec<HeldVersion>,
 }
 
 impl ReplicaHistory {
-    /// Groups the versions that one replica has applied by key. The counting sort is stable, so the
-    /// versions of each key stay in order of time.
+    /// Groups `replica`'s records by key with a stable counting sort, which preserves each key's
+    /// chronological order.
     fn new(
         replica: ReplicaIx,
         written_keys: &KeySet,
@@ -148,7 +149,6 @@ impl ReplicaHistory {
         ReplicaHistory { starts, versions }
     }
 
-    /// The versions of the written key with this rank.
     #[inline]
     fn versions_for_rank(&self, rank: usize) -> &[HeldVersion] {
         let start = self.starts[rank] as usize;

@@ -1,20 +1,20 @@
-//! The replicas that store a key, if a namespace has more replicas than copies.
+//! Assigns keys to replicas when the replication factor is lower than the replica count.
 
 use edgelag_base::{KeyId, ReplicaIx};
 
-/// The home replicas of a key: consecutive replicas on a ring. For example, 3 homes from position 3
-/// on a ring of 5 are the replicas 3, 4 and 0.
+/// The replicas that store a key, as a contiguous range on a ring. On a ring of 5, for example, 3
+/// homes starting at position 3 are replicas 3, 4, and 0.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct HomeReplicas {
-    /// The position of the first home replica on the ring.
+    /// The ring position where the range starts.
     first: u16,
     count: u16,
-    /// The number of replicas on the ring, which consists of the replicas `0..ring_size`.
+    /// The ring consists of replicas `0..ring_size`.
     ring_size: u16,
 }
 
 impl HomeReplicas {
-    /// The first `count` replicas, for all keys.
+    /// Selects the first `count` replicas, regardless of key.
     pub(super) const fn first(count: u16) -> HomeReplicas {
         HomeReplicas {
             first: 0,
@@ -23,8 +23,8 @@ impl HomeReplicas {
         }
     }
 
-    /// `count` of the replicas on a ring. Successive keys begin at successive replicas, so each
-    /// replica has an equal share.
+    /// Selects `count` consecutive replicas for `key`. Start positions are assigned round-robin to
+    /// spread keys evenly.
     pub(super) const fn on_ring(key: KeyId, count: u16, ring_size: u16) -> HomeReplicas {
         HomeReplicas {
             first: (key.0 % ring_size as u32) as u16,
@@ -33,12 +33,12 @@ impl HomeReplicas {
         }
     }
 
-    /// The number of replicas on the ring. Periodic contacts take place among these replicas.
+    /// Returns the number of replicas on the ring, all of which take part in gossip.
     pub(super) const fn ring_size(self) -> u16 {
         self.ring_size
     }
 
-    /// Whether a replica stores the key.
+    /// Returns whether `replica` stores the key.
     #[inline]
     pub(super) const fn contains(self, replica: ReplicaIx) -> bool {
         let ReplicaIx(position) = replica;
@@ -51,8 +51,8 @@ impl HomeReplicas {
         position < self.ring_size && offset < self.count
     }
 
-    /// The home replicas in ascending order. The order matters: if responses arrive at the same
-    /// instant, both executions must count them in the same order.
+    /// Iterates over the home replicas in ascending order. Partitioned and sequential execution
+    /// rely on this order to break ties between simultaneous responses the same way.
     #[inline]
     pub(super) fn iter(self) -> impl Iterator<Item = ReplicaIx> + Clone {
         (0..self.ring_size)

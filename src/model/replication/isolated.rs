@@ -1,19 +1,19 @@
-//! Isolated writes: writes without concurrent operations. Their progress follows from message
-//! delays alone, so an observer can compute millions of them without events.
+//! Computes write timings without the event loop. With no concurrent operations, a write depends
+//! only on message delays, so an observer can cheaply evaluate millions of them.
 
 use edgelag_base::{Duration, ReplicaIx, Time};
 
-/// The delays of a message to a replica and of its response.
+/// The timing of one round trip from the coordinator to a replica.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicaRoundTrip {
-    /// From the coordinator to the replica.
+    /// The one-way delay from the coordinator to the replica.
     pub outbound: Duration,
-    /// Both ways together.
+    /// The full round-trip time.
     pub total: Duration,
 }
 
 impl ReplicaRoundTrip {
-    /// The same round trip, if the message leaves `delay` later.
+    /// Returns the timing for the same request sent `delay` later.
     pub(super) fn delayed_by(self, delay: Duration) -> ReplicaRoundTrip {
         ReplicaRoundTrip {
             outbound: delay + self.outbound,
@@ -22,20 +22,20 @@ impl ReplicaRoundTrip {
     }
 }
 
-/// The progress of an isolated write, relative to its start at [`Time::ZERO`]. The buffers are
-/// reused for the next write.
+/// The timeline of an uncontended write that starts at [`Time::ZERO`]. Buffers are reused across
+/// writes.
 #[derive(Debug)]
 pub struct IsolatedWrite {
-    /// When each replica has applied the write.
+    /// The time at which each replica applies the write.
     pub applied_at: Vec<Time>,
-    /// When the write commits.
+    /// The commit time.
     pub committed_at: Time,
-    /// When the acknowledgments reach the coordinator, in no particular order.
+    /// Ack arrival times at the coordinator, in arbitrary order.
     ack_times: Vec<Time>,
 }
 
 impl IsolatedWrite {
-    /// Creates the buffers. Their content has no meaning until a policy has computed a write.
+    /// Allocates the buffers. They hold placeholders until a policy fills them in.
     pub fn new(replica_count: u16) -> IsolatedWrite {
         let replica_count = usize::from(replica_count);
 
@@ -46,30 +46,30 @@ impl IsolatedWrite {
         }
     }
 
-    /// Starts the next write. `applied` still holds the times of the previous write, so the policy
-    /// must set the time of every replica.
+    /// Starts a new write. This doesn't clear `applied_at`, so the policy must overwrite every
+    /// replica's entry.
     pub(super) fn start(&mut self) {
         self.ack_times.clear();
     }
 
-    /// Records that a replica receives and acknowledges the write.
+    /// Records when `replica` applies the write and when its ack arrives.
     pub(super) fn store(&mut self, replica: ReplicaIx, round_trip: ReplicaRoundTrip) {
         self.applied_at[replica] = Time::ZERO + round_trip.outbound;
         self.ack_times.push(Time::ZERO + round_trip.total);
     }
 
-    /// Records that a replica applies the write `delay` later than it has stored it.
+    /// Postpones `replica`'s apply time by `delay` without affecting its ack.
     pub(super) fn apply_later(&mut self, replica: ReplicaIx, delay: Duration) {
         self.applied_at[replica] = self.applied_at[replica] + delay;
     }
 
-    /// Commits the write at the `needed`-th acknowledgment; at its start if none is needed.
+    /// Sets the commit time to when `quorum` acks have arrived, or to time zero if `quorum` is 0.
     pub(super) fn commit(&mut self, quorum: u16) {
         let quorum = usize::from(quorum);
         let times = &mut self.ack_times;
 
-        // Avoid sorting for the first and the last acknowledgment. Sorting random times is slow,
-        // because the processor cannot predict its branches.
+        // Use a linear scan for the minimum and maximum. Branch mispredictions make sorting random
+        // data slow.
         self.committed_at = if quorum == 0 {
             Time::ZERO
         } else if quorum == 1 {

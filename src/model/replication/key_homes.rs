@@ -1,37 +1,38 @@
-//! Which replica has a key, if each key lives near its users.
+//! Geo-partitioning: places each key on a replica near its users.
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx};
 
 use super::placement::Placement;
 
-/// 2^32 divided by the golden ratio. Its multiples cover the range of `u32` evenly, even the first
-/// few (Fibonacci hashing: D. Knuth, The Art of Computer Programming, volume 3, section 6.4).
+/// The Fibonacci hashing multiplier, 2^32 divided by the golden ratio. Even its first few multiples
+/// spread evenly across the `u32` range (Knuth, The Art of Computer Programming, volume 3, section
+/// 6.4).
 const FIBONACCI_MULTIPLIER: u32 = 0x9E37_79B9;
 
-/// Where the keys of a namespace are created.
+/// The locations that create a namespace's keys.
 #[derive(Clone, Debug)]
 pub enum KeyOrigins {
-    /// Each location has a block of consecutive keys. Lists the locations with their numbers of
-    /// keys, in the order of the keys; at least one key in all.
+    /// Each location owns a contiguous key range. Entries are `(location, key count)` pairs in key
+    /// order, and must total at least one key.
     Blocks(Vec<(LocationIx, u32)>),
-    /// Any location can create a key. Lists the locations with their finite rates of operations,
-    /// and they create keys in proportion to these.
+    /// Locations create keys in proportion to their traffic. Entries are
+    /// `(location, operation rate)` pairs, and rates must be finite.
     Anywhere(Vec<(LocationIx, f64)>),
 }
 
-/// The replica of each key: the nearest to where the key was created.
+/// Maps each key to the replica nearest the location that created it.
 #[derive(Clone, Debug)]
 pub(super) struct KeyHomes {
-    /// Divide the range of `u32`, in ascending order; at least one.
+    /// Partitions of the `u32` hash space, in ascending order. There is always at least one.
     ranges: Vec<HomeRange>,
-    /// A key times this step, modulo 2^32, is its position in the ranges.
+    /// A key's hash is its ID times this multiplier, modulo 2^32.
     multiplier: u32,
 }
 
-/// The positions whose keys one replica has.
+/// A hash range owned by one replica.
 #[derive(Clone, Copy, Debug)]
 struct HomeRange {
-    /// The first position after the range; at most 2^32.
+    /// The exclusive upper bound, at most 2^32.
     end: u64,
     replica: ReplicaIx,
 }
@@ -62,7 +63,7 @@ impl KeyHomes {
             }
         };
 
-        // Without any operations, it does not matter where the keys are.
+        // Placement is irrelevant without traffic, so any replica will do.
         if ranges.is_empty() {
             let replica = ReplicaIx(0);
             ranges.push(HomeRange { end: 1, replica });
@@ -70,17 +71,16 @@ impl KeyHomes {
         KeyHomes { ranges, multiplier }
     }
 
-    /// The replica that has a key.
     #[inline]
     pub(super) fn replica_for(&self, key: KeyId) -> ReplicaIx {
         let hash = u64::from(key.0.wrapping_mul(self.multiplier));
         let index = self.ranges.partition_point(|range| range.end <= hash);
 
-        // Rounding can leave a few positions after the last range.
+        // Clamp the index, since rounding can leave a small gap after the last range.
         self.ranges[index.min(self.ranges.len() - 1)].replica
     }
 
-    /// The share of the keys that each replica has, 0 to 1.
+    /// Returns the fraction of keys on each replica, from 0 to 1.
     pub(super) fn key_fractions(&self, replica_count: u16) -> Vec<f64> {
         let total = self.ranges[self.ranges.len() - 1].end as f64;
 

@@ -1,7 +1,8 @@
-//! The lags of followers: before they receive a write, and from then until they apply it.
+//! Models follower lag in two stages: the delay before a write is received, and the replay delay
+//! before it is applied.
 //!
-//! This file knows their distributions. Where writes travel in order, a lag is a state of the
-//! follower ([`Lag`](edgelag_base::dist::Lag)), which the simulation keeps.
+//! This module holds only the distributions. With in-order replication, lag is per-follower state
+//! ([`Lag`](edgelag_base::dist::Lag)) owned by the simulator.
 
 use std::collections::BTreeMap;
 
@@ -15,21 +16,21 @@ use super::config::{ConfigError, FindLocation, replicas_named};
 use super::placement::Placement;
 use super::replica_op::ReplicaOp;
 
-/// Says which value of a random lag counts as its longest.
+/// A function that picks the value to treat as a lag distribution's upper bound.
 pub(super) type UpperBoundFn<'a> = &'a dyn Fn(&Dist<Duration>) -> Duration;
 
-/// Lag settings for one replica. They override the policy's settings.
+/// Per-replica overrides for the policy's lag settings.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReplicaLagSpec {
     /// Delay before this replica receives a write; defaults to the policy's `lag`.
     pub(crate) lag: Option<Dist<Duration>>,
-    /// Time from receiving a write until this replica applies it; defaults to the policy's
+    /// Delay between this replica receiving a write and applying it; defaults to the policy's
     /// `replay_lag`.
     pub(crate) replay_lag: Option<Dist<Duration>>,
 }
 
-/// The lags as the parameters of a policy give them.
+/// A policy's lag settings, before validation.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LagParameters<'a> {
     pub(super) lag: Option<&'a Dist<Duration>>,
@@ -37,24 +38,25 @@ pub(super) struct LagParameters<'a> {
     pub(super) per_replica: &'a BTreeMap<String, ReplicaLagSpec>,
 }
 
-/// The step of a follower that a lag delays.
+/// The replication stage that a lag applies to.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum LagStep {
-    /// Receiving a write, after which the follower has it on its disk.
+    /// The follower receives the write and persists it to disk.
     Receive,
-    /// Applying a received write, after which reads find it.
+    /// The follower applies the write, making it visible to reads.
     Replay,
 }
 
-/// The checked lags of all replicas of a namespace.
+/// Validated lag distributions for every replica in a namespace.
 #[derive(Clone, Debug)]
 pub struct ReplicaLags {
-    /// Replicas share a distribution unless they have their own.
+    /// The shared defaults, followed by any per-replica overrides.
     distributions: Vec<Dist<Duration>>,
     replicas: Vec<LagIndices>,
 }
 
-/// Positions in [`ReplicaLags::distributions`]; `None` for a step without delay.
+/// One replica's indices into [`ReplicaLags::distributions`]. `None` means that the stage has no
+/// lag.
 #[derive(Clone, Copy, Debug)]
 struct LagIndices {
     receive: Option<usize>,
@@ -62,7 +64,8 @@ struct LagIndices {
 }
 
 impl ReplicaLags {
-    /// Checks that each entry of `per_replica` names another replica, and sets something.
+    /// Resolves each replica's lags. Fails if a `per_replica` entry is empty or names an unknown or
+    /// duplicate replica.
     pub(super) fn new(
         parameters: LagParameters,
         placement: &Placement,
@@ -111,7 +114,7 @@ impl ReplicaLags {
         Ok(lags)
     }
 
-    /// Keeps a distribution and returns its position, unless it is always zero.
+    /// Stores `lag` and returns its index, or returns `None` if the lag is always zero.
     fn add(&mut self, lag: &Dist<Duration>) -> Option<usize> {
         if lag.as_constant() == Some(Duration::ZERO) {
             return None;
@@ -120,12 +123,13 @@ impl ReplicaLags {
         Some(self.distributions.len() - 1)
     }
 
-    /// All distributions that replicas have.
+    /// Returns the lag distributions for all replicas.
     pub fn distributions(&self) -> &[Dist<Duration>] {
         &self.distributions
     }
 
-    /// The position of a replica's lag in [`ReplicaLags::distributions`]; `None` if it has none.
+    /// Returns the index into [`ReplicaLags::distributions`] for `replica`'s lag at `step`, or
+    /// `None` if there is no lag.
     #[inline]
     pub fn distribution_index(&self, step: LagStep, replica: ReplicaIx) -> Option<usize> {
         match step {
@@ -134,18 +138,18 @@ impl ReplicaLags {
         }
     }
 
-    /// Whether a replica applies writes later than it receives them.
+    /// Returns whether `replica` has a replay lag.
     #[inline]
     pub fn delays_replay(&self, replica: ReplicaIx) -> bool {
         self.replicas[replica].replay.is_some()
     }
 
-    /// Whether any replica applies writes later than it receives them.
+    /// Returns whether any replica has a replay lag.
     pub fn delays_any_replay(&self) -> bool {
         self.replicas.iter().any(|lags| lags.replay.is_some())
     }
 
-    /// Draws the lag of a write that waits for no other write.
+    /// Samples the lag for a single write, with no head-of-line blocking.
     pub(super) fn draw(&self, step: LagStep, write: &ReplicaOp, follower: ReplicaIx) -> Duration {
         let Some(index) = self.distribution_index(step, follower) else {
             return Duration::ZERO;
@@ -158,7 +162,7 @@ impl ReplicaLags {
         self.distributions[index].sample_once(stream.substream(u64::from(follower.0)))
     }
 
-    /// The longest time that any follower can lag; [`Duration::MAX`] if there is none.
+    /// Returns the worst-case total lag across followers, or [`Duration::MAX`] if it is unbounded.
     pub(super) fn longest(&self, longest: UpperBoundFn) -> Duration {
         let bound_at = |index: Option<usize>| {
             index.map_or(Duration::ZERO, |i| longest(&self.distributions[i]))
@@ -170,8 +174,8 @@ impl ReplicaLags {
             .unwrap_or_default()
     }
 
-    /// The time until followers lag as much as in steady state: twice the mean lag of the slowest
-    /// one. Lags count as at most `max`.
+    /// Estimates how long lag takes to reach steady state: twice the slowest follower's mean lag.
+    /// Lags are clamped to `max`.
     pub(super) fn typical(&self, max: Duration) -> Duration {
         let means: Vec<f64> = self
             .distributions

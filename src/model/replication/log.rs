@@ -1,39 +1,40 @@
-//! The log of a namespace with a leader, and how far each replica has followed it.
+//! Tracks the leader's replication log and how far each replica has caught up.
 //!
-//! The log lists the changes of the leader's data. The position of a replica is the longest prefix
-//! whose writes it holds, however they have reached it. So no message needs to carry a position,
-//! and a write that overtakes others counts when they have arrived, too.
+//! The log records every change to the leader's data. A replica's position is the longest prefix it
+//! holds, no matter how the writes got there, so messages don't need to carry positions. For
+//! example, a replica with entries 1, 2, and 4 is at position 2, and jumps to 4 when entry 3
+//! arrives.
 
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{InitialVersions, KeyId, ReplicaIx, Time, Version};
 
-/// A position in the log, like an LSN, a GTID or a bookmark: the number of entries up to it.
+/// A log offset, counted in entries. It plays the role of an LSN, GTID, or bookmark.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogPosition(u32);
 
 impl LogPosition {
-    /// Before the first write. Every replica has reached it.
+    /// The position before the first write, which every replica has trivially reached.
     pub const START: LogPosition = LogPosition(0);
 
-    /// The position this many entries earlier, or the start.
+    /// Steps back by `entries`, saturating at the start of the log.
     pub(super) const fn earlier_by(self, entries: u32) -> LogPosition {
         LogPosition(self.0.saturating_sub(entries))
     }
 }
 
-/// How far a replica must have followed the log.
+/// The conditions that a replica must meet to count as caught up.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LogTarget {
-    /// It must have applied all entries up to here.
+    /// The replica must have applied every entry up to this position.
     pub position: LogPosition,
-    /// It must have had contact with the leader after this time. Otherwise it cannot know whether
-    /// it lacks anything.
+    /// The replica must have heard from the leader after this time, or it can't know whether it is
+    /// missing entries.
     pub(crate) contact_after: Time,
 }
 
 impl From<LogPosition> for LogTarget {
-    /// A target that needs no contact with the leader.
+    /// Creates a target that doesn't require leader contact.
     fn from(position: LogPosition) -> LogTarget {
         LogTarget {
             position,
@@ -42,57 +43,59 @@ impl From<LogPosition> for LogTarget {
     }
 }
 
-/// A write that the leader has applied.
+/// A write in the leader's log.
 #[derive(Clone, Copy, Debug)]
 struct Entry {
     at: Time,
     key: KeyId,
     version: Version,
-    /// Whether it was overtaken, or a later leader lacked it. It keeps its slot, so that positions
-    /// keep their meaning, but nobody waits for it.
+    /// True if the write was superseded before it arrived, or was lost in a failover. The entry
+    /// stays in place to keep positions stable, but replicas skip it.
     is_dropped: bool,
 }
 
-/// How far one replica has followed the log.
+/// One replica's replication progress.
 #[derive(Clone, Copy, Debug)]
 struct Progress {
     position: LogPosition,
-    /// Since when it has not heard from the leader; [`Time::NEVER`] while it does.
+    /// The time at which the replica lost contact with the leader, or [`Time::NEVER`] while it is
+    /// connected.
     disconnected_at: Time,
 }
 
-/// The writes in the order in which the leader has applied them, and the progress of each replica.
+/// The leader's writes in apply order, plus each replica's progress through them.
 #[derive(Clone, Debug)]
 pub struct Log {
     leader: ReplicaIx,
-    /// The version of each key before the first entry.
+    /// Each key's version at the start of the log.
     initial: InitialVersions,
     entries: Vec<Entry>,
-    /// For each written key, the positions of its entries that were not dropped.
+    /// Entry positions per written key, excluding dropped entries.
     by_key: FxHashMap<KeyId, Vec<LogPosition>>,
     progress: Vec<Progress>,
 }
 
-/// Questions.
+/// Queries.
 impl Log {
-    /// The longest prefix of the log that a replica has applied.
+    /// Returns the end of the longest log prefix that `replica` has applied.
     pub fn position(&self, replica: ReplicaIx) -> LogPosition {
         self.progress[replica].position
     }
 
-    /// Whether a replica hears from the leader now.
+    /// Returns whether `replica` is currently in contact with the leader.
     pub fn has_contact(&self, replica: ReplicaIx) -> bool {
         self.progress[replica].disconnected_at == Time::NEVER
     }
 
-    /// Whether a replica has followed the log as far as `target` demands.
+    /// Returns whether `replica` meets both the position and the leader contact requirement in
+    /// `target`.
     pub fn has_reached(&self, replica: ReplicaIx, target: LogTarget) -> bool {
         let progress = self.progress[replica];
         progress.position >= target.position && progress.disconnected_at > target.contact_after
     }
 
-    /// The position of the write that has created a version, expired or not. `None` if it has not
-    /// changed the leader's data, or is lost.
+    /// Finds the position of the write that created `version`, ignoring expiration. Returns `None`
+    /// if the write never changed the leader's data or was lost.
     pub fn find_position(&self, key: KeyId, version: Version) -> Option<LogPosition> {
         let positions = self.positions_for(key);
         let number_at = |&position: &LogPosition| self.entry(position).version.number();
@@ -101,18 +104,18 @@ impl Log {
         Some(positions[index.ok()?])
     }
 
-    /// When the leader applied the write that has created a version; `None` as for
-    /// [`Log::find_position`].
+    /// Returns when the leader applied `version`, or `None` if [`Log::find_placement`] can't find
+    /// it.
     pub fn applied_at(&self, key: KeyId, version: Version) -> Option<Time> {
         Some(self.entry(self.find_position(key, version)?).at)
     }
 
-    /// Where the log ended at a time.
+    /// Returns the log's end position as of time `at`.
     pub(super) fn end_at(&self, at: Time) -> LogPosition {
         LogPosition(self.entries.partition_point(|entry| entry.at <= at) as u32)
     }
 
-    /// What a replica needs to know the state of a past time.
+    /// Returns the target that a replica must reach to serve a read as of time `at`.
     pub(super) fn as_of(&self, at: Time) -> LogTarget {
         LogTarget {
             position: self.end_at(at),
@@ -120,7 +123,7 @@ impl Log {
         }
     }
 
-    /// The version of a key after all entries up to a position.
+    /// Returns `key`'s version as of `position`, inclusive.
     pub(super) fn version_at(&self, key: KeyId, position: LogPosition) -> Version {
         let positions = self.positions_for(key);
         let written = positions.partition_point(|&written| written <= position);
@@ -135,7 +138,7 @@ impl Log {
         LogPosition(self.entries.len() as u32)
     }
 
-    /// The entry that ends at a position after the start.
+    /// Returns the entry at the one-based `position`, which must not be `START`.
     fn entry(&self, position: LogPosition) -> &Entry {
         &self.entries[position.0 as usize - 1]
     }
@@ -145,10 +148,10 @@ impl Log {
     }
 }
 
-/// Changes. `holds` returns whether the replica in question has a version of a key, or one that
-/// replaces it.
+/// Mutations. The `holds` callbacks report whether the replica stores a given version or one that
+/// supersedes it.
 impl Log {
-    /// An empty log, which all `count` replicas follow.
+    /// Creates an empty log with every replica caught up and connected.
     pub(super) fn new(leader: ReplicaIx, replica_count: usize, initial: InitialVersions) -> Log {
         let progress = Progress {
             position: LogPosition::START,
@@ -164,7 +167,7 @@ impl Log {
         }
     }
 
-    /// Records whether a replica hears from the leader from `now` on.
+    /// Records whether `replica` is in contact with the leader as of `now`.
     pub(super) fn set_contact(&mut self, replica: ReplicaIx, has_contact: bool, now: Time) {
         let since = &mut self.progress[replica].disconnected_at;
         *since = if has_contact {
@@ -174,7 +177,8 @@ impl Log {
         };
     }
 
-    /// Appends a change of a replica's data, if the replica leads.
+    /// Appends a write applied at `replica`. Does nothing unless `replica` is the leader and is
+    /// caught up.
     pub(super) fn record(&mut self, replica: ReplicaIx, key: KeyId, version: Version, at: Time) {
         if !self.can_append(replica) {
             return;
@@ -190,8 +194,8 @@ impl Log {
         self.by_key.entry(key).or_default().push(end);
     }
 
-    /// Appends a write that reaches the leader after a newer one. It changes no data, but it counts
-    /// toward the number of writes by which a follower is behind.
+    /// Appends a write that reached the leader after a newer one. The entry changes no data, but
+    /// still counts when follower lag is measured in writes.
     pub(super) fn record_superseded(
         &mut self,
         replica: ReplicaIx,
@@ -209,12 +213,13 @@ impl Log {
         }
     }
 
-    /// A leader that lacks entries is only copying them after the loss of its disk.
+    /// Returns whether `replica` is the leader and is caught up. A lagging leader is just restoring
+    /// existing entries after a disk loss.
     fn can_append(&self, replica: ReplicaIx) -> bool {
         replica == self.leader && self.position(replica) == self.end()
     }
 
-    /// Moves a replica forward, up to the first entry that it lacks.
+    /// Advances `replica`'s position until it hits a missing entry.
     pub(super) fn advance(&mut self, replica: ReplicaIx, holds: impl Fn(KeyId, Version) -> bool) {
         let LogPosition(applied) = &mut self.progress[replica].position;
 
@@ -225,7 +230,7 @@ impl Log {
         }
     }
 
-    /// Moves a replica back to before the first entry of a key that it no longer holds.
+    /// Rewinds `replica` to just before the first entry for `key` that it no longer holds.
     pub(super) fn rewind(
         &mut self,
         replica: ReplicaIx,
@@ -242,7 +247,7 @@ impl Log {
         }
     }
 
-    /// Lets a replica continue the log, and drops the entries that it lacks.
+    /// Promotes `leader` and drops every entry that it is missing.
     pub(super) fn fail_over_to(
         &mut self,
         leader: ReplicaIx,
@@ -250,7 +255,7 @@ impl Log {
     ) {
         self.leader = leader;
 
-        // From the end, because the lacked entries of a key are its last ones.
+        // Iterate in reverse, since missing entries sit at the tail of each key's list.
         for index in (self.position(leader).0..self.end().0).rev() {
             let entry = &mut self.entries[index as usize];
             if entry.is_dropped || holds(entry.key, entry.version) {

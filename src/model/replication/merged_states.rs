@@ -1,27 +1,26 @@
-//! States of keys whose replicas merge concurrent writes. The value of a key at a replica is a
-//! state, and any two states have a join: the least state above both. A version then carries the
-//! number of a state, and versions are only partially ordered.
+//! Tracks causality for replicas that merge concurrent writes. The technique is dotted version
+//! vector sets (Preguiça et al., arXiv:1011.5808), minus the values.
 //!
-//! A state is defined by the writes that it includes. Each replica numbers the writes that it
-//! coordinates: replica A has a1, a2, and so on. A replica merges each write into its state and
-//! propagates the whole state (Shapiro et al.: Conflict-free replicated data types, SSS 2011). So a
-//! state that includes a2 also includes a1, and one count for each replica describes the included
-//! writes.
+//! Each replica holds one *state* per key, defined by the writes it includes. States form a
+//! semilattice: any two have a least upper bound, called their *join*. A version number identifies
+//! a state, so versions are only partially ordered.
 //!
-//! A write replaces all writes of some earlier state: the state that its client read, or that its
-//! coordinator had. So one count for each replica also describes the replaced writes. The writes
-//! that are included but not replaced are the siblings, which a read returns.
+//! Each replica numbers the writes it coordinates (a1, a2, and so on for replica A), merges them
+//! locally, and ships its full state, like a state-based CRDT (Shapiro et al., Conflict-free
+//! replicated data types, SSS 2011). Any state with a2 therefore also has a1, so a version vector
+//! can represent the *included* writes.
 //!
-//! For example, with the replicas A and B:
+//! A write replaces everything in its causal context, which is the state that its client read or
+//! its coordinator held. A second version vector can therefore represent the *replaced* writes.
+//! Reads return the *siblings*: the writes that are included but not replaced.
+//!
+//! For example, with replicas A and B:
 //!
 //! | Step | Included | Replaced | Siblings |
 //! |---|---|---|---|
 //! | A coordinates a1 | A: 1, B: 0 | A: 0, B: 0 | a1 |
 //! | A coordinates a2, whose client has read a1 | A: 2, B: 0 | A: 1, B: 0 | a2 |
 //! | A receives the concurrent write b1 from B | A: 2, B: 1 | A: 1, B: 0 | a2, b1 |
-//!
-//! These are the dotted version vector sets of Preguiça et al. (arXiv:1011.5808), without the
-//! values.
 
 use std::iter::zip;
 
@@ -29,53 +28,53 @@ use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, ReplicaIx, Version};
 
-/// A state has this number of rows; [`StateView`] explains them.
+/// The number of counter vectors per state. See [`StateView`] for the layout.
 const ROWS_PER_STATE: usize = 3;
 
-/// The values that a write replaces.
+/// A write's causal context, which determines the values it overwrites.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReplacedWrites {
-    /// No values: the write becomes one more sibling.
+    /// The write replaces nothing and adds a sibling.
     Nothing,
-    /// The values in this version, which the client of the write has read.
+    /// The write replaces the values in this version, which its client read earlier.
     Read(Version),
-    /// The values that the coordinating replica of the write stores.
+    /// The write replaces the values stored at its coordinating replica.
     Held,
 }
 
-/// A write at replicas that merge.
+/// A put or delete in a namespace that merges concurrent writes.
 #[derive(Clone, Copy, Debug)]
 pub struct MergingWrite {
-    /// The values that the write replaces. All other values remain as its siblings.
+    /// The values to overwrite. Any others survive as siblings.
     pub replaces: ReplacedWrites,
-    /// Whether it writes "not found" instead of a value.
+    /// True if the write stores a tombstone instead of a value.
     pub is_delete: bool,
 }
 
-/// One state of a key.
+/// A borrowed view of a key's causal state.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct StateView<'a> {
-    /// Three rows with one number for each replica: [`StateView::included`],
-    /// [`StateView::replaced`] and [`StateView::last_put`]. All numbers only grow.
+    /// Three concatenated rows of per-replica counters: [`StateView::included`],
+    /// [`StateView::replaced`], and [`StateView::last_put`]. Counters never decrease.
     rows: &'a [u32],
-    /// Whether the value that the key had before the first write is still present.
+    /// True if the key has an initial value that no write has replaced.
     has_initial: bool,
 }
 
 impl<'a> StateView<'a> {
-    /// For each replica, the number of writes it coordinated that the state includes.
+    /// Returns the version vector: the number of included writes per coordinating replica.
     pub(super) fn included(self) -> &'a [u32] {
         self.row(0)
     }
 
-    /// For each replica, how many of its included writes are replaced. Its later writes are
+    /// Returns the number of replaced writes per replica. Included writes beyond that count are
     /// siblings.
     fn replaced(self) -> &'a [u32] {
         self.row(1)
     }
 
-    /// For each replica, the sequence number (from 1) of its last included write that is not a
-    /// delete; 0 if there is no such write.
+    /// Returns the one-based sequence number of each replica's last included put, or 0 if there is
+    /// none.
     fn last_put(self) -> &'a [u32] {
         self.row(2)
     }
@@ -92,12 +91,12 @@ impl<'a> StateView<'a> {
         }
     }
 
-    /// Whether this state includes all writes of `other`.
+    /// Returns whether this state includes every write in `other`.
     pub(super) fn covers(self, other: StateView) -> bool {
         zip(self.included(), other.included()).all(|(in_self, in_other)| in_self >= in_other)
     }
 
-    /// The least state that covers both.
+    /// Returns the least upper bound of the two states.
     pub(super) fn join(self, other: StateView) -> OwnedState {
         OwnedState {
             rows: zip(self.rows, other.rows)
@@ -107,7 +106,7 @@ impl<'a> StateView<'a> {
         }
     }
 
-    /// The number of siblings, including deletes and the initial value.
+    /// Counts the siblings, including tombstones and the initial value.
     pub(super) fn siblings(self) -> u32 {
         let write_count: u32 = zip(self.included(), self.replaced())
             .map(|(included, replaced)| included - replaced)
@@ -116,15 +115,14 @@ impl<'a> StateView<'a> {
         write_count + u32::from(self.has_initial)
     }
 
-    /// Whether a read finds nothing, because all siblings are deletes.
+    /// Returns whether every sibling is a tombstone, so that the key reads as "not found".
     pub(super) fn is_absent(self) -> bool {
         !self.has_initial
             && zip(self.last_put(), self.replaced()).all(|(last, replaced)| last <= replaced)
     }
 }
 
-/// A state that owns its rows, because it is not stored in the [`StateTable`]. [`StateView`]
-/// explains the fields.
+/// The owned counterpart of [`StateView`], for states outside the [`StateTable`].
 #[derive(Debug)]
 pub(super) struct OwnedState {
     rows: Vec<u32>,
@@ -139,7 +137,7 @@ impl OwnedState {
         }
     }
 
-    /// Marks the initial value and all writes that `seen` includes as replaced.
+    /// Marks the initial value and every write in `context` as replaced.
     fn mark_replaced(&mut self, context: StateView) {
         let [_, replaced, _] = self.rows_mut();
         for (replaced, &included) in zip(replaced, context.included()) {
@@ -149,7 +147,7 @@ impl OwnedState {
         self.has_initial = false;
     }
 
-    /// Includes the next write that a replica coordinates, as a sibling.
+    /// Adds `write` as a sibling under `replica`'s next sequence number.
     fn add_sibling(&mut self, replica: ReplicaIx, write: MergingWrite) {
         let [included, _, last_put] = self.rows_mut();
 
@@ -167,23 +165,22 @@ impl OwnedState {
     }
 }
 
-/// All states of a namespace that any replica has had or any read has returned. The number of a
-/// version is the position of its state in this table.
+/// An arena of every state that a namespace's replicas have stored or its reads have returned,
+/// indexed by version number.
 #[derive(Clone, Debug)]
 pub(super) struct StateTable {
     replica_count: usize,
-    /// The rows of all states, one state after the other.
+    /// Every state's rows, concatenated.
     rows: Vec<u32>,
-    /// For each state, whether the initial value is still present.
+    /// One flag per state, true if the initial value is still present.
     has_initial: Vec<bool>,
-    /// The versions of all joins so far, by key and included writes. If two replicas compute the
-    /// same join, they must get the same version. Otherwise their versions would differ although
-    /// their states agree.
+    /// Interned joins, indexed by key and version vector. Without interning, two replicas that
+    /// computed the same join would get different versions for identical states.
     joins: FxHashMap<(KeyId, Box<[u32]>), Version>,
 }
 
 impl StateTable {
-    /// Creates the table with the initial state only, which all keys share.
+    /// Creates a table containing just the initial state, which all keys share.
     pub(super) fn new(replica_count: usize) -> StateTable {
         StateTable {
             replica_count,
@@ -193,13 +190,13 @@ impl StateTable {
         }
     }
 
-    /// The state that a version stands for.
+    /// Looks up the state that `version` represents.
     pub(super) fn state(&self, version: Version) -> StateView<'_> {
         let index = version.number() as usize;
         let width = ROWS_PER_STATE * self.replica_count;
 
-        // All keys share state 0, whether they have an initial value or not. So for this state,
-        // only the version says whether the value is present.
+        // Keys with and without an initial value share state 0, so take the flag from the version
+        // instead.
         let has_initial = if index == 0 {
             !version.is_absent()
         } else {
@@ -212,17 +209,18 @@ impl StateTable {
         }
     }
 
-    /// Whether `held` includes all writes of `version`, of the same key.
+    /// Returns whether `held` includes every write in `version`. Both must belong to the same key.
     pub(super) fn covers(&self, held: Version, version: Version) -> bool {
         held.number() == version.number() || self.state(held).covers(self.state(version))
     }
 
-    /// The version of a joined state, if a replica or a client has computed this join before.
+    /// Returns the interned version for `joined`, if a replica or client has already computed that
+    /// join.
     pub(super) fn known_join(&self, key: KeyId, joined: StateView) -> Option<Version> {
         self.joins.get(&(key, joined.included().into())).copied()
     }
 
-    /// The join of two states of a key. Adds it to the table if it is new.
+    /// Joins two versions of `key`, interning the result if it is new.
     pub(super) fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         if self.covers(a, b) {
             return a;
@@ -242,8 +240,8 @@ impl StateTable {
         version
     }
 
-    /// Adds the state that results when `replica`, which stores `held`, merges a write that it
-    /// coordinates. Returns the version of the new state.
+    /// Merges `write` into `held`, the current state at its coordinator `replica`, and returns the
+    /// new state's version.
     pub(super) fn write(
         &mut self,
         held: Version,
@@ -293,15 +291,14 @@ mod tests {
     const KEY: KeyId = KeyId(0);
     const REPLICA_COUNT: usize = 3;
 
-    /// A write, identified by its coordinating replica and its number there.
+    /// A write ID, made up of the coordinating replica and its sequence number.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
     struct Dot {
         replica: ReplicaIx,
         number: usize,
     }
 
-    /// The definition of a state with sets: the writes that it includes, those that are replaced,
-    /// and those that are deletes.
+    /// A reference model that represents a state as explicit sets of writes.
     #[derive(Clone, Default)]
     struct WriteSets {
         included: BTreeSet<Dot>,
@@ -331,7 +328,7 @@ mod tests {
         }
     }
 
-    /// The same state in the table and as sets.
+    /// A table state paired with its reference model.
     #[derive(Clone)]
     struct MirroredState {
         version: Version,
@@ -342,7 +339,8 @@ mod tests {
         &states[rng.random_range(0..states.len())]
     }
 
-    /// A random write at a replica with the state `held`, by a client that has read `read`.
+    /// Performs a random write at `replica`, whose state is `held`, for a client that has seen
+    /// `read`.
     fn random_write(
         table: &mut StateTable,
         replica: ReplicaIx,
@@ -373,7 +371,7 @@ mod tests {
         MirroredState { version, sets }
     }
 
-    /// All states that three replicas and their clients see during random writes and exchanges.
+    /// Runs random writes and merges on three replicas and returns every state produced.
     fn random_states(seed: u64) -> (StateTable, Vec<MirroredState>) {
         let stream = RngStream::for_trial(4, 0).named("states");
         let mut rng = stream.substream(seed).rng();
@@ -406,9 +404,8 @@ mod tests {
         (table, seen)
     }
 
-    /// The compact states must agree with the sets: the same states cover each other, have the same
-    /// number of siblings, and contain a value in the same cases. (A delete replaces the writes it
-    /// knows, so it has siblings only if other writes do not know it.)
+    /// Checks coverage, sibling counts, and absence against the set-based model. A delete replaces
+    /// only the writes in its causal context, so concurrent writes survive as its siblings.
     #[test]
     fn states_match_reference_model() {
         for seed in 0..40 {
@@ -427,8 +424,8 @@ mod tests {
         }
     }
 
-    /// Joins are commutative, associative and idempotent, and yield the least state above both: the
-    /// laws of a semilattice.
+    /// Checks the semilattice laws: join is commutative, associative, and idempotent, and yields
+    /// the least upper bound.
     #[test]
     fn joins_form_semilattice() {
         for seed in 0..40 {
@@ -464,8 +461,8 @@ mod tests {
         }
     }
 
-    /// The initial value counts as a version. A put without context leaves it as a sibling; a put
-    /// that has read it replaces it.
+    /// The initial value behaves like any other version: a blind put keeps it as a sibling, and a
+    /// read-modify-write replaces it.
     #[test]
     fn replacing_initial_value_requires_causal_context() {
         let mut table = StateTable::new(2);

@@ -1,18 +1,19 @@
-//! Replication policies: how writes reach the replicas, and how replicas answer reads.
+//! Replication policies, which decide how writes propagate and how replicas serve reads.
 //!
-//! A policy is a state machine: it receives messages and fills a buffer of effects, which the
-//! simulation carries out. A policy knows the time only from its inputs. It has no access to the
-//! network, to caches or to the actual commit order.
+//! Each policy is a sans-I/O state machine: it consumes messages and buffers effects for the
+//! simulator to execute. Time is passed in, and a policy can't see the network, the caches, or the
+//! true commit order.
 //!
-//! Start with [`Policy`], which the simulation calls, and with `protocol.rs`, which says what each
-//! policy implements. A [`Route`] says where one read or write goes, and an [`ReplicaOp`] is its
-//! state. [`Placement`] says where the replicas are, and [`Replicas`] says what they store.
+//! Start with [`Policy`], the simulator's entry point, and `protocol.rs`, the interface every
+//! policy implements. A [`Route`] directs a single read or write, and a [`ReplicaOp`] tracks its
+//! state. [`Placement`] holds the replicas' locations, and [`Replicas`] holds their data.
 //!
-//! The simulation has two executions, which give the same results. One sends every message as an
-//! event. The *direct execution* is faster: it computes simple reads without messages. An
-//! *observer* measures what a read would return, and must not change any state that clients see.
+//! The simulator has two execution modes with identical results. *Sequential execution* delivers
+//! every message as an event. *Partitioned execution* is faster because it evaluates simple reads
+//! without messages. An *observer* probes what a read would return and must not modify
+//! client-visible state.
 
-// Where replicas are, and what they store.
+// Replica placement and storage.
 mod access;
 mod expirations;
 mod history;
@@ -23,7 +24,7 @@ mod placement;
 mod replica_set;
 mod replicas;
 
-// The interface between the simulation and the policies.
+// The simulator-policy interface.
 mod candidates;
 mod capabilities;
 mod config;
@@ -38,7 +39,7 @@ mod replica_op;
 mod requester;
 mod route;
 
-// Mechanisms that several policies share.
+// Building blocks shared across policies.
 mod bounds;
 mod catch_up;
 mod epidemic;
@@ -50,7 +51,7 @@ mod lags;
 mod pool;
 mod sampling;
 
-// The policies.
+// Policy implementations.
 mod consensus;
 mod custom;
 mod custom_protocol;

@@ -1,6 +1,7 @@
-//! Multi-primary replication: every replica accepts writes and sends them to all others afterward,
-//! as in DynamoDB global tables. A write commits when the replica where it entered has applied it,
-//! or, with a `replay_lag`, has received it.
+//! Multi-primary (active-active) replication, as in DynamoDB global tables.
+//!
+//! Any replica can accept a write, and then replicates it asynchronously. The write commits as soon
+//! as that replica applies it, or on receipt if the replica has a `replay_lag`.
 
 use std::collections::BTreeMap;
 
@@ -26,22 +27,22 @@ use super::requester::Destination;
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MultiPrimarySpec {
-    /// How writes reach the other replicas; default `per-key`. `tree` is not available here.
+    /// Fan-out strategy for replicating writes; default `per-key`. `tree` is not supported.
     #[serde(default)]
     pub fan_out: FanOut,
-    /// Replication lag: delay before another replica receives a write, in addition to the network
-    /// delay; default none. The distribution is independent of the write rate.
+    /// Replication lag: extra delay, on top of network latency, before a write reaches another
+    /// replica; default none. The lag does not depend on the write rate.
     pub(crate) lag: Option<Dist<Duration>>,
-    /// Replay lag: time from accepting or receiving a write until reads at that replica find it;
-    /// default none. With it, a replica can miss a write that it has just acknowledged, like a
-    /// DynamoDB region, whose reads go to any of three zones.
+    /// Replay lag: delay before a write that a replica has accepted or received becomes visible to
+    /// reads there; default none. A read can then miss a write that the same replica just
+    /// acknowledged, as in a DynamoDB region, where any of three zones may serve the read.
     pub(crate) replay_lag: Option<Dist<Duration>>,
-    /// Lag overrides for individual replicas, by location: `per_replica.SYD.lag = "2s"`.
+    /// Per-replica lag overrides, keyed by location: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
 }
 
-/// A checked multi-primary policy.
+/// A validated multi-primary policy.
 #[derive(Clone, Debug)]
 pub struct MultiPrimary {
     propagator: Propagator,
@@ -72,7 +73,7 @@ impl MultiPrimary {
         &self.propagator.lags
     }
 
-    /// Lets a replica apply a write, at once or after its replay lag.
+    /// Applies `write` at `replica`, or defers it if the replica has replay lag.
     fn store(&self, replica: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         if self.lags().delays_replay(replica) {
             context.await_replay(replica);
@@ -84,7 +85,8 @@ impl MultiPrimary {
 
 impl Protocol for MultiPrimary {
     fn capabilities(&self) -> Capabilities {
-        // A write is merged into the applied value, which must include all earlier writes.
+        // Merging requires the applied value to include every earlier write, which replay lag would
+        // violate.
         let merges = !self.lags().delays_any_replay();
 
         Capabilities {
@@ -127,7 +129,7 @@ impl Protocol for MultiPrimary {
             return;
         };
 
-        // The write has already committed, so nobody waits for an acknowledgment.
+        // Skip the ack: the write has already committed.
         match message {
             Message::Store => self.store(replica, replica_op, context),
             Message::Timer(Timer::Replayed) => context.apply(replica, replica_op),

@@ -1,41 +1,45 @@
-//! Where the replicas of a namespace are, and what each location knows about them.
+//! Replica placement, and each location's view of replica distance, health, and leadership.
 
 use rand::RngExt;
 
 use edgelag_base::{LocationIx, ReplicaIx, RngStream, Time};
 
-/// The label, below the stream of a request, of its choices among equally near replicas.
+/// RNG substream label for breaking ties between equidistant replicas.
 const TIE_BREAK_LABEL: u64 = 0x71E5;
 
-/// Locations of a namespace's replicas, and the order in which each location prefers them.
+/// A namespace's replica locations, plus the per-location state used to route requests to them.
 #[derive(Clone, Debug)]
 pub struct Placement {
-    /// The location of each replica, or its node if the location holds several.
+    /// Each replica's location, or its node if the location hosts several replicas.
     pub at: Vec<LocationIx>,
-    /// For each replica, the location that encloses its entry of `at`.
+    /// Like `at`, but with each node resolved to its enclosing location.
     locations: Vec<LocationIx>,
-    /// For each location of the scenario: all replicas, nearest first, and equally near ones by
-    /// name. During a fault, the replicas that the location [avoids](Placement::avoid) come last.
+    /// Each location's replica preference order, sorted by distance and then by name. During a
+    /// fault, [avoided](Placement::avoid) replicas move to the end.
     pub nearest: Vec<Vec<ReplicaIx>>,
-    /// For each location and each replica: how many replicas are nearer, plus the number of all
-    /// replicas if the location avoids it. So `nearest` is in ascending order of these ranks.
+    /// The sort keys for `nearest`, indexed by `[location][replica]`. A rank is the number of
+    /// strictly closer replicas, plus the replica count as a penalty if the location avoids the
+    /// replica.
     ranks: Vec<Vec<u16>>,
-    /// Whether any location has two equally near replicas.
+    /// Whether two replicas are equidistant from some location.
     has_ties: bool,
-    /// For each location of the scenario and each replica: the time since which the location has
-    /// known the replica to be down or unreachable; [`Time::NEVER`] if it is available. Empty until
-    /// the first fault, so that trials without faults skip all checks.
+    /// When each location detected that each replica was down or unreachable, indexed by
+    /// `[location][replica]`. Available replicas have [`Time::NEVER`]. The table stays empty until
+    /// the first fault, so fault-free trials skip health checks.
     pub down_since: Vec<Vec<Time>>,
-    /// The winner of the last election; `None` while the initial leader leads, or nobody does.
+    /// The most recently elected leader. `None` if the initial leader is still in place or there is
+    /// no leader.
     pub leader: Option<ReplicaIx>,
-    /// For each location of the scenario, the replica that it considers the leader. Empty unless a
-    /// partition keeps some location from learning of a new leader.
+    /// Each location's view of who the leader is. Empty unless a partition hides a new leader from
+    /// some location.
     pub believed_leaders: Vec<ReplicaIx>,
 }
 
 impl Placement {
-    /// A placement in which all replicas are up, and the initial leader leads. `are_equally_near`
-    /// compares two locations of replicas, as seen from its first argument.
+    /// Creates a healthy placement, with every replica up and the initial leader in place.
+    ///
+    /// `are_equidistant(from, a, b)` reports whether locations `a` and `b` are the same distance
+    /// from `from`.
     pub fn new(
         at: Vec<LocationIx>,
         nearest: Vec<Vec<ReplicaIx>>,
@@ -68,16 +72,16 @@ impl Placement {
         }
     }
 
-    /// Records which replicas are nodes of one location. `enclosing` maps a node to its location,
-    /// and a location to itself.
+    /// Groups replica nodes by location. `enclosing` must map a node to its location, and a
+    /// location to itself.
     #[must_use]
     pub fn with_nodes(mut self, enclosing: impl Fn(LocationIx) -> LocationIx) -> Placement {
         self.locations = self.at.iter().copied().map(enclosing).collect();
         self
     }
 
-    /// Makes a location use the replicas that are `is_avoided` only if no other one will do.
-    /// `initial` is the placement without faults.
+    /// Demotes the replicas matching `is_avoided`, so that `location` uses them only as a last
+    /// resort. `initial` is the fault-free placement.
     pub fn avoid(
         &mut self,
         location: LocationIx,
@@ -89,38 +93,39 @@ impl Placement {
             self.ranks[location][replica] = initial.ranks[location][replica] + penalty;
         }
 
-        // The sort is stable, so equally near replicas stay in the order of their names.
+        // A stable sort keeps tied replicas in name order.
         let ranks = &self.ranks[location];
         self.nearest[location].clone_from(&initial.nearest[location]);
         self.nearest[location].sort_by_key(|&replica| ranks[replica]);
     }
 
-    /// The number of replicas, 1 or more.
+    /// Returns the replica count, which is at least 1.
     pub fn count(&self) -> u16 {
         self.at.len() as u16
     }
 
-    /// The leader that a location turns to; `None` while the initial leader leads, or nobody does.
+    /// Returns the elected leader as seen from `location`, or `None` if the initial leader is still
+    /// in place or there is no leader.
     #[inline]
     pub fn leader_for(&self, location: LocationIx) -> Option<ReplicaIx> {
         let believed_leader = self.believed_leaders.get(location.index());
         believed_leader.copied().or(self.leader)
     }
 
-    /// Whether the leader at a location counts on a replica: that follows the same leader, and is
-    /// not known to be down.
+    /// Returns true if `replica` follows the same leader as `location`, and `location` hasn't
+    /// marked it down.
     pub fn is_active_follower(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         self.leader_for(self.at[replica]) == self.leader_for(location)
             && !self.is_known_down(location, replica)
     }
 
-    /// All replicas, in the order of the scenario.
+    /// Iterates over all replicas in scenario order.
     #[inline]
     pub fn replicas(&self) -> impl Iterator<Item = ReplicaIx> + Clone + use<> {
         (0..self.count()).map(ReplicaIx)
     }
 
-    /// All replicas but one, in the order of the scenario.
+    /// Iterates over the replicas in scenario order, skipping `excluded`.
     pub(super) fn replicas_except(
         &self,
         excluded: ReplicaIx,
@@ -128,36 +133,38 @@ impl Placement {
         self.replicas().filter(move |&replica| replica != excluded)
     }
 
-    /// The location of a replica, even if the replica is one of several nodes there.
+    /// Returns the location that hosts `replica`, resolving a node to its enclosing location.
     pub fn enclosing_location(&self, replica: ReplicaIx) -> LocationIx {
         self.locations[replica]
     }
 
-    /// All replicas of a location, or the replica on a node.
+    /// Iterates over the replicas hosted at `location`, which may be a single node.
     pub(super) fn replicas_at(&self, location: LocationIx) -> impl Iterator<Item = ReplicaIx> {
         self.replicas().filter(move |&replica| {
             self.at[replica] == location || self.locations[replica] == location
         })
     }
 
-    /// The first of [`Placement::replicas_at`].
+    /// Returns the first replica hosted at `location`, if any.
     pub(super) fn replica_at(&self, location: LocationIx) -> Option<ReplicaIx> {
         self.replicas_at(location).next()
     }
 
-    /// Whether any location has two equally near replicas.
+    /// Returns true if two replicas are equidistant from some location.
     #[inline]
     pub(super) fn has_ties(&self) -> bool {
         self.has_ties
     }
 
-    /// Lower for the replicas that a location prefers; equal for those that it likes equally.
+    /// Returns `replica`'s rank in `location`'s preference order. Lower is better, and tied
+    /// replicas share a rank.
     #[inline]
     pub(super) fn rank(&self, location: LocationIx, replica: ReplicaIx) -> u16 {
         self.ranks[location][replica]
     }
 
-    /// The nearest replica that a location does not avoid, and all that are as near; at least one.
+    /// Returns the replicas tied for nearest to `location`. The slice is never empty: it falls back
+    /// to avoided replicas if no others are left.
     #[inline]
     pub(super) fn equally_near(&self, location: LocationIx) -> &[ReplicaIx] {
         let order = &self.nearest[location];
@@ -169,21 +176,23 @@ impl Placement {
         &order[..order.partition_point(|&replica| self.rank(location, replica) == best_rank)]
     }
 
-    /// The replicas that a location does not avoid, nearest first; there may be none.
+    /// Returns the replicas that `location` isn't avoiding, nearest first. The slice may be empty.
     pub(super) fn available(&self, location: LocationIx) -> &[ReplicaIx] {
         let order = &self.nearest[location];
         &order[..order.partition_point(|&replica| self.rank(location, replica) < self.count())]
     }
 
-    /// The one of [`Placement::equally_near`] that the request with this stream uses.
+    /// Picks the replica nearest to `location`, breaking ties with the request's `rng_stream`.
     #[inline]
     pub(super) fn nearest_to(&self, location: LocationIx, rng_stream: RngStream) -> ReplicaIx {
         let candidates = self.equally_near(location);
         candidates[break_tie(candidates.len(), rng_stream)]
     }
 
-    /// The eligible replicas, nearest first, for the request with this stream. Equally near ones
-    /// begin with a random one, so that each is as often among the first as the others.
+    /// Iterates over the eligible replicas, nearest first.
+    ///
+    /// To spread load evenly, each group of tied replicas is rotated by a random offset drawn from
+    /// the request's `rng_stream`.
     #[inline]
     pub fn nearest_first(
         &self,
@@ -207,8 +216,8 @@ impl Placement {
             })
     }
 
-    /// The time since which a location has known a replica to be down or unreachable;
-    /// [`Time::NEVER`] if it is available.
+    /// Returns when `location` detected that `replica` was down or unreachable, or [`Time::NEVER`]
+    /// if it considers the replica available.
     pub(crate) fn down_since(&self, location: LocationIx, replica: ReplicaIx) -> Time {
         match self.down_since.get(location.index()) {
             Some(down_since) => down_since[replica],
@@ -216,13 +225,13 @@ impl Placement {
         }
     }
 
-    /// Whether a location knows that a replica is down or unreachable.
+    /// Returns true if `location` has detected that `replica` is down or unreachable.
     pub(crate) fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         self.down_since(location, replica) != Time::NEVER
     }
 }
 
-/// Draws one of `count` equally near replicas. Most often there is only one, and nothing is drawn.
+/// Picks a random index among `count` tied replicas. Skips the RNG in the common case of no tie.
 #[inline]
 fn break_tie(count: usize, rng_stream: RngStream) -> usize {
     if count <= 1 {

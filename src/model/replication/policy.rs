@@ -1,4 +1,4 @@
-//! The list of all replication policies, and the dispatch to them.
+//! Puts every replication policy behind a single, statically dispatched type.
 
 use std::sync::Arc;
 
@@ -29,8 +29,8 @@ use super::requester::{Destination, Requester};
 use super::single::{SingleCopy, SingleSpec};
 use super::stores::{Stores, StoresSpec};
 
-/// Replication policy of a namespace. The name alone, as in `replication = "quorum"`, selects a
-/// policy with all its defaults.
+/// The namespace's replication policy. A bare name, as in `replication = "quorum"`, selects that
+/// policy with its default settings.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[schemars(transform = add_bare_names)]
@@ -38,25 +38,25 @@ pub enum ReplicationSpec {
     /// Leaderless quorum: writes go to all replicas and wait for W acknowledgments; reads wait for
     /// R responses.
     Quorum(#[serde(deserialize_with = "parameters_or_defaults")] QuorumSpec),
-    /// Primary-backup: one replica orders all writes, and the others follow.
+    /// Primary-backup: a single primary orders all writes and replicates them to its backups.
     PrimaryBackup(#[serde(deserialize_with = "parameters_or_defaults")] PrimaryBackupSpec),
-    /// Multi-primary: every replica accepts writes and sends them to all others afterward.
+    /// Multi-primary: any replica accepts writes and replicates them asynchronously to the rest.
     MultiPrimary(#[serde(deserialize_with = "parameters_or_defaults")] MultiPrimarySpec),
-    /// Consensus: a replicated log with a leader and majority agreement, as in Raft.
+    /// Consensus: a leader replicates a log and commits by majority, as in Raft.
     Consensus(#[serde(deserialize_with = "parameters_or_defaults")] ConsensusSpec),
-    /// Gossip: every replica accepts writes, and periodic contacts between replicas spread them.
+    /// Gossip: any replica accepts writes, which spread through periodic peer-to-peer syncs.
     Gossip(GossipSpec),
-    /// A single copy of each key, without followers.
+    /// No replication: each key has exactly one copy.
     Single(#[serde(deserialize_with = "parameters_or_defaults")] SingleSpec),
-    /// Central stores: a few stores are written in parallel; a write waits for the first, for k or
-    /// for all of them.
+    /// Central stores: each write goes to a few stores in parallel and waits for one, k, or all of
+    /// them.
     Stores(StoresSpec),
-    /// The name of a custom policy written in Rust. Only for programs that use edgelag as a
+    /// The name of a custom policy implemented in Rust. Available only when using edgelag as a
     /// library.
     Custom(CustomSpec),
 }
 
-/// The policies whose parameters all have defaults.
+/// Policies that have no required parameters and can be selected by name alone.
 const BARE_NAMES: [&str; 5] = [
     "quorum",
     "primary-backup",
@@ -65,7 +65,7 @@ const BARE_NAMES: [&str; 5] = [
     "single",
 ];
 
-/// Reads the parameters of a policy. A bare name has none, which equals an empty table.
+/// Deserializes policy parameters, treating a bare policy name as an empty table.
 fn parameters_or_defaults<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
@@ -89,28 +89,28 @@ fn add_bare_names(schema: &mut Schema) {
     }
 }
 
-/// What the parameters of a replication policy can refer to.
+/// Scenario lookups needed to resolve a replication policy's parameters.
 pub struct PolicyNames<'a> {
-    /// Finds a location of the scenario.
+    /// Looks up a location by name.
     pub location: &'a dyn Fn(&str) -> Option<LocationIx>,
-    /// The policies that the program has added.
+    /// Custom policies registered by the embedding application.
     pub policies: &'a CustomPolicies,
-    /// Finds out where the keys of the namespace are created.
+    /// Computes where the namespace's keys are created.
     pub key_origins: &'a dyn Fn() -> KeyOrigins,
-    /// Finds out how often each location writes to the namespace.
+    /// Computes the namespace's per-location write rates.
     pub write_rates: &'a dyn Fn() -> Arc<dyn WriteRates>,
 }
 
 impl ReplicationSpec {
-    /// The policy of a namespace with one replica, unless the scenario names another one.
+    /// Returns the default policy for a single-replica namespace.
     pub fn single_copy() -> ReplicationSpec {
         ReplicationSpec::Single(SingleSpec::default())
     }
 
-    /// Checks the parameters against the namespace's replicas.
+    /// Validates the spec against the namespace's replicas and builds the policy.
     ///
     /// # Errors
-    /// A parameter is invalid; the message gives the valid values.
+    /// Fails if a parameter is invalid. The error message lists the accepted values.
     pub fn resolve(
         &self,
         placement: &Placement,
@@ -143,7 +143,7 @@ impl ReplicationSpec {
         Ok(Policy::new(kind))
     }
 
-    /// The location that the policy names in addition to the replicas, if any.
+    /// Returns the explicitly configured coordinator, primary, or leader location, if any.
     pub fn named_location(&self) -> Option<&str> {
         match self {
             Self::Quorum(spec) => match &spec.coordinator {
@@ -161,36 +161,36 @@ impl ReplicationSpec {
     }
 }
 
-/// A replication policy, checked against its namespace.
+/// A replication policy that has been validated against its namespace.
 #[derive(Clone, Debug)]
 pub struct Policy {
     kind: PolicyKind,
     pub(super) capabilities: Capabilities,
 }
 
-/// Which policy a [`Policy`] is, with its parameters.
+/// The concrete implementation behind a [`Policy`].
 #[derive(Clone, Debug)]
 pub enum PolicyKind {
-    /// From [`ReplicationSpec::Quorum`].
+    /// See [`ReplicationSpec::Quorum`].
     Quorum(Quorum),
-    /// From [`ReplicationSpec::PrimaryBackup`].
+    /// See [`ReplicationSpec::PrimaryBackup`].
     PrimaryBackup(PrimaryBackup),
-    /// From [`ReplicationSpec::MultiPrimary`].
+    /// See [`ReplicationSpec::MultiPrimary`].
     MultiPrimary(MultiPrimary),
-    /// From [`ReplicationSpec::Consensus`].
+    /// See [`ReplicationSpec::Consensus`].
     Consensus(Consensus),
-    /// From [`ReplicationSpec::Gossip`].
+    /// See [`ReplicationSpec::Gossip`].
     Gossip(Gossip),
-    /// From [`ReplicationSpec::Single`].
+    /// See [`ReplicationSpec::Single`].
     Single(SingleCopy),
-    /// From [`ReplicationSpec::Stores`].
+    /// See [`ReplicationSpec::Stores`].
     Stores(Stores),
-    /// From [`ReplicationSpec::Custom`].
+    /// See [`ReplicationSpec::Custom`].
     Custom(CustomProtocol),
 }
 
-/// Evaluates `$call` with `$protocol` bound to the [`Protocol`] inside a [`PolicyKind`]. Unlike a
-/// trait object, the `match` lets the compiler inline the calls that each operation makes.
+/// Evaluates `$call` with `$protocol` bound to the [`Protocol`] inside a [`PolicyKind`]. These
+/// calls run for every operation, and enum dispatch allows inlining where a trait object wouldn't.
 macro_rules! dispatch {
     ($policy:expr, $protocol:ident => $call:expr) => {
         match $policy {
@@ -212,13 +212,14 @@ impl Policy {
         Policy { kind, capabilities }
     }
 
-    /// Which policy this is. Use it for labels and policy-specific formulas; everything else should
-    /// ask for a property, which also works for policies added later.
+    /// Returns the concrete policy, for use in labels and policy-specific formulas. Elsewhere,
+    /// prefer a capability query, which keeps working when new policies are added.
     pub fn kind(&self) -> &PolicyKind {
         &self.kind
     }
 
-    /// Draws one of [`Protocol::destinations`]. Other modules use [`Policy::route`].
+    /// Picks one of [`Protocol::destinations`] at random. Outside this module, use
+    /// [`Policy::route`].
     #[inline]
     pub(super) fn destination(
         &self,
@@ -233,7 +234,8 @@ impl Policy {
         })
     }
 
-    /// Visits all of [`Protocol::destinations`]. Other modules use [`Policy::possible_routes`].
+    /// Calls `visit` for each of [`Protocol::destinations`]. Outside this module, use
+    /// [`Policy::possible_routes`].
     #[inline]
     pub(super) fn for_each_destination(
         &self,
@@ -248,7 +250,7 @@ impl Policy {
         });
     }
 
-    /// Starts an exchange at its coordinator.
+    /// Starts `replica_op` at its coordinator.
     pub fn begin(&self, replica_op: &mut ReplicaOp, context: &mut PolicyContext) {
         match (replica_op.kind, &self.capabilities.reads) {
             (ReplicaOpKind::Read, ReadPlan::Local) => {
@@ -263,7 +265,7 @@ impl Policy {
         }
     }
 
-    /// Handles a message that arrives at the participant `at`, or a timer that expires there.
+    /// Handles an incoming message or expired timer for participant `at`.
     pub fn receive(
         &self,
         at: Participant,
@@ -272,7 +274,8 @@ impl Policy {
         context: &mut PolicyContext,
     ) {
         match (replica_op.kind, &self.capabilities.reads) {
-            // A local read sends nothing, so this is the end of a wait for its session token.
+            // Local reads send no messages, so the replica must have just caught up to the read's
+            // session token.
             (ReplicaOpKind::Read, ReadPlan::Local) => {
                 debug_assert_eq!(message, Message::CaughtUp);
                 self.begin(replica_op, context);
@@ -286,12 +289,12 @@ impl Policy {
         }
     }
 
-    /// Returns true if clients contact the replicas themselves, even in a location that has one.
+    /// Returns true if clients act as their own coordinators, even when colocated with a replica.
     pub fn clients_coordinate(&self) -> bool {
         matches!(self.kind, PolicyKind::Stores(_))
     }
 
-    /// Returns how much longer a commit can take than one `round_trip` to the replicas.
+    /// Returns the time a commit may need beyond one `round_trip` to the replicas.
     pub(crate) fn extra_commit_time(&self, round_trip: Duration) -> Duration {
         match &self.kind {
             PolicyKind::Consensus(policy) => policy.commit_wait(),
@@ -306,12 +309,15 @@ impl Policy {
         }
     }
 
-    /// Whether the coordinator rejects an operation, because it knows that too few replicas are
-    /// available. Cassandra (`UnavailableException`) and Kafka (`NotEnoughReplicasException`) then
-    /// store nothing. Other policies wait for the replicas to return, as PostgreSQL and etcd do.
+    /// Returns true if the coordinator fails fast on `replica_op` because it knows that too few
+    /// replicas are available.
+    ///
+    /// A rejected write is never stored, as with Cassandra's `UnavailableException` and Kafka's
+    /// `NotEnoughReplicasException`. Policies that don't fail fast block until the replicas
+    /// recover, like PostgreSQL and etcd.
     #[inline]
     pub fn rejects(&self, replica_op: &ReplicaOp, placement: &Placement) -> bool {
-        // No replica has been down yet.
+        // Fast path: no replica has failed yet.
         if placement.down_since.is_empty() {
             return false;
         }
@@ -328,7 +334,7 @@ impl Policy {
         }
     }
 
-    /// Whether [`Policy::compute_isolated_write`] supports this policy with these parameters.
+    /// Returns true if [`Policy::compute_isolated_write`] supports this configuration.
     pub fn is_isolable(&self) -> bool {
         match &self.kind {
             PolicyKind::Quorum(quorum) => quorum.is_isolable(),
@@ -342,12 +348,14 @@ impl Policy {
         }
     }
 
-    /// Computes when a write without concurrent writes is applied at each replica, and when it
-    /// commits. `round_trip` returns the travel time of [`Message::Store`] to a replica and of
-    /// [`Message::Stored`] back; it is called once for each replica that receives a message.
+    /// Computes a write's commit time and per-replica apply times in closed form, assuming no
+    /// concurrent writes.
+    ///
+    /// `round_trip` is called once per contacted replica. It returns the latencies of the
+    /// [`Message::Store`] request and the [`Message::Stored`] response.
     ///
     /// # Panics
-    /// The policy has no closed form for isolated writes; see [`Policy::is_isolable`].
+    /// Panics if [`Policy::is_isolable`] is false.
     pub fn compute_isolated_write(
         &self,
         replica_op: &ReplicaOp,

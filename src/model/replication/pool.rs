@@ -1,4 +1,4 @@
-//! The replicas that a coordinator can ask for a key, and how it selects among them.
+//! Replica selection: decides which replicas a coordinator queries for a key.
 
 use rand::RngExt;
 
@@ -14,30 +14,32 @@ use super::replica_set::ReplicaSet;
 use super::requester::Target;
 use super::sampling::SelectionSampler;
 
-/// The replicas that a coordinator can ask: the key's home replicas, or those in its own region.
+/// The replicas a coordinator may query: either the key's home replicas or the replicas in the
+/// coordinator's region.
 #[derive(Clone, Debug)]
 pub(super) struct ReplicaPool {
-    /// The number of home replicas per key.
+    /// The replication factor (home replicas per key).
     pub(super) n: u16,
-    /// `None` if the responses of all replicas count alike.
+    /// Replica regions, or `None` if every response counts equally toward the quorum.
     pub(super) regions: Option<Regions>,
-    /// Whether a stand-in replaces a home replica that is known to be down.
+    /// Whether the quorum is sloppy, meaning that stand-ins cover for home replicas known to be
+    /// down.
     pub(super) sloppy: bool,
-    /// Whether there are more replicas than copies, and different keys have different home
-    /// replicas.
+    /// Whether keys are partitioned over a ring of more than `n` replicas, so that home replicas
+    /// vary by key.
     pub(super) has_ring: bool,
 }
 
-/// Which replicas of a pool a read asks.
+/// A read's replica selection strategy and quorum size.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ReplicaChoice {
     pub(super) reads_to: ReadsTo,
-    /// The number of responses that the read waits for, 1 or more.
+    /// The read quorum size. At least 1.
     pub(super) needed: u16,
 }
 
 impl ReplicaPool {
-    /// A pool in which every replica stores every key.
+    /// Creates a fully replicated pool, in which every replica stores every key.
     pub(super) fn all(replica_count: u16) -> ReplicaPool {
         ReplicaPool {
             n: replica_count,
@@ -47,7 +49,7 @@ impl ReplicaPool {
         }
     }
 
-    /// The home replicas of a key. In a sloppy quorum, all keys have the same home replicas.
+    /// Returns the home replicas for `key`. Sloppy quorums use the same set for every key.
     #[inline]
     pub(super) fn homes(&self, key: KeyId, placement: &Placement) -> HomeReplicas {
         if self.has_ring {
@@ -57,16 +59,17 @@ impl ReplicaPool {
         }
     }
 
-    /// The stand-in for a home replica of a sloppy quorum. The replicas after the first N are the
-    /// stand-ins, assigned round-robin: with N = 3 of 5 replicas, the homes 0, 1 and 2 have the
-    /// stand-ins 3, 4 and 3.
+    /// Returns the stand-in that covers for `home` in a sloppy quorum.
+    ///
+    /// Stand-ins are assigned round-robin from the replicas past the first N. With 5 replicas and N
+    /// = 3, homes 0, 1, and 2 map to stand-ins 3, 4, and 3.
     pub(super) fn stand_in(&self, home: ReplicaIx, placement: &Placement) -> ReplicaIx {
         let stand_in_count = placement.count() - self.n;
         ReplicaIx(self.n + home.0 % stand_in_count)
     }
 
-    /// The home replica, or its stand-in if the quorum is sloppy and the home replica is known to
-    /// be down.
+    /// Returns `home`, or its stand-in if the quorum is sloppy and the coordinator has marked
+    /// `home` down.
     pub(super) fn home_or_stand_in(
         &self,
         home: ReplicaIx,
@@ -80,14 +83,15 @@ impl ReplicaPool {
         }
     }
 
-    /// The region to which a read is confined; `None` without regions.
+    /// Returns the region that `read` is restricted to, or `None` for a majority read or a pool
+    /// without regions.
     #[inline]
     fn read_region(&self, read: &ReplicaOp, placement: &Placement) -> Option<ReplicaSet> {
         let regions = self.regions.as_ref()?;
         (read.target != Target::Majority).then(|| regions.local_region(read, placement))
     }
 
-    /// The number of responses that a read waits for.
+    /// Returns the number of responses that `read` must wait for.
     #[inline]
     pub(super) fn quorum_size(&self, selection: ReplicaChoice, read: &ReplicaOp) -> u16 {
         match read.target {
@@ -96,7 +100,8 @@ impl ReplicaPool {
         }
     }
 
-    /// The replicas that a read confined to `region` can ask, nearest first.
+    /// Iterates over the replicas in `region`, nearest first. Without a region, uses the key's home
+    /// replicas.
     #[inline]
     fn readable_replicas(
         &self,
@@ -116,9 +121,10 @@ impl ReplicaPool {
         )
     }
 
-    /// Calls `choose` for `needed` random home replicas in the coordinator's region; all subsets
-    /// are equally likely. Replicas that the coordinator knows to be down are chosen only if too
-    /// few replicas are up.
+    /// Samples `needed` home replicas uniformly without replacement, and calls `choose` for each.
+    ///
+    /// A region-restricted operation samples only the coordinator's region. Replicas that the
+    /// coordinator has marked down are used only to make up a shortfall.
     pub(super) fn choose_random_homes(
         &self,
         needed: u16,
@@ -157,7 +163,7 @@ impl ReplicaPool {
         }
     }
 
-    /// Calls `ask` for each home replica that a read selects, in the order of its requests.
+    /// Selects the home replicas for `read` and calls `query` for each, in send order.
     #[inline]
     pub(super) fn select(
         &self,
@@ -170,7 +176,8 @@ impl ReplicaPool {
         let region = self.read_region(read, placement);
 
         match (selection.reads_to, region) {
-            // If responses arrive at the same instant, the replica that was asked first wins.
+            // Send order breaks ties between simultaneous responses, so randomize it among
+            // equidistant replicas.
             (ReadsTo::All, _) if placement.has_ties() => {
                 self.readable_replicas(region, read, placement)
                     .for_each(query);
@@ -185,8 +192,8 @@ impl ReplicaPool {
         }
     }
 
-    /// The replica that receives a hedged request: the nearest available one that the read has not
-    /// asked yet, or a random one with [`ReadsTo::Random`].
+    /// Picks the target for a hedged request from the available replicas that `read` hasn't queried
+    /// yet. Takes the nearest, or a random one under [`ReadsTo::Random`].
     pub(super) fn hedge_target(
         &self,
         selection: ReplicaChoice,
@@ -209,16 +216,17 @@ impl ReplicaPool {
         Some(self.home_or_stand_in(spares.nth(position)?, read, placement))
     }
 
-    /// Whether the coordinator believes that a home replica or its stand-in is up.
+    /// Returns true if the coordinator believes that `home` or its stand-in is up.
     fn is_available(&self, home: ReplicaIx, read: &ReplicaOp, placement: &Placement) -> bool {
         let replica = self.home_or_stand_in(home, read, placement);
         !placement.is_known_down(read.coordinator, replica)
     }
 }
 
-/// What a read can select under any random stream.
+/// Enumerates the replicas that a read could select, across all RNG streams.
 impl ReplicaPool {
-    /// The candidates in each region to which the read may be confined.
+    /// Returns the replicas that `read` could query, with one entry for each region it might use.
+    /// Regions may repeat.
     pub(super) fn candidates(
         &self,
         selection: ReplicaChoice,
@@ -272,7 +280,7 @@ impl ReplicaPool {
             }
         }
 
-        // Several homes can have the same stand-in.
+        // Home replicas may share a stand-in.
         for replicas in [&mut certain, &mut possible] {
             replicas.sort_unstable();
             replicas.dedup();
@@ -287,7 +295,7 @@ impl ReplicaPool {
         }
     }
 
-    /// How far a read can get among the `readable` replicas, which are sorted nearest first.
+    /// Computes the worst ranks that `read` could query. `readable` must be sorted nearest first.
     fn rank_limits(
         &self,
         selection: ReplicaChoice,
@@ -311,8 +319,8 @@ impl ReplicaPool {
                 let initial = ranks.clone().nth(needed - 1).unwrap_or(u16::MAX);
                 let nearer_count = ranks.filter(|&rank| rank < initial).count();
 
-                // A hedged request goes farthest if the initial requests have used up as many of
-                // the available replicas in the last tie as they can.
+                // In the worst case for the hedge, the initial requests take as many available
+                // replicas as possible from the last tie group.
                 let hedged = readable
                     .filter(|&home| self.is_available(home, read, placement))
                     .map(rank)
@@ -326,14 +334,15 @@ impl ReplicaPool {
     }
 }
 
-/// The highest [`ReplicaChoice::rank`] that the initial requests and a hedged request can go to.
+/// Inclusive upper bounds on [`ReplicaChoice::rank`] for a read's initial and hedged requests.
 struct RankLimits {
     initial: u16,
     hedged: u16,
 }
 
 impl ReplicaChoice {
-    /// Lower for the replicas that a read prefers. Chance decides among those of equal rank.
+    /// Ranks `home` under this selection strategy. Reads prefer lower ranks and break ties at
+    /// random.
     fn rank(self, home: ReplicaIx, read: &ReplicaOp, placement: &Placement) -> u16 {
         match self.reads_to {
             ReadsTo::All => 0,
@@ -356,7 +365,8 @@ mod tests {
     const REPLICAS: u16 = 6;
     const COORDINATOR: LocationIx = LocationIx(0);
 
-    /// One replica per location, with many ties. A quarter of them are down.
+    /// Generates a placement with one replica per location and many distance ties. Each replica is
+    /// down with probability 0.25.
     fn random_placement(rng: &mut Rng) -> Placement {
         let distances: Vec<u8> = (0..REPLICAS).map(|_| rng.random_range(0..4)).collect();
         let mut nearest: Vec<_> = (0..REPLICAS).map(ReplicaIx).collect();
@@ -466,8 +476,8 @@ mod tests {
                 candidates.extend(region.possible);
             }
 
-            // One draw breaks the ties both between regions and within them, so some combinations
-            // of the two never occur.
+            // A single draw breaks ties both across and within regions, so some combinations are
+            // unreachable.
             regions.dedup();
             if regions.len() > 1 && reads_to == ReadsTo::Nearest {
                 assert!(queried.is_subset(&candidates), "{key:?}");

@@ -1,6 +1,7 @@
-//! Primary-backup replication: one replica, the primary, orders all writes of the namespace and the
-//! others follow. A write commits when the primary has applied it and its synchronous backups have
-//! acknowledged it.
+//! Primary-backup replication.
+//!
+//! A single primary orders all writes in the namespace and replicates them to the backups. A write
+//! commits once the primary has applied it and the synchronous backups have acknowledged it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,61 +29,64 @@ use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::replica_set::ReplicaSet;
 use super::requester::Destination;
 
-/// In `dynamic` mode, backups that have not acknowledged a write after this time count as down.
+/// How long a write in `dynamic` mode waits for a backup's ack before treating the backup as down.
 const ACK_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Primary-backup replication.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PrimaryBackupSpec {
-    /// Location of the primary; one of the namespace's replicas, by default the first.
+    /// The primary's location, which must host one of the namespace's replicas; default the first
+    /// replica.
     pub(crate) primary: Option<String>,
-    /// Which acknowledgments a write waits for; default `asynchronous`.
+    /// How many backups must acknowledge a write before it commits; default `asynchronous`.
     #[serde(default)]
     pub mode: BackupMode,
     /// Which replica serves reads; default `nearest`.
     #[serde(default)]
     pub read_from: ReadFrom,
-    /// How writes reach the backups; default `per-key`.
+    /// Fan-out strategy for replicating writes to backups; default `per-key`.
     #[serde(default)]
     pub fan_out: FanOut,
-    /// Whether a backup also pulls whenever one of its own clients writes, like an embedded replica
-    /// in Turso; default false. Requires `fan_out.pull`.
+    /// Whether a write from one of a backup's own clients triggers an extra pull, as with Turso's
+    /// embedded replicas; default false. Requires `fan_out.pull`.
     #[serde(default)]
     pub(crate) pull_on_write: bool,
-    /// Replication lag: delay before a backup receives a write, in addition to the network delay;
-    /// default none. The distribution is independent of the write rate.
+    /// Replication lag: extra delay, on top of network latency, before a write reaches a backup;
+    /// default none. The lag does not depend on the write rate.
     pub(crate) lag: Option<Dist<Duration>>,
-    /// Replay lag: time from receiving a write until a backup applies it, so that reads find it;
-    /// default none. Backups apply writes in the order in which they have received them.
+    /// Replay lag: delay between a backup receiving a write and making it visible to reads; default
+    /// none. Backups replay writes in arrival order.
     pub(crate) replay_lag: Option<Dist<Duration>>,
-    /// Lag overrides for individual replicas, by location: `per_replica.SYD.lag = "2s"`.
+    /// Per-replica lag overrides, keyed by location: `per_replica.SYD.lag = "2s"`.
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
     /// When a backup acknowledges a write; default `received`.
     #[serde(default)]
     pub acknowledge: AckPoint,
-    /// Failover delay: once the primary has been down or isolated for this long, the nearest backup
-    /// on the other side takes over; default never. Writes that the new primary lacks are lost. An
-    /// isolated old primary keeps accepting writes, and discards them when it rejoins.
+    /// Failover delay: how long the primary must be down or isolated before the nearest surviving
+    /// backup is promoted; default never. Writes that haven't reached that backup are lost. A
+    /// partition causes split brain: the old primary keeps accepting writes on its side, then
+    /// discards them when it rejoins.
     pub(crate) promote_after: Option<Duration>,
-    /// Whether only nodes in the primary's own location can be promoted, as in managed services
-    /// that leave a regional failover to the operator; default false.
+    /// Whether to restrict promotion to nodes in the primary's location, as in managed services
+    /// where cross-region failover is manual; default false.
     #[serde(default)]
     pub(crate) promote_locally: bool,
-    /// Fencing: a primary that has been isolated for this long rejects writes, like
-    /// `min-replicas-max-lag` in Redis or `ttl` in Patroni; default never.
+    /// Fencing timeout: how long an isolated primary keeps accepting writes, like
+    /// `min-replicas-max-lag` in Redis or `ttl` in Patroni; default unlimited.
     pub(crate) fence_after: Option<Duration>,
-    /// Whether a primary that lost its disk and wasn't replaced restarts empty and overwrites its
-    /// backups, like Redis without persistence. By default, it restores from its backups first.
+    /// Whether a primary that loses its disk and isn't replaced restarts empty and wipes its
+    /// backups, like Redis without persistence. By default, the primary first restores its data
+    /// from the backups.
     #[serde(default)]
     pub(crate) wipes_backups: bool,
-    /// Maximum staleness of reads at backups; default unlimited.
+    /// Staleness bounds for reads served by backups; default unlimited.
     pub bounds: Option<StalenessBounds>,
 }
 
 impl PrimaryBackupSpec {
-    /// Checks that the keys about failover can be used with this number of replicas.
+    /// Validates the failover settings against the replica count.
     fn check_failover(&self, replica_count: u16) -> Result<(), ConfigError> {
         if self.promote_after.is_some() && replica_count > ReplicaSet::CAPACITY {
             let problem = format!(
@@ -108,19 +112,19 @@ impl PrimaryBackupSpec {
     }
 }
 
-/// Number of backups whose acknowledgment a write waits for.
+/// How many backups must acknowledge a write before it commits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum BackupMode {
-    /// None; backups receive writes after the commit.
+    /// Wait for no backups. Writes replicate after they commit.
     #[default]
     Asynchronous,
-    /// This many backups, in any order; at least 1.
+    /// Wait for this many backups, whichever respond first; at least 1.
     SemiSynchronous(u16),
-    /// All backups.
+    /// Wait for all backups.
     Synchronous,
-    /// All backups not known to be down, but at least this number. A backup that has not
-    /// acknowledged a write after one second counts as down.
+    /// Wait for every backup not known to be down, and never fewer than this many. A backup is
+    /// treated as down if it doesn't acknowledge the write within one second.
     Dynamic(u16),
 }
 
@@ -128,13 +132,15 @@ pub enum BackupMode {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum AckPoint {
-    /// When it has the write on its disk, as with `synchronous_commit = on` in PostgreSQL and
-    /// semi-synchronous replication in MySQL. Reads at the backup may still miss the write.
+    /// Acknowledge once the write is on disk, like PostgreSQL's `synchronous_commit = on` and
+    /// MySQL's semi-synchronous replication. The write may not be visible to reads at the backup
+    /// yet.
     #[default]
     Received,
-    /// When it has applied the write, as with `synchronous_commit = remote_apply` in PostgreSQL.
+    /// Acknowledge once the write is applied, like PostgreSQL's
+    /// `synchronous_commit = remote_apply`.
     Applied,
-    /// When it has applied the write, and a second round trip has confirmed the commit, as with
+    /// Acknowledge once the write is applied and a second round trip confirms the commit, like
     /// strong consistency in Cosmos DB.
     Confirmed,
 }
@@ -156,7 +162,8 @@ impl PrimaryBackupSpec {
         })
     }
 
-    /// Checks how writes reach the backups, and that the settings for this have an effect.
+    /// Builds the propagator, rejecting replication settings that are invalid or would have no
+    /// effect.
     fn propagator(
         &self,
         placement: &Placement,
@@ -193,19 +200,20 @@ impl PrimaryBackupSpec {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadFrom {
-    /// The replica nearest to where the read enters. Equally near replicas share the reads.
+    /// The replica nearest to the read's entry point. Reads are balanced across equidistant
+    /// replicas.
     #[default]
     Nearest,
     /// The primary.
     Primary,
-    /// A random replica, including the primary, that is not known to be down. Each read chooses
-    /// again, as a load balancer would.
+    /// A random replica, chosen per read as by a load balancer. Includes the primary and skips
+    /// replicas known to be down.
     Random,
-    /// A random backup among those that are not known to be down; the primary if there is none.
+    /// A random backup, skipping any known to be down. Falls back to the primary if none is left.
     RandomBackup,
 }
 
-/// The number of backups that a write waits for: a checked [`BackupMode`].
+/// A validated [`BackupMode`], expressed as the number of backup acks required to commit.
 #[derive(Clone, Copy, Debug)]
 enum RequiredAcks {
     Exactly(u16),
@@ -238,7 +246,7 @@ impl RequiredAcks {
     }
 }
 
-/// A checked primary-backup policy.
+/// A validated primary-backup policy.
 #[derive(Clone, Debug)]
 pub struct PrimaryBackup {
     initial_primary: ReplicaIx,
@@ -300,14 +308,15 @@ impl PrimaryBackup {
         })
     }
 
-    /// The primary that a location turns to. After a promotion in a partition, the sides differ.
+    /// Returns the primary as seen from `location`. After a failover, the two sides of a partition
+    /// can disagree (split brain).
     fn primary_for(&self, location: LocationIx, placement: &Placement) -> ReplicaIx {
         placement
             .leader_for(location)
             .unwrap_or(self.initial_primary)
     }
 
-    /// The replicas to which the primary of a write sends it.
+    /// Iterates over every replica except the primary that is serving `write`.
     fn backups(
         write: &ReplicaOp,
         placement: &Placement,
@@ -315,7 +324,7 @@ impl PrimaryBackup {
         placement.replicas_except(write.serving_replica())
     }
 
-    /// The number of backups that the coordinator of a write believes to be available.
+    /// Counts the backups that the write's coordinator hasn't marked down.
     fn count_available_backups(write: &ReplicaOp, placement: &Placement) -> u16 {
         let available = Self::backups(write, placement)
             .filter(|&backup| !placement.is_known_down(write.coordinator, backup));
@@ -323,8 +332,8 @@ impl PrimaryBackup {
         available.count() as u16
     }
 
-    /// Counts the backups that may still serve reads. An unreachable one does until its staleness
-    /// bound runs out, which works like a read lease.
+    /// Counts the backups that may still be serving reads. The staleness bound acts as a read
+    /// lease, so an unreachable backup counts until the lease expires.
     fn count_serving_backups(&self, write: &ReplicaOp, context: &PolicyContext) -> u16 {
         let lease = self
             .bounds
@@ -336,8 +345,8 @@ impl PrimaryBackup {
         serving.count() as u16
     }
 
-    /// Returns true if so many of a backup's peers have lost the primary that no `dynamic` write can
-    /// commit. The backup then can't fall behind, and keeps serving reads.
+    /// Returns true if `backup` sees enough peers cut off from the primary that no `dynamic` write
+    /// can commit. The backup can't fall behind in that state, so it keeps serving reads.
     fn knows_writes_are_blocked(
         &self,
         backup: ReplicaIx,
@@ -361,7 +370,8 @@ impl PrimaryBackup {
         let replica = read.serving_replica();
 
         if let Some(bounds) = self.bounds {
-            // A primary does not doubt itself, even if it has been replaced without its knowledge.
+            // A primary skips the staleness check, even if it has been deposed and doesn't know it
+            // yet.
             let primary = self.primary_for(read.coordinator, context.placement);
             if replica != primary
                 && !self.knows_writes_are_blocked(replica, primary, context.placement)
@@ -373,7 +383,7 @@ impl PrimaryBackup {
         context.reply_stored(replica, read.key);
     }
 
-    /// Applies a write at the primary and sends it to the backups.
+    /// Applies `write` at the primary and replicates it, unless the staleness bounds throttle it.
     fn write(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         if let Some(bounds) = self.bounds
             && bounds.throttle(write, context)
@@ -385,7 +395,7 @@ impl PrimaryBackup {
         context.apply(primary, write);
 
         match self.required_acks {
-            // An asynchronous write needs no acknowledgment, and can commit at once.
+            // Asynchronous writes need no acks, so they commit here.
             RequiredAcks::Exactly(_) => self.try_commit(write, context),
             RequiredAcks::AllUp { .. } => context.start_timer(Timer::WaitOver, ACK_TIMEOUT),
         }
@@ -393,7 +403,8 @@ impl PrimaryBackup {
         self.propagator.send(primary, write, context);
     }
 
-    /// Lets a backup take a write that has reached it, and pass it on.
+    /// Applies `write` at `backup` or queues it for replay, then forwards it downstream. Sends the
+    /// ack unless it must wait for replay.
     fn receive_write(&self, backup: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         if self.lags().delays_replay(backup) {
             context.await_replay(backup);
@@ -409,7 +420,7 @@ impl PrimaryBackup {
         self.propagator.forward(primary, backup, context);
     }
 
-    /// Lets a backup apply a write after its replay lag.
+    /// Applies `write` at `backup` once the replay lag has elapsed, and sends any deferred ack.
     fn apply_replayed(&self, backup: ReplicaIx, write: &ReplicaOp, context: &mut PolicyContext) {
         context.apply(backup, write);
         if self.acknowledge != AckPoint::Received {
@@ -417,11 +428,11 @@ impl PrimaryBackup {
         }
     }
 
-    /// Commits a write if it has enough acknowledgments.
+    /// Commits `write` if enough backups have acknowledged it.
     fn try_commit(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         let needed = match self.required_acks {
             RequiredAcks::Exactly(count) => count,
-            // Backups that are still silent count as down.
+            // The ack timeout has expired, so treat unresponsive backups as down.
             RequiredAcks::AllUp { at_least } if context.now >= write.started_at + ACK_TIMEOUT => {
                 at_least
             }
@@ -435,7 +446,8 @@ impl PrimaryBackup {
         }
     }
 
-    /// Whether the primary knows that fewer backups are available than a `dynamic` write needs.
+    /// Returns true if `replica_op` is a `dynamic` write and the primary knows that too few backups
+    /// are available to commit it.
     pub(super) fn lacks_backups(&self, replica_op: &ReplicaOp, placement: &Placement) -> bool {
         let RequiredAcks::AllUp { at_least } = self.required_acks else {
             return false;
@@ -453,8 +465,8 @@ impl PrimaryBackup {
         &self.propagator.lags
     }
 
-    /// Whether a write goes straight to each backup, and waits for nothing but a fixed number of
-    /// acknowledgments.
+    /// Returns true if write timing has a closed form: each write goes directly to every backup and
+    /// waits only for a fixed number of acks.
     pub(super) fn is_isolable(&self) -> bool {
         self.propagator.is_direct()
             && self.bounds.is_none()
@@ -569,7 +581,7 @@ impl Protocol for PrimaryBackup {
         context: &mut PolicyContext,
     ) {
         match (at, message) {
-            // The exchange has waited because of the bounds, and checks them again.
+            // The replica op was blocked on the staleness bounds. Restart it to recheck them.
             (Participant::Replica(_), Message::CaughtUp) => self.begin(replica_op, context),
             (Participant::Replica(backup), Message::Timer(_)) => {
                 self.apply_replayed(backup, replica_op, context);
@@ -577,10 +589,11 @@ impl Protocol for PrimaryBackup {
             (Participant::Replica(_), Message::ConfirmLeader) => {
                 context.send(at, Participant::Coordinator, Message::LeaderConfirmed);
             }
-            // The only other message to a backup is `Message::Store`.
+            // This must be `Message::Store`, the only other message that backups receive.
             (Participant::Replica(backup), _) => self.receive_write(backup, replica_op, context),
             (Participant::Coordinator, Message::Stored { by }) => {
-                // A backup receives a write twice if a fault reshapes the tree while it's in transit.
+                // Deduplicate acks. A backup can receive a write twice if a fault reshapes the
+                // fan-out tree while the write is in flight.
                 if !replica_op.responded.contains(by) {
                     replica_op.responded.insert(by);
                     if self.confirms_writes() {
@@ -595,7 +608,7 @@ impl Protocol for PrimaryBackup {
                 replica_op.responses += 1;
                 self.try_commit(replica_op, context);
             }
-            // The only other message to the coordinator is `Message::Timer`.
+            // This must be `Message::Timer`, the only other message that the coordinator receives.
             (Participant::Coordinator, _) => self.try_commit(replica_op, context),
         }
     }

@@ -1,7 +1,8 @@
-//! What the rest of the program can ask about a policy.
+//! Capability queries, which let callers reason about a policy without matching on its kind.
 //!
-//! Every answer is derived from the policy's [`Capabilities`](super::capabilities::Capabilities), so a new policy
-//! adds nothing here. Matches have no wildcard arms: a new trait variant must answer each question.
+//! Every result derives from [`Capabilities`](super::capabilities::Capabilities), so adding a
+//! policy requires no changes here. The matches avoid wildcard arms so that the compiler flags each
+//! one when a capability gains a variant.
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx};
@@ -22,9 +23,10 @@ use super::read_plan::{Coupling, ReadPath, ReadPlan, ReadSteps};
 use super::requester::StrongRead;
 use crate::hedge_delay::HedgeAfter;
 
-/// Where keys are stored.
+/// Key placement.
 impl Policy {
-    /// Whether a replica may store a key. There can be fewer copies than replicas.
+    /// Returns true if `replica` may store `key`. Some policies keep each key on only a subset of
+    /// replicas.
     #[inline]
     pub fn may_store(&self, replica: ReplicaIx, key: KeyId, placement: &Placement) -> bool {
         match &self.capabilities.copies {
@@ -37,7 +39,7 @@ impl Policy {
         }
     }
 
-    /// Returns true if a replica stores only some of the keys.
+    /// Returns true if keys are sharded, so that each replica stores only a subset.
     pub(crate) fn is_sharded(&self, placement: &Placement) -> bool {
         match &self.capabilities.copies {
             ReplicationScope::Everywhere
@@ -49,13 +51,14 @@ impl Policy {
         }
     }
 
-    /// Whether a replica only votes, and stores no key.
+    /// Returns true if `replica` votes in elections but stores no data.
     pub fn is_arbiter(&self, replica: ReplicaIx) -> bool {
         self.election()
             .is_some_and(|election| election.arbiters.contains(replica))
     }
 
-    /// In a sloppy quorum, this replica and all later ones only stand in for others.
+    /// Returns the first stand-in replica, or `None` unless the policy is a sloppy quorum. All
+    /// later replicas are stand-ins too.
     pub fn first_stand_in(&self) -> Option<ReplicaIx> {
         match self.capabilities.copies {
             ReplicationScope::Sloppy(homes) => Some(ReplicaIx(homes)),
@@ -66,7 +69,7 @@ impl Policy {
         }
     }
 
-    /// The number of replicas that may store a key, which is the same for all keys.
+    /// Returns how many replicas may store a key. The count is the same for every key.
     pub fn copies_per_key(&self, placement: &Placement) -> u16 {
         let holders = placement
             .replicas()
@@ -76,9 +79,10 @@ impl Policy {
     }
 }
 
-/// Who accepts writes.
+/// Write coordination and leadership.
 impl Policy {
-    /// Whether one replica orders all writes to a key, and therefore knows its newest version.
+    /// Returns true if a single replica serializes all writes to a key, and so knows the latest
+    /// version.
     #[inline]
     pub fn orders_writes(&self) -> bool {
         match &self.capabilities.writer {
@@ -87,7 +91,8 @@ impl Policy {
         }
     }
 
-    /// Whether a replica can merge each write into its value and propagate the result.
+    /// Returns true if a replica can merge each write into its local value and replicate the
+    /// result.
     #[inline]
     pub fn merges(&self) -> bool {
         match &self.capabilities.writer {
@@ -96,7 +101,8 @@ impl Policy {
         }
     }
 
-    /// Whether the coordinator's own replica reads and stores locally, without a message.
+    /// Returns true if the coordinator accesses its own replica directly, without sending a
+    /// message.
     #[inline]
     pub fn coordinator_stores(&self) -> bool {
         match &self.capabilities.writer {
@@ -105,7 +111,8 @@ impl Policy {
         }
     }
 
-    /// Returns true if a request can go to several replicas, and wait for the fastest of them.
+    /// Returns true if a request may fan out to several replicas and wait for the fastest
+    /// responses.
     #[inline]
     pub fn may_await_quorum(&self) -> bool {
         !self.coordinator_stores()
@@ -114,9 +121,10 @@ impl Policy {
                 .is_some_and(|election| !election.is_promotion())
     }
 
-    /// Whether the sender retries a write that an overloaded replica has rejected, until the
-    /// replica has stored it. Followers always catch up this way. Quorum coordinators and central
-    /// stores rely on repair instead.
+    /// Returns true if a write rejected by an overloaded replica is retried until it succeeds.
+    ///
+    /// Followers always catch up through retries. Quorum coordinators and central stores rely on
+    /// repair instead.
     #[inline]
     pub fn resends_writes(&self) -> bool {
         self.coordinator_stores()
@@ -127,7 +135,8 @@ impl Policy {
         self.election().is_some_and(Election::can_lose_writes)
     }
 
-    /// Returns true if each read exchanges messages with the leader, and fails if it changes.
+    /// Returns true if every read depends on messages to or from the leader, so that a leader
+    /// change fails in-flight reads.
     pub fn reads_consult_leader(&self) -> bool {
         matches!(
             self.capabilities.reads,
@@ -145,18 +154,18 @@ impl Policy {
         }
     }
 
-    /// The replica that leads until the first failover; `None` if the policy has no leader.
+    /// Returns the leader before any failover, or `None` for a leaderless policy.
     #[inline]
     pub fn initial_leader(&self) -> Option<ReplicaIx> {
         Some(self.leadership()?.initial)
     }
 
-    /// The current leader; `None` if the policy has none.
+    /// Returns the current leader, or `None` for a leaderless policy.
     pub fn leader(&self, placement: &Placement) -> Option<ReplicaIx> {
         placement.leader.or(self.initial_leader())
     }
 
-    /// The leader that a location turns to. In a partition, this can be a replaced primary.
+    /// Returns the leader as seen from `location`. During a partition, it may be a deposed primary.
     pub(crate) fn leader_for(
         &self,
         location: LocationIx,
@@ -165,31 +174,32 @@ impl Policy {
         placement.leader_for(location).or(self.initial_leader())
     }
 
-    /// How a failed leader is replaced; `None` if it never is.
+    /// Returns the failover settings, or `None` if the policy never replaces a failed leader.
     #[inline]
     pub fn election(&self) -> Option<Election> {
         self.leadership()?.election
     }
 
-    /// Whether an external service promotes a replica if the leader fails.
+    /// Returns true if failover relies on an external service to promote a replica.
     #[inline]
     pub fn promotes(&self) -> bool {
         self.election().is_some_and(Election::is_promotion)
     }
 
-    /// How long a partitioned leader keeps accepting writes; `None` if it never stops.
+    /// Returns how long an isolated leader keeps accepting writes, or `None` without fencing.
     #[inline]
     pub fn fence_after(&self) -> Option<Duration> {
         self.leadership()?.fence_after
     }
 
-    /// Whether a leader that lost its disk comes back empty instead of copying other replicas.
+    /// Returns true if a leader that loses its disk restarts empty instead of restoring from other
+    /// replicas.
     #[inline]
     pub fn wipes_backups(&self) -> bool {
         self.leadership().is_some_and(|leader| leader.wipes_backups)
     }
 
-    /// The time from a commit until the leader sends the notice of it.
+    /// Returns how long the leader waits after a commit before notifying its followers.
     #[inline]
     pub fn commit_notice_delay(&self) -> Duration {
         self.leadership()
@@ -197,7 +207,7 @@ impl Policy {
             .unwrap_or_default()
     }
 
-    /// The last message that a replica needs before it can serve a write.
+    /// Returns the last message that a replica must receive before a write becomes visible there.
     #[inline]
     pub fn final_message(&self) -> Message {
         match self.leadership().and_then(|leader| leader.commit_notice) {
@@ -207,9 +217,9 @@ impl Policy {
     }
 }
 
-/// How writes propagate.
+/// Write propagation.
 impl Policy {
-    /// Whether a write eventually goes to all replicas, or to the only one that has its key.
+    /// Returns true if every write is eventually sent to all replicas, or to the key's sole owner.
     #[inline]
     pub fn reaches_all(&self) -> bool {
         match &self.capabilities.propagation {
@@ -234,20 +244,21 @@ impl Policy {
         }
     }
 
-    /// Whether writes to different keys wait for one another, because they are delivered or applied
-    /// in order.
+    /// Returns true if writes are delivered or applied in order, which causes head-of-line blocking
+    /// across keys.
     #[inline]
     pub fn keeps_message_order(&self) -> bool {
         self.propagator().is_some_and(Propagator::preserves_order)
     }
 
-    /// Whether followers forward writes, so that if one misses a write, those downstream do too.
+    /// Returns true if followers relay writes, so that a write missed by one follower is also
+    /// missed downstream.
     #[inline]
     pub fn relays(&self) -> bool {
         self.propagator().is_some_and(Propagator::relays)
     }
 
-    /// The followers to which `relay` forwards the writes of `source`.
+    /// Returns `relay`'s children in the fan-out tree rooted at `source`.
     pub fn relay_targets(
         &self,
         relay: ReplicaIx,
@@ -260,7 +271,7 @@ impl Policy {
             .collect()
     }
 
-    /// Whether writes can wait at their sender even without faults.
+    /// Returns true if a sender may hold writes back even when there are no faults.
     #[inline]
     pub fn delays_writes(&self) -> bool {
         match &self.capabilities.propagation {
@@ -272,19 +283,20 @@ impl Policy {
         }
     }
 
-    /// When replicas poll for new writes; `None` if writes are sent to them unasked.
+    /// Returns the replicas' polling schedule, or `None` if replication is push-based.
     #[inline]
     pub fn poll_timer(&self) -> Option<PollTimer> {
         self.propagator()?.poll_timer()
     }
 
-    /// The lags of the followers; `None` if the policy has no such settings.
+    /// Returns the follower lag settings, or `None` if the policy doesn't support them.
     #[inline]
     pub fn lags(&self) -> Option<&ReplicaLags> {
         Some(&self.propagator()?.lags)
     }
 
-    /// Whether only the policy's author knows its replication lags.
+    /// Returns true if replication lag is internal to a custom policy, so the simulator can't
+    /// predict it.
     #[inline]
     pub fn has_opaque_lags(&self) -> bool {
         match &self.capabilities.propagation {
@@ -297,8 +309,8 @@ impl Policy {
         }
     }
 
-    /// The time until replicas lag as much as in steady state, without network delays. Random lags
-    /// count as at most `max`, so that a heavy tail has a mean.
+    /// Estimates how long replication lag takes to reach steady state, excluding network latency.
+    /// Random lags are capped at `max` so that heavy-tailed distributions have a finite mean.
     #[inline]
     pub fn typical_lag(&self, replica_count: u16, max: Duration) -> Duration {
         match &self.capabilities.propagation {
@@ -311,8 +323,8 @@ impl Policy {
         }
     }
 
-    /// The longest time from a commit until all replicas have the write, without faults and network
-    /// delays; [`Duration::MAX`] if none is known.
+    /// Returns an upper bound on the time from commit until every replica has the write, ignoring
+    /// faults and network latency. Returns [`Duration::MAX`] if no bound is known.
     #[inline]
     pub fn max_lag(&self) -> Duration {
         match &self.capabilities.propagation {
@@ -325,7 +337,9 @@ impl Policy {
         }
     }
 
-    /// As [`Policy::longest_lag`], but about one of this many `writes` may take longer.
+    /// Estimates the tail replication lag: a bound that at most about one in `writes` writes
+    /// exceeds, ignoring faults and network latency. Returns [`Duration::MAX`] if no bound is
+    /// known.
     #[inline]
     pub fn tail_lag(&self, writes: f64) -> Duration {
         match &self.capabilities.propagation {
@@ -345,13 +359,13 @@ impl Policy {
     }
 }
 
-/// How replicas recover missed writes.
+/// Recovery of missed writes.
 impl Policy {
-    /// The time after which a replica has nearly all writes that it has missed without a fault;
-    /// [`Duration::MAX`] if only reads and further writes repair them.
+    /// Estimates how long a replica takes to recover nearly all the writes it misses in fault-free
+    /// operation. Returns [`Duration::MAX`] if repair depends on later reads or writes.
     pub fn time_to_repair(&self) -> Duration {
         const MISSED_WRITES: f64 = 1_000.0;
-        /// Each round of anti-entropy repairs about half of what is left, or more.
+        /// Each anti-entropy round repairs roughly half or more of the remaining writes.
         const ROUNDS: u64 = 10;
 
         match &self.capabilities.propagation {
@@ -370,7 +384,7 @@ impl Policy {
         }
     }
 
-    /// Whether a replica that was down receives its missed writes when it returns.
+    /// Returns true if a recovering replica catches up on the writes it missed while down.
     #[inline]
     pub fn resends_missed(&self) -> bool {
         match &self.capabilities.recovery {
@@ -379,8 +393,8 @@ impl Policy {
         }
     }
 
-    /// Whether reads can stay stale after a fault, because replicas never receive the writes that
-    /// they have missed.
+    /// Returns true if reads can stay stale after a fault because nothing repairs the missed
+    /// writes.
     #[inline]
     pub fn stays_stale_after_faults(&self) -> bool {
         let recovers = match &self.capabilities.recovery {
@@ -391,12 +405,12 @@ impl Policy {
             } => hint_delay.is_some() || anti_entropy.is_some(),
         };
 
-        // A strict quorum needs no repair: each read finds the write at another replica.
+        // Strict quorums don't need repair, because every read quorum overlaps the write quorum.
         !recovers && !self.has_read_repair() && !self.reads_are_fresh()
     }
 
-    /// Whether a replica can lack a write for as long as nobody reads or writes its key, so that
-    /// its state depends on more than the last writes.
+    /// Returns true if a missed write can go unrepaired until its key is next read or written.
+    /// Recent writes alone then don't determine a replica's state.
     pub(crate) fn repairs_lazily(&self, has_faults: bool) -> bool {
         let always = match &self.capabilities.propagation {
             Propagation::Direct { skips_replicas, .. } => *skips_replicas,
@@ -414,14 +428,14 @@ impl Policy {
         always || (has_faults && after_faults)
     }
 
-    /// Whether replicas can forget a delete, and take an older value back.
+    /// Returns true if replicas can drop a tombstone and resurrect the deleted value.
     #[inline]
     pub fn forgets_deletes(&self) -> bool {
         self.anti_entropy()
             .is_some_and(GossipScheduleSpec::expires_tombstones)
     }
 
-    /// Whether replicas compare their data periodically, as in gossip.
+    /// Returns true if replicas periodically reconcile their data, as in gossip.
     #[inline]
     pub fn has_anti_entropy(&self) -> bool {
         self.anti_entropy().is_some()
@@ -434,7 +448,8 @@ impl Policy {
         }
     }
 
-    /// The longest time after its return until a replica gets its hints; zero without hints.
+    /// Returns the maximum time a recovered replica waits for its hints, or zero without hinted
+    /// handoff.
     #[inline]
     pub fn max_hint_delay(&self) -> Duration {
         match &self.capabilities.recovery {
@@ -449,21 +464,24 @@ impl Policy {
     }
 }
 
-/// How reads are served.
+/// Read handling.
 impl Policy {
-    /// Which steps a read takes. The direct execution computes simple reads without events.
+    /// Classifies how reads are served. Partitioned execution uses this to compute simple reads
+    /// without scheduling events.
     #[inline]
     pub fn read_path(&self) -> ReadPath {
         self.capabilities.reads.path()
     }
 
-    /// Whether a read sees every write that committed before it began, as long as nothing fails.
+    /// Returns true if, barring faults, a read sees every write that committed before the read
+    /// started.
     #[inline]
     pub fn reads_are_fresh(&self) -> bool {
         self.capabilities.reads_are_fresh
     }
 
-    /// Whether a [`StrongRead::Quorum`] sees every write that committed before it began.
+    /// Returns true if a [`StrongRead::Quorum`] read sees every write that committed before the
+    /// read started.
     pub fn majority_reads_are_fresh(&self) -> bool {
         match &self.capabilities.reads {
             ReadPlan::FirstOf(FirstResponses {
@@ -477,7 +495,7 @@ impl Policy {
         }
     }
 
-    /// Whether it can serve such a read.
+    /// Returns true if the policy supports this kind of strong read.
     pub fn supports(&self, read: StrongRead) -> bool {
         match read {
             StrongRead::Primary => self.orders_writes() && self.read_lookback().is_none(),
@@ -488,13 +506,14 @@ impl Policy {
         }
     }
 
-    /// Why reads and writes must be simulated together in time order; `None` if they need not be.
+    /// Returns the reason that reads and writes must be simulated together in time order, or `None`
+    /// if they can run separately.
     #[inline]
     pub fn coupling(&self) -> Option<Coupling> {
         self.capabilities.reads.coupling()
     }
 
-    /// Whether reads refer to positions in the leader's [`Log`](super::Log).
+    /// Returns true if reads depend on positions in the leader's [`Log`](super::Log).
     #[inline]
     pub fn uses_log(&self) -> bool {
         self.capabilities
@@ -508,7 +527,8 @@ impl Policy {
             })
     }
 
-    /// When a coordinator asks a further replica for a slow read; `None` if it never does.
+    /// Returns when the coordinator hedges a slow read by querying another replica, or `None` if
+    /// hedging is off.
     #[inline]
     pub fn hedge(&self) -> Option<HedgeAfter> {
         match &self.capabilities.reads {
@@ -525,13 +545,14 @@ impl Policy {
         }
     }
 
-    /// Whether the latencies of earlier reads determine when a coordinator hedges a read.
+    /// Returns true if the hedge delay adapts to a quantile of earlier read latencies.
     #[inline]
     pub fn hedges_by_quantile(&self) -> bool {
         matches!(self.hedge(), Some(HedgeAfter::Quantile(_)))
     }
 
-    /// How old the state is that reads return, if they read the past.
+    /// Returns how far in the past reads are served, or `None` unless the policy uses historical
+    /// reads.
     #[inline]
     pub fn read_lookback(&self) -> Option<Duration> {
         match self.capabilities.reads.steps()? {
@@ -543,12 +564,12 @@ impl Policy {
         }
     }
 
-    /// Whether a follower answers a read after it has applied all that the leader had committed.
+    /// Returns true if a follower catches up to the leader's commit index before serving a read.
     pub(crate) fn reads_sync_with_leader(&self) -> bool {
         self.capabilities.reads.steps() == Some(ReadSteps::SyncWithLeader)
     }
 
-    /// How far followers that answer reads may be behind, if that is limited.
+    /// Returns the staleness bounds for follower reads, if any.
     pub(crate) fn bounds(&self) -> Option<StalenessBounds> {
         match self.capabilities.reads.steps()? {
             ReadSteps::CheckBounds(bounds) => Some(bounds),
@@ -559,7 +580,8 @@ impl Policy {
         }
     }
 
-    /// The age beyond which no read misses a write in the log, if staleness bounds promise one.
+    /// Returns the time-based staleness bound, if any. Reads are guaranteed to see every logged
+    /// write older than this.
     #[inline]
     pub fn max_age(&self) -> Option<Duration> {
         self.bounds()?.age

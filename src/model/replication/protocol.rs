@@ -1,4 +1,4 @@
-//! What each built-in replication policy implements.
+//! The interface that every built-in replication policy implements.
 
 use edgelag_base::{KeyId, LocationIx};
 
@@ -9,17 +9,19 @@ use super::placement::Placement;
 use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
 
-/// The behavior of a replication policy. [`Policy`](super::Policy) calls it with static dispatch,
-/// and offers the same methods to the simulation.
+/// A replication policy's routing and message handling. The simulation calls these methods through
+/// [`Policy`](super::Policy), which dispatches statically.
 ///
-/// All trials share one value, so a policy keeps the state of an operation in its [`ReplicaOp`].
+/// All trials share one instance, so per-operation state must live in the [`ReplicaOp`].
 pub(super) trait Protocol {
-    /// What the rest of the program may assume. Called once, when the policy is resolved.
+    /// Declares the properties that the rest of the simulator may rely on. Called once, when the
+    /// policy is resolved.
     fn capabilities(&self) -> Capabilities;
 
-    /// Where a request for a key can go from a location: one destination, or several that are
-    /// equally likely. The route draws one. All other methods find it in the exchange, and do not
-    /// choose again.
+    /// Returns one or more equally likely destinations for a request sent from `from`.
+    ///
+    /// Routing picks one and records it in the replica op. Other methods must use that destination
+    /// rather than pick again.
     fn destinations(
         &self,
         kind: ReplicaOpKind,
@@ -28,11 +30,11 @@ pub(super) trait Protocol {
         placement: &Placement,
     ) -> impl Iterator<Item = Destination> + Clone;
 
-    /// Starts a write at its coordinator. Reads get here, and to [`Protocol::receive`], only if
-    /// their plan is [`ReadPlan::Steps`](super::read_plan::ReadPlan::Steps).
+    /// Starts `replica_op` at its coordinator. Reads bypass this method and [`Protocol::receive`]
+    /// unless their plan is [`ReadPlan::Steps`](super::read_plan::ReadPlan::Steps).
     fn begin(&self, replica_op: &mut ReplicaOp, context: &mut PolicyContext);
 
-    /// Handles a message that arrives at the participant `at`, or a timer that expires there.
+    /// Handles an incoming message or expired timer for participant `at`.
     fn receive(
         &self,
         at: Participant,

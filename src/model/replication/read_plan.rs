@@ -1,38 +1,39 @@
-//! How a policy serves reads.
+//! The single source of truth for how a policy serves reads.
 //!
-//! A policy declares one [`ReadPlan`]. Both the messages of a read and the assumptions of the fast
-//! paths and observers follow from it, so they cannot disagree.
+//! Fast paths and observers make assumptions that must match the messages a read actually sends.
+//! Deriving both from one [`ReadPlan`] keeps them in sync.
 
 use edgelag_base::Duration;
 
 use super::bounds::StalenessBounds;
 use super::first_responses::FirstResponses;
 
-/// How a read is served once it has reached its coordinator.
+/// The strategy for serving a read after it reaches its coordinator.
 #[derive(Clone, Debug)]
 pub(super) enum ReadPlan {
-    /// The serving replica immediately returns its stored version. The policy never sees the read.
+    /// The serving replica returns its stored version immediately, bypassing the protocol.
     Local,
-    /// The coordinator asks replicas and returns the newest version among the first responses. The
-    /// policy never sees the read.
+    /// Scatter-gather: the coordinator queries replicas and returns the newest version among the
+    /// first responses, bypassing the protocol.
     FirstOf(FirstResponses),
-    /// The serving replica responds after steps that the policy runs itself. These reads are always
-    /// simulated with events.
+    /// The protocol runs extra steps before the serving replica responds. These reads always
+    /// require event-driven simulation.
     Steps(ReadSteps),
 }
 
-/// What the serving replica does before it responds.
+/// Extra work that the serving replica does before responding to a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum ReadSteps {
-    /// Checks that it is within these staleness bounds. If not, it waits or redirects the read.
+    /// Checks the staleness bounds, and blocks or redirects the read if the replica is too far
+    /// behind.
     CheckBounds(StalenessBounds),
-    /// Has a majority confirm its leadership. Concurrent reads share a confirmation.
+    /// Confirms leadership with a majority. Concurrent reads are batched into one confirmation.
     ConfirmLeader,
     /// Replicates the read through the log, like a write.
     AppendToLog,
-    /// Asks the leader what has committed, and waits until it has applied all of that.
+    /// Fetches the leader's commit index and waits until the replica has applied the log up to it.
     SyncWithLeader,
-    /// Looks up the version that was current this long ago, waiting for the log if necessary.
+    /// Reads the version that was current this long ago, waiting for the log to catch up if needed.
     LookBack(Duration),
 }
 
@@ -74,32 +75,32 @@ impl ReadPlan {
     }
 }
 
-/// How reads are served, as derived from the policy's read plan.
+/// A coarse classification of a policy's read plan.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReadPath {
-    /// Replicas send their versions to the coordinator, which returns the newest of the first
+    /// The coordinator gathers versions from replicas and returns the newest among the first
     /// responses.
     Collected,
     /// The coordinating replica returns its stored version immediately.
     Local,
-    /// A replica returns its stored version after another step.
+    /// A replica returns its stored version, but the read may need an extra protocol step first.
     AfterStep,
-    /// A replica returns an earlier version, or waits for a later one.
+    /// A replica returns a historical version or blocks until a newer one arrives.
     OtherVersion,
 }
 
-/// Why reads and writes must be simulated together.
+/// A dependency that forces reads and writes to be simulated together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Coupling {
-    /// Reads cause writes.
+    /// Reads trigger writes through read repair.
     Repairs,
-    /// Reads wait for writes.
+    /// Reads block on writes.
     Waits,
-    /// Reads pass through the log.
+    /// Reads are ordered through the log.
     Ordered,
-    /// Reads return earlier states.
+    /// Reads return historical versions.
     Past,
-    /// Reads wait for earlier reads, because members request one confirmation of the leadership at
-    /// a time.
+    /// Reads queue behind earlier reads, because each member has at most one leadership
+    /// confirmation in flight.
     SharedConfirmations,
 }

@@ -1,4 +1,4 @@
-//! One read or write from the point of view of its coordinator.
+//! Tracks one read or write as it runs through the replication policy.
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream, Time, Version};
 
@@ -7,7 +7,7 @@ use super::effect::{Message, Participant};
 use super::replica_set::ReplicaSet;
 use super::requester::{Destination, Requester, Target};
 
-/// Whether an exchange reads or writes. Puts and deletes are both writes.
+/// Distinguishes reads from writes. Both puts and deletes count as writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReplicaOpKind {
     /// Reads a key.
@@ -16,49 +16,47 @@ pub enum ReplicaOpKind {
     Write,
 }
 
-/// The state of one read or write at its coordinator.
+/// The coordinator's state for one read or write.
 ///
-/// Policies have no state of their own; all that they remember of an operation is here. Each
-/// operation creates and copies an exchange, so reads and writes share fields to keep it small.
+/// Policies are stateless, so all per-operation state lives here. Every operation creates and
+/// copies this struct, so reads and writes share fields to keep it small.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicaOp {
-    /// The only key that the exchange reads or writes.
+    /// The key being read or written.
     pub key: KeyId,
-    /// Determines the meaning of `version` and `needs_no_store`.
+    /// Read or write. This determines how to interpret `version` and `needs_no_store`.
     pub kind: ReplicaOpKind,
-    /// Where the request was sent from.
     requester_location: LocationIx,
-    /// Which replica the requester has turned to.
+    /// The requester's choice of replica.
     pub(super) target: Target,
-    /// The location of [`Participant::Coordinator`], with or without a replica. Change it only
-    /// through [`ReplicaOp::reroute`].
+    /// The location of [`Participant::Coordinator`], which need not host a replica. Only
+    /// [`ReplicaOp::reroute`] should modify this.
     pub coordinator: LocationIx,
-    /// The replica that serves the request; `None` if the coordinator asks replicas by messages.
+    /// The replica serving the request, or `None` if the coordinator contacts replicas by message.
     pub(super) replica: Option<ReplicaIx>,
-    /// The random stream for choices within the exchange.
+    /// The RNG stream for this op's random choices.
     pub rng_stream: RngStream,
-    /// The number of responses or acknowledgments so far.
+    /// The number of read responses or write acks received.
     pub(crate) responses: u16,
-    /// The number of [`Message::Pull`] messages in transit, modulo 2¹⁶.
+    /// The number of in-flight [`Message::Pull`] requests, modulo 2¹⁶.
     ///
-    /// Reads never pull. They reuse this field for the number of responses that they need, because
-    /// another field would make every exchange larger.
+    /// Reads never pull, so they store their quorum size here to keep the struct small.
     pub pulls: u16,
-    /// For a write, the version it writes; for a read, the join of the responses so far.
+    /// The version being written or, for a read, the join of the responses so far.
     pub version: Version,
-    /// Whether enough replicas have responded, so that later responses must not answer the client
-    /// again. Only writes use it.
+    /// True once a write has enough acks. This keeps late acks from triggering a second reply.
+    /// Reads don't use it.
     pub(crate) has_quorum: bool,
-    /// The earliest time at which one of the responses was read; [`Time::NEVER`] before the first.
+    /// The earliest read time across all responses, or [`Time::NEVER`] until one arrives.
     pub(crate) read_at: Time,
-    /// When the coordinator started the exchange.
+    /// The time at which the coordinator started the op.
     pub started_at: Time,
-    /// The replicas that have responded, for policies that must not count one twice.
+    /// The replicas that have responded. Policies use this to deduplicate responses.
     pub(crate) responded: ReplicaSet,
-    /// The replicas that need no further [`Message::Store`].
+    /// The replicas that don't need another [`Message::Store`].
     ///
-    /// - In a read: the replicas that have returned the newest version so far, or were repaired.
-    /// - In a write: the replicas for which such a message is in transit or waits in their queue.
+    /// - For a read, these replicas returned the newest version so far or have been repaired.
+    /// - For a write, these replicas already have a `Store` in flight or queued.
     pub(crate) needs_no_store: ReplicaSet,
 }
 
@@ -70,7 +68,7 @@ impl ReplicaOp {
         requester: Requester,
         destination: Destination,
     ) -> ReplicaOp {
-        // Without `..`: `ReplicaOp::requester` must give back all that the requester has.
+        // Destructure exhaustively, because `ReplicaOp::requester` must round-trip every field.
         let Requester {
             location,
             rng_stream,
@@ -96,7 +94,7 @@ impl ReplicaOp {
         }
     }
 
-    /// Who has sent the request. Its fields are stored one by one, which saves padding.
+    /// Reassembles the `Requester`, whose fields are flattened into this struct to save padding.
     #[inline]
     pub(super) fn requester(&self) -> Requester {
         Requester {
@@ -106,17 +104,17 @@ impl ReplicaOp {
         }
     }
 
-    /// The replica that the route has chosen.
+    /// Returns the replica that the request was routed to.
     ///
     /// # Panics
-    /// The policy sends its requests to coordinators, not to replicas.
+    /// Panics if the policy routes requests to coordinators rather than replicas.
     #[inline]
     pub(super) fn serving_replica(&self) -> ReplicaIx {
         self.replica
             .expect("the policy routes requests to a replica")
     }
 
-    /// The number of responses that a read waits for. It is kept in `pulls`.
+    /// Returns a read's quorum size, which is stored in `pulls`.
     pub(super) fn needed_responses(&self) -> u16 {
         self.pulls
     }
@@ -125,7 +123,7 @@ impl ReplicaOp {
         self.pulls = needed;
     }
 
-    /// Records that a message to a participant was sent.
+    /// Updates the in-flight pull and store tracking after `message` is sent.
     pub fn record_sent(&mut self, to: Participant, message: Message) {
         if let Message::Pull { .. } = message {
             self.pulls = self.pulls.wrapping_add(1);
@@ -134,7 +132,7 @@ impl ReplicaOp {
         }
     }
 
-    /// Records that a message was processed or lost.
+    /// Updates the in-flight pull and store tracking after `message` is processed or lost.
     pub fn record_delivered(&mut self, to: Participant, message: Message) {
         if let Message::Pull { .. } = message {
             self.pulls = self.pulls.wrapping_sub(1);
@@ -143,7 +141,8 @@ impl ReplicaOp {
         }
     }
 
-    /// The version that a coordinator's message asks a replica to store; `None` for other messages.
+    /// Returns the version carried by a `Store`, `Relay`, or `Repair`, or `None` for any other
+    /// message.
     #[inline]
     pub fn version_to_store(&self, message: Message) -> Option<Version> {
         match message {
@@ -153,7 +152,7 @@ impl ReplicaOp {
         }
     }
 
-    /// The replica to which a message brings the version of a write; `None` for other messages.
+    /// Returns the destination replica if `message` is a write's `Store` or `Relay`.
     #[inline]
     fn write_recipient(&self, to: Participant, message: Message) -> Option<ReplicaIx> {
         match (self.kind, to, message) {
@@ -166,7 +165,8 @@ impl ReplicaOp {
         }
     }
 
-    /// Adds a replica's response to a read: the newest version wins, or versions are merged.
+    /// Folds a replica's response into the read result, either keeping the newest version or
+    /// merging the two.
     pub(crate) fn add_response(
         &mut self,
         by: ReplicaIx,
@@ -181,7 +181,7 @@ impl ReplicaOp {
             replicas.join(self.key, self.version, version)
         };
 
-        // If the result has changed, all earlier responses were outdated.
+        // A new result means that every earlier response was stale.
         if is_first || joined != self.version {
             self.version = joined;
             self.needs_no_store = ReplicaSet::EMPTY;
@@ -195,12 +195,13 @@ impl ReplicaOp {
         self.responses += 1;
     }
 
-    /// The replicas that have answered a read with an outdated version, and are not repaired yet.
+    /// Returns the replicas that sent a stale read response and haven't been repaired yet.
     pub(super) fn outdated_replicas(&self) -> ReplicaSet {
         self.responded.difference(self.needs_no_store)
     }
 
-    /// Treats all outdated replicas as repaired, so that later responses do not repair them again.
+    /// Marks every stale replica as repaired so that late responses don't trigger duplicate
+    /// repairs.
     pub(super) fn mark_repaired(&mut self) {
         self.needs_no_store = self.needs_no_store.union(self.responded);
     }

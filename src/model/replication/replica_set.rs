@@ -1,49 +1,45 @@
-//! Sets of replicas that fit into a machine word, so that an exchange needs no allocation.
+//! A one-word bitset that lets replica ops track replicas without allocating.
 
 use edgelag_base::ReplicaIx;
 
-/// A set of replicas, one bit for each.
+/// A bitset of replica indices.
 ///
-/// It can hold only the first `ReplicaSet::CAPACITY` replicas. Inserting a later one does
-/// nothing, so policies that depend on such sets reject larger namespaces.
+/// Inserting an index at or above `ReplicaSet::CAPACITY` is a no-op, so policies that rely on this
+/// type reject larger namespaces.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplicaSet(u64);
 
 impl ReplicaSet {
-    /// The number of replicas that a set can hold.
+    /// The exclusive upper bound on replica indices in a set.
     pub(crate) const CAPACITY: u16 = 64;
 
-    /// No replica.
     pub(crate) const EMPTY: ReplicaSet = ReplicaSet(0);
 
-    /// Every replica that a set can hold, whether the namespace has it or not.
+    /// The set with every bit on, including indices that the namespace doesn't use.
     pub(crate) const FULL: ReplicaSet = ReplicaSet(u64::MAX);
 
-    /// Whether the set has no replica.
     #[inline]
     pub(crate) const fn is_empty(self) -> bool {
         self.0 == 0
     }
 
-    /// The number of replicas in the set.
     #[inline]
     pub(crate) const fn count(self) -> u16 {
         self.0.count_ones() as u16
     }
 
-    /// Whether a replica is in the set. Always false for a replica beyond the capacity.
+    /// Returns true if the set contains `replica`. Out-of-range indices are never members.
     #[inline]
     pub const fn contains(self, replica: ReplicaIx) -> bool {
         self.0 & bit(replica) != 0
     }
 
-    /// Adds a replica, unless it is beyond the capacity.
+    /// Adds `replica` to the set, ignoring out-of-range indices.
     #[inline]
     pub(crate) const fn insert(&mut self, replica: ReplicaIx) {
         self.0 |= bit(replica);
     }
 
-    /// Removes a replica, if it is in the set.
     #[inline]
     pub(super) const fn remove(&mut self, replica: ReplicaIx) {
         self.0 &= !bit(replica);
@@ -57,7 +53,7 @@ impl ReplicaSet {
         ReplicaSet(self.0 & other.0)
     }
 
-    /// The replicas of this set that are not in `other`.
+    /// Returns the replicas in `self` but not in `other`.
     pub(super) const fn difference(self, other: ReplicaSet) -> ReplicaSet {
         ReplicaSet(self.0 & !other.0)
     }
@@ -66,8 +62,8 @@ impl ReplicaSet {
         self.intersection(other).is_empty()
     }
 
-    /// The replicas in ascending order. The order matters: if responses arrive at the same instant,
-    /// both executions must count them in the same order.
+    /// Iterates in ascending index order. Partitioned and sequential execution rely on this to
+    /// process simultaneous responses in the same order.
     #[inline]
     pub(super) fn iter(self) -> impl Iterator<Item = ReplicaIx> + Clone {
         let mut remaining = self;
@@ -94,7 +90,7 @@ impl FromIterator<ReplicaIx> for ReplicaSet {
     }
 }
 
-/// The bit of a replica; 0 if it is beyond the capacity.
+/// Returns the bitmask for `replica`, or 0 if the index is out of range.
 #[inline]
 const fn bit(replica: ReplicaIx) -> u64 {
     if replica.0 < ReplicaSet::CAPACITY {

@@ -1,19 +1,18 @@
-//! The versions that the replicas of a namespace store.
+//! Tracks which version of each key is stored on each replica.
 //!
-//! [`Replicas`] has two forms. *Live* replicas hold the current versions, and writes change them. A
-//! *recorded history* is read-only: every method that changes it panics, because the simulation
-//! creates it only after the last write.
+//! [`Replicas`] is either *live* state that writes mutate, or a *recorded history*. The simulation
+//! builds a history only after the last write, so it is read-only and writing to it panics.
 //!
-//! When a live replica receives a version, one of three rules decides what it keeps:
+//! A live replica resolves conflicts between stored and incoming versions with one of three rules:
 //!
-//! | Rule | Chosen by | Each write first calls |
+//! | Rule | Enabled by | Call before each write |
 //! |---|---|---|
-//! | keep the newer version | [`Replicas::new`] | nothing |
-//! | keep the last accepted | [`Replicas::with_acceptance_order`] | [`Replicas::record_accepted`] |
-//! | merge both | [`Replicas::with_merging`] | [`Replicas::merge_new_write`] |
+//! | newest wins | [`Replicas::new`] | nothing |
+//! | last accepted wins | [`Replicas::with_acceptance_order`] | [`Replicas::record_accepted`] |
+//! | merge | [`Replicas::with_merging`] | [`Replicas::merge_new_write`] |
 //!
-//! [`Replicas::store`] applies the rule. Only [`Replicas::overwrite`] bypasses it. Both
-//! keep the [`Log`] up to date, if there is one.
+//! [`Replicas::store`] applies the rule, and only [`Replicas::overwrite`] bypasses it. Both update
+//! the [`Log`], if enabled.
 
 use std::sync::Arc;
 
@@ -26,22 +25,22 @@ use super::history::VersionHistory;
 use super::log::Log;
 use super::merged_states::{MergingWrite, StateTable};
 
-/// The version of each key at each replica, now or at any time of a recorded history.
+/// The version of every key on every replica, as either live state or a recorded history.
 #[derive(Clone, Debug)]
 #[expect(
     clippy::large_enum_variant,
     reason = "a namespace has one, and every read uses it"
 )]
 pub enum Replicas {
-    /// The current state; writes change it.
+    /// Mutable state that is updated as writes arrive.
     Live(CurrentVersions),
-    /// A recorded history that already contains every write.
+    /// A read-only history that already includes every write.
     Past(Arc<VersionHistory>),
 }
 
 impl Replicas {
-    /// Creates `count` live replicas that all start with the `initial` version of each key, and
-    /// keep the newest version that they receive.
+    /// Creates `count` live replicas seeded with the `initial` versions. The newest version wins
+    /// conflicts.
     pub fn new(count: u16, initial: InitialVersions) -> Replicas {
         Replicas::Live(CurrentVersions {
             replica_count: usize::from(count),
@@ -56,20 +55,21 @@ impl Replicas {
         })
     }
 
-    /// Lets the replicas from `first` on start empty. They must not have changed yet.
+    /// Marks `first` and all later replicas as stand-ins, which start empty. Must be called before
+    /// any write.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     #[must_use]
     pub fn with_stand_ins(mut self, first: ReplicaIx) -> Replicas {
         self.live_mut().home_count = first.index();
         self
     }
 
-    /// Makes replicas merge received values with their own, instead of keeping the newest one.
+    /// Resolves conflicts by merging values instead of keeping the newest.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     #[must_use]
     pub fn with_merging(mut self) -> Replicas {
         let live = self.live_mut();
@@ -77,21 +77,21 @@ impl Replicas {
         self
     }
 
-    /// Makes replicas keep the change that was [accepted](Replicas::record_accepted) last, even if
-    /// they have a newer one.
+    /// Resolves conflicts in favor of the most recently [accepted](Replicas::record_accepted)
+    /// change, even if it carries an older version.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     #[must_use]
     pub fn with_acceptance_order(mut self) -> Replicas {
         self.live_mut().rule = JoinRule::LastAccepted(Box::default());
         self
     }
 
-    /// Makes replicas keep a log of the changes of `leader`. They must not have changed yet.
+    /// Enables a replication log that records changes at `leader`. Must be called before any write.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     #[must_use]
     pub fn with_log(mut self, leader: ReplicaIx) -> Replicas {
         let live = self.live_mut();
@@ -100,7 +100,7 @@ impl Replicas {
         self
     }
 
-    /// The version that a replica stores at `now`, expired or not.
+    /// Returns the version of `key` stored on `replica` at `now`, ignoring expiry.
     pub fn version_at(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         match self {
             Replicas::Live(live) => live.stored_version(replica, key),
@@ -108,27 +108,26 @@ impl Replicas {
         }
     }
 
-    /// The version that a replica stores after all writes so far, expired or not. For a recorded
-    /// history, this is the version at its end.
+    /// Returns the version of `key` on `replica` after all writes so far, ignoring expiry. For a
+    /// recorded history, that is the final version.
     #[inline]
     pub fn latest_version(&self, replica: ReplicaIx, key: KeyId) -> Version {
-        // No change can be later than `NEVER`.
+        // `NEVER` is an upper bound on every change's timestamp.
         self.version_at(replica, key, Time::NEVER)
     }
 
-    /// The version that a replica returns to a read at `now`: the stored version, or "not found"
-    /// after its expiry.
+    /// Reads `key` from `replica` at `now`. An expired version reads as "not found".
     #[inline]
     pub fn read(&self, replica: ReplicaIx, key: KeyId, now: Time) -> Version {
         let stored = self.version_at(replica, key, now);
         self.expirations().apply_expiry(key, stored, now)
     }
 
-    /// The keys that any replica has received, in ascending order. All other keys have their
-    /// initial version everywhere.
+    /// Returns the keys that at least one replica has received, in ascending order. All other keys
+    /// are still in their initial state.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     pub fn received_keys(&self) -> Vec<KeyId> {
         match self {
             Replicas::Live(live) => live.rows.iter_sorted().map(|(key, _)| key).collect(),
@@ -136,7 +135,7 @@ impl Replicas {
         }
     }
 
-    /// The log; `None` unless the replicas were created [`with_log`](Replicas::with_log).
+    /// Returns the replication log, if [`with_log`](Replicas::with_log) enabled one.
     #[inline]
     pub fn log(&self) -> Option<&Log> {
         match self {
@@ -145,8 +144,8 @@ impl Replicas {
         }
     }
 
-    /// Lets a replica continue the log, if there is one. The entries that it lacks are lost, so
-    /// that other replicas pass them.
+    /// Hands the log, if any, to a new leader. Entries that `leader` is missing are dropped, so
+    /// other replicas can advance past them.
     pub fn set_log_leader(&mut self, leader: ReplicaIx) {
         self.update_log(|log, live| {
             log.fail_over_to(leader, live.has_version_fn(leader));
@@ -156,7 +155,8 @@ impl Replicas {
         });
     }
 
-    /// Records in the log, if there is one, whether a replica hears from the leader from `now` on.
+    /// Records whether `replica` is in contact with the leader as of `now`. Does nothing without a
+    /// log.
     pub fn set_contact(&mut self, replica: ReplicaIx, has_contact: bool, now: Time) {
         self.update_log(|log, _| log.set_contact(replica, has_contact, now));
     }
@@ -171,10 +171,11 @@ impl Replicas {
         }
     }
 
-    /// Loads the memory that a read of a key at a replica will need. In a recorded history, no
-    /// branch depends on loaded data, so the processor can overlap the loads for many keys.
+    /// Warms the CPU cache for a read of `key` at `replica`. For a recorded history, no branch
+    /// depends on the loaded data, so the CPU can overlap cache misses across many keys.
     ///
-    /// The result has no meaning. The caller must use it, or the compiler removes the load.
+    /// The return value is meaningless, but the caller must consume it or the load is optimized
+    /// away.
     pub fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {
         match self {
             Replicas::Live(live) => u64::from(live.stored_version(replica, key).number()),
@@ -182,11 +183,11 @@ impl Replicas {
         }
     }
 
-    /// Delivers a version to a replica, which joins it with its stored version. Returns the version
-    /// that the replica stores afterward.
+    /// Joins `version` with the version on `replica` under the conflict resolution rule, then
+    /// stores and returns the result.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     pub fn store(
         &mut self,
         replica: ReplicaIx,
@@ -211,11 +212,11 @@ impl Replicas {
         after
     }
 
-    /// Sets the version of a replica, even to an older one, as when its disk is lost. Returns the
-    /// previous version.
+    /// Replaces the stored version unconditionally and returns the previous one. This can roll a
+    /// replica back, for example after disk loss.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     pub fn overwrite(&mut self, replica: ReplicaIx, key: KeyId, version: Version) -> Version {
         let live = self.live_mut();
         let before = live.stored_version(replica, key);
@@ -232,11 +233,11 @@ impl Replicas {
         before
     }
 
-    /// Creates the version of a new write, by merging the write into the value of its coordinating
-    /// replica. No replica has it until the policy [stores](Replicas::store) it.
+    /// Merges `write` into the coordinating replica's value and returns the new version. The
+    /// version isn't on any replica until the policy [stores](Replicas::store) it.
     ///
     /// # Panics
-    /// Replicas do not merge.
+    /// Panics if merging is not enabled.
     pub fn merge_new_write(
         &mut self,
         replica: ReplicaIx,
@@ -249,7 +250,7 @@ impl Replicas {
             panic!("`merge_new_write` needs replicas that were created `with_merging`")
         };
 
-        // The replica may still be storing its earlier writes, which this one must include.
+        // The new version must include this replica's earlier writes, which may still be in flight.
         let last = live
             .last_coordinated
             .entry((replica, key))
@@ -259,11 +260,11 @@ impl Replicas {
         *last
     }
 
-    /// Records that the store accepts a change from a change stream. From now on, this version
-    /// overwrites every version of the key that the store accepted earlier.
+    /// Records that the store accepted `version` from a change stream. The version now supersedes
+    /// every previously accepted version of `key`.
     ///
-    /// Only replicas [`with_acceptance_order`](Replicas::with_acceptance_order) need this order.
-    /// All other replicas ignore the call, so the caller need not know the rule.
+    /// This is a no-op without [`with_acceptance_order`](Replicas::with_acceptance_order), so
+    /// callers don't need to check which rule is active.
     pub fn record_accepted(&mut self, key: KeyId, version: Version) {
         if let Replicas::Live(live) = self
             && let JoinRule::LastAccepted(order) = &mut live.rule
@@ -272,13 +273,14 @@ impl Replicas {
         }
     }
 
-    /// Whether replicas merge concurrent writes. Versions of a key are then only partially ordered.
+    /// Returns true if replicas merge concurrent writes, in which case a key's versions are only
+    /// partially ordered.
     pub fn merges(&self) -> bool {
         self.states().is_some()
     }
 
-    /// Whether `held` covers `version` of the same key: it is equal or newer or, with merging
-    /// replicas, includes all writes in it.
+    /// Returns true if `stored` is at least as new as `version` or, with merging, includes all of
+    /// its writes. Both versions must belong to the same key.
     #[inline]
     pub fn covers(&self, stored: Version, version: Version) -> bool {
         match self.states() {
@@ -287,9 +289,10 @@ impl Replicas {
         }
     }
 
-    /// Whether a replica that holds `held` stays unchanged when it receives `version` of the same
-    /// key. This differs from [`Replicas::covers`] only if the last accepted version wins, because
-    /// an old version can then overwrite a newer one.
+    /// Returns true if delivering `version` to a replica that holds `stored` is a no-op.
+    ///
+    /// This matches [`Replicas::covers`] except under last-accepted-wins, where an older version
+    /// can overwrite a newer one.
     pub fn ignores(&self, key: KeyId, stored: Version, version: Version) -> bool {
         if let Replicas::Live(live) = self
             && let JoinRule::LastAccepted(order) = &live.rule
@@ -300,8 +303,8 @@ impl Replicas {
         self.covers(stored, version)
     }
 
-    /// The join of two versions of a key: the newer one or, with merging replicas, a version that
-    /// includes all writes in both.
+    /// Resolves a conflict between two versions of `key`. Returns the winner or, with merging, a
+    /// version that includes the writes in both.
     pub fn join(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         match self {
             Replicas::Live(live) => live.rule.join(key, a, b),
@@ -309,12 +312,12 @@ impl Replicas {
         }
     }
 
-    /// The one of two versions of a key that the other replaces. Replicas must not merge.
+    /// Returns whichever of `a` and `b` loses conflict resolution. Merging must be disabled.
     pub fn older(&mut self, key: KeyId, a: Version, b: Version) -> Version {
         if self.join(key, a, b) == b { a } else { b }
     }
 
-    /// The join of every replica's last version of a key.
+    /// Joins the latest versions of `key` across all replicas.
     pub fn join_all(&mut self, key: KeyId) -> Version {
         let count = match self {
             Replicas::Live(live) => live.replica_count as u16,
@@ -329,8 +332,8 @@ impl Replicas {
         joined
     }
 
-    /// For each replica, how many of the writes that it coordinated are included in this version.
-    /// The slice is empty if replicas do not merge.
+    /// Returns the version vector: how many of each coordinating replica's writes `version`
+    /// includes. The slice is empty if merging is disabled.
     pub fn version_vector(&self, version: Version) -> &[u32] {
         match self.states() {
             Some(states) => states.state(version).included(),
@@ -338,7 +341,7 @@ impl Replicas {
         }
     }
 
-    /// The number of concurrent siblings in a version; 0 if replicas do not merge.
+    /// Returns the number of concurrent siblings in `version`, or 0 if merging is disabled.
     pub fn siblings(&self, version: Version) -> u32 {
         match self.states() {
             Some(states) => states.state(version).siblings(),
@@ -346,7 +349,7 @@ impl Replicas {
         }
     }
 
-    /// The table of the merged states that versions refer to; `None` if replicas do not merge.
+    /// Returns the table that maps versions to merged states, or `None` if merging is disabled.
     #[inline]
     pub(super) fn states(&self) -> Option<&StateTable> {
         if let Replicas::Live(live) = self
@@ -358,7 +361,7 @@ impl Replicas {
         None
     }
 
-    /// When the values expire, which is the same at all replicas.
+    /// Returns the expiry times, which all replicas share.
     #[inline]
     pub fn expirations(&self) -> &Expirations {
         match self {
@@ -367,10 +370,10 @@ impl Replicas {
         }
     }
 
-    /// Consumes the replicas and returns their expiry times, to build a [`VersionHistory`].
+    /// Extracts the expiry times, for use in building a [`VersionHistory`].
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     pub fn into_expirations(self) -> Expirations {
         match self {
             Replicas::Live(live) => live.expirations,
@@ -378,18 +381,19 @@ impl Replicas {
         }
     }
 
-    /// Sets when the value of a version expires.
+    /// Sets the expiry time for one version of `key`.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     pub fn set_expiry(&mut self, key: KeyId, version: Version, expires_at: Time) {
         self.live_mut().expirations.insert(key, version, expires_at);
     }
 
-    /// Forgets the expiry of the version with this number, which no read will return any more.
+    /// Frees the expiry entry for version `number` of `key`. Call this only once no read can return
+    /// that version.
     ///
     /// # Panics
-    /// The replicas are a recorded history.
+    /// Panics if `self` is a recorded history.
     pub fn free_expiry(&mut self, key: KeyId, number: u32) {
         let version = Version::present(number);
         self.live_mut().expirations.remove(key, version);
@@ -404,22 +408,23 @@ impl Replicas {
     }
 }
 
-/// The current version of each key at each replica.
+/// Live replica state: the current version of every key on every replica.
 #[derive(Clone, Debug)]
 pub struct CurrentVersions {
     replica_count: usize,
-    /// This many first replicas start with the `initial` versions, and the others with nothing.
+    /// Replicas below this index start with the `initial` versions. The rest are stand-ins and
+    /// start empty.
     home_count: usize,
     initial: InitialVersions,
-    /// The keys that any replica has received, with their rows in `held`.
+    /// Maps each key that any replica has received to its row in `versions`.
     rows: KeyRows,
-    /// One version for each of these keys and each replica. The versions of one key are adjacent,
-    /// because an operation usually touches several of them.
+    /// A row-major matrix with one row per key and one column per replica. An operation usually
+    /// touches one key on several replicas, so this layout improves locality.
     versions: Vec<Version>,
     rule: JoinRule,
-    /// If replicas merge: the last write that each has coordinated for each key.
+    /// The last write that each replica coordinated for each key. Used only with merging.
     last_coordinated: FxHashMap<(ReplicaIx, KeyId), Version>,
-    /// Present only if anything refers to positions.
+    /// The replication log, kept only when log positions are needed.
     log: Option<Box<Log>>,
     expirations: Expirations,
 }
@@ -434,7 +439,8 @@ impl CurrentVersions {
         }
     }
 
-    /// The position of a version in `held`. Adds a row if the key has none.
+    /// Returns the index into `versions` for `key` on `replica`, allocating the key's row on first
+    /// use.
     #[inline]
     fn slot(&mut self, replica: ReplicaIx, key: KeyId) -> usize {
         let row = self.rows.get(key).unwrap_or_else(|| {
@@ -448,7 +454,8 @@ impl CurrentVersions {
         row * self.replica_count + replica.index()
     }
 
-    /// Tells whether a replica has a version of a key, or one that replaces it.
+    /// Returns a predicate that tests whether `replica` has a given version or one that supersedes
+    /// it.
     fn has_version_fn(&self, replica: ReplicaIx) -> impl Fn(KeyId, Version) -> bool {
         move |key, version| {
             let stored = self.stored_version(replica, key);
@@ -463,15 +470,15 @@ impl CurrentVersions {
     }
 }
 
-/// What a replica keeps of two versions of a key.
+/// The conflict resolution rule for two versions of a key.
 #[derive(Clone, Debug)]
 enum JoinRule {
-    /// The version that comes later in the key's write order.
+    /// Keeps the later version in the key's write order.
     Newest,
-    /// The version that the store accepted last, even if it is older. This models a store that
-    /// blindly applies every change that a change stream delivers.
+    /// Keeps the most recently accepted version, even if it is older. This models a store that
+    /// applies a change stream blindly.
     LastAccepted(Box<AcceptanceOrder>),
-    /// A version that includes the writes of both.
+    /// Merges both versions into one that includes all their writes.
     Merge(Box<StateTable>),
 }
 
@@ -488,14 +495,14 @@ impl JoinRule {
     }
 }
 
-/// The order in which a store has accepted changes. A stream can deliver a change again, which then
-/// moves to the end.
+/// The order in which a store accepted changes from a stream. A redelivered change moves to the
+/// end.
 #[derive(Clone, Debug, Default)]
 struct AcceptanceOrder {
     /// The number of changes accepted so far.
     count: u32,
-    /// For each key and version number: the value of `count` when the store last accepted that
-    /// version.
+    /// Maps a key and version number to the sequence number assigned when that version was last
+    /// accepted.
     positions: FxHashMap<(KeyId, u32), u32>,
 }
 
@@ -505,7 +512,7 @@ impl AcceptanceOrder {
         self.positions.insert((key, version.number()), self.count);
     }
 
-    /// The version that was accepted last; `a` if neither was accepted.
+    /// Returns whichever version was accepted most recently, or `a` if neither was accepted.
     fn last_accepted(&self, key: KeyId, a: Version, b: Version) -> Version {
         if self.position(key, a) >= self.position(key, b) {
             a
@@ -514,8 +521,8 @@ impl AcceptanceOrder {
         }
     }
 
-    /// The position of a version in the order. `None` if it was never accepted; `None` compares
-    /// below all positions.
+    /// Returns the version's sequence number, or `None` if it was never accepted. `None` sorts
+    /// before any `Some`.
     fn position(&self, key: KeyId, version: Version) -> Option<u32> {
         self.positions.get(&(key, version.number())).copied()
     }

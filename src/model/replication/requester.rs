@@ -1,4 +1,4 @@
-//! Who sends a request to the replicas, and where a policy sends it.
+//! The two endpoints of a replica request: its sender and its destination.
 
 use rand::RngExt;
 use schemars::JsonSchema;
@@ -8,42 +8,41 @@ use edgelag_base::{LocationIx, ReplicaIx, RngStream};
 
 use super::placement::Placement;
 
-/// All that a policy knows about the sender of a request: a client, or a cache that fetches.
+/// A request's sender, as seen by the replication policy: a client or a fetching cache.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Requester {
-    /// Where the request is sent from.
     pub(crate) location: LocationIx,
-    /// The stream of all random choices that the policy makes for this request.
+    /// Drives every random choice the policy makes for this request.
     pub(crate) rng_stream: RngStream,
     pub(super) target: Target,
 }
 
-/// Where a fallback read goes. It bypasses all caches.
+/// Target of a fallback read, which bypasses all caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum StrongRead {
-    /// To the primary or leader.
+    /// Reads from the primary or leader.
     Primary,
-    /// To a majority of the key's replicas in all regions, as with QUORUM in Cassandra.
+    /// Reads from a majority of the key's replicas across all regions, like Cassandra's QUORUM.
     Quorum,
 }
 
-/// Which replica a requester turns to.
+/// A request's routing preference.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Target {
-    /// The one that the policy chooses.
+    /// Use the policy's normal routing.
     Default,
-    /// The leader, also if another replica has become the leader since.
+    /// Follow the leader, even across a failover.
     Leader,
-    /// A majority of the key's replicas, through the usual coordinator.
+    /// Query a majority of the key's replicas through the normal coordinator.
     Majority,
-    /// The one to which the request was sent on. It does not pass the request on again.
+    /// Stay at the replica the request was forwarded or redirected to, with no further forwarding.
     Pinned,
 }
 
 impl Requester {
-    /// A requester about which nothing else is known.
+    /// Creates a requester with no routing preference.
     #[inline]
     pub const fn new(location: LocationIx, rng_stream: RngStream) -> Requester {
         Requester {
@@ -53,14 +52,13 @@ impl Requester {
         }
     }
 
-    /// The same requester, as if it were at another location.
     #[inline]
     pub(super) const fn with_location(mut self, location: LocationIx) -> Requester {
         self.location = location;
         self
     }
 
-    /// Draws one of several equally likely destinations; there must be at least one.
+    /// Picks a destination uniformly at random. Panics if `destinations` is empty.
     #[inline]
     pub(super) fn choose(
         self,
@@ -82,16 +80,16 @@ impl Requester {
     }
 }
 
-/// Where a policy sends a request.
+/// The coordinator and serving replica that a policy picked for a request.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Destination {
     pub(super) coordinator: LocationIx,
-    /// The replica that serves the request; `None` if the coordinator asks replicas by messages.
+    /// The serving replica, or `None` if the coordinator sends messages to the replicas instead.
     pub(super) replica: Option<ReplicaIx>,
 }
 
 impl Destination {
-    /// A replica that coordinates the request and serves it itself.
+    /// Creates a destination where `replica` both coordinates and serves the request.
     #[inline]
     pub(super) fn replica(replica: ReplicaIx, placement: &Placement) -> Destination {
         Destination {
@@ -100,7 +98,8 @@ impl Destination {
         }
     }
 
-    /// The replicas nearest to a location, each of which serves its requests itself.
+    /// Returns one destination per replica tied for nearest to `from`. Each replica acts as its own
+    /// coordinator.
     #[inline]
     pub(super) fn nearest_replicas(
         from: LocationIx,
@@ -112,7 +111,8 @@ impl Destination {
             .map(|&replica| Destination::replica(replica, placement))
     }
 
-    /// A coordinator that asks replicas by messages, even one at its own location.
+    /// Creates a destination whose coordinator reaches replicas only by message, even a colocated
+    /// one.
     #[inline]
     pub(super) const fn coordinator(location: LocationIx) -> Destination {
         Destination {

@@ -1,12 +1,13 @@
-//! Where a request goes: to which coordinator, and to which replicas.
+//! Request routing: picks the coordinator and replicas for each read or write.
 //!
-//! [`Policy::route`] is the only place that decides this. Events, the direct execution and the
-//! observers all follow its [`Route`]. Checks and formulas, which have no request at hand, use
-//! [`Policy::possible_routes`].
+//! The event loop, partitioned execution, and observers must agree on where a request goes, so they
+//! all use the [`Route`] from [`Policy::route`]. Validation and analytic models have no concrete
+//! request and use [`Policy::possible_routes`] instead.
 //!
-//! A request is routed when it is sent, and its [`ReplicaOp`] carries the choice. It reaches another
-//! replica only by a message: it is sent anew ([`Route::for_retry`]), a coordinator that cannot serve
-//! it passes it on ([`Route::forwarded`]), or a replica sends it back ([`Route::redirected_to`]).
+//! Routing happens at send time, and the [`ReplicaOp`] stores the result. After that, switching
+//! replicas always costs a message: a retry by the requester ([`Route::for_retry`]), a forward by a
+//! coordinator that can't serve the request ([`Route::forwarded`]), or a redirect by a replica
+//! ([`Route::redirected_to`]).
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, RngStream};
 
@@ -18,7 +19,7 @@ use super::read_plan::ReadPlan;
 use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::{Destination, Requester, StrongRead, Target};
 
-/// Where one request goes, as long as the placement stays the same.
+/// The routing decision for one request, valid until the placement changes.
 #[derive(Clone, Copy, Debug)]
 pub struct Route<'a> {
     policy: &'a Policy,
@@ -29,18 +30,18 @@ pub struct Route<'a> {
     destination: Destination,
 }
 
-/// One of the routes that the requests of a location take.
+/// A route that a location's requests can take, weighted by its fraction of the traffic.
 #[derive(Clone, Copy, Debug)]
 pub struct PossibleRoute<'a> {
-    /// Its key and its random stream are arbitrary; [`Route::for_request`] sets them.
+    /// The route, with a placeholder key and RNG stream. Set them with [`Route::for_request`].
     pub route: Route<'a>,
-    /// The share of the requests that take it. The shares of a location add up to 1. If the route
-    /// depends on the key, this is the share of the keys.
+    /// Fraction of requests that take this route, or fraction of keys if routing depends on the
+    /// key. A location's fractions sum to 1.
     pub fraction: f64,
 }
 
 impl Policy {
-    /// Decides where a request goes.
+    /// Picks the coordinator and serving replica for a new request.
     #[inline]
     pub fn route<'a>(
         &'a self,
@@ -59,7 +60,7 @@ impl Policy {
         }
     }
 
-    /// The route that an exchange has taken. Nothing is chosen again.
+    /// Reconstructs the route stored in `replica_op` without making a new routing decision.
     #[inline]
     pub fn current_route<'a>(
         &'a self,
@@ -79,8 +80,11 @@ impl Policy {
         }
     }
 
-    /// All routes of the reads or writes from a location; at least one. Whoever keeps something
-    /// about the way from a location, such as its delays, must keep it for each of these routes.
+    /// Returns every route that reads or writes from `location` can take. The result is never
+    /// empty.
+    ///
+    /// Callers that cache path data, such as network delays, need one entry per route rather than
+    /// per location.
     pub fn possible_routes<'a>(
         &'a self,
         kind: ReplicaOpKind,
@@ -112,21 +116,23 @@ impl Policy {
 }
 
 impl<'a> Route<'a> {
-    /// The location that receives the request and sends the response.
+    /// Returns the location that receives the request and responds to it.
     #[inline]
     pub fn coordinator(&self) -> LocationIx {
         self.destination.coordinator
     }
 
-    /// The replica that serves the request; `None` if the coordinator asks replicas by messages.
+    /// Returns the serving replica, or `None` if the coordinator sends messages to the replicas
+    /// instead.
     #[inline]
     pub fn serving_replica(&self) -> Option<ReplicaIx> {
         self.destination.replica
     }
 
-    /// Calls `ask` for each replica whose version a read asks for, not counting hedged requests.
-    /// In a sloppy quorum, these are the home replicas rather than their stand-ins. Returns the
-    /// number of responses that the read waits for, 1 or more.
+    /// Calls `visit` on each replica this read queries, and returns the number of responses
+    /// required (at least 1).
+    ///
+    /// Hedged requests are excluded. A sloppy quorum reports home replicas, never their stand-ins.
     #[inline]
     pub fn for_each_queried(&self, mut visit: impl FnMut(ReplicaIx)) -> u16 {
         let read = self.replica_op();
@@ -139,9 +145,11 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// The replicas that a read with this destination and key could ask under any random stream,
-    /// including ties, hedged requests and stand-ins. Each read stays within one element, such as a
-    /// region. [`Route::for_each_alternative`] lists the other destinations.
+    /// Returns every replica this read could query under any RNG stream, accounting for ties,
+    /// hedged requests, and stand-ins.
+    ///
+    /// Each element is a replica group, such as a region, and a read never spans groups. The key
+    /// and destination stay fixed; use [`Route::for_each_alternative`] to cover other destinations.
     pub fn candidates(&self) -> Vec<Candidates> {
         let read = self.replica_op();
         match &self.policy.capabilities.reads {
@@ -152,7 +160,7 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// Visits each route that the policy could have drawn for this request. All are equally likely.
+    /// Calls `visit` on each of the equally likely routes the policy could pick for this request.
     #[inline]
     pub fn for_each_alternative(self, mut visit: impl FnMut(Route<'a>)) {
         let from = self.requester.location;
@@ -167,7 +175,7 @@ impl<'a> Route<'a> {
         );
     }
 
-    /// The replicas that a read asks, in the coordinator's order of preference.
+    /// Returns the replicas this read queries, sorted by coordinator preference.
     pub fn queried_by_preference(&self) -> Vec<ReplicaIx> {
         let mut replicas = Vec::new();
         self.for_each_queried(|replica| replicas.push(replica));
@@ -176,15 +184,15 @@ impl<'a> Route<'a> {
         replicas
     }
 
-    /// A new exchange on this route, before any message. The caller sets `begun`, and the `version`
-    /// of a write.
+    /// Creates an unstarted replica op on this route. The caller must set `started_at` and, for a
+    /// write, `version`.
     #[inline]
     pub fn replica_op(&self) -> ReplicaOp {
         ReplicaOp::new(self.key, self.kind, self.requester, self.destination)
     }
 
-    /// The route of another request that goes to the same coordinator and serving replica. Which
-    /// replicas a quorum asks can depend on the key and the stream.
+    /// Reuses this route's coordinator and serving replica for another request. A quorum may still
+    /// query different replicas for the new key and RNG stream.
     #[inline]
     #[must_use]
     pub fn for_request(mut self, key: KeyId, rng_stream: RngStream) -> Route<'a> {
@@ -193,7 +201,7 @@ impl<'a> Route<'a> {
         self
     }
 
-    /// The route of the same request if its requester sends it again now.
+    /// Returns the route the request would take if the requester resent it now.
     #[must_use]
     pub fn for_retry(self) -> Route<'a> {
         match self.requester.target {
@@ -209,10 +217,11 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// The route on which the coordinator passes the request on; `None` if it serves the request.
+    /// Returns the next hop if the coordinator must forward the request, or `None` if it handles
+    /// the request itself.
     pub fn forwarded(self) -> Option<Route<'a>> {
         let here = self.coordinator();
-        // Only a leader may accept a write, even if the requester has not learnt of its successor.
+        // Writes must go to a leader, even if a partition hides the failover from the requester.
         let is_partitioned_write =
             self.kind == ReplicaOpKind::Write && !self.placement.believed_leaders.is_empty();
         match self.requester.target {
@@ -231,7 +240,7 @@ impl<'a> Route<'a> {
             return Some(self.for_retry());
         }
 
-        // The requester knows no better replica, but one that cannot serve may know one.
+        // The requester has no better option, but a replica that is out of service may know of one.
         let replica = self.serving_replica()?;
         let alternative = self.with_destination(self.destination_from(here));
         if self.placement.is_known_down(here, replica) {
@@ -241,7 +250,7 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// The route of a read that was sent back to its requester, who now turns to `replica`.
+    /// Returns the route a read takes after its requester is redirected to `replica`.
     #[must_use]
     pub fn redirected_to(self, replica: ReplicaIx) -> Route<'a> {
         if self
@@ -260,7 +269,7 @@ impl<'a> Route<'a> {
             .with_target(Target::Pinned)
     }
 
-    /// The route of a read that needs a fresher version than usual.
+    /// Upgrades a read to a stronger consistency level: a leader read or a majority read.
     #[must_use]
     pub fn upgraded(self, read: StrongRead) -> Route<'a> {
         match read {
@@ -269,13 +278,14 @@ impl<'a> Route<'a> {
         }
     }
 
-    /// The route of a read whose requester turns to the current leader, if the policy has one.
+    /// Reroutes a read to the leader known to the requester. Leaderless policies keep the same
+    /// route.
     #[must_use]
     pub fn via_leader(self) -> Route<'a> {
         self.via_leader_for(self.requester.location)
     }
 
-    /// The route to the replica that a location considers the leader.
+    /// Reroutes to the replica that `location` believes is the leader, if any.
     fn via_leader_for(self, location: LocationIx) -> Route<'a> {
         let Some(leader) = self.policy.leader_for(location, self.placement) else {
             return self;
@@ -285,12 +295,12 @@ impl<'a> Route<'a> {
             .with_target(Target::Leader)
     }
 
-    /// Whether a read can be served by `replica`. A witness, for example, serves none.
+    /// Returns whether `replica` can serve a redirected read. A witness, for example, can't.
     pub fn can_redirect_to(self, replica: ReplicaIx) -> bool {
         let location = self.placement.at[replica];
         let redirect = self.with_destination(Destination::replica(replica, self.placement));
 
-        // With `random-backup`, the primary is no destination, but it is the last resort.
+        // `random-backup` doesn't normally route to the primary, but can fall back to it.
         redirect.is_possible_from(location)
             || self
                 .policy
@@ -298,7 +308,7 @@ impl<'a> Route<'a> {
                 == Some(replica)
     }
 
-    /// The routes to the replicas that have these shares of the requests, unless a share is 0.
+    /// Builds one route per replica, weighted by `fractions`. Skips replicas that get no traffic.
     fn weighted_routes(self, fractions: &[f64]) -> Vec<PossibleRoute<'a>> {
         let mut routes = Vec::new();
         for (replica, &fraction) in self.placement.replicas().zip(fractions) {
@@ -310,14 +320,15 @@ impl<'a> Route<'a> {
         routes
     }
 
-    /// Where the request would go if it were sent from `location`.
+    /// Picks a destination as if the request came from `location`.
     fn destination_from(&self, location: LocationIx) -> Destination {
         let requester = self.requester.with_location(location);
         self.policy
             .destination(self.kind, self.key, requester, self.placement)
     }
 
-    /// Whether a request that is sent from `location` now can reach the same coordinator.
+    /// Returns whether the policy could currently route a request from `location` to this
+    /// coordinator.
     fn is_possible_from(&self, location: LocationIx) -> bool {
         let mut is_possible = false;
         self.policy.for_each_destination(
@@ -347,7 +358,7 @@ impl<'a> Route<'a> {
 }
 
 impl ReplicaOp {
-    /// Moves the exchange to another route of the same request.
+    /// Switches this op to `route`, which must belong to the same request.
     #[inline]
     pub fn reroute(&mut self, route: Route) {
         self.coordinator = route.coordinator();

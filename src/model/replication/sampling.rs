@@ -1,22 +1,22 @@
-//! Random subsets of replicas, chosen in one pass and without allocation (selection sampling;
-//! Knuth, TAOCP 2, algorithm 3.4.2 S).
+//! Picks a random subset of replicas in one pass without allocating, using selection sampling
+//! (Knuth, TAOCP vol. 2, section 3.4.2, Algorithm S).
 
 use rand::RngExt;
 
 use edgelag_base::Rng;
 
-/// Decides for one candidate after the other whether it belongs to a random subset of a given size.
-/// All subsets of this size are equally likely.
+/// A streaming sampler that accepts or rejects each candidate in turn, producing a uniformly random
+/// subset of a fixed size.
 pub(super) struct SelectionSampler {
-    /// The number of candidates still to choose.
+    /// Number of unfilled slots in the sample.
     pub(super) needed: u16,
-    /// The number of candidates still to come.
+    /// Number of candidates not yet considered.
     pub(super) remaining: u16,
 }
 
 impl SelectionSampler {
-    /// Decides whether the next candidate is chosen. Always draws one random number, even if the
-    /// answer is certain.
+    /// Returns whether to include the next candidate. Always consumes one random number, even when
+    /// the outcome is forced.
     #[inline]
     pub(super) fn accept_next(&mut self, rng: &mut Rng) -> bool {
         let is_chosen = rng.random_range(0..self.remaining) < self.needed;

@@ -1,5 +1,7 @@
-//! A single copy of each key, such as the state of an actor (a Durable Object). A write commits
-//! when the replica of its key has applied it. That replica answers all reads of the key.
+//! Models unreplicated data, such as the state of an actor or Durable Object.
+//!
+//! Each key lives on one replica, which serves all of its reads. A write commits as soon as that
+//! replica applies it.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -17,22 +19,22 @@ use super::read_plan::ReadPlan;
 use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
 
-/// A single copy of each key.
+/// No replication: each key is stored on exactly one replica.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SingleSpec {
-    /// Whether keys are spread over the replicas, like one Durable Object per key. Each key lives
-    /// nearest to its home (the clients' `keys.at_home`). Without homes, keys are assigned to
-    /// client locations in proportion to their traffic. Default false, which requires exactly one
-    /// replica.
+    /// Whether to shard keys across the replicas, like one Durable Object per key. Each key is
+    /// stored on the replica nearest to its home location (the clients' `keys.at_home`). If no
+    /// homes are set, keys are divided among client locations in proportion to traffic. Default
+    /// false, which requires exactly one replica.
     #[serde(default)]
     pub(crate) per_key: bool,
 }
 
-/// The policy of a namespace that has one copy of each key.
+/// A policy that stores each key on exactly one replica.
 #[derive(Clone, Debug)]
 pub struct SingleCopy {
-    /// `None` if the namespace has only one replica.
+    /// Maps each key to its replica. `None` in a single-replica namespace.
     homes: Option<KeyHomes>,
 }
 
@@ -55,7 +57,6 @@ impl SingleCopy {
         })
     }
 
-    /// The replica that has a key.
     #[inline]
     fn home_replica(&self, key: KeyId) -> ReplicaIx {
         match &self.homes {
@@ -99,6 +100,6 @@ impl Protocol for SingleCopy {
     }
 
     fn receive(&self, _: Participant, _: Message, _: &mut ReplicaOp, _: &mut PolicyContext) {
-        // Every exchange ends in `begin`, so no message arrives.
+        // Writes complete as soon as they start, so this policy never receives a message.
     }
 }

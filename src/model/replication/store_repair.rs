@@ -1,4 +1,4 @@
-//! Writes that a central store misses, and their later repair.
+//! Models central stores that occasionally miss a write and stay stale until it's repaired.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -10,36 +10,37 @@ use super::config::ConfigError;
 use super::replica_op::ReplicaOp;
 use super::replica_set::ReplicaSet;
 
-/// Stores that a read contacts.
+/// Which stores a read queries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum StoreRead {
-    /// All stores; the first response counts.
+    /// Queries all stores and uses the first response.
     #[default]
     Race,
-    /// The nearest store.
+    /// Queries only the nearest store.
     Nearest,
 }
 
-/// Missed writes and their later repair. Set at least one of `after` and `crawler`.
+/// How often stores miss writes, and how those writes are repaired. Requires `after`, `crawler`, or
+/// both.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Repair {
-    /// Probability that a store misses a write, independently for each store and write.
+    /// Probability that a store misses a write. Misses are independent across stores and writes.
     pub(crate) missed: Probability,
-    /// Delay after which a retry queue delivers a missed write.
+    /// Delay before the retry queue redelivers a missed write.
     pub(crate) after: Option<Dist<Duration>>,
-    /// Interval at which a crawler visits each key and delivers missed writes. It visits each key
-    /// at a fixed, random offset within the interval.
+    /// Scan interval of a background crawler that repairs missed writes. The crawler visits each
+    /// key once per interval, at a random offset that is fixed per key.
     pub(crate) crawler: Option<Duration>,
-    /// Read repair: whether a read that finds different versions sends the newest one to the other
+    /// Read repair: whether a read that sees mismatched versions pushes the newest one to the other
     /// stores; default false. Requires `read = "race"`.
     #[serde(default)]
     pub(crate) by_reads: bool,
 }
 
 impl Repair {
-    /// Checks that missed writes are delivered in the end, and that read repair can work.
+    /// Rejects settings that would never deliver a missed write or that can't support read repair.
     pub(super) fn check(&self, read: StoreRead, store_count: u16) -> Result<(), ConfigError> {
         if self.crawler == Some(Duration::ZERO) {
             let problem = "`crawler` must be longer than 0s";
@@ -69,12 +70,13 @@ impl Repair {
         Ok(())
     }
 
-    /// See [`Policy::rare_lag`](super::Policy::rare_lag).
+    /// Returns a lag bound that about one in `writes` writes may exceed. See
+    /// [`Policy::rare_lag`](super::Policy::rare_lag).
     pub(super) fn rare_lag(&self, writes: f64) -> Duration {
         self.time_to_repair(writes * self.missed.as_f64())
     }
 
-    /// The time within which all but about one of this many `missed` writes are repaired.
+    /// Estimates the time to repair all but about one of `missed_writes` writes.
     pub(super) fn time_to_repair(&self, missed_writes: f64) -> Duration {
         let queue_delay = self
             .after
@@ -84,24 +86,26 @@ impl Repair {
         delays.min().unwrap_or(Duration::MAX)
     }
 
-    /// Whether reads, and no queue, usually repair the writes that a store has missed.
+    /// Returns whether read repair is the main repair path: it's enabled and there is no retry
+    /// queue.
     pub(super) fn relies_on_read_repair(&self) -> bool {
         self.by_reads && self.after.is_none()
     }
 
-    /// Draws whether a store misses a write. The same write and store always give the same answer.
+    /// Decides at random whether `store` misses `write`. Repeated calls return the same result.
     pub(super) fn is_missed(&self, write: &ReplicaOp, store: ReplicaIx) -> bool {
         self.missed.occurs(store_stream(write, store).bits())
     }
 
-    /// Draws the time after which the retry queue delivers a missed write; `None` without a queue.
+    /// Samples the retry queue's delay for a missed write. Returns `None` if there is no retry
+    /// queue.
     pub(super) fn queue_delay(&self, write: &ReplicaOp, store: ReplicaIx) -> Option<Duration> {
         let after = self.after.as_ref()?;
         Some(after.sample_once(store_stream(write, store)))
     }
 }
 
-/// The random stream for what happens to one write at one store.
+/// Derives the RNG stream for one (write, store) pair.
 pub(super) fn store_stream(write: &ReplicaOp, store: ReplicaIx) -> RngStream {
     write.rng_stream.substream(u64::from(store.0))
 }

@@ -1,6 +1,8 @@
-//! Central stores that a gateway at each location writes and reads directly, as in Workers KV. A
-//! write goes to all stores in parallel. It commits when the gateway has received enough
-//! acknowledgments: one, k or all, as [`Ack`] specifies.
+//! Models systems like Workers KV, where a gateway at each location talks directly to a set of
+//! central stores.
+//!
+//! The gateway fans each write out to all stores in parallel. The write commits once the gateway
+//! has one, k, or all acknowledgments, depending on [`Ack`].
 
 use rand::RngExt;
 use schemars::JsonSchema;
@@ -23,17 +25,17 @@ use super::replica_op::{ReplicaOp, ReplicaOpKind};
 use super::requester::Destination;
 use super::store_repair::{Repair, StoreRead};
 
-/// Central stores; the namespace's replicas are the stores.
+/// Replication across central stores. Each replica in the namespace is one store.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StoresSpec {
-    /// Number of stores that must acknowledge a write before the client receives its response.
+    /// Number of stores that must acknowledge a write before the client gets a response.
     pub ack: Ack,
-    /// Stores that a read contacts; default `race`.
+    /// Which stores a read queries; default `race`.
     #[serde(default)]
     pub(crate) read: StoreRead,
-    /// Makes stores miss some writes even without a fault, and says how they are repaired; default:
-    /// stores miss no writes.
+    /// How often stores miss writes in normal operation, and how those writes are repaired;
+    /// default: stores miss no writes.
     pub(crate) repair: Option<Repair>,
 }
 
@@ -41,19 +43,19 @@ pub struct StoresSpec {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Ack {
-    /// One, whichever is first.
+    /// Waits for the fastest store.
     First,
-    /// This many; at least 1.
+    /// Waits for the given number of stores; at least 1.
     K(u16),
-    /// All.
+    /// Waits for every store.
     All,
 }
 
-/// A checked set of central stores.
+/// The central-stores policy, built from a validated `StoresSpec`.
 #[derive(Clone, Debug)]
 pub struct Stores {
     count: u16,
-    /// The number of acknowledgments that a write waits for.
+    /// Number of acknowledgments required to commit a write.
     required_acks: u16,
     read: StoreRead,
     repair: Option<Repair>,
@@ -85,7 +87,8 @@ impl Stores {
         })
     }
 
-    /// The first response completes a read, however many stores it asks.
+    /// Builds a read plan that completes on the first response, no matter how many stores are
+    /// queried.
     fn read_plan(&self) -> ReadPlan {
         let reads_to = match self.read {
             StoreRead::Race => ReadsTo::All,
@@ -109,8 +112,8 @@ impl Stores {
         ReadPlan::FirstOf(FirstResponses { targets, repair })
     }
 
-    /// Sends a write to all stores. If a store misses the write, the model sends no separate
-    /// repair: it delays the original message until the time of the repair.
+    /// Fans a write out to all stores. A missed write is modeled by delaying the original message
+    /// until the repair, so there is no separate repair message.
     fn write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         for store in context.placement.replicas() {
             let extra_delay = self.repair_delay(write, store, context);
@@ -124,8 +127,9 @@ impl Stores {
         }
     }
 
-    /// The time until the retry queue or the crawler, whichever is first, delivers a write that
-    /// starts now. Zero if the store does not miss the write.
+    /// Returns the extra delivery delay for a write that starts now. The delay is zero unless
+    /// `store` misses the write, which then waits for the retry queue or the crawler, whichever
+    /// comes first.
     fn repair_delay(
         &self,
         write: &ReplicaOp,
@@ -151,8 +155,8 @@ impl Stores {
         }
     }
 
-    /// Whether the propagation of a write is independent of its start time. With a crawler it is
-    /// not, because the crawler visits a key at fixed times.
+    /// Returns whether write propagation is independent of the write's start time. A crawler rules
+    /// that out because it runs on a fixed schedule.
     pub(super) fn is_isolable(&self) -> bool {
         self.repair
             .as_ref()
@@ -232,7 +236,8 @@ impl Protocol for Stores {
     }
 }
 
-/// The time until the crawler visits a key. Each key has its own fixed phase within the interval.
+/// Returns the time until the crawler next visits `key`. Each key has a fixed phase within
+/// `interval`.
 fn time_to_next_visit(
     key: KeyId,
     interval: Duration,
@@ -244,7 +249,7 @@ fn time_to_next_visit(
         .substream(u64::from(key.0));
     let phase = Duration::from_nanos(stream.rng().random_range(0..interval.as_nanos()));
 
-    // Visits are at `phase` + k × `every`. On a clock that is `phase` behind, they are at the
-    // starts of periods.
+    // Visits happen at `phase + k * interval`. Shifting the clock back by `phase` aligns them with
+    // period boundaries.
     now.earlier_by(phase).next_period(interval).starts_in
 }

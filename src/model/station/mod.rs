@@ -1,5 +1,5 @@
-//! Pools of servers. Queueing theory calls a pool and its queue together a *station*. A station
-//! serves requests in order of arrival.
+//! Models limited server capacity. A *station*, in queueing theory terms, is a server pool with a
+//! FIFO queue.
 
 mod sharding;
 
@@ -18,28 +18,28 @@ use edgelag_base::{Duration, LocationIx, NamespaceIx, PeekedMap};
 pub use sharding::{Balance, Sharding};
 
 edgelag_base::named! {
-    /// The kinds of work that servers do.
+    /// A type of work with its own service time.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum ServiceKind {
-        /// Answer a request from a cache.
+        /// Serve a cache hit.
         Hit = "hit",
-        /// Store a fetched value in a cache and forward it.
+        /// Cache a fetched value and forward it.
         Fill = "fill",
-        /// Read from a replica.
+        /// Serve a read at a replica.
         ReplicaRead = "read",
-        /// Store a write at a replica.
+        /// Apply a write at a replica.
         ReplicaWrite = "write",
     }
 }
 
-/// The parts of a namespace that can have servers.
+/// A namespace layer that can have its own servers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ServerRole {
-    /// Its replicas.
+    /// The storage replicas.
     Replicas,
-    /// Its edge caches.
+    /// The edge cache tier.
     Edge,
-    /// Its upper caches.
+    /// The upper cache tier.
     Upper,
 }
 
@@ -47,7 +47,7 @@ impl ServerRole {
     /// All roles.
     pub const ALL: [ServerRole; 3] = [ServerRole::Replicas, ServerRole::Edge, ServerRole::Upper];
 
-    /// The kinds of work that its servers do.
+    /// Returns the kinds of work that servers in this role perform.
     pub fn kinds(self) -> [ServiceKind; 2] {
         match self {
             ServerRole::Replicas => [ServiceKind::ReplicaRead, ServiceKind::ReplicaWrite],
@@ -56,26 +56,26 @@ impl ServerRole {
     }
 }
 
-/// The value of a `service` key: one time for all kinds of work, or a table `T` of times by kind.
+/// A scenario's `service` setting: either one shared service time or a per-kind table `T`.
 #[derive(Clone, Debug)]
 pub enum ServiceSpec<T> {
-    /// The same time for each kind of work.
+    /// One service time for every kind of work.
     All(Dist<Duration>),
-    /// A time for some kinds of work.
+    /// Per-kind service times. Kinds may be omitted.
     ByKind(T),
 }
 
-/// A table of service times by kind of work.
+/// A scenario table that maps each kind of work to an optional service time.
 pub trait ServiceTable {
-    /// The kinds of work for which it has keys.
+    /// The kinds of work this table accepts as keys.
     const KINDS: &[ServiceKind];
 
-    /// The time that it sets for a kind of work, if any.
+    /// Returns the service time configured for `kind`, if any.
     fn get(&self, kind: ServiceKind) -> Option<&Dist<Duration>>;
 }
 
 impl<T: ServiceTable> ServiceSpec<T> {
-    /// The times that it sets.
+    /// Expands this setting into per-kind service times.
     pub fn times(&self) -> ServiceTimes {
         ServiceTimes::from_fn(|kind| match self {
             ServiceSpec::All(time) => T::KINDS.contains(&kind).then_some(time),
@@ -133,7 +133,7 @@ impl<T: JsonSchema + ServiceTable> JsonSchema for ServiceSpec<T> {
     }
 }
 
-/// Service times of a cache. Work without a service time takes no time and does not queue.
+/// Cache service times. Work with no service time completes instantly and skips the queue.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CacheService {
@@ -155,78 +155,79 @@ impl ServiceTable for CacheService {
     }
 }
 
-/// The service time of one request, by kind of work.
+/// A service time distribution for each kind of work that takes time.
 #[derive(Clone, Debug, Default)]
 pub struct ServiceTimes([Option<Dist<Duration>>; ServiceKind::ALL.len()]);
 
 impl ServiceTimes {
-    /// The times that a function returns for each kind of work.
+    /// Builds the table by calling `time_for` on each kind of work.
     pub fn from_fn<'a>(
         time_for: impl Fn(ServiceKind) -> Option<&'a Dist<Duration>>,
     ) -> ServiceTimes {
         ServiceTimes(ServiceKind::ALL.map(|kind| time_for(kind).cloned()))
     }
 
-    /// The service time of one piece of work; `None` if it takes no time.
+    /// Returns the service time distribution for `kind`, or `None` if that work is instantaneous.
     #[inline]
     pub fn get(&self, kind: ServiceKind) -> Option<&Dist<Duration>> {
         self.0[kind as usize].as_ref()
     }
 
-    /// Whether no kind of work takes time.
+    /// Returns `true` if no service times are set.
     pub fn is_empty(&self) -> bool {
         self.0.iter().all(Option::is_none)
     }
 
-    /// These times, and those of `fallback` for the other kinds of work.
+    /// Returns a copy with missing service times filled in from `fallback`.
     #[must_use]
     pub fn or(&self, fallback: &ServiceTimes) -> ServiceTimes {
         ServiceTimes::from_fn(|kind| self.get(kind).or(fallback.get(kind)))
     }
 }
 
-/// Whose work a station does.
+/// Whether a station is shared or dedicated to one namespace.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum StationOwner {
-    /// That of all namespaces at its location.
+    /// Shared by all namespaces at the station's location.
     Location,
-    /// That of one part of one namespace.
+    /// Dedicated to one role in one namespace.
     Namespace(NamespaceIx, ServerRole),
 }
 
-/// The settings of a station: a pool of servers at one location, and their queue.
+/// Configuration for a station: a server pool and its queue at one location.
 #[derive(Clone, Debug)]
 pub struct StationSpec {
-    /// Its location.
+    /// The location that hosts the servers.
     pub at: LocationIx,
-    /// Whose work it does.
+    /// Determines which namespaces and roles use this station.
     pub owner: StationOwner,
     pub sharding: Sharding,
-    /// The requests that one machine serves at once, at least 1. `None` means that none waits.
+    /// Maximum concurrent requests per machine (at least 1). If `None`, requests never queue.
     pub concurrency: Option<u32>,
-    /// How long a server is busy with a request.
+    /// How long each kind of request occupies a server.
     pub service: ServiceTimes,
-    /// The mean service times in seconds, in the order of [`ServiceKind::ALL`].
+    /// Mean service times in seconds, in [`ServiceKind::ALL`] order.
     pub mean_service: [Option<f64>; ServiceKind::ALL.len()],
-    /// Maximum number of waiting requests per machine; unlimited if `None`.
+    /// Queue capacity per machine, or `None` for an unbounded queue.
     pub queue: Option<u32>,
 }
 
-/// A rare, long service time that dominates a station's queue waits.
+/// A rare, long service time that dominates a station's queueing delay.
 #[derive(Clone, Copy, Debug)]
 pub struct Stall {
     pub kind: ServiceKind,
     pub seconds: f64,
-    /// The mean number of requests of that kind per stall.
+    /// Mean number of `kind` requests per stall.
     pub requests: f64,
 }
 
 impl Stall {
-    /// Finds the service time above which half of the given moment lies, if it's rare.
+    /// Finds the cutoff where the tail of `service` contributes half of the given raw moment.
+    /// Returns `None` if that tail is too common to count as a stall.
     fn find(kind: ServiceKind, service: &Dist<Duration>, moment: i32) -> Option<Stall> {
-        /// Any run sees enough of a service time that is more frequent than this.
+        /// Service times more likely than this are well sampled in any run.
         const MAX_PROBABILITY: f64 = 1e-3;
-        /// The far tail is ignored as long as it makes up less than this fraction of all work.
+        /// Fraction of total work that may be trimmed from the extreme tail.
         const NEGLIGIBLE_WORK: f64 = 1e-3;
 
         let mut points = service.discretized();
@@ -257,10 +258,12 @@ impl Stall {
 }
 
 impl StationSpec {
-    /// Returns the rarest stall that a run must see before it can judge this station.
+    /// Returns the rarest stall that a run must observe before its results for this station are
+    /// reliable.
     ///
-    /// With few servers, one slow request holds up the others, and waits grow with the second
-    /// moment of the service time (the Pollaczek–Khinchine formula). With many, its mean matters.
+    /// In a small pool, a slow request causes head-of-line blocking, so queueing delay scales with
+    /// the service time's second moment (the Pollaczek–Khinchine formula). In a large pool, the
+    /// mean matters instead.
     pub fn stall(&self) -> Option<Stall> {
         const FEW_SERVERS: u32 = 4;
 
@@ -271,11 +274,12 @@ impl StationSpec {
         ServiceKind::ALL
             .into_iter()
             .filter_map(|kind| Stall::find(kind, self.service.get(kind)?, moment))
-            // Of equally rare ones, this picks the first and most frequent kind of work.
+            // `min_by` breaks ties in favor of the first kind, which is the most common.
             .min_by(|a, b| b.requests.total_cmp(&a.requests))
     }
 
-    /// Returns the mean service time of its most frequent kind of work, in seconds.
+    /// Returns the mean service time in seconds for the first configured kind of work, assumed to
+    /// be the most common. Returns 0 if none is configured.
     pub fn typical_service(&self) -> f64 {
         self.mean_service
             .into_iter()
@@ -284,7 +288,7 @@ impl StationSpec {
             .unwrap_or(0.0)
     }
 
-    /// Whether it can do work for a namespace.
+    /// Returns whether `namespace` can use this station.
     pub fn serves(&self, namespace: NamespaceIx) -> bool {
         match self.owner {
             StationOwner::Location => true,
@@ -293,11 +297,11 @@ impl StationSpec {
     }
 }
 
-/// The servers with which requests practically never wait, if this many are busy on average.
+/// Returns a server count that makes queueing negligible when `mean_busy` servers are busy on
+/// average (square-root staffing).
 ///
-/// With unlimited servers, the number of busy servers has a Poisson distribution, so its standard
-/// deviation σ is the square root of its mean. The six spare servers cover small means, for which
-/// the tail reaches further than 6σ.
+/// In an infinite-server queue, the busy count is Poisson distributed, so σ = √mean. The result
+/// allows 6σ of headroom, plus six spare servers because the tail extends past 6σ for small means.
 pub fn ample_servers(mean_busy: f64) -> f64 {
     const STANDARD_DEVIATIONS: f64 = 6.0;
     const SPARE_SERVERS: f64 = 6.0;
@@ -305,16 +309,16 @@ pub fn ample_servers(mean_busy: f64) -> f64 {
     mean_busy + STANDARD_DEVIATIONS * mean_busy.sqrt() + SPARE_SERVERS
 }
 
-/// The probability that a request waits in an M/M/c queue with this many servers, of which
-/// `mean_busy` are busy on average (Erlang C); 1 if they can't keep up. Fractions of a server don't
-/// count.
+/// Computes the Erlang C probability that a request has to wait in an M/M/c queue with offered load
+/// `mean_busy`. Rounds `servers` down, and returns 1 if the queue is unstable.
 pub(crate) fn waiting_probability(servers: f64, mean_busy: f64) -> f64 {
     let servers = servers.floor();
     if mean_busy >= servers {
         return 1.0;
     }
 
-    // Erlang B is the inverse of the sum of c (c − 1) … (c − k + 1) / aᵏ over all k.
+    // Compute Erlang B first: 1 / B = Σₖ c (c − 1) … (c − k + 1) / aᵏ, for c servers and offered
+    // load a.
     let mut sum = 1.0;
     let mut term = 1.0;
     let mut factor = servers;
@@ -332,9 +336,9 @@ pub(crate) fn waiting_probability(servers: f64, mean_busy: f64) -> f64 {
 mod tests {
     use super::waiting_probability;
 
-    /// M/M/1 waits with the probability ρ, and M/M/2 with 2ρ² / (1 + ρ). For many servers, the
-    /// limit is 1 / (1 + β Φ(β) / φ(β)) with c = a + β √a (Halfin and Whitt, Operations Research
-    /// 29, 1981), which is 0.2234 at β = 1.
+    /// The waiting probability is ρ for M/M/1 and 2ρ² / (1 + ρ) for M/M/2. With c = a + β √a, the
+    /// many-server limit is 1 / (1 + β Φ(β) / φ(β)), or 0.2234 at β = 1 (Halfin and Whitt,
+    /// Operations Research 29, 1981).
     #[test]
     fn waiting_probability_matches_closed_forms() {
         assert!((waiting_probability(1.0, 0.3) - 0.3).abs() < 1e-12);

@@ -1,29 +1,30 @@
-//! Spreads a replica's keys over its machines.
+//! Shards a replica's keys across machines. Each machine has its own queue, so the hottest shard is
+//! the bottleneck.
 //!
-//! Each machine has its own queue, so the busiest one limits the replica. Every run of `machines`
-//! consecutive keys covers all machines, as with many virtual nodes on a hash ring. The remaining
-//! imbalance comes from hot keys.
+//! Keys are spread evenly, approximating consistent hashing with many virtual nodes. With 4
+//! machines, keys 0–3 each land on a different machine, as do keys 4–7. Any remaining load skew
+//! comes from hot keys.
 
 use std::ops::Range;
 
 use edgelag_base::KeyId;
 
-/// The machines of a station.
+/// How a station's keys are split across machines.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Sharding {
-    /// At least 1.
+    /// Number of machines (at least 1).
     pub machines: u32,
     pub balance: Balance,
 }
 
-/// What the configuration says about which machine is the busiest.
+/// The load skew across machines, as predicted from the configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Balance {
-    /// All machines get the same load, within about 1%.
+    /// Load is uniform to within about 1%.
     Even,
-    /// Keys are numbered by popularity, so the load falls from the first machine to the last.
+    /// Key IDs follow popularity rank, so load decreases with machine index.
     Ranked,
-    /// Hot keys can be anywhere, so only a full simulation finds the busiest machine.
+    /// Hot keys can land on any machine, so finding the busiest one takes a full simulation.
     Scattered,
 }
 
@@ -33,10 +34,10 @@ impl Sharding {
         balance: Balance::Even,
     };
 
-    /// Returns the machine that holds a key, counting from zero.
+    /// Returns the zero-based index of the machine that owns `key`.
     #[inline]
     pub fn machine_for(self, key: KeyId) -> u32 {
-        /// The multiplier of Fibonacci hashing.
+        /// Fibonacci hashing multiplier.
         const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
 
         if self.machines == 1 {
@@ -46,15 +47,17 @@ impl Sharding {
             return key.0 % self.machines;
         }
 
-        // Without a rotation, a replica that holds every other key would use every other machine.
+        // Rotate each block of keys to avoid stride aliasing. Otherwise, a replica that holds only
+        // even keys could leave half its machines idle.
         let machines = u64::from(self.machines);
         let hash = u64::from(key.0 / self.machines).wrapping_mul(GOLDEN_RATIO) >> 32;
         let rotation = (hash * machines) >> 32;
         ((u64::from(key.0) + rotation) % machines) as u32
     }
 
-    /// Returns how many of `keys` each of `machines` holds, relative to an even split. Neither
-    /// range may be empty. The result is 1 unless the balance is [`Balance::Ranked`].
+    /// Returns the fraction of `keys` owned by `machines`, normalized so that an even split is 1.
+    ///
+    /// Both ranges must be nonempty. Always returns 1 unless the balance is [`Balance::Ranked`].
     #[inline]
     pub fn relative_load(self, keys: &Range<u32>, machines: &Range<u32>) -> f64 {
         if self.balance != Balance::Ranked {

@@ -1,13 +1,14 @@
-//! Metropolitan areas of the built-in edge cities: their populations, and other names of their
-//! locations. `tools/metros.py` generates the table, mainly from World Urbanization Prospects 2018
-//! of the United Nations; do not edit it.
+//! Metro area populations and name aliases for the built-in locations.
+//!
+//! `tools/metros.py` generates `metros.csv`, mostly from the UN's World Urbanization
+//! Prospects 2018. Don't edit it by hand.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use super::built_in::{BuiltInLocation, all, find};
 
-/// The common names of cloud regions that are not named after an edge city.
+/// Informal names for cloud regions that aren't named after an edge city.
 const REGION_ALIASES: [(&str, &[&str]); 8] = [
     ("aws:eu-west-1", &["Ireland"]),
     ("aws:me-south-1", &["Bahrain"]),
@@ -28,13 +29,13 @@ const REGION_ALIASES: [(&str, &[&str]); 8] = [
 /// A metropolitan area with at least one edge city.
 #[derive(Clone, Debug)]
 pub struct MetropolitanArea {
-    /// Its built-in locations, the main one first.
+    /// Built-in locations in this area, starting with the main one.
     pub locations: Vec<&'static BuiltInLocation>,
-    /// Population of the urban agglomeration in 2020, in thousands.
+    /// Urban agglomeration population in 2020, in thousands.
     pub population_thousands: u32,
-    /// Whether the population comes from a source other than the United Nations.
+    /// Whether the population comes from a non-UN source.
     pub is_estimated: bool,
-    /// Codes of the area and of further airports, and other names of the city.
+    /// Metro codes, secondary airport codes, and alternate city names.
     pub(crate) aliases: Vec<&'static str>,
 }
 
@@ -56,8 +57,8 @@ impl MetropolitanArea {
         })
     }
 
-    /// Maps each name within this area, in lower case, to a location. The name of a city maps to
-    /// the first location in that city. An alias maps to the main location of the area.
+    /// Indexes this area's locations by lowercase name. A city name resolves to that city's first
+    /// location, and an alias resolves to the area's main location.
     fn locations_by_name(&self) -> BTreeMap<String, &'static BuiltInLocation> {
         let mut by_name = BTreeMap::new();
         for &location in &self.locations {
@@ -80,7 +81,7 @@ static AREAS: LazyLock<Vec<MetropolitanArea>> = LazyLock::new(|| {
         .collect()
 });
 
-/// The results of [`locations_named`], by name in lower case.
+/// Lookup table for [`locations_named`], keyed by lowercase name.
 static BY_NAME: LazyLock<BTreeMap<String, Vec<&BuiltInLocation>>> = LazyLock::new(|| {
     let mut by_name: BTreeMap<String, Vec<&BuiltInLocation>> = BTreeMap::new();
     for area in metropolitan_areas() {
@@ -89,7 +90,7 @@ static BY_NAME: LazyLock<BTreeMap<String, Vec<&BuiltInLocation>>> = LazyLock::ne
         }
     }
 
-    // Cities take precedence, so `london` does not mean `ibm:london`.
+    // City names shadow region names, so `london` doesn't resolve to `ibm:london`.
     let mut regions: BTreeMap<String, Vec<&BuiltInLocation>> = BTreeMap::new();
     for location in all() {
         for name in region_aliases(location) {
@@ -103,14 +104,14 @@ static BY_NAME: LazyLock<BTreeMap<String, Vec<&BuiltInLocation>>> = LazyLock::ne
         by_name.entry(name).or_insert(locations);
     }
 
-    // A code means only its own location, even if a city has the same name.
+    // Insert canonical codes last so they override any city with the same name.
     for location in all() {
         by_name.insert(location.name.to_lowercase(), vec![location]);
     }
     by_name
 });
 
-/// The other names of a cloud region: its name without the provider, and its common names.
+/// Returns a cloud region's aliases: its name without the provider prefix, plus any informal names.
 fn region_aliases(location: &BuiltInLocation) -> Vec<&'static str> {
     let mut names = Vec::new();
     names.extend(location.provider_and_region().map(|(_, region)| region));
@@ -122,24 +123,25 @@ fn region_aliases(location: &BuiltInLocation) -> Vec<&'static str> {
     names
 }
 
-/// All metropolitan areas, the most populous first.
+/// Returns all metro areas in descending order of population.
 pub fn metropolitan_areas() -> &'static [MetropolitanArea] {
     &AREAS
 }
 
-/// The metropolitan area of an edge city, by its code.
+/// Looks up an edge city's metro area by IATA code.
 pub fn metropolitan_area(code: &str) -> Option<&'static MetropolitanArea> {
     AREAS
         .iter()
         .find(|area| area.locations.iter().any(|location| location.name == code))
 }
 
-/// The built-in locations that a name can mean, in upper or lower case.
+/// Returns the built-in locations that match `name`, ignoring case.
 ///
-/// A code (`LHR`) means its location. A city (`London`), a metropolitan area (`LON`) or another
-/// airport (`LGW`) means one location in each area that has this name. A cloud region without its
-/// provider (`us-east-1`) means that region of each provider, and a common name (`Oregon`) means
-/// one region.
+/// - A location code (`LHR`) matches only that location.
+/// - A city (`London`), metro code (`LON`), or secondary airport (`LGW`) matches one location per
+///   metro area with that name.
+/// - A bare cloud region (`us-east-1`) matches that region at every provider that has it.
+/// - An informal region name (`Oregon`) matches one region.
 pub fn locations_named(name: &str) -> Vec<&'static BuiltInLocation> {
     BY_NAME
         .get(&name.to_lowercase())
@@ -147,8 +149,8 @@ pub fn locations_named(name: &str) -> Vec<&'static BuiltInLocation> {
         .unwrap_or_default()
 }
 
-/// All names that [`locations_named`] accepts for the location with this code; empty for other
-/// codes.
+/// Returns every name that [`locations_named`] resolves to the location `code`. The result is empty
+/// if `code` is unknown.
 pub fn names_for(code: &str) -> Vec<&'static str> {
     let Some(location) = find(code) else {
         return Vec::new();
@@ -161,7 +163,7 @@ pub fn names_for(code: &str) -> Vec<&'static str> {
         names.extend(&area.aliases);
     }
 
-    // In an area with several locations, the city or an alias may refer to another location.
+    // Drop city names and aliases that resolve to a different location in the same metro area.
     names.retain(|name| locations_named(name).contains(&location));
     names
 }
@@ -199,9 +201,9 @@ mod tests {
         assert!(AREAS.is_sorted_by(|a, b| a.population_thousands >= b.population_thousands));
     }
 
-    /// The SimpleMaps World Cities Database of 2023 has built-up urban areas for these cities
-    /// (Tokyo 37.7, New York 19.0, Nairobi 5.5, Madrid 6.2 million). Within the limits of Frankfurt
-    /// live 0.76 million people.
+    /// Expected values are built-up area populations from the 2023 SimpleMaps World Cities
+    /// Database, in millions: Tokyo 37.7, New York 19.0, Nairobi 5.5, and Madrid 6.2. Frankfurt
+    /// proper has 0.76 million residents.
     #[test]
     fn populations_agree_with_other_sources() {
         for (code, published) in [
@@ -248,7 +250,7 @@ mod tests {
         assert!(codes_named("Atlantis").is_empty());
     }
 
-    /// An alias must not hide a location or mean two areas.
+    /// An alias must not collide with a location code or match more than one metro area.
     #[test]
     fn aliases_are_unique() {
         for alias in AREAS.iter().flat_map(|area| &area.aliases) {

@@ -1,5 +1,4 @@
-//! The locations of a scenario, and the built-in cities, cloud regions and territories that it can
-//! name.
+//! Scenario locations, and name lookup for the built-in cities, cloud regions, and territories.
 
 mod built_in;
 mod metros;
@@ -14,29 +13,29 @@ pub use territories::{Territory, WeightedCity, ambiguous_meanings, continent_for
 use edgelag_base::LocationIx;
 use edgelag_base::geography::{Area, Coordinates};
 
-/// A location of a scenario, or a node.
+/// A scenario location, or a node within one.
 ///
-/// If a namespace has several replicas in one location, each replica gets an entry of its own, a
-/// *node*, so that it has its own servers and can fail on its own. Clients and caches stay at the
+/// When a namespace has several replicas at one location, each replica becomes a separate *node* so
+/// that it has dedicated servers and can fail independently. Clients and caches stay at the parent
 /// location.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Location {
-    /// The canonical name, which identifies the location in results and random streams: an IATA
-    /// code, a cloud region such as `aws:us-east-1`, or a name defined in the scenario. A node
-    /// appends its number: `FRA.2`.
+    /// Canonical name, used to key results and RNG streams: an IATA code, a cloud region like
+    /// `aws:us-east-1`, or a scenario-defined name. Nodes add a numeric suffix, as in `FRA.2`.
     pub name: String,
-    /// The display name: the scenario's spelling, except that airport codes become cities.
+    /// Display name, as spelled in the scenario but with airport codes expanded to city names.
     pub label: String,
-    /// `None` for locations that exist only in a table of round-trip times.
+    /// Geographic position, or `None` if the location appears only in an RTT table.
     pub coordinates: Option<Coordinates>,
-    /// `None` if not specified; a network that needs it derives it from the coordinates.
+    /// Geographic area, if specified. Otherwise, the network model infers it from the coordinates
+    /// when needed.
     pub region: Option<Area>,
-    /// For a node, the location that holds it.
+    /// The enclosing location, if this is a node.
     pub parent: Option<LocationIx>,
 }
 
 impl Location {
-    /// Whether it has this name, or is a node of the location in `all` that has it.
+    /// Returns whether this location or its parent has the canonical name `name`.
     pub fn is_within(&self, name: &str, locations: &[Location]) -> bool {
         self.name == name
             || self
@@ -44,7 +43,8 @@ impl Location {
                 .is_some_and(|parent| locations[parent].name == name)
     }
 
-    /// A built-in location that the scenario calls `spelling`.
+    /// Creates a location from `built_in`, using the scenario's `spelling` as the label unless it's
+    /// an airport code.
     pub fn from_spelling(built_in: &BuiltInLocation, spelling: &str) -> Location {
         let is_airport_code = spelling.len() == 3 && !spelling.eq_ignore_ascii_case(built_in.city);
         let mut location = Location::from(built_in);
@@ -54,7 +54,7 @@ impl Location {
         location
     }
 
-    /// The node with this `number`, counted from 1. `index` is the index of this location.
+    /// Creates a child node with the given 1-based `number`. `index` must be the index of `self`.
     #[must_use]
     pub fn node(&self, index: LocationIx, number: u32) -> Location {
         Location {
@@ -65,7 +65,7 @@ impl Location {
         }
     }
 
-    /// Whether this is a node rather than a location.
+    /// Returns whether this is a node inside another location.
     pub fn is_node(&self) -> bool {
         self.parent.is_some()
     }
@@ -83,12 +83,12 @@ impl From<&BuiltInLocation> for Location {
     }
 }
 
-/// The location that holds the node `at`, or `at` itself if it is not a node.
+/// Returns the parent location if `at` is a node, or `at` itself otherwise.
 pub fn enclosing_location(locations: &[Location], at: LocationIx) -> LocationIx {
     locations[at].parent.unwrap_or(at)
 }
 
-/// The entries of `selected` that text needs to name: the name of a location covers its nodes.
+/// Shortens `selected` for display by dropping nodes whose parent location is also selected.
 pub fn without_covered_nodes(locations: &[Location], selected: &[LocationIx]) -> Vec<LocationIx> {
     let is_covered = |at: LocationIx| {
         locations[at]
@@ -102,13 +102,14 @@ pub fn without_covered_nodes(locations: &[Location], selected: &[LocationIx]) ->
         .collect()
 }
 
-/// Splits a name such as `Frankfurt.2` into the location and the number of the node.
+/// Parses a node name like `Frankfurt.2` into its location name and node number.
 pub fn split_node_name(name: &str) -> Option<(&str, u32)> {
     let (location, number) = name.rsplit_once('.')?;
     Some((location, number.parse().ok()?))
 }
 
-/// Finds a location or node by any of its names, such as `FRA`, `frankfurt` or `Frankfurt.2`.
+/// Looks up a location or node by canonical name or alias, such as `FRA`, `frankfurt`, or
+/// `Frankfurt.2`.
 pub fn find_location(locations: &[Location], name: &str) -> Option<LocationIx> {
     let by_canonical_name = |name: &str| {
         let position = locations

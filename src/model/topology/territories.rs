@@ -1,8 +1,8 @@
-//! Countries, continents and the world, each represented by a few weighted cities.
+//! Approximates a country, a continent, or the world with a few population-weighted cities.
 //!
-//! `countries.csv` lists the countries that have a built-in location, with their ISO 3166-1 codes.
-//! The first region of a country is its continent. Continents follow the UN M49 standard, except
-//! that Cyprus is in Europe, and that North America includes Central America and the Caribbean.
+//! `countries.csv` has a row for every country with a built-in location, keyed by ISO 3166-1 code.
+//! Each row lists the continent as its first region. Continents follow UN M49 with two exceptions:
+//! Cyprus is in Europe, and North America includes Central America and the Caribbean.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -15,13 +15,14 @@ use super::metros::{MetropolitanArea, locations_named, metropolitan_areas};
 
 const WORLD: &str = "world";
 
-/// The number of cities that represent the world. Run time grows with it.
+/// Number of cities that represent the world. More cities mean longer runs.
 const WORLD_CITIES: usize = 30;
 
-/// Maximum number of cities that represent any other territory.
+/// City limit for every territory except the world.
 const MAX_CITIES: usize = 8;
 
-/// Names that people also use for something other than the country, with unambiguous alternatives.
+/// Country names and codes that have a second common meaning, each with two unambiguous
+/// replacements.
 const AMBIGUOUS_NAMES: [(&str, [&str; 2]); 4] = [
     ("Georgia", ["Atlanta", "GE"]),
     ("LA", ["Los Angeles", "Laos"]),
@@ -32,18 +33,18 @@ const AMBIGUOUS_NAMES: [(&str, [&str; 2]); 4] = [
 /// A country, a group of countries such as a continent, or the world.
 #[derive(Debug)]
 pub struct Territory {
-    /// The usual name comes first.
+    /// Accepted names, with the canonical name first.
     names: Vec<&'static str>,
-    /// The ISO codes of its countries.
+    /// ISO 3166-1 codes of the member countries.
     countries: Vec<&'static str>,
 }
 
-/// One of the cities that represent a territory.
+/// A city that represents part of a territory's traffic.
 #[derive(Clone, Copy, Debug)]
 pub struct WeightedCity {
-    /// The main location of the city.
+    /// The city's primary location.
     pub location: &'static BuiltInLocation,
-    /// Its share of the territory's traffic. The shares of a territory add up to 1.
+    /// Fraction of the territory's traffic assigned to this city. A territory's fractions sum to 1.
     pub fraction: f64,
 }
 
@@ -79,8 +80,8 @@ static TERRITORIES: LazyLock<Vec<Territory>> = LazyLock::new(|| {
     regions.chain(countries).collect()
 });
 
-/// The cities of each territory, by its name. They are separate from [`TERRITORIES`], so that
-/// looking up a name does not compute them.
+/// Representative cities, keyed by territory name. Kept out of [`TERRITORIES`] so that a name
+/// lookup doesn't trigger city selection.
 static CITIES: LazyLock<BTreeMap<&str, Vec<WeightedCity>>> = LazyLock::new(|| {
     let territories = TERRITORIES.iter();
     territories
@@ -104,10 +105,10 @@ impl Country {
 }
 
 impl Territory {
-    /// The territory with this name or country code, in any case, with spaces or hyphens.
+    /// Looks up a territory by name or country code, ignoring case and treating hyphens as spaces.
     ///
-    /// Returns `None` for a name that also means a single location, such as `Singapore` or
-    /// `Ireland`, and for an [ambiguous](meanings_of_ambiguous) name.
+    /// Returns `None` if the name is unknown, is [ambiguous](ambiguous_meanings), or also names a
+    /// location, as `Singapore` and `Ireland` do.
     pub fn from_name(name: &str) -> Option<&'static Territory> {
         if !locations_named(name).is_empty() || ambiguous_meanings(name).is_some() {
             return None;
@@ -120,33 +121,34 @@ impl Territory {
         })
     }
 
-    /// The names of all territories, without country codes.
+    /// Returns every territory's canonical name, excluding country codes.
     pub fn all_names() -> impl Iterator<Item = &'static str> {
         TERRITORIES.iter().map(Territory::name)
     }
 
-    /// The usual name, such as `Europe` or `United States`.
+    /// Returns the canonical name, such as `Europe` or `United States`.
     pub fn name(&self) -> &'static str {
         self.names[0]
     }
 
-    /// The cities that represent this territory, the most populous first; at least one.
+    /// Returns the territory's representative cities, most populous first. The slice is never
+    /// empty.
     pub fn cities(&self) -> &'static [WeightedCity] {
         &CITIES[self.name()]
     }
 
-    /// Whether a location lies in this territory. One that is not built in counts as part of the
-    /// country of the nearest edge city.
+    /// Returns `true` if `location` is in this territory. A custom location is assumed to be in the
+    /// same country as its nearest edge city.
     pub fn contains(&self, location: &Location) -> bool {
         let built_in = find(&location.name).or_else(|| nearest_edge_city(location));
         self.name() == WORLD || built_in.is_some_and(|city| self.countries.contains(&city.country))
     }
 
-    /// Selects cities that are both large and far apart.
+    /// Picks large, well-separated cities by weighted farthest-first traversal.
     ///
-    /// The largest metropolitan area comes first. Each further one maximizes population² × distance
-    /// to the nearest area selected so far. Every area then adds its population to the weight of
-    /// the nearest selected one.
+    /// The traversal starts at the largest metro area, then repeatedly picks the area that
+    /// maximizes population² × distance to the nearest earlier pick. A city's weight is the total
+    /// population of the areas closest to it.
     fn select_cities(&self) -> Vec<WeightedCity> {
         let mut candidates: Vec<Candidate> = metropolitan_areas()
             .iter()
@@ -185,11 +187,11 @@ impl Territory {
     }
 }
 
-/// A metropolitan area during the selection of cities.
+/// Per-metro-area state for city selection.
 struct Candidate {
     location: &'static BuiltInLocation,
     population: f64,
-    /// The index of the nearest selected candidate.
+    /// Index of the nearest candidate selected so far.
     nearest: usize,
     distance_km: f64,
 }
@@ -224,17 +226,17 @@ fn nearest_edge_city(location: &Location) -> Option<&'static BuiltInLocation> {
     Some(city)
 }
 
-/// The continent of a built-in location.
+/// Returns the name of the continent that `location` is on.
 ///
 /// # Panics
-/// Its country is missing from `countries.csv`, which a test rules out.
+/// Panics if the location's country is missing from `countries.csv`. A test checks that none are.
 pub fn continent_for(location: &BuiltInLocation) -> &'static str {
     let mut countries = COUNTRIES.iter();
     let country = countries.find(|country| country.code == location.country);
     country.expect("each country is listed").regions[0]
 }
 
-/// What a name such as `NA` can mean, if it is too ambiguous to accept.
+/// Returns both meanings of an ambiguous name such as `NA`, or `None` for any other name.
 pub fn ambiguous_meanings(name: &str) -> Option<[&'static str; 2]> {
     let mut entries = AMBIGUOUS_NAMES.into_iter();
     let (_, meanings) = entries.find(|(entry_name, _)| entry_name.eq_ignore_ascii_case(name))?;
@@ -267,8 +269,8 @@ mod tests {
         assert_eq!(city_codes("World").len(), 30);
     }
 
-    /// Japan has fewer than eight edge cities, so each keeps its own population: 37,393 thousand in
-    /// Tokyo and 19,165 thousand in Osaka.
+    /// Japan has fewer than eight edge cities, so all are selected and no populations are merged.
+    /// Tokyo has 37,393,000 people and Osaka has 19,165,000.
     #[test]
     fn fractions_are_proportional_to_population() {
         let cities = Territory::from_name("jp").unwrap().cities();
@@ -282,7 +284,8 @@ mod tests {
             assert!(Territory::from_name(continent_for(location)).is_some());
         }
 
-        // The network model groups Cairo with Europe, because of its cables.
+        // Cairo is in Africa, even though the network model follows cable routes and groups it with
+        // Europe.
         assert_eq!(continent_for(find("CAI").unwrap()), "Africa");
         assert!(city_codes("Europe").contains(&"LHR"));
         assert_eq!(city_codes("north-america"), city_codes("North America"));

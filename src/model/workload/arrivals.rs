@@ -1,7 +1,7 @@
-//! Arrival times of operations, for one client population at one location.
+//! Generates operation arrival times for one client group at one location.
 //!
-//! A scenario sets an [`ArrivalsSpec`]. It is resolved to an [`ArrivalProcess`] for each location,
-//! from which an [`ArrivalGenerator`] draws the times of one trial.
+//! The scenario's [`ArrivalsSpec`] resolves to one [`ArrivalProcess`] per location. In each trial,
+//! an [`ArrivalGenerator`] samples arrival times from that process.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -17,34 +17,35 @@ use super::day::{ArrivalSearch, DailyArrivals, DailyVariation};
 use super::peak::Peak;
 use super::pulses::{PulsedArrivals, Pulses};
 
-/// Arrival process of a client's operations. Rates and counts are totals over its locations, unless
-/// it sets `per_location`.
+/// When a client group starts its operations. Rates and counts are totals across the group's
+/// locations unless `per_location` is set.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum ArrivalsSpec {
-    /// Poisson process with this rate.
+    /// Poisson arrivals at the given rate.
     Poisson(Rate),
-    /// Bursts separated by idle periods: a Poisson process with a constant rate during each
-    /// burst.
+    /// On/off traffic: Poisson arrivals at a constant rate during each burst, and none in between.
     Bursts(BurstsSpec),
-    /// Periodic: one operation per interval. Each location is periodic with its own random phase,
-    /// so with three locations, each starts one operation every three intervals.
+    /// One operation per interval. Each location runs its own timer with a random phase. With three
+    /// locations, for example, each starts an operation every three intervals.
     Every(Duration),
-    /// Closed loop: each client waits for the response, then thinks before its next operation.
+    /// Closed loop: each client waits for its response, pauses for a think time, and then starts
+    /// its next operation.
     Closed {
-        /// Number of clients, from 1 to 100,000 per location. They are split across locations like
-        /// a rate, using the largest remainder method.
+        /// Number of clients, from 1 to 100,000 per location. Clients are split across locations in
+        /// the same proportions as a rate, and rounded by the largest remainder method.
         clients: u32,
-        /// Mean think time; exponentially distributed. Anything shorter than 1 µs counts as 1 µs.
+        /// Mean of the exponentially distributed think time. Values below 1 µs are rounded up to 1
+        /// µs.
         think: Duration,
     },
 }
 
-/// Bursts at given times, at all locations together, for example after deployments.
+/// Scheduled traffic bursts that hit all locations at once, such as after a deployment.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BurstsSpec {
-    /// Start times, counted from the start of the trial, in increasing order. Bursts must not
+    /// Burst start times relative to the start of the trial, in ascending order. Bursts must not
     /// overlap.
     pub at: Vec<Duration>,
     /// Duration of each burst.
@@ -54,56 +55,57 @@ pub struct BurstsSpec {
     pub rate: Rate,
 }
 
-/// The arrival process of one population at one location. Its rate already includes the weight and
-/// the local time of day of the location.
+/// A client group's arrival process at one location. Rates are already adjusted for the location's
+/// weight and local time.
 #[derive(Clone, Debug)]
 pub enum ArrivalProcess {
-    /// Poisson with this rate per second.
+    /// Poisson arrivals at a constant rate, per second.
     Steady(f64),
-    /// Periodic with this interval and a random phase.
+    /// Periodic arrivals at a fixed interval, with a random phase.
     Every(Duration),
-    /// Each key once per interval, with its own random phase.
+    /// One operation per key per interval. Each key has its own random phase.
     Scheduled {
-        /// Longer than zero.
+        /// Time between operations on the same key. Must be nonzero.
         interval: Duration,
-        /// The size of the namespace.
+        /// Number of keys in the namespace.
         keys: u32,
     },
-    /// Poisson with a rate that follows the time of day.
+    /// Poisson arrivals whose rate follows a daily cycle.
     Daily {
-        /// The mean rate over whole days, per second.
+        /// Arrivals per second, averaged over a full day.
         rate: f64,
-        /// How it varies.
+        /// The time-of-day multiplier applied to `rate`.
         day: DailyVariation,
     },
-    /// Poisson during pulses.
+    /// Poisson arrivals during each pulse, and none in between.
     Pulses {
-        /// The times and the shape of the pulses.
+        /// Pulse timing and shape.
         pulses: Pulses,
-        /// The maximum rate, per second.
+        /// Arrivals per second at the top of a pulse.
         rate: f64,
     },
-    /// The operations that a peak adds to another process.
+    /// Extra arrivals that a traffic peak adds on top of a baseline process.
     Peak {
-        /// The time and the shape of the peak.
+        /// Peak timing and shape.
         peak: Arc<Peak>,
-        /// The additional arrivals if the peak were always at its full height; a Poisson process.
+        /// The Poisson process that the extra arrivals would follow if the peak stayed at full
+        /// height.
         at_full_height: Box<ArrivalProcess>,
     },
-    /// Closed loop: each client waits for its response before the next operation.
+    /// A closed loop, where each client has at most one operation in flight.
     Closed {
         /// Number of clients.
         clients: u32,
         /// Mean think time.
         think: Duration,
     },
-    /// Replayed from a trace, with this mean rate per second.
+    /// Arrivals replayed from a trace. Holds the mean rate per second.
     Replayed(f64),
 }
 
 impl ArrivalProcess {
-    /// Mean arrivals per second from the start to the end of the trial. For a closed
-    /// loop, this assumes that responses take no time, so it is an upper bound.
+    /// Returns the mean arrivals per second over a trial of length `duration`. For a closed loop,
+    /// the result is an upper bound that assumes zero latency.
     pub fn mean_rate(&self, duration: Time) -> f64 {
         match self {
             ArrivalProcess::Steady(rate) | ArrivalProcess::Replayed(rate) => *rate,
@@ -128,7 +130,7 @@ impl ArrivalProcess {
         }
     }
 
-    /// The expected number of arrivals from the start of the trial until `time`.
+    /// Returns the expected number of arrivals between time zero and `time`.
     fn arrivals_before(&self, time: Time) -> f64 {
         if time <= Time::ZERO {
             return 0.0;
@@ -136,11 +138,12 @@ impl ArrivalProcess {
         self.mean_rate(time) * time.as_secs_f64()
     }
 
-    /// The arrivals that a peak adds to these, so that both together have the multiplied rate.
-    /// `None` for closed loops, schedules, and traces, which have no rate to multiply.
+    /// Returns the extra arrivals needed to multiply this process's rate during `peak`. Returns
+    /// `None` for closed loops, schedules, and traces, which have no rate to multiply, and for
+    /// other peaks.
     ///
-    /// The usual arrivals stay as they are. So cases with and without the peak differ only by the
-    /// additional operations.
+    /// Superposing a second process leaves the baseline arrivals untouched, so cases with and
+    /// without the peak differ only in the extra operations.
     pub fn extra_arrivals(&self, peak: &Arc<Peak>) -> Option<ArrivalProcess> {
         let extra = peak.factor - 1.0;
         let at_full_height = match self {
@@ -166,8 +169,9 @@ impl ArrivalProcess {
         })
     }
 
-    /// Arrivals per second at an instant. For a trace this is the mean, and for a closed loop an
-    /// upper bound, as in [`ArrivalProcess::mean_rate`].
+    /// Returns the instantaneous rate at `time`, in arrivals per second. As in
+    /// [`ArrivalProcess::mean_rate`], traces report their mean and closed loops report an upper
+    /// bound.
     pub fn rate_at(&self, time: Time) -> f64 {
         match self {
             ArrivalProcess::Daily { rate, day } => rate * day.factor_at(time),
@@ -190,7 +194,7 @@ impl ArrivalProcess {
         }
     }
 
-    /// The maximum of [`ArrivalProcess::rate_at`] over all times, per second.
+    /// Returns the highest per-second rate that [`ArrivalProcess::rate_at`] can reach.
     pub fn max_rate(&self) -> f64 {
         match self {
             ArrivalProcess::Daily { rate, day } => rate * day.max_factor(),
@@ -204,8 +208,8 @@ impl ArrivalProcess {
         }
     }
 
-    /// The process with `factor` times its rate. Periodic arrivals and closed loops have no rate,
-    /// and stay as they are.
+    /// Returns a copy with the rate multiplied by `factor`. Periodic, scheduled, and closed-loop
+    /// processes have no rate parameter and are returned unchanged.
     #[must_use]
     pub fn scaled_by(&self, factor: f64) -> ArrivalProcess {
         let mut scaled = self.clone();
@@ -224,7 +228,7 @@ impl ArrivalProcess {
         scaled
     }
 
-    /// Draws the first arrival within `times`; `None` if there is none.
+    /// Samples the first arrival in `window`, if there is one.
     pub fn first_arrival(&self, window: Range<Time>, rng_stream: RngStream) -> Option<Time> {
         if window.is_empty() {
             return None;
@@ -240,8 +244,8 @@ impl ArrivalProcess {
         None
     }
 
-    /// Whether arrivals are Poisson, at a rate that may vary. Any random part of them is then a
-    /// Poisson process, too.
+    /// Returns `true` for Poisson processes, including those with a time-varying rate. Randomly
+    /// thinning a Poisson process yields another one.
     pub fn is_poisson(&self) -> bool {
         match self {
             ArrivalProcess::Steady(_)
@@ -255,7 +259,7 @@ impl ArrivalProcess {
         }
     }
 
-    /// The interval between periodic arrivals; `None` for all others.
+    /// Returns the interarrival time if the process is periodic.
     pub fn period(&self) -> Option<Duration> {
         match self {
             ArrivalProcess::Every(period) => Some(*period),
@@ -263,7 +267,7 @@ impl ArrivalProcess {
         }
     }
 
-    /// Returns the interval at which each key is used, if there is a schedule.
+    /// Returns the time between operations on the same key, if the process is a per-key schedule.
     pub fn interval_per_key(&self) -> Option<Duration> {
         match self {
             ArrivalProcess::Scheduled { interval, .. } => Some(*interval),
@@ -271,36 +275,36 @@ impl ArrivalProcess {
         }
     }
 
-    /// Whether the operations come from a trace or from a stream of changes.
+    /// Returns `true` if operations are replayed from a trace or a change stream.
     pub fn is_replayed(&self) -> bool {
         matches!(self, ArrivalProcess::Replayed(_))
     }
 
-    /// Whether the rate follows the time of day.
+    /// Returns `true` if the rate follows a daily cycle.
     pub fn has_daily_cycle(&self) -> bool {
         matches!(self, ArrivalProcess::Daily { .. })
     }
 
-    /// Whether arrivals are Poisson with a constant rate.
+    /// Returns `true` for a constant-rate Poisson process.
     pub fn is_steady(&self) -> bool {
         matches!(self, ArrivalProcess::Steady(_))
     }
 }
 
-/// Draws the times at which the operations of an open-loop [`ArrivalProcess`] begin.
+/// Samples arrival times from an open-loop [`ArrivalProcess`].
 #[derive(Debug)]
 pub struct ArrivalGenerator {
     spacing: Spacing,
     next: Time,
-    /// Whether an operation begins at `next`; otherwise the generator has only advanced to this
-    /// time.
+    /// `false` if `next` only marks how far the search has advanced, with no arrival at that time.
     next_is_arrival: bool,
     rng: Rng,
 }
 
 impl ArrivalGenerator {
-    /// Generates the arrivals from `start` on. The sequence may end after `duration`. It is empty
-    /// for closed loops, schedules, and traces, whose operations begin in other ways.
+    /// Creates a generator that starts at `start` and may stop producing arrivals after
+    /// `trial_end`. Closed loops, schedules, and traces are driven elsewhere, so they yield no
+    /// arrivals here.
     pub fn new(
         process: &ArrivalProcess,
         rng_stream: RngStream,
@@ -315,7 +319,8 @@ impl ArrivalGenerator {
         };
 
         if let Spacing::Periodic(period) = generator.spacing {
-            // The phase counts from time zero, so that two generators can continue one schedule.
+            // Anchor the phase at time zero so that one generator can pick up where another left
+            // off.
             let phase = Duration::from_nanos(generator.rng.random_range(0..period.as_nanos()));
             generator.next = start + start.earlier_by(phase).next_period(period).starts_in;
         } else {
@@ -324,26 +329,26 @@ impl ArrivalGenerator {
         generator
     }
 
-    /// The time of the next arrival; [`Time::NEVER`] if no more follow.
+    /// Returns the next arrival time, or [`Time::NEVER`] if the generator is exhausted.
     ///
-    /// For peaks and for rates that follow the time of day, this can be only a lower bound, because
-    /// the search for an arrival pauses after rejected candidates.
+    /// For peaks and daily cycles, the result may be only a lower bound, because thinning can pause
+    /// on a rejected candidate.
     #[inline]
     pub fn next_time(&self) -> Time {
         self.next
     }
 
-    /// Replaces the content of `times` with the next arrivals before `until`, in at most `steps`
-    /// steps.
+    /// Clears `times` and fills it with upcoming arrivals before `until`, taking at most
+    /// `max_steps` steps.
     ///
-    /// A step finds one arrival or none. An empty result therefore does not mean that the arrivals
-    /// have ended; [`ArrivalGenerator::next_time`] shows that.
+    /// Each step yields at most one arrival, so `times` can come back empty even though more
+    /// arrivals follow. Use [`ArrivalGenerator::next_time`] to check for exhaustion.
     pub fn take_until(&mut self, max_steps: usize, until: Time, times: &mut Vec<Time>) {
         times.clear();
 
         if let Spacing::Poisson { mean_gap_nanos } = self.spacing {
-            // This common case has its own loop. It works on local copies of the time and the
-            // random number generator, so that both stay in registers.
+            // Fast path for the common case. Copying the time and RNG into locals keeps both in
+            // registers.
             let mut next = self.next;
             let mut rng = self.rng.clone();
             while times.len() < max_steps && next < until {
@@ -366,7 +371,7 @@ impl ArrivalGenerator {
         }
     }
 
-    /// Advances to the next arrival, or to the time at which the search for it paused.
+    /// Advances to the next arrival, or to the point where thinning pauses.
     fn step(&mut self) {
         let search = self.spacing.next_after(self.next, &mut self.rng);
         self.next_is_arrival = matches!(search, ArrivalSearch::Found(_));
@@ -377,7 +382,7 @@ impl ArrivalGenerator {
     }
 }
 
-/// How an arrival follows from the previous one. Rare variants are boxed to keep generators small.
+/// The strategy for sampling interarrival times. Rare variants are boxed to keep generators small.
 #[derive(Debug)]
 enum Spacing {
     Poisson { mean_gap_nanos: f64 },
@@ -417,7 +422,7 @@ impl Spacing {
         }
     }
 
-    /// Searches for the arrival that follows the one at `now`.
+    /// Searches for the first arrival after `now`.
     fn next_after(&mut self, now: Time, rng: &mut Rng) -> ArrivalSearch {
         match self {
             Spacing::Poisson { mean_gap_nanos } => {
@@ -432,8 +437,8 @@ impl Spacing {
     }
 }
 
-/// Draws the additional arrivals of a peak by thinning: candidates arrive as at its full height,
-/// and each is accepted with a probability equal to the height at its time.
+/// Samples a peak's extra arrivals by thinning. Candidates arrive at the full-height rate, and the
+/// peak's current height is the acceptance probability.
 #[derive(Debug)]
 struct PeakArrivals {
     peak: Arc<Peak>,
@@ -456,7 +461,7 @@ impl PeakArrivals {
     }
 }
 
-/// Draws the time between two arrivals of a Poisson process.
+/// Samples a Poisson process's interarrival time.
 #[inline]
 fn exponential_gap(mean_nanos: f64, rng: &mut Rng) -> Duration {
     Duration::from_nanos_f64(mean_nanos * standard_exponential(rng))

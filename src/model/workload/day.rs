@@ -1,4 +1,4 @@
-//! Daily variation: rates that follow the local solar time of a location.
+//! Models daily traffic cycles, where the arrival rate tracks each location's solar time.
 
 use std::f64::consts::TAU;
 
@@ -11,38 +11,39 @@ use edgelag_base::math::{cos, sin};
 use edgelag_base::{Duration, InputError, Probability, Rng, Time};
 
 const HOURS_PER_DAY: usize = 24;
-/// An hour, in seconds.
 const SECS_PER_HOUR: f64 = 3_600.0;
-/// A day, in seconds.
 const SECS_PER_DAY: f64 = SECS_PER_HOUR * HOURS_PER_DAY as f64;
-/// The degrees of longitude that the sun passes in an hour.
+/// Degrees of longitude per hour of solar time.
 const DEGREES_PER_HOUR: f64 = 15.0;
 
-/// Daily traffic cycle in each location's solar time, which is derived from its longitude at 15
-/// degrees per hour. The mean rate over a whole day is unchanged. Trials start at midnight UTC.
+/// Daily traffic cycle. Each location follows its own solar time, which shifts by one hour per 15
+/// degrees of longitude. The cycle doesn't change the mean rate over a full day. Trials start at
+/// midnight UTC.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum DaySpec {
-    /// Sine wave with the maximum at `peak` and the minimum twelve hours later.
+    /// Sine wave that is highest at `peak` and lowest 12 hours later.
     Sine {
-        /// Local solar time of the maximum, such as "20h30m".
+        /// Local solar time when traffic is highest, such as "20h30m".
         peak: Duration,
-        /// Lowest rate as a share of the highest rate; 1 means no variation.
+        /// Ratio of the lowest rate to the highest; 1 means no variation.
         night: Probability,
     },
-    /// One weight for each hour.
+    /// Step function with one weight per hour.
     Hourly {
-        /// Relative rates for the 24 hours of local solar time, starting at midnight; each 0 to
-        /// 1e9.
+        /// Relative rate for each of the 24 hours in local solar time, starting at midnight; each 0
+        /// to 1e9.
         weights: Vec<f64>,
     },
 }
 
 impl DaySpec {
-    /// Checks the ranges of the settings. [`DaySpec::at`] assumes that they are valid.
+    /// Validates the settings. Call this before [`DaySpec::at_longitude`], which assumes valid
+    /// input.
     ///
     /// # Errors
-    /// A time of day is 24 hours or more, or the weights are invalid.
+    /// Fails if `peak` is 24 hours or more, or if `weights` isn't 24 values from 0 to 1e9 with a
+    /// positive sum.
     pub fn check(&self) -> Result<(), InputError> {
         match self {
             DaySpec::Sine { peak, .. } => check_peak(*peak),
@@ -50,7 +51,7 @@ impl DaySpec {
         }
     }
 
-    /// The variation at this longitude, in degrees east; `None` if the rate is constant.
+    /// Returns the daily cycle at `longitude` (degrees east), or `None` if the cycle is flat.
     pub fn at_longitude(&self, longitude: f64) -> Option<DailyVariation> {
         let curve = match self {
             DaySpec::Sine { peak, night } => DailyCurve::sine(*peak, *night)?,
@@ -91,19 +92,20 @@ fn check_hourly_weights(weights: &[f64]) -> Result<(), InputError> {
     Ok(())
 }
 
-/// The factor on the rate as a function of the local time of day.
+/// A rate multiplier as a function of local time of day.
 #[derive(Clone, Debug)]
 enum DailyCurve {
     /// 1 + amplitude · cos(2π (t − peak) / day), with times in seconds.
     Sine { amplitude: f64, peak: f64 },
-    /// A factor for each hour.
+    /// One multiplier per hour.
     Hourly([f64; HOURS_PER_DAY]),
 }
 
 impl DailyCurve {
-    /// The sine whose minimum is the share `night` of its maximum; `None` if it is flat.
+    /// Builds a sine wave with a trough-to-peak ratio of `night`. Returns `None` if the wave is
+    /// flat.
     fn sine(peak: Duration, night: Probability) -> Option<DailyCurve> {
-        // Solves night = (1 - amplitude) / (1 + amplitude).
+        // Solve night = (1 - amplitude) / (1 + amplitude) for the amplitude.
         let night = night.as_f64();
         let amplitude = (1.0 - night) / (1.0 + night);
         if amplitude <= 0.0 {
@@ -116,7 +118,8 @@ impl DailyCurve {
         })
     }
 
-    /// The weights, scaled to a mean of 1; `None` if all are equal.
+    /// Builds a step function from `weights`, normalized to a mean of 1. Returns `None` if all
+    /// weights are equal.
     fn hourly(weights: &[f64]) -> Option<DailyCurve> {
         if weights.iter().all(|&weight| weight == weights[0]) {
             return None;
@@ -130,7 +133,8 @@ impl DailyCurve {
         Some(DailyCurve::Hourly(factors))
     }
 
-    /// The integral of the factor from midnight to `until`, in seconds. It may span several days.
+    /// Integrates the multiplier over the first `until` seconds after midnight, which may span
+    /// several days.
     fn integral(&self, until: f64) -> f64 {
         match self {
             DailyCurve::Sine { amplitude, peak } => {
@@ -151,8 +155,7 @@ impl DailyCurve {
     }
 }
 
-/// The daily variation at one location: a factor on the rate at each instant, with a mean of 1 over
-/// a day.
+/// One location's daily cycle, expressed as a rate multiplier that averages 1 over a full day.
 #[derive(Clone, Debug)]
 pub struct DailyVariation {
     curve: DailyCurve,
@@ -161,7 +164,7 @@ pub struct DailyVariation {
 }
 
 impl DailyVariation {
-    /// The factor on the mean rate at an instant of the trial.
+    /// Returns the rate multiplier at simulation time `now`.
     pub(crate) fn factor_at(&self, now: Time) -> f64 {
         let local_time = self.local_start + now.as_secs_f64();
         match &self.curve {
@@ -169,14 +172,14 @@ impl DailyVariation {
                 1.0 + amplitude * cos(TAU * (local_time - peak) / SECS_PER_DAY)
             }
             DailyCurve::Hourly(factors) => {
-                // Before time zero, rounding can make the remainder exactly 24.
+                // For negative times, `rem_euclid` can round up to exactly 24.
                 let hour = (local_time / SECS_PER_HOUR).rem_euclid(HOURS_PER_DAY as f64) as usize;
                 factors[hour % HOURS_PER_DAY]
             }
         }
     }
 
-    /// The mean factor from the start to the end of a trial.
+    /// Returns the mean rate multiplier over a trial of length `duration`.
     pub(super) fn mean_factor(&self, duration: Time) -> f64 {
         let seconds = duration.since(Time::ZERO).as_secs_f64();
         let local_end = self.local_start + seconds;
@@ -191,35 +194,35 @@ impl DailyVariation {
     }
 }
 
-/// The search for an arrival pauses after this many rejected candidates, so that the caller can
-/// stop a run even while the rate is almost zero.
+/// Number of rejections after which thinning yields to the caller. This keeps a run cancelable
+/// while the rate is near zero.
 const MAX_CANDIDATES: u32 = 256;
 
-/// Poisson arrivals whose rate follows the time of day, by thinning: candidates arrive at the
-/// highest rate, and each is accepted in proportion to the rate at its time (Lewis and Shedler,
-/// Naval Research Logistics 26, 1979).
+/// Samples Poisson arrivals with a daily cycle by thinning (Lewis and Shedler, Naval Research
+/// Logistics 26, 1979). Candidates arrive at the maximum rate and are accepted with probability
+/// current rate / maximum rate.
 #[derive(Debug)]
 pub(super) struct DailyArrivals {
-    /// The mean rate over whole days, per second.
+    /// Arrivals per second, averaged over a full day.
     pub(super) rate: f64,
     pub(super) day: DailyVariation,
-    /// No arrivals are needed from here on.
+    /// The search stops once it reaches this time.
     pub(super) trial_end: Time,
 }
 
-/// The result of a search for the next arrival.
+/// The result of searching for the next arrival.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum ArrivalSearch {
-    /// An operation begins at this time.
+    /// The next arrival is at this time.
     Found(Time),
-    /// No operation begins until this time. The search must continue from there.
+    /// The search reached this time without finding an arrival. The caller must resume from here.
     PausedAt(Time),
-    /// No more operations begin before the end of the trial.
+    /// The trial has no more arrivals.
     Never,
 }
 
 impl DailyArrivals {
-    /// Searches for the first arrival after `now`, among at most [`MAX_CANDIDATES`] candidates.
+    /// Searches for the first arrival after `now`, pausing after [`MAX_CANDIDATES`] rejections.
     pub(super) fn next_after(&self, now: Time, rng: &mut Rng) -> ArrivalSearch {
         let max_factor = self.day.max_factor();
         let mean_gap_nanos = 1e9 / (self.rate * max_factor);

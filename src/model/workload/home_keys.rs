@@ -1,5 +1,5 @@
-//! Keys with a home location, such as the data of users. Most operations on such a key come from
-//! its home.
+//! Models geographic locality. A key such as a user's profile has a home location, which generates
+//! most of that key's traffic.
 
 use rand::RngExt;
 
@@ -7,47 +7,48 @@ use edgelag_base::{InputError, KeyId, LocationIx, Probability, Rng, Time};
 
 use super::popularity::{Popularity, PopularitySpec};
 
-/// The keys of each location. Locations have keys in proportion to their operations.
+/// A keyspace partitioned by home location. Each location's key count is proportional to its
+/// operation rate.
 #[derive(Clone, Debug)]
 pub struct HomeKeys {
-    /// Share of the operations at a location that choose among the keys of this location. The
-    /// remaining operations choose among all keys.
+    /// Probability that an operation picks from its location's home keys instead of the whole
+    /// keyspace.
     home_probability: Probability,
-    /// The number of keys of all locations.
+    /// Total key count across all locations.
     count: u32,
-    /// One block of keys for each location, in ascending order of locations and keys.
+    /// One block per location, sorted by both location and first key.
     blocks: Vec<KeyBlock>,
 }
 
-/// The consecutive keys that are at home at one location.
+/// A contiguous key range with a single home location.
 #[derive(Clone, Debug)]
 struct KeyBlock {
     location: LocationIx,
     first_key: u32,
-    /// How operations are distributed over these keys, numbered from 0.
+    /// Key popularity within the block, indexed by offset from `first_key`.
     popularity: Popularity,
 }
 
-/// The share of a key among the operations at each location, 0 to 1.
+/// The fraction of each location's operations that access a given key, from 0 to 1.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct KeyFraction {
-    /// The share that the key has at every location.
+    /// The baseline fraction, which applies at every location.
     pub everywhere: f64,
-    /// The additional share at the key's home location; `None` if the key has no home.
+    /// The extra fraction at the key's home location, if it has one.
     pub at_home: Option<HomeFraction>,
 }
 
-/// The additional share of a key among the operations at its home location.
+/// The extra traffic that a key gets from its home location.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct HomeFraction {
-    /// Where the key is at home.
+    /// The key's home location.
     pub location: LocationIx,
-    /// The share on top of [`KeyFraction::everywhere`].
+    /// The fraction added to [`KeyFraction::everywhere`] at this location.
     pub fraction: f64,
 }
 
 impl KeyFraction {
-    /// The whole share of the key among the operations at a location.
+    /// Returns the total fraction of operations at `location` that access the key.
     pub fn at(&self, location: LocationIx) -> f64 {
         let home_fraction = match self.at_home {
             Some(home) if home.location == location => home.fraction,
@@ -58,19 +59,19 @@ impl KeyFraction {
 }
 
 impl HomeKeys {
-    /// Divides `count` keys among locations with these mean numbers of operations per second. Each
-    /// location with operations receives at least one key.
+    /// Partitions `count` keys among locations in proportion to `rates` (mean operations per
+    /// second). Every location with a positive rate gets at least one key.
     ///
     /// # Errors
-    /// There are fewer keys than locations, or the popularity is invalid.
+    /// Fails if those locations outnumber the keys, or if `popularity` is invalid.
     pub fn new(
         home_probability: Probability,
         popularity: PopularitySpec,
         count: u32,
         mut rates: Vec<(LocationIx, f64)>,
     ) -> Result<HomeKeys, InputError> {
-        // A closed loop without think time has an infinite nominal rate. It has the same number of
-        // clients at each location, so give these locations equal weights.
+        // A closed loop with zero think time has an infinite nominal rate. Its locations all have
+        // the same client count, so weight them equally.
         for (_, rate) in &mut rates {
             if rate.is_infinite() {
                 *rate = 1.0;
@@ -94,7 +95,7 @@ impl HomeKeys {
             cumulative_rate += rate;
             let proportional_end = (cumulative_rate / total_rate * f64::from(count)).round() as u32;
 
-            // Take at least one key, and leave one for each of the remaining locations.
+            // Take at least one key, but reserve one for each remaining location.
             let remaining_locations = (rates.len() - index - 1) as u32;
             let end = proportional_end.clamp(first_key + 1, count - remaining_locations);
 
@@ -113,15 +114,16 @@ impl HomeKeys {
         })
     }
 
-    /// Whether an operation's key depends on its location.
+    /// Returns `true` if the key distribution varies by client location.
     pub fn depends_on_location(&self) -> bool {
         self.home_probability > Probability::ZERO
     }
 
-    /// The same homes, for clients who use the keys of all locations alike.
+    /// Returns the same partitioning with a new `popularity`, for clients that have no preference
+    /// for local keys.
     ///
     /// # Errors
-    /// The popularity is invalid for the keys of some location.
+    /// Fails if `popularity` is invalid for any location's key range.
     pub fn for_visitors(&self, popularity: PopularitySpec) -> Result<HomeKeys, InputError> {
         let mut keys = HomeKeys {
             home_probability: Probability::ZERO,
@@ -133,14 +135,14 @@ impl HomeKeys {
         Ok(keys)
     }
 
-    /// Draws the key of an operation that begins at this location at `now`.
+    /// Samples the key for an operation that starts at `location` at time `now`.
     pub fn sample(&self, location: LocationIx, now: Time, rng: &mut Rng) -> KeyId {
         let block = if let Some(home) = self.block_at(location)
             && self.home_probability.occurs(rng.random())
         {
             home
         } else {
-            // A uniform key selects each block in proportion to its size.
+            // Drawing a key uniformly weights each block by its size.
             self.block_containing(KeyId(rng.random_range(0..self.count)))
         };
 
@@ -148,7 +150,7 @@ impl HomeKeys {
         KeyId(block.first_key + key_in_block.0)
     }
 
-    /// The share of a key among the operations at `now`.
+    /// Returns the per-location fraction of operations that access `key` at time `now`.
     pub fn fraction(&self, key: KeyId, now: Time) -> KeyFraction {
         let block = self.block_containing(key);
         let fraction_in_block = block
@@ -166,7 +168,8 @@ impl HomeKeys {
         }
     }
 
-    /// The share of a key among the operations of all locations together.
+    /// Returns the fraction of operations that access `key` at time zero, averaged over all
+    /// locations.
     pub fn mean_fraction(&self, key: KeyId) -> f64 {
         let block = self.block_containing(key);
         let fraction_in_block = block
@@ -175,7 +178,7 @@ impl HomeKeys {
         fraction_in_block * f64::from(block.popularity.count()) / f64::from(self.count)
     }
 
-    /// As [`Popularity::bucket_starts`], over the keys of all locations.
+    /// Returns the [`Popularity::bucket_starts`] for every location's key range, as global key IDs.
     pub fn bucket_starts(&self) -> Vec<u32> {
         let mut starts = Vec::new();
         for block in &self.blocks {
@@ -186,14 +189,14 @@ impl HomeKeys {
         starts
     }
 
-    /// Each location that has keys, with their number, in the order of the keys.
+    /// Returns each home location and its key count, in key order.
     pub fn counts(&self) -> impl Iterator<Item = (LocationIx, u32)> {
         self.blocks
             .iter()
             .map(|block| (block.location, block.popularity.count()))
     }
 
-    /// The keys of a location; `None` if it has no operations.
+    /// Returns the block homed at `location`, or `None` if the location has no traffic.
     fn block_at(&self, location: LocationIx) -> Option<&KeyBlock> {
         let index = self
             .blocks
@@ -202,7 +205,6 @@ impl HomeKeys {
         Some(&self.blocks[index])
     }
 
-    /// The block that contains a key.
     fn block_containing(&self, key: KeyId) -> &KeyBlock {
         let next_block = self
             .blocks
@@ -223,7 +225,7 @@ mod tests {
         HomeKeys::new(at_home, PopularitySpec::Zipf(1.0), count, rates)
     }
 
-    /// Each location that has keys, with the first of them.
+    /// Returns the location index and first key for each block.
     fn first_keys(keys: &HomeKeys) -> Vec<(usize, u32)> {
         keys.blocks
             .iter()
@@ -231,8 +233,8 @@ mod tests {
             .collect()
     }
 
-    /// By hand: of ten keys, a location with 80% of the operations has eight, and each other one
-    /// has one. A location without operations has none.
+    /// With ten keys, the location with 80% of the traffic gets eight, the two with 10% get one
+    /// each, and the idle location gets none.
     #[test]
     fn key_counts_are_proportional_to_rates() {
         let keys = home_keys(1.0, 10, &[80.0, 0.0, 10.0, 10.0]).unwrap();
@@ -244,9 +246,9 @@ mod tests {
         assert!(home_keys(1.0, 2, &[1.0, 1.0, 1.0]).is_err());
     }
 
-    /// The shares of all keys at a location add up to 1, and match the sampled ones within five
-    /// standard deviations. By hand: the first of two keys at home has 2/3 of 90%, and 2/3 of a
-    /// third of the other 10%.
+    /// Each location's fractions must sum to 1 and match the sampled frequencies within five
+    /// standard deviations. A home block gets 90% of local traffic plus a third of the other 10%,
+    /// and the first of its two keys gets 2/3 of that.
     #[test]
     fn fractions_match_samples() {
         const DRAWS: u32 = 200_000;

@@ -1,4 +1,4 @@
-//! The keys of a namespace: number, popularity and value sizes.
+//! Describes a namespace's keyspace: key count, popularity, and value sizes.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -16,36 +16,37 @@ use super::popularity::{Popularity, PopularitySpec};
 
 const MAX_KEYS: u64 = 100_000_000;
 
-/// The largest value size: 1 PiB. It keeps the mean of a heavy-tailed distribution finite.
+/// Value size cap (1 PiB), which gives heavy-tailed size distributions a finite mean.
 pub(super) const MAX_VALUE_SIZE: Bytes = Bytes::new(1 << 50);
 
-/// Number of keys whose sizes are drawn to find the largest value.
+/// Number of keys sampled to estimate the largest value size.
 const SAMPLED_SIZES: u32 = 1_000;
 
-/// Up to this number of keys, their total size is a sum over all of them. Beyond it, the sum would
-/// take longer than many trials, and would be close to its expectation.
+/// Largest key count for which value sizes are summed exactly. With more keys, the sum would cost
+/// more than many trials and barely differ from its expected value.
 const MAX_SUMMED_KEYS: u32 = 1_000_000;
 
-/// Keys of a namespace.
+/// The keys in a namespace.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct KeysSpec {
-    /// Number of keys, 1 to 100 million. Default for replayed traces: the number of keys in them.
+    /// Number of keys, 1 to 100 million. Default when replaying traces: the number of keys in the
+    /// traces.
     pub(crate) count: Option<u64>,
-    /// Popularity: how operations are distributed over the keys; default `uniform`.
+    /// How operations are distributed across keys; default `uniform`.
     #[serde(default)]
     pub(crate) popularity: PopularitySpec,
-    /// Value size, drawn once for each key; default 1 kB.
+    /// Value size, sampled once per key; default 1 kB.
     #[serde(default = "one_kilobyte")]
     pub(crate) size: Dist<Bytes>,
-    /// Share of the keys that exist at the start of a trial; default 1. Reads of other keys return
-    /// "not found" until the first write.
+    /// Fraction of keys that exist when a trial starts; default 1. Reading any other key returns
+    /// "not found" until it is first written.
     #[serde(default = "defaults::all")]
     pub(crate) existing: Probability,
 }
 
 impl KeysSpec {
-    /// The defaults for all keys but `count`.
+    /// Creates a spec with the given `count` and defaults for everything else.
     fn new(count: Option<u64>) -> KeysSpec {
         KeysSpec {
             count,
@@ -60,21 +61,22 @@ fn one_kilobyte() -> Dist<Bytes> {
     Dist::constant(Bytes::new(1_000))
 }
 
-/// The checked keys of a namespace.
+/// A namespace's validated keyspace.
 #[derive(Clone, Debug)]
 pub struct Keys {
     count: u32,
-    /// Whether the scenario sets the number of keys.
+    /// Whether the scenario specifies `count`.
     has_explicit_count: bool,
     popularity: Popularity,
     size: Dist<Bytes>,
-    /// The value size, if it is the same for all keys.
+    /// Set if `size` is a constant distribution.
     constant_size: Option<Bytes>,
     mean_size: f64,
-    /// Value sizes from traces, by key. They take precedence over `size`.
+    /// Value sizes from traces, indexed by key. These override `size`.
     traced_sizes: Arc<[Option<Bytes>]>,
     existing: Probability,
-    /// The expected number of further values at time zero, which were written before it and expire.
+    /// Expected number of expiring values left over from writes before time zero, in addition to
+    /// `existing`.
     expiring_values: f64,
 }
 
@@ -82,7 +84,7 @@ impl TryFrom<KeysSpec> for Keys {
     type Error = InputError;
 
     fn try_from(spec: KeysSpec) -> Result<Keys, InputError> {
-        // The number is unknown until the traces have been read, so assume the maximum.
+        // Without an explicit count, assume the maximum until the traces are loaded.
         let count = spec.count.unwrap_or(MAX_KEYS);
         if !(1..=MAX_KEYS).contains(&count) {
             return Err(InputError::new(format!(
@@ -111,14 +113,14 @@ impl TryFrom<KeysSpec> for Keys {
     }
 }
 
-/// The keys of a namespace without settings; traces determine the number.
+/// Used when a namespace has no key settings. The key count then comes from traces.
 impl Default for Keys {
     fn default() -> Keys {
         Keys::try_from(KeysSpec::new(None)).expect("the defaults are valid")
     }
 }
 
-/// Reads a number of keys, or a [`KeysSpec`].
+/// Deserializes either a bare key count or a full [`KeysSpec`] table.
 struct KeysVisitor;
 
 impl<'de> Visitor<'de> for KeysVisitor {
@@ -158,10 +160,10 @@ impl JsonSchema for Keys {
 }
 
 impl Keys {
-    /// Replaces the number of keys, and forgets the sizes from traces.
+    /// Rebuilds the keyspace with `count` keys, discarding any value sizes from traces.
     ///
     /// # Errors
-    /// The number is not between 1 and 100 million.
+    /// Fails if `count` is 0 or exceeds 100 million.
     pub fn with_count(self, count: usize) -> Result<Keys, InputError> {
         Keys::try_from(KeysSpec {
             count: Some(count as u64),
@@ -171,7 +173,8 @@ impl Keys {
         })
     }
 
-    /// Sets the value sizes that traces give for the first keys.
+    /// Overrides value sizes with those recorded in traces. `traced_sizes` is indexed by key and
+    /// may cover only a prefix of the keyspace.
     #[must_use]
     pub fn with_sizes(mut self, traced_sizes: &[Option<Bytes>]) -> Keys {
         if traced_sizes.iter().any(Option::is_some) {
@@ -180,23 +183,23 @@ impl Keys {
         self
     }
 
-    /// The number of keys, 1 to 100 million. They are numbered from 0.
+    /// Returns the key count, from 1 to 100 million. Key IDs start at 0.
     pub fn count(&self) -> usize {
         self.count as usize
     }
 
-    /// Whether the scenario sets the number of keys; otherwise traces determine it.
+    /// Returns `true` if the scenario specifies the key count instead of inferring it from traces.
     pub fn has_explicit_count(&self) -> bool {
         self.has_explicit_count
     }
 
-    /// How operations are distributed over the keys.
+    /// Returns the distribution of operations across keys.
     pub fn popularity(&self) -> &Popularity {
         &self.popularity
     }
 
-    /// The value size of a key: from a trace, or else drawn from the random stream of the
-    /// namespace. The same stream always gives the same size.
+    /// Returns the value size for `key`. Uses the traced size if there is one, and otherwise
+    /// samples a size deterministically from `namespace_stream`.
     #[inline]
     pub fn size(&self, key: KeyId, namespace_stream: RngStream) -> Bytes {
         if let Some(&Some(size)) = self.traced_sizes.get(key.index()) {
@@ -210,19 +213,19 @@ impl Keys {
         }
     }
 
-    /// The mean size of a value in bytes, approximately. Sizes from traces do not count.
+    /// Returns the approximate mean value size in bytes, ignoring sizes from traces.
     pub fn mean_size(&self) -> f64 {
         self.mean_size
     }
 
-    /// The mean size in bytes of the value to which a random byte belongs, approximately. It is at
-    /// least [`Keys::mean_size`].
+    /// Returns the approximate length-biased mean in bytes: the expected size of the value
+    /// containing a randomly chosen byte. The result is at least [`Keys::mean_size`].
     pub fn length_biased_mean_size(&self) -> f64 {
         self.size.length_biased_mean(MAX_VALUE_SIZE)
     }
 
-    /// An estimate of the largest value size: the maximum over the first 1,000 keys. Their sizes
-    /// are drawn from a fixed stream, so the estimate is the same for all trials.
+    /// Estimates the largest value size from the first 1,000 keys. Uses a fixed RNG stream, so
+    /// every trial gets the same estimate.
     pub fn largest_size(&self) -> Bytes {
         let stream = RngStream::for_trial(0, 0);
         (0..self.count.min(SAMPLED_SIZES))
@@ -231,20 +234,21 @@ impl Keys {
             .unwrap_or_default()
     }
 
-    /// Share of the keys that exist at the start of a trial.
+    /// Returns the fraction of keys that exist when a trial starts.
     pub fn existing_fraction(&self) -> Probability {
         self.existing
     }
 
-    /// Lets only this `share`, from 0 to 1, of the existing keys exist at the start of a trial.
-    /// Earlier writes that expire have given `written` keys a value by then.
+    /// Adjusts the initial state for expiration by keeping only `fraction` (0 to 1) of the
+    /// preexisting keys. `unexpired_keys` is the expected number of keys that still hold an
+    /// expiring value written before time zero.
     pub fn keep_existing(&mut self, fraction: f64, unexpired_keys: f64) {
         self.expiring_values = unexpired_keys * (1.0 - fraction);
         self.existing =
             Probability::new(self.existing.as_f64() * fraction).unwrap_or(self.existing);
     }
 
-    /// Which keys exist at the start of a trial, drawn from the random stream of the namespace.
+    /// Samples which keys exist when a trial starts, using the namespace's RNG stream.
     pub fn initial_versions(&self, namespace_stream: RngStream) -> InitialVersions {
         InitialVersions {
             existing: self.existing,
@@ -252,8 +256,8 @@ impl Keys {
         }
     }
 
-    /// The size of all values at the start of a trial, in bytes. With more than a million keys,
-    /// those without a size from a trace count with their expectation.
+    /// Returns the total bytes stored when a trial starts. Above one million keys, only traced keys
+    /// are summed individually, and the rest contribute their expected size.
     pub fn initial_bytes(&self, namespace_stream: RngStream) -> u128 {
         let summed_keys = if self.count <= MAX_SUMMED_KEYS {
             self.count
@@ -272,7 +276,7 @@ impl Keys {
     }
 }
 
-/// Compares the sampled keys with the theoretical distributions.
+/// Checks key samples against their theoretical distributions.
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
@@ -284,9 +288,9 @@ mod tests {
 
     const DRAWS: u32 = 200_000;
 
-    /// A new key every second, among ten.
+    /// Ten keys, with the newest key advancing once per second.
     const LATEST: &str = "count = 10\npopularity.latest = { zipf = 1.0, every = '1s' }";
-    /// Two of four keys receive 90%.
+    /// Four keys, two of which get 90% of operations.
     const HOT_SPOT: &str = "count = 4\npopularity.hot-spot = { keys = '50%', operations = '90%' }";
 
     fn parse(text: &str) -> Keys {
@@ -297,7 +301,7 @@ mod tests {
         Duration::from_millis(millis)
     }
 
-    /// The share of the draws for each key.
+    /// Returns each key's relative frequency over `DRAWS` samples.
     fn sampled_fractions(keys: &Keys, now: Time) -> Vec<f64> {
         let mut rng = RngStream::for_trial(2, 0).rng();
         let mut counts = vec![0u32; keys.count()];
@@ -311,7 +315,7 @@ mod tests {
             .collect()
     }
 
-    /// Tolerance: four standard deviations of a sampled share.
+    /// Asserts that a sampled fraction is within four standard deviations of `expected`.
     #[track_caller]
     fn assert_close(sampled: f64, expected: f64) {
         let std_dev = (expected * (1.0 - expected) / f64::from(DRAWS)).sqrt();
@@ -321,7 +325,7 @@ mod tests {
         );
     }
 
-    /// Tolerance: five standard deviations; each key contributes a variance of at most 1/4.
+    /// The tolerance is five standard deviations, given a variance of at most 1/4 per key.
     #[test]
     fn distinct_key_count_matches_prediction() {
         for text in [
@@ -345,7 +349,7 @@ mod tests {
         }
     }
 
-    /// Two of ten keys receive 90%: 45% each, and 1.25% for each other key.
+    /// The two hot keys split 90% (45% each), and the eight cold keys split the rest (1.25% each).
     #[test]
     fn hot_spot_gets_configured_fraction() {
         let keys = parse("count = 10\npopularity.hot-spot = { keys = '20%', operations = '90%' }");
@@ -360,8 +364,8 @@ mod tests {
         }
     }
 
-    /// After 6 s with a new key every second, key 6 is the newest of ten and the most popular; key
-    /// 5 receives half as much.
+    /// The newest key advances once per second, so key 6 has rank 1 at 6.5 s. Key 5 has rank 2 and
+    /// gets half as much traffic.
     #[test]
     fn newest_keys_are_most_popular() {
         let fractions = sampled_fractions(&parse(LATEST), Time::ZERO + millis(6_500));
@@ -372,7 +376,7 @@ mod tests {
         assert_close(fractions[7], 0.1 / harmonic);
     }
 
-    /// By hand: 1, 1/2 and 1/3 of 11/6; two of four keys with 90%.
+    /// The Zipf weights 1, 1/2, and 1/3 sum to 11/6. In the hot spot, two of four keys split 90%.
     #[test]
     fn key_fractions_match_distribution() {
         for (text, expected_fractions) in [
@@ -391,8 +395,8 @@ mod tests {
         }
     }
 
-    /// If popularity changes, shares per key agree with samples. This also holds before time zero:
-    /// at -3.5 s the newest key is the same as at 6.5 s, ten keys later.
+    /// Covers negative times too. The ten keys wrap around every 10 s, so -3.5 s and 6.5 s have the
+    /// same newest key.
     #[test]
     fn time_varying_fractions_match_samples() {
         let keys = parse(LATEST);
@@ -413,7 +417,7 @@ mod tests {
             .unwrap()
     }
 
-    /// The sum of i^-s over the first ranks, from the smallest term to the largest.
+    /// Sums i^-s over `1..=ranks`, smallest term first.
     fn total_weight(ranks: u32, exponent: f64) -> f64 {
         (1..=ranks)
             .rev()
@@ -421,8 +425,8 @@ mod tests {
             .sum()
     }
 
-    /// By hand: 1 + 1/2 of 25/12; two of four hot keys with 90%, then a third key with 5%. The
-    /// long distribution is summed directly.
+    /// The top two Zipf keys get (1 + 1/2) / (25/12). In the hot spot, two keys split 90% and the
+    /// third adds 5%. The million-key case is checked against a direct sum.
     #[test]
     fn hottest_keys_get_expected_fraction() {
         for (text, key_fraction, expected) in [
@@ -452,8 +456,8 @@ mod tests {
         assert!((2_817..=3_183).contains(&existing), "{existing}");
     }
 
-    /// Half of the keys have 2 kB on average. The sum over a million keys has a standard deviation
-    /// of 1,000 · √3 kB, which is 0.17%; the tolerance is four of them.
+    /// Half the keys exist, averaging 2 kB each. Over a million keys, the total has a standard
+    /// deviation of 1,000 · √3 kB, or 0.17%. The tolerance is four standard deviations.
     #[test]
     fn initial_bytes_estimate_matches_exact_sum() {
         for count in [1_000_000, 1_000_001, 100_000_000] {

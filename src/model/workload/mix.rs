@@ -1,4 +1,4 @@
-//! The mix of operation types.
+//! Chooses each operation's type from a weighted mix of reads, writes, updates, and deletes.
 
 use rand::RngExt;
 use schemars::JsonSchema;
@@ -14,14 +14,14 @@ edgelag_base::named! {
         Read = "read",
         /// Writes a value.
         Write = "write",
-        /// Reads a value, changes it and writes it back immediately.
+        /// Reads a value, modifies it, and immediately writes it back.
         Update = "update",
         /// Deletes a value.
         Delete = "delete",
     }
 }
 
-/// Relative weights of the operation types; they need not sum to 1.
+/// Relative weight of each operation type. The weights don't have to sum to 1.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct MixSpec {
@@ -33,13 +33,13 @@ pub struct MixSpec {
     pub update: f64,
     /// Weight of deletes; default 0.
     pub delete: f64,
-    /// Mix of a YCSB workload, A to D or F, instead of weights.
+    /// YCSB workload (A to D, or F) to use instead of explicit weights.
     pub(crate) ycsb: Option<Ycsb>,
 }
 
-/// A workload of the Yahoo! Cloud Serving Benchmark (Cooper, Silberstein, Tam, Ramakrishnan, Sears:
-/// Benchmarking cloud serving systems with YCSB, SoCC 2010, table 2). E is not supported, because
-/// it needs scans.
+/// A Yahoo! Cloud Serving Benchmark workload (Cooper, Silberstein, Tam, Ramakrishnan, and Sears:
+/// Benchmarking cloud serving systems with YCSB, SoCC 2010, table 2). Workload E requires scans and
+/// isn't supported.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 pub(crate) enum Ycsb {
     /// Update heavy: 50% reads, 50% writes.
@@ -57,9 +57,8 @@ pub(crate) enum Ycsb {
 }
 
 impl Ycsb {
-    /// The weights of the workload. YCSB uses other terms than edgelag. Its "update" replaces a
-    /// field without reading it, so it is a write here, as is its "insert". Its "read-modify-write"
-    /// is an update here.
+    /// Translates the workload into edgelag's operation weights. YCSB's "update" is a blind write,
+    /// so both it and "insert" map to `write`. YCSB's "read-modify-write" maps to `update`.
     fn weights(self) -> Result<MixSpec, InputError> {
         let mut mix = MixSpec::default();
         match self {
@@ -88,15 +87,14 @@ impl Ycsb {
     }
 }
 
-/// The number of operation types.
 const KIND_COUNT: usize = OpKind::ALL.len();
 
-/// The relative weights of the operations.
+/// Relative weight of each operation type.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(try_from = "MixSpec")]
 #[schemars(with = "MixSpec")]
 pub struct Mix {
-    /// In the order of [`OpKind::ALL`].
+    /// Cumulative probabilities, in [`OpKind::ALL`] order.
     cumulative: [f64; KIND_COUNT],
     reads_latest: bool,
 }
@@ -122,7 +120,7 @@ impl TryFrom<MixSpec> for Mix {
 }
 
 impl Default for Mix {
-    /// Reads only.
+    /// Returns a read-only mix.
     fn default() -> Mix {
         Mix {
             cumulative: [1.0; KIND_COUNT],
@@ -132,27 +130,27 @@ impl Default for Mix {
 }
 
 impl Mix {
-    /// The mix that corresponds to these numbers of reads, writes, updates and deletes; only reads
-    /// if all are 0.
+    /// Builds a mix from read, write, update, and delete counts. Falls back to a read-only mix if
+    /// all counts are 0.
     pub fn from_counts(counts: [u64; KIND_COUNT]) -> Mix {
         let weights = counts.map(|count| count as f64);
         Mix::from_weights(weights).unwrap_or_default()
     }
 
-    /// The mix in which all operations are of one kind.
+    /// Returns a mix that contains only `kind`.
     pub fn only(kind: OpKind) -> Mix {
         let mut weights = [0.0; KIND_COUNT];
         weights[kind as usize] = 1.0;
         Mix::from_weights(weights).unwrap_or_default()
     }
 
-    /// The mix that remains if the operations of each kind are multiplied by a factor of at least
-    /// 0; `None` if none remain.
+    /// Scales each operation type's weight by a nonnegative `factor` and renormalizes. Returns
+    /// `None` if every weight becomes 0.
     pub fn reweighted(&self, factor: impl Fn(OpKind) -> f64) -> Option<Mix> {
         Mix::from_weights(OpKind::ALL.map(|kind| self.fraction(kind) * factor(kind))).ok()
     }
 
-    /// Checks and normalizes weights in the order of [`OpKind::ALL`].
+    /// Validates and normalizes `weights`, given in [`OpKind::ALL`] order.
     fn from_weights(weights: [f64; KIND_COUNT]) -> Result<Mix, InputError> {
         for (kind, weight) in OpKind::ALL.iter().zip(weights) {
             if !weight.is_finite() || weight < 0.0 {
@@ -185,7 +183,7 @@ impl Mix {
         })
     }
 
-    /// Draws the type of one operation.
+    /// Samples an operation type.
     #[inline]
     pub fn sample(&self, rng: &mut Rng) -> OpKind {
         let point: f64 = rng.random();
@@ -195,7 +193,7 @@ impl Mix {
             .position(|&fraction| point < fraction)
         {
             Some(index) => OpKind::ALL[index],
-            // Rounding may leave the last cumulative share just below 1.
+            // Rounding can leave the last cumulative probability just below 1.
             None => self.last_kind_with_weight(),
         }
     }
@@ -209,7 +207,7 @@ impl Mix {
         OpKind::ALL[index.expect("the last share is the total")]
     }
 
-    /// The share of one type, 0 to 1.
+    /// Returns the fraction of operations of type `kind`, from 0 to 1.
     pub fn fraction(&self, kind: OpKind) -> f64 {
         match kind as usize {
             0 => self.cumulative[0],
@@ -217,12 +215,12 @@ impl Mix {
         }
     }
 
-    /// The share of writes, updates and deletes together, 0 to 1.
+    /// Returns the fraction of operations that are writes, updates, or deletes, from 0 to 1.
     pub fn write_fraction(&self) -> f64 {
         1.0 - self.fraction(OpKind::Read)
     }
 
-    /// Whether the mix expects reads of the newest keys, as YCSB workload D does.
+    /// Returns `true` if reads should favor the newest keys, as in YCSB workload D.
     pub fn reads_latest(&self) -> bool {
         self.reads_latest
     }

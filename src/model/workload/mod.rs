@@ -1,4 +1,4 @@
-//! Client workloads: arrivals, keys and operation types.
+//! Models client workloads: when operations arrive, which keys they access, and what they do.
 
 mod arrivals;
 mod day;

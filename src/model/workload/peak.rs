@@ -1,35 +1,36 @@
-//! Peaks of traffic: times in which all clients start more operations.
+//! Models traffic peaks, which temporarily raise the arrival rate across client groups.
 
 use edgelag_base::{Duration, InputError, Time};
 
 use super::pulses::Pulses;
 
-/// The highest factor of a peak.
+/// Upper limit on a peak's rate multiplier.
 const MAX_FACTOR: f64 = 1e6;
 
-/// The number of steps in which [`Peak::weighted_arrivals`] sums over a ramp.
+/// Integration steps per ramp in [`Peak::weighted_arrivals`].
 const RAMP_STEPS: u64 = 16;
 
-/// A time in which the rates of all open-loop clients are multiplied. The factor rises linearly
-/// from 1 at the start, and falls to 1 at the end.
+/// A traffic surge that multiplies every open-loop client's rate. The multiplier ramps linearly
+/// from 1 up to `factor`, holds, and ramps back down.
 #[derive(Clone, Debug)]
 pub struct Peak {
-    /// The `NAME` of `[peak.NAME]`. The random streams of its additional operations depend on it.
+    /// The `NAME` in `[peak.NAME]`. Also seeds the RNG streams for the peak's extra operations.
     pub name: String,
-    /// When the traffic starts to rise.
+    /// When the ramp-up starts.
     pub from: Time,
-    /// When the traffic is back at its usual rate. This can be after the end of the trial.
+    /// When traffic returns to baseline, which may be after the trial ends.
     pub until: Time,
-    /// The rates between the two ramps, as a multiple of the usual rates; 1 or more.
+    /// Rate multiplier on the plateau between the ramps. At least 1.
     pub factor: f64,
     shape: Pulses,
 }
 
 impl Peak {
-    /// A peak that starts `at` this time of a trial. Its `duration` includes both ramps.
+    /// Creates a peak that starts at offset `at` into the trial and lasts for `duration`, including
+    /// both ramps.
     ///
     /// # Errors
-    /// The peak has no duration, its ramps do not fit into it, or the factor is out of range.
+    /// Fails if `duration` is zero or too short for both ramps, or if `factor` is out of range.
     pub fn new(
         name: &str,
         at: Duration,
@@ -54,21 +55,22 @@ impl Peak {
         })
     }
 
-    /// How far the traffic has risen at a time within the peak, from 0 to 1.
+    /// Returns the peak's height, from 0 (baseline) to 1 (plateau). `now` must fall within the
+    /// peak.
     pub(crate) fn height(&self, now: Time) -> f64 {
         self.shape.height(now.since(self.from))
     }
 
-    /// The mean height from the start to the end of a trial, from 0 to 1.
+    /// Returns the peak's height averaged over the whole trial, from 0 to 1.
     pub(crate) fn mean_height(&self, trial_end: Time) -> f64 {
         self.shape.area(trial_end) / trial_end.as_secs_f64()
     }
 
-    /// The expected arrivals of a process before the end of the trial, if each is weighted by the
-    /// height of the peak at its time. `arrivals_before` gives the expected number from time zero
-    /// on.
+    /// Returns a process's expected arrival count before `trial_end`, weighting each arrival by the
+    /// peak's height at that time. `arrivals_before(t)` must return the expected unweighted count
+    /// from time zero to `t`.
     ///
-    /// This is exact unless the rate of the process changes during a ramp.
+    /// The result is exact unless the process's rate changes during a ramp.
     pub(super) fn weighted_arrivals(
         &self,
         trial_end: Time,

@@ -1,4 +1,4 @@
-//! The popularity of keys: how operations are distributed over them.
+//! Models key popularity, which determines how often each key is accessed.
 
 use std::ops::Range;
 
@@ -11,39 +11,39 @@ use edgelag_base::{Duration, InputError, KeyId, Probability, Rng, Time};
 
 use super::zipf::Zipf;
 
-/// Distribution of operations over the keys.
+/// How operations are distributed across keys.
 #[derive(Clone, Copy, PartialEq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum PopularitySpec {
     /// All keys are equally popular.
     #[default]
     Uniform,
-    /// Zipf distribution: the popularity of the i-th key is proportional to i^-s. The value is s, 0
-    /// to 20.
+    /// Zipf distribution: the i-th key's popularity is proportional to i^-s. The value is the
+    /// exponent s, 0 to 20.
     Zipf(f64),
-    /// Hot spot: a share of the keys receives a share of the operations. Keys within each group are
-    /// equally popular.
+    /// Hot spot: a set of hot keys gets a fixed fraction of all operations. Popularity is uniform
+    /// within the hot set and within the cold set.
     HotSpot {
-        /// Share of the keys that are hot.
+        /// Fraction of keys that are hot.
         keys: Probability,
-        /// Share of the operations on hot keys.
+        /// Fraction of operations that access hot keys.
         operations: Probability,
     },
-    /// New keys are the most popular: another key becomes the newest at the interval `every`. The
-    /// popularity of the i-th newest key is proportional to i^-s.
+    /// Favors recent keys: the i-th newest key's popularity is proportional to i^-s. The keys take
+    /// turns being the newest, advancing once per `every`.
     Latest {
         /// Exponent s, 0 to 20.
         zipf: f64,
-        /// Interval at which another key becomes the newest.
+        /// How often the next key becomes the newest.
         every: Duration,
     },
 }
 
 impl PopularitySpec {
-    /// Applies the popularity to this number of keys, at least 1.
+    /// Builds the distribution for `count` keys. `count` must be at least 1.
     ///
     /// # Errors
-    /// A parameter is out of range.
+    /// Fails if the Zipf exponent is outside 0 to 20, or if `every` is zero.
     pub fn for_key_count(self, count: u32) -> Result<Popularity, InputError> {
         let distribution = match self {
             PopularitySpec::Uniform => KeyDistribution::Uniform,
@@ -88,7 +88,7 @@ fn checked_zipf(count: u32, exponent: f64) -> Result<Zipf, InputError> {
     Ok(Zipf::new(count, exponent))
 }
 
-/// A checked popularity for a number of keys.
+/// A validated popularity distribution over a fixed number of keys.
 #[derive(Clone, Debug)]
 pub struct Popularity {
     /// Number of keys.
@@ -102,13 +102,14 @@ enum KeyDistribution {
     Uniform,
     /// Key 0 has rank 1, key 1 has rank 2, and so on.
     Zipf(Zipf),
-    /// The first `hot_keys` keys receive `hot_share` of the operations, or all if there are no
-    /// other keys.
+    /// The first `hot_keys` keys get `hot_fraction` of the operations, or all operations if every
+    /// key is hot.
     HotSpot {
         hot_keys: u32,
         hot_fraction: f64,
     },
-    /// The newest key has rank 1. Keys become the newest in turn, and key 0 follows the last one.
+    /// Zipf by recency, with the newest key at rank 1. The newest key advances round-robin,
+    /// wrapping back to key 0.
     Latest {
         zipf: Zipf,
         every: Duration,
@@ -116,22 +117,22 @@ enum KeyDistribution {
 }
 
 impl Popularity {
-    /// The number of keys, at least 1.
+    /// Returns the key count, which is at least 1.
     pub fn count(&self) -> u32 {
         self.count
     }
 
-    /// The popularity as written, without the number of keys.
+    /// Returns the spec that this distribution was built from.
     pub fn spec(&self) -> PopularitySpec {
         self.spec
     }
 
-    /// Whether the popularity of keys changes with time.
+    /// Returns `true` if key popularity shifts over time.
     pub fn is_time_varying(&self) -> bool {
         matches!(self.distribution, KeyDistribution::Latest { .. })
     }
 
-    /// Draws the key of an operation that begins at `now`.
+    /// Samples the key for an operation that starts at `now`.
     #[inline]
     pub fn sample(&self, now: Time, rng: &mut Rng) -> KeyId {
         let key = match self.distribution {
@@ -155,8 +156,8 @@ impl Popularity {
         KeyId(key)
     }
 
-    /// Draws the keys of several operations into `keys`, as [`Popularity::sample`] does, but
-    /// faster. Each operation has its own time and generator.
+    /// Fills `keys` with one sample per operation, using the corresponding entries in `times` and
+    /// `rngs`. This is a faster equivalent of calling [`Popularity::sample`] in a loop.
     pub fn sample_batch(&self, times: &[Time], rngs: &mut [Rng], keys: &mut [KeyId]) {
         if let KeyDistribution::Zipf(zipf) = &self.distribution {
             zipf.sample_batch(rngs, |index, rank| keys[index] = KeyId(rank - 1));
@@ -168,7 +169,7 @@ impl Popularity {
         }
     }
 
-    /// The share of operations on a key at `now`, 0 to 1.
+    /// Returns the fraction of operations that access `key` at time `now`, from 0 to 1.
     pub fn fraction(&self, key: KeyId, now: Time) -> f64 {
         match self.distribution {
             KeyDistribution::Uniform => 1.0 / f64::from(self.count),
@@ -197,20 +198,20 @@ impl Popularity {
         }
     }
 
-    /// Subtracts `number` from the newest key at `now`, modulo the number of keys. If key 7 is the
-    /// newest, key 5 has the age 2. The same subtraction turns the age into the key (7 − 2) and the
-    /// key into its age (7 − 5).
+    /// Converts a key to its age, or an age to its key, by subtracting it from the newest key
+    /// modulo the key count. For example, if key 7 is the newest at `now`, key 5 has age 7 − 5 = 2,
+    /// and age 2 is key 7 − 2 = 5.
     #[inline]
     fn newest_minus(&self, key_or_age: u32, now: Time, every: Duration) -> u32 {
         let newest = now.period(every);
         (newest - i64::from(key_or_age)).rem_euclid(i64::from(self.count)) as u32
     }
 
-    /// The first keys of runs within which popularity differs by at most a quarter, in ascending
-    /// order from key 0.
+    /// Splits the keyspace into contiguous buckets within which popularity varies by at most 25%.
+    /// Returns each bucket's first key in ascending order, starting with key 0.
     pub fn bucket_starts(&self) -> Vec<u32> {
         const RATIO: f64 = 1.25;
-        /// Keys with a smaller share get no operation in any trial.
+        /// Keys below this access probability are effectively never sampled in any trial.
         const NEGLIGIBLE: f64 = 1e-18;
 
         let mut starts = vec![0];
@@ -223,7 +224,8 @@ impl Popularity {
             let growth = pow(RATIO, 1.0 / exponent);
             let mut key = 0;
             while key < self.count && self.fraction_at_rank(key) > NEGLIGIBLE {
-                // Key k has the rank k + 1, so this is the first key beyond the grown rank.
+                // Key k has rank k + 1, so truncating gives the first key whose rank exceeds the
+                // scaled rank.
                 key = (f64::from(key + 1) * growth) as u32;
                 starts.push(key);
             }
@@ -232,8 +234,8 @@ impl Popularity {
         starts
     }
 
-    /// Approximates the mean of `value` over all requests. It's called with each range of similarly
-    /// popular ranks, and the fraction of requests that one key in that range gets.
+    /// Approximates the mean of `value` over all requests. Calls `value` once per popularity
+    /// bucket, passing the bucket's rank range and per-key request fraction.
     pub fn mean_over_requests(&self, value: impl Fn(&Range<u32>, f64) -> f64) -> f64 {
         let mut boundaries = self.bucket_starts();
         boundaries.push(self.count);
@@ -248,8 +250,8 @@ impl Popularity {
         sum / requests
     }
 
-    /// The expected number of distinct keys that this many operations access, if all begin within
-    /// `within`.
+    /// Returns the expected number of distinct keys accessed by `operations` operations that all
+    /// start within `window`.
     pub fn expected_distinct(&self, operations: f64, window: Duration) -> f64 {
         let count = f64::from(self.count);
         match self.distribution {
@@ -266,8 +268,8 @@ impl Popularity {
                 hot + cold
             }
             KeyDistribution::Latest { ref zipf, every } => {
-                // Count the keys that are popular at the start, and add every key that becomes the
-                // newest later. Uniform popularity reaches the most keys, so it is an upper bound.
+                // Add one key to the static Zipf estimate each time the newest key advances. Cap
+                // the result at the uniform estimate, since no distribution touches more keys.
                 let new_keys = window.as_secs_f64() / every.as_secs_f64();
                 (zipf.expected_distinct(operations) + new_keys)
                     .min(expected_distinct_uniform(count, operations))
@@ -275,8 +277,8 @@ impl Popularity {
         }
     }
 
-    /// The share of operations on the most popular keys. `share_of_keys` is their share of all
-    /// keys; at least one key counts. `None` if popularity changes with time.
+    /// Returns the fraction of operations that go to the hottest `key_fraction` of keys (at least
+    /// one key). Returns `None` if popularity shifts over time.
     pub fn hottest_keys_fraction(&self, key_fraction: f64) -> Option<f64> {
         let count = f64::from(self.count);
         let top_keys = (key_fraction * count).clamp(1.0, count).round();
@@ -303,8 +305,8 @@ impl Popularity {
     }
 }
 
-/// The expected number of distinct keys that operations access among equally popular keys:
-/// keys · (1 − e^(−operations / keys)).
+/// Returns the expected number of distinct keys accessed under uniform popularity: keys · (1 −
+/// e^(−operations / keys)).
 fn expected_distinct_uniform(keys: f64, operations: f64) -> f64 {
     -keys * exp_m1(-operations / keys.max(1.0))
 }

@@ -1,4 +1,4 @@
-//! Arrivals in pulses: bursts, flash crowds and peaks.
+//! Models on/off traffic, such as bursts, flash crowds, and peaks, as a pulse train.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -8,23 +8,24 @@ use rand::RngExt;
 use edgelag_base::dist::standard_exponential;
 use edgelag_base::{Duration, InputError, Rng, Time};
 
-/// A sequence of equal pulses in which operations arrive. The rate may rise and fall linearly at
-/// the ends of a pulse, which makes it a trapezoid.
+/// A train of identical traffic pulses. Each pulse is a rectangle, or a trapezoid if the rate ramps
+/// up and down linearly.
 #[derive(Clone, Debug)]
 pub struct Pulses {
-    /// Start times, in increasing order, without overlap. There is at least one.
+    /// Pulse start times in ascending order. The list is nonempty, and pulses never overlap.
     starts: Arc<[Duration]>,
     /// Duration of each pulse, including its ramps.
     duration: Duration,
-    /// Duration of the rise, and of the fall at the end; at most half of `duration`.
+    /// Length of each ramp, up or down. At most half of `duration`.
     ramp: Duration,
 }
 
 impl Pulses {
-    /// Creates pulses that begin at `starts`, counted from the start of the trial.
+    /// Creates one pulse for each offset in `starts`, measured from the start of the trial.
     ///
     /// # Errors
-    /// There is no pulse, pulses overlap or have no duration, or the ramps do not fit into a pulse.
+    /// Fails if `starts` is empty, if pulses overlap or are out of order, or if `duration` is zero
+    /// or too short for both ramps.
     pub fn new(
         starts: Vec<Duration>,
         duration: Duration,
@@ -59,13 +60,14 @@ impl Pulses {
         })
     }
 
-    /// The start of the `index`-th pulse; `None` if it does not exist.
+    /// Returns the start time of pulse `index`, or `None` if the index is out of range.
     fn start(&self, index: u64) -> Option<Time> {
         let start = self.starts.get(usize::try_from(index).ok()?)?;
         Some(Time::ZERO + *start)
     }
 
-    /// The index of the first pulse that ends after `time`. It may not exist.
+    /// Returns the index of the first pulse that ends after `time`, or the pulse count if all have
+    /// ended.
     fn first_ending_after(&self, time: Time) -> u64 {
         let time = time.since(Time::ZERO);
         let ended_count = self
@@ -74,12 +76,12 @@ impl Pulses {
         ended_count as u64
     }
 
-    /// The duration of the rise, and of the fall.
+    /// Returns the length of each ramp, up or down.
     pub(super) fn ramp(&self) -> Duration {
         self.ramp
     }
 
-    /// The pulses that begin before the end of the trial, cut there.
+    /// Returns the time range of each pulse that starts during the trial, clipped to `trial_end`.
     pub(crate) fn periods(&self, trial_end: Time) -> Vec<Range<Time>> {
         let pulse_start = |index| self.start(index).filter(|&start| start < trial_end);
 
@@ -89,7 +91,7 @@ impl Pulses {
             .collect()
     }
 
-    /// The relative rate, 0 to 1, at an instant of the trial.
+    /// Returns the rate at `time` as a fraction of the full rate, from 0 to 1.
     pub(super) fn height_at(&self, time: Time) -> f64 {
         match self.start(self.first_ending_after(time)) {
             Some(start) if start <= time => self.height(time.since(start)),
@@ -97,7 +99,7 @@ impl Pulses {
         }
     }
 
-    /// The relative rate, 0 to 1, at this time after the start of a pulse.
+    /// Returns the relative rate (0 to 1) at offset `elapsed` into a pulse.
     pub(super) fn height(&self, elapsed: Duration) -> f64 {
         let to_nearest_end = elapsed.min(self.duration - elapsed);
         if to_nearest_end >= self.ramp {
@@ -107,7 +109,8 @@ impl Pulses {
         }
     }
 
-    /// The integral of the relative rate over all pulses before the end of the trial, in seconds.
+    /// Integrates the relative rate up to `trial_end`, giving the equivalent number of seconds at
+    /// full rate.
     pub(super) fn area(&self, trial_end: Time) -> f64 {
         let trial_end = trial_end.since(Time::ZERO).as_secs_f64();
         self.starts
@@ -116,7 +119,7 @@ impl Pulses {
             .sum()
     }
 
-    /// The integral of the relative rate over the first `elapsed` seconds of one pulse.
+    /// Integrates the relative rate over a single pulse's first `elapsed` seconds.
     fn partial_area(&self, elapsed: f64) -> f64 {
         let duration = self.duration.as_secs_f64();
         let ramp = self.ramp.as_secs_f64();
@@ -135,29 +138,29 @@ impl Pulses {
     }
 }
 
-/// The area under the first `elapsed` seconds of a line that rises from 0 to 1 in `ramp` seconds.
+/// Integrates the first `elapsed` seconds of a linear ramp that rises from 0 to 1 over `ramp`
+/// seconds.
 fn area_under_ramp(elapsed: f64, ramp: f64) -> f64 {
     elapsed * elapsed / (2.0 * ramp)
 }
 
-/// Draws the arrivals of pulses.
+/// Samples arrival times for a pulse train.
 ///
-/// It joins the pulses end to end, without the pauses, and draws candidates from one Poisson
-/// process at the full rate. During a ramp, a candidate is accepted with a probability equal to the
-/// relative rate (thinning).
+/// The sampler concatenates the pulses, dropping the idle gaps, and runs a single full-rate Poisson
+/// process over them. Ramps use thinning, with the relative rate as the acceptance probability.
 #[derive(Debug)]
 pub(super) struct PulsedArrivals {
     pulses: Pulses,
-    /// The mean time between arrivals at the full rate.
+    /// Mean interarrival time at the full rate.
     mean_gap_nanos: f64,
-    /// The index of the current pulse.
     pulse_index: u64,
-    /// The time since the start of that pulse.
+    /// Offset into the current pulse.
     elapsed: Duration,
 }
 
 impl PulsedArrivals {
-    /// Draws the arrivals from `start` on. `rate` is the full rate, per second.
+    /// Creates a sampler that starts at `start`. `rate` is the arrivals per second at the top of a
+    /// pulse.
     pub(super) fn new(pulses: Pulses, rate: f64, start: Time) -> PulsedArrivals {
         let pulse_index = pulses.first_ending_after(start);
         let elapsed = pulses
@@ -172,7 +175,7 @@ impl PulsedArrivals {
         }
     }
 
-    /// Draws the next arrival; [`Time::NEVER`] after the last pulse.
+    /// Samples the next arrival time. Returns [`Time::NEVER`] once the last pulse has ended.
     pub(super) fn sample_next(&mut self, rng: &mut Rng) -> Time {
         loop {
             let gap = Duration::from_nanos_f64(self.mean_gap_nanos * standard_exponential(rng));
@@ -188,7 +191,7 @@ impl PulsedArrivals {
         }
     }
 
-    /// Advances by this much time within pulses, skipping the pauses.
+    /// Advances by `gap`, not counting the idle time between pulses.
     fn advance(&mut self, gap: Duration) {
         let duration = self.pulses.duration.as_nanos();
         let elapsed = (self.elapsed + gap).as_nanos();

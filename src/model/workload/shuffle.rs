@@ -1,24 +1,24 @@
-//! A random order of many keys. Positions are computed on demand, so no table is stored.
+//! Shuffles a large keyspace in constant memory by computing positions on demand.
 
 use edgelag_base::RngStream;
 
 const ROUNDS: usize = 6;
 
-/// A random permutation of the numbers below `count`.
+/// A pseudorandom permutation of `0..count`.
 ///
-/// A Feistel cipher permutes the numbers below the next power of four. It is applied again and
-/// again until the result is below `count` ("cycle walking": J. Black, P. Rogaway, Ciphers with
-/// arbitrary finite domains, CT-RSA 2002).
+/// A Feistel cipher permutes a domain whose size is `count` rounded up to a power of four. Cycle
+/// walking then re-encrypts any out-of-range result until it falls below `count` (J. Black and P.
+/// Rogaway, Ciphers with arbitrary finite domains, CT-RSA 2002).
 #[derive(Clone, Copy, Debug)]
 pub struct Shuffle {
     count: u32,
-    /// The number of bits in each half of a block of the cipher.
+    /// Half the cipher's block size, in bits.
     half_bits: u32,
     round_keys: [RngStream; ROUNDS],
 }
 
 impl Shuffle {
-    /// Draws a permutation of the numbers below `count`, which is at least 1.
+    /// Creates a random permutation of `0..count`. `count` must be at least 1.
     pub fn new(count: u32, rng_stream: RngStream) -> Shuffle {
         let bits = u32::BITS - (count - 1).leading_zeros();
         Shuffle {
@@ -28,12 +28,12 @@ impl Shuffle {
         }
     }
 
-    /// The number at a position; both are below `count`.
+    /// Returns the element at `position`. Both the position and the result are in `0..count`.
     pub fn at(&self, position: u32) -> u32 {
         self.walk_cycle(position, Shuffle::encrypt)
     }
 
-    /// The position of a number: the inverse of [`Shuffle::at`].
+    /// Returns the position of `element`. This is the inverse of [`Shuffle::at`].
     pub fn position(&self, element: u32) -> u32 {
         self.walk_cycle(element, Shuffle::decrypt)
     }
@@ -63,7 +63,7 @@ impl Shuffle {
         block
     }
 
-    /// The upper and the lower half of a block.
+    /// Splits `block` into its high and low halves.
     fn split(&self, block: u64) -> (u64, u64) {
         let mask = (1 << self.half_bits) - 1;
         (block >> self.half_bits, block & mask)
@@ -73,7 +73,7 @@ impl Shuffle {
         (left << self.half_bits) | right
     }
 
-    /// Hashes half a block to as many bits.
+    /// Hashes a half block to a `half_bits`-wide value.
     fn round_function(&self, key: RngStream, half: u64) -> u64 {
         key.substream(half).bits() >> (u64::BITS - self.half_bits)
     }
@@ -83,7 +83,6 @@ impl Shuffle {
 mod tests {
     use super::*;
 
-    /// Each number has one position, and `position` inverts `at`.
     #[test]
     fn is_invertible_permutation() {
         for count in [1, 2, 3, 5, 64, 65, 1_000, 70_000] {
@@ -100,8 +99,7 @@ mod tests {
         }
     }
 
-    /// Over many permutations each number is equally often first: within five standard deviations
-    /// of a binomial share.
+    /// Each element's first-place count is binomial. The tolerance is five standard deviations.
     #[test]
     fn first_element_is_uniform() {
         const DRAWS: u32 = 20_000;

@@ -1,5 +1,7 @@
-//! Zipf distribution over many ranks: an alias table for the first ranks, which most draws return,
-//! and rejection-inversion for the tail, whose size then does not matter.
+//! Samples a Zipf distribution over millions of ranks without storing an entry for each one.
+//!
+//! An alias table covers the head, where most samples land. The tail uses rejection-inversion,
+//! whose cost doesn't depend on the rank count.
 
 use std::hint::select_unpredictable;
 
@@ -8,43 +10,44 @@ use rand::RngExt;
 use edgelag_base::Rng;
 use edgelag_base::math::{exp, exp_m1, ln, pow};
 
-/// Maximum number of ranks in the alias table, which uses 32 KiB.
+/// Maximum number of ranks in the alias table. A full table takes 32 KiB.
 const TABLE_RANKS: u32 = 4096;
 
-/// Number of ranks that [`Zipf::sample_batch`] draws together. Indices into a batch fit into a `u8`.
+/// Chunk size for [`Zipf::sample_batch`]. Indices within a chunk must fit in a `u8`.
 const BATCH_SIZE: usize = 64;
 
-/// Ranks 1 to n; the probability of the i-th is proportional to its weight i^-s.
+/// A Zipf distribution over ranks 1 to n, where rank i has probability proportional to its weight,
+/// i^-s.
 #[derive(Clone, Debug)]
 pub(super) struct Zipf {
-    /// The first ranks, at most [`TABLE_RANKS`].
+    /// Sampler for the head, which holds up to [`TABLE_RANKS`] ranks.
     table: AliasTable,
-    /// Cumulative shares of the ranks in the table.
+    /// Cumulative probability for each rank in the table.
     cumulative: Vec<f64>,
-    /// The total share of the ranks in the table; exactly 1 if there are no others.
+    /// Probability mass covered by the table. Exactly 1 if the tail is empty.
     table_mass: f64,
-    /// The ranks after those in the table.
+    /// Sampler for the ranks beyond the table.
     tail: Tail,
-    /// The reciprocal of the total share of the tail.
+    /// Precomputed `1 / (1 - table_mass)`.
     tail_scale: f64,
-    /// A shortcut for draws from the tail; `None` if the tail has no ranks.
+    /// Fast path for tail samples, or `None` if the tail is empty.
     inverse: Option<InverseApprox>,
-    /// All ranks, merged into a few groups. [`Zipf::expected_distinct`] sums over the groups
-    /// instead of over millions of ranks.
+    /// Ranks bucketed by weight, so that [`Zipf::expected_distinct`] doesn't have to visit millions
+    /// of them.
     groups: Vec<RankGroup>,
 }
 
 /// Consecutive ranks of nearly equal weight.
 #[derive(Clone, Copy, Debug)]
 struct RankGroup {
-    /// The number of ranks.
+    /// Number of ranks in the group.
     size: f64,
-    /// The weight of the rank in the middle.
+    /// Weight at the group's midpoint.
     weight: f64,
 }
 
 impl Zipf {
-    /// Creates the distribution; `ranks` is at least 1, `exponent` at least 0.
+    /// Creates a distribution over `1..=ranks`. Requires `ranks >= 1` and `exponent >= 0`.
     pub(super) fn new(ranks: u32, exponent: f64) -> Zipf {
         let curve = PowerCurve { exponent };
         let table_ranks = ranks.min(TABLE_RANKS);
@@ -83,13 +86,12 @@ impl Zipf {
         }
     }
 
-    /// The probability of a rank.
     pub(super) fn probability(&self, rank: u32) -> f64 {
-        // The first rank has the weight 1, so its share converts weights to shares.
+        // Rank 1 has weight 1, so its probability is the normalization factor.
         self.tail.curve.height(f64::from(rank)) * self.cumulative[0]
     }
 
-    /// The total share of the first `ranks` ranks, at least one.
+    /// Returns the total probability of ranks `1..=ranks`. `ranks` must be at least 1.
     pub(super) fn cdf(&self, ranks: u32) -> f64 {
         let table_ranks = self.cumulative.len() as u32;
         if ranks <= table_ranks {
@@ -104,8 +106,8 @@ impl Zipf {
         1.0 - (1.0 - self.table_mass) * remaining_tail_fraction
     }
 
-    /// The expected number of distinct ranks in this many draws. A rank with the share p is among
-    /// them with the probability 1 − e^(−draws · p).
+    /// Returns the expected number of distinct ranks in `draws` samples. Uses the Poisson
+    /// approximation: a rank with probability p appears with probability 1 − e^(−draws · p).
     pub(super) fn expected_distinct(&self, draws: f64) -> f64 {
         let total_weight: f64 = self
             .groups
@@ -118,7 +120,7 @@ impl Zipf {
             .sum()
     }
 
-    /// Draws a rank.
+    /// Samples a 1-based rank.
     #[inline]
     pub(super) fn sample(&self, rng: &mut Rng) -> u32 {
         let point = rng.random::<f64>();
@@ -129,11 +131,11 @@ impl Zipf {
         }
     }
 
-    /// Draws a rank with each generator, as [`Zipf::sample`] does, and calls `store` with the index
-    /// of the generator and the rank. If it is called twice for an index, the second rank counts.
+    /// Samples one rank per RNG and passes the RNG's index and the rank to `store`. An index may be
+    /// stored twice, in which case the last call wins.
     ///
-    /// The processor cannot predict whether a draw falls into the table or the tail. No branch
-    /// depends on that here, so this is faster than a loop over [`Zipf::sample`].
+    /// The results match calling [`Zipf::sample`] in a loop, but this is faster because it avoids
+    /// the unpredictable table-or-tail branch.
     pub(super) fn sample_batch(&self, rngs: &mut [Rng], mut store: impl FnMut(usize, u32)) {
         for (batch, rngs) in rngs.chunks_mut(BATCH_SIZE).enumerate() {
             let offset = batch * BATCH_SIZE;
@@ -141,7 +143,8 @@ impl Zipf {
             let mut tail_indices = [0u8; BATCH_SIZE];
             let mut tail_count = 0;
 
-            // Look every draw up in the table, and list those that belong to the tail.
+            // First pass: do a table lookup for every sample, and record which ones fall in the
+            // tail.
             for (index, rng) in rngs.iter_mut().enumerate() {
                 let point = rng.random::<f64>();
                 let is_in_table = point < self.table_mass;
@@ -153,7 +156,7 @@ impl Zipf {
                 tail_count += usize::from(!is_in_table);
             }
 
-            // Replace the ranks of the listed draws.
+            // Second pass: overwrite the tail samples' placeholder ranks.
             for &index in &tail_indices[..tail_count] {
                 let index = usize::from(index);
                 let rank = self.sample_tail(points[index], &mut rngs[index]);
@@ -162,7 +165,7 @@ impl Zipf {
         }
     }
 
-    /// Draws a rank of the tail. The first attempt uses `point`, which is uniform between
+    /// Samples a tail rank. The first attempt reuses `point`, which must be uniform between
     /// [`Zipf::table_mass`] and 1.
     #[inline]
     fn sample_tail(&self, point: f64, rng: &mut Rng) -> u32 {
@@ -176,8 +179,8 @@ impl Zipf {
     }
 }
 
-/// Divides the ranks 1 to `ranks` into groups of nearly equal weight. A group that begins at rank r
-/// contains r/64 ranks, and at least one.
+/// Buckets `1..=ranks` into geometrically growing groups of nearly equal per-rank weight. A group
+/// starting at rank r holds max(1, r/64) ranks.
 fn group_ranks(curve: PowerCurve, ranks: u32) -> Vec<RankGroup> {
     let last_rank = f64::from(ranks);
     let mut groups = Vec::new();
@@ -196,34 +199,34 @@ fn group_ranks(curve: PowerCurve, ranks: u32) -> Vec<RankGroup> {
     groups
 }
 
-/// Draws one of the first ranks in constant time (Walker: An efficient method for generating
+/// Samples head ranks in O(1) with the alias method (Walker: An efficient method for generating
 /// discrete random variables with general distributions, ACM TOMS 3(3), 1977).
 ///
-/// The total probability is cut into columns of equal width, one for each rank. Each column is
-/// divided between its own rank and at most one other rank, its alias.
+/// The table splits the probability mass into equal-width columns, one per rank. Each column holds
+/// its own rank and at most one other, the alias.
 #[derive(Clone, Debug)]
 struct AliasTable {
     columns: Vec<AliasColumn>,
-    /// Converts a point to a fixed-point number: the column in the upper 32 bits, the position
-    /// within the column in the lower ones.
+    /// Multiplier that converts a uniform sample to 32.32 fixed point. The integer part is the
+    /// column index, and the fractional part is the position within that column.
     scale: f64,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct AliasColumn {
-    /// Positions below it, out of [`COLUMN_WIDTH`], belong to the column's own rank.
+    /// Cutoff position, out of [`COLUMN_WIDTH`]. Lower positions select the column's own rank.
     threshold: u32,
-    /// The index of the rank that has the rest of the column.
+    /// Zero-based rank selected at or above `threshold`.
     alias: u32,
 }
 
-/// The number of positions in a column: 2³².
+/// Positions per column (2³²).
 const COLUMN_WIDTH: f64 = (1u64 << 32) as f64;
 
 impl AliasTable {
-    /// The table of ranks with these weights, for points from 0 to `total_share` (Vose: A linear
-    /// algorithm for generating random numbers with a given distribution, IEEE Transactions on
-    /// Software Engineering 17(9), 1991).
+    /// Builds a table that maps points in `0..total_mass` to ranks in proportion to `weights`
+    /// (Vose: A linear algorithm for generating random numbers with a given distribution, IEEE
+    /// Transactions on Software Engineering 17(9), 1991).
     fn new(weights: &[f64], total_mass: f64) -> AliasTable {
         let count = weights.len();
         let mut columns: Vec<AliasColumn> = (0..count as u32)
@@ -233,13 +236,13 @@ impl AliasTable {
             })
             .collect();
 
-        // How much of each rank still has to be placed, in columns.
+        // Track each rank's unassigned mass, in units of one column.
         let mean = weights.iter().sum::<f64>() / count as f64;
         let mut remaining_mass: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
         let (mut small, mut large): (Vec<usize>, Vec<usize>) =
             (0..count).partition(|&index| remaining_mass[index] < 1.0);
 
-        // A large rank fills up the column of a small one, and may become small itself.
+        // Top off each underfull column from a large donor, which may then become underfull itself.
         while let Some(&donor) = large.last()
             && let Some(index) = small.pop()
         {
@@ -260,10 +263,11 @@ impl AliasTable {
         }
     }
 
-    /// The rank at a point below the total share of the table.
+    /// Maps `point` to a rank. `point` must be less than the table's total probability mass.
     #[inline]
     fn rank_at(&self, point: f64) -> u32 {
-        // Processors convert to a signed integer in one instruction, but not to an unsigned one.
+        // Cast through `i64`, because float-to-signed conversion is a single instruction and
+        // float-to-unsigned isn't.
         let fixed_point = (point * self.scale) as i64 as u64;
         let index = ((fixed_point >> 32) as usize).min(self.columns.len() - 1);
         let position = fixed_point as u32;
@@ -273,15 +277,15 @@ impl AliasTable {
     }
 }
 
-/// The curve x^-s, whose heights at whole numbers are the weights of the ranks.
+/// The function x^-s, which extends the rank weights to real x.
 #[derive(Clone, Copy, Debug)]
 struct PowerCurve {
-    /// s, at least 0.
+    /// The Zipf exponent s. Nonnegative.
     exponent: f64,
 }
 
-/// [`PowerCurve`] computes (e^t − 1) / t and ln(1 + t) / t. If |t| is below this limit, these
-/// quotients are close to 0/0, and their Taylor series are used instead.
+/// The |t| below which [`PowerCurve`] evaluates (e^t − 1) / t and ln(1 + t) / t by Taylor series,
+/// since both approach 0/0.
 const TAYLOR_CUTOFF: f64 = 1e-5;
 
 impl PowerCurve {
@@ -289,7 +293,7 @@ impl PowerCurve {
         exp(-self.exponent * ln(x))
     }
 
-    /// The area under the curve from 1 to x: (x^(1-s) - 1) / (1 - s), or ln x if s is 1.
+    /// Integrates the curve from 1 to `x`, giving (x^(1-s) - 1) / (1 - s), or ln x when s = 1.
     fn area(self, x: f64) -> f64 {
         let log = ln(x);
         let t = (1.0 - self.exponent) * log;
@@ -301,7 +305,7 @@ impl PowerCurve {
         factor * log
     }
 
-    /// The x up to which the curve has this [`area`](PowerCurve::area).
+    /// Inverts [`area`](PowerCurve::area), returning the x at which the integral reaches `area`.
     fn area_inverse(self, area: f64) -> f64 {
         let t = ((1.0 - self.exponent) * area).max(-1.0);
         let factor = if t.abs() > TAYLOR_CUTOFF {
@@ -312,29 +316,29 @@ impl PowerCurve {
         exp(factor * area)
     }
 
-    /// The smallest area for which a draw of this rank is accepted. It is chosen so that the
-    /// accepted interval, which ends at the area of rank + 1/2, is exactly as long as the weight of
-    /// the rank.
+    /// Returns the lower bound of the acceptance interval for `rank`. The interval ends at
+    /// `area(rank + 0.5)`, and its length is exactly the rank's weight.
     fn min_accepted_area(self, rank: f64) -> f64 {
         self.area(rank + 0.5) - self.height(rank)
     }
 }
 
-/// Draws the ranks that are not in the alias table, by rejection-inversion (Hörmann and Derflinger:
+/// Samples ranks beyond the alias table by rejection-inversion (Hörmann and Derflinger:
 /// Rejection-inversion to generate variates from monotone discrete distributions, ACM TOMACS 6(3),
 /// 1996).
 ///
-/// A uniform area under the curve is inverted to an x, which is rounded to a rank. The curve is
-/// convex, so this gives each rank slightly more than its weight. The excess is rejected.
+/// The sampler draws an area uniformly, inverts the curve's integral to get x, and rounds x to a
+/// rank. Because the curve is convex, rounding slightly oversamples each rank, and the rejection
+/// step removes the excess.
 #[derive(Clone, Copy, Debug)]
 struct Tail {
     curve: PowerCurve,
     last_rank: f64,
-    /// The area at which the first rank of the tail begins.
+    /// Lower bound on sampled areas, where the first tail rank starts.
     start_area: f64,
-    /// The area at which the last rank ends.
+    /// Upper bound on sampled areas, where the last rank ends.
     end_area: f64,
-    /// An x at most this far left of its rank is always accepted, which saves the exact test.
+    /// A candidate with `rank - x <= squeeze` is accepted without running the exact test.
     squeeze: f64,
 }
 
@@ -342,7 +346,8 @@ impl Tail {
     fn new(curve: PowerCurve, first_rank: u32, last_rank: u32) -> Tail {
         let first_rank = f64::from(first_rank);
         let last_rank = f64::from(last_rank);
-        // The first rank has no excess, and the second has the largest one.
+        // The first rank is never rejected, so the second has the largest rejection region and sets
+        // the squeeze.
         let second_rank = first_rank + 1.0;
 
         Tail {
@@ -354,8 +359,8 @@ impl Tail {
         }
     }
 
-    /// The total weight of all ranks after this one, by the Euler-Maclaurin formula. After
-    /// thousands of ranks, the omitted terms are below floating-point precision.
+    /// Sums the weights of all ranks after `rank` using the Euler-Maclaurin formula. For ranks in
+    /// the thousands, the truncation error is below floating-point precision.
     fn weight_after(&self, rank: u32) -> f64 {
         let first = f64::from(rank) + 1.0;
         let last = self.last_rank;
@@ -367,7 +372,7 @@ impl Tail {
         integral + f64::midpoint(first_weight, last_weight) + slopes / 12.0
     }
 
-    /// Draws a rank. The first attempt uses `point`, which is uniform between 0 and 1.
+    /// Samples a rank. The first attempt uses `point`, which must be uniform between 0 and 1.
     fn sample(&self, mut point: f64, rng: &mut Rng) -> u32 {
         loop {
             let area = self.end_area + point * (self.start_area - self.end_area);
@@ -383,8 +388,8 @@ impl Tail {
         }
     }
 
-    /// A shortcut for [`Tail::sample`] that uses the approximate inverse. Returns `None` if the
-    /// error of the approximation could change the rank, or if the draw might be rejected.
+    /// Tries to compute the result of [`Tail::sample`] with the cheaper approximate inverse.
+    /// Returns `None` if approximation error could change the rank or the sample might be rejected.
     #[inline]
     fn try_sample_fast(&self, point: f64, inverse: &InverseApprox) -> Option<u32> {
         let x = inverse.x_at(point);
@@ -392,7 +397,7 @@ impl Tail {
         let highest_x = x + x * InverseApprox::MAX_ERROR;
         let rank = self.nearest_rank(lowest_x);
 
-        // If x is NaN, it is not within the squeeze.
+        // A NaN `x` fails the squeeze test.
         if rank == self.nearest_rank(highest_x) && self.is_within_squeeze(lowest_x, rank) {
             Some(rank)
         } else {
@@ -411,34 +416,34 @@ impl Tail {
     }
 }
 
-/// Approximates [`PowerCurve::area_inverse`] over an interval of areas without logarithms. The
-/// interval is cut into equal segments, each with a Taylor series around its center.
+/// A piecewise polynomial approximation of [`PowerCurve::area_inverse`] that avoids logarithms. It
+/// splits the area range into equal segments and uses a Taylor expansion around each center.
 ///
-/// The function is x(a) = (1 + (1 - s) a)^(1 / (1 - s)), or exp(a) if s is 1. For a step Δa from
-/// the center, let e = Δa / x^(1 - s). Then the series is x · (1 + e + s e²/2 + s (2s - 1) e³/6 +
+/// The exact inverse is x(a) = (1 + (1 - s) a)^(1 / (1 - s)), or exp(a) when s = 1. At offset Δa
+/// from a center, with e = Δa / x^(1 - s), the expansion is x · (1 + e + s e²/2 + s (2s - 1) e³/6 +
 /// …).
 #[derive(Clone, Debug)]
 struct InverseApprox {
     segments: Vec<SeriesSegment>,
-    /// Coefficients of the second, third and fourth power of e.
+    /// Coefficients for e², e³, and e⁴.
     coefficients: [f64; 3],
 }
 
 #[derive(Clone, Copy, Debug)]
 struct SeriesSegment {
-    /// The exact x at the center. NaN if the series is not accurate enough in this segment: unlike
-    /// an `Option`, that needs neither space nor a branch in each draw.
+    /// Exact x at the segment's center, or NaN if the series is too inaccurate here. A NaN sentinel
+    /// avoids the extra space and per-sample branch of an `Option`.
     x: f64,
-    /// The width of the segment in units of e.
+    /// Segment width, in units of the series variable e.
     width: f64,
 }
 
-/// Number of segments; they use 8 KiB.
+/// Number of Taylor segments. The segment table takes 8 KiB.
 const SEGMENTS: usize = 512;
 
 impl InverseApprox {
-    /// Maximum relative difference from the exact function, which itself loses several digits if s
-    /// is close to 1.
+    /// Relative error bound against the exact inverse, which itself loses several digits when s is
+    /// near 1.
     const MAX_ERROR: f64 = 1e-9;
 
     fn new(curve: PowerCurve, from_area: f64, to_area: f64) -> InverseApprox {
@@ -455,10 +460,10 @@ impl InverseApprox {
             let base = 1.0 + (1.0 - s) * area;
             let width = segment_area / base;
 
-            // In a narrow segment, each omitted term is smaller than the one before it.
+            // A narrow segment guarantees that the truncated terms keep shrinking.
             let is_narrow = width.abs() < 0.1 / s.max(1.0);
             let first_omitted_term = fifth * pow(width / 2.0, 5.0);
-            // If the base is almost 0, the rounding error of the area becomes visible in x.
+            // A base near 0 amplifies rounding error in `area` enough to affect x.
             let is_well_conditioned = base > 1e-5 * area.abs();
 
             let x = if is_narrow && first_omitted_term.abs() < 1e-12 && is_well_conditioned {
@@ -475,12 +480,12 @@ impl InverseApprox {
         }
     }
 
-    /// Approximates x at a relative position in the interval, 0 to 1; NaN if the series is not
-    /// accurate enough there.
+    /// Approximates x at `position`, which runs from 0 to 1 across the area range. Returns NaN
+    /// where the series is too inaccurate.
     #[inline]
     fn x_at(&self, position: f64) -> f64 {
         let scaled = position * SEGMENTS as f64;
-        // The conversion to a signed integer is the faster one.
+        // Cast through `i64`, which is faster than a direct unsigned conversion.
         let index = (scaled as i64 as usize).min(SEGMENTS - 1);
         let segment = self.segments[index];
 
@@ -499,7 +504,7 @@ mod tests {
 
     const DRAWS: u32 = 400_000;
 
-    /// The sum of i^-s, from the smallest term to the largest.
+    /// Sums i^-s over `ranks`, smallest term first.
     fn total_weight(ranks: RangeInclusive<u32>, exponent: f64) -> f64 {
         ranks
             .rev()
@@ -507,8 +512,8 @@ mod tests {
             .sum()
     }
 
-    /// p(i) = i^-s / Σ j^-s. Checks the shares of the first ten ranks, of the second half and of
-    /// the tail, within four standard deviations.
+    /// Checks sampled frequencies against p(i) = i^-s / Σ j^-s, within four standard deviations.
+    /// Covers each of the first ten ranks, the second half of the ranks, and the tail.
     fn check_sampled_frequencies(ranks: u32, exponent: f64) {
         let zipf = Zipf::new(ranks, exponent);
         let mut rng = RngStream::for_trial(5, ranks).rng();
@@ -534,7 +539,7 @@ mod tests {
         }
     }
 
-    /// For exponents below, at, next to and above 1, and for ranks within and beyond the table.
+    /// Covers exponents below, at, near, and above 1, both with and without a tail.
     #[test]
     fn samples_match_distribution() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.3, 3.0, 20.0] {
@@ -544,8 +549,8 @@ mod tests {
         }
     }
 
-    /// For ranks beyond the table, a certain result must equal the exact one, for any exponent.
-    /// Most ranks must have a certain result.
+    /// Whenever the fast path returns a rank, it must match the exact sampler. For exponents up to
+    /// 1.1, the fast path must also handle most samples.
     #[test]
     fn fast_path_matches_exact_sampler() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.000_002, 1.3, 3.0, 20.0] {
@@ -556,7 +561,7 @@ mod tests {
 
                 let mut fast_path_hits = 0;
                 for draw in 0..DRAWS {
-                    // The first points are evenly spaced and include both ends.
+                    // Start with an even grid that includes both endpoints.
                     let point = if draw < 100 {
                         f64::from(draw) / 99.0
                     } else {
@@ -578,8 +583,7 @@ mod tests {
         }
     }
 
-    /// Drawing many ranks gives the same ranks as drawing one after another, and leaves the
-    /// generators in the same state.
+    /// Batching must change neither the sampled ranks nor the final RNG states.
     #[test]
     fn batch_matches_individual_samples() {
         for (ranks, exponent) in [
@@ -604,7 +608,7 @@ mod tests {
         }
     }
 
-    /// Compared with the direct sum. The tolerance assumes a total weight of at least 1.
+    /// The tolerance assumes that the distribution's total weight is at least 1.
     #[test]
     fn tail_weight_matches_direct_sum() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.3, 3.0] {

@@ -1,4 +1,5 @@
-//! How often each item is read and written, by its rank.
+//! Computes per-item read and write rates by popularity rank, so the sampler can tell hot items
+//! from cold ones.
 
 use std::collections::BTreeMap;
 
@@ -6,26 +7,27 @@ use edgelag_base::{ClientGroupIx, KeyId, NamespaceIx, Time};
 use edgelag_model::case::{Case, ClientGroup, KeyChooser};
 use edgelag_model::workload::{HomeKeys, OpKind, Popularity};
 
-/// The traffic of a case, by the items that it uses.
+/// A case's traffic, broken down by item.
 pub(super) struct ItemTraffic<'a> {
     pub(super) groups: Vec<NamespaceGroup<'a>>,
-    /// For each namespace, the position of its group.
+    /// Maps each namespace to its index in `groups`.
     pub(super) group_indices: Vec<usize>,
 }
 
-/// Namespaces that flows or streams of changes link, so that they must simulate the same items.
+/// Namespaces that are connected by flows or change streams and must therefore sample the same
+/// items.
 pub(super) struct NamespaceGroup<'a> {
     pub(super) item_count: u32,
     sources: Vec<AccessRates<'a>>,
 }
 
-/// The reads or the writes of one population, or a flash crowd.
+/// One traffic source: a client group's reads, its writes, or a flash crowd.
 struct AccessRates<'a> {
     namespace: NamespaceIx,
     keys_per_item: u32,
     distribution: KeyDistribution<'a>,
     shuffled_by: Option<KeyChooser>,
-    /// Over all keys.
+    /// The total rates across all keys.
     rates: Rates,
 }
 
@@ -40,7 +42,7 @@ enum KeyDistribution<'a> {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Rates {
     pub(super) thinnable_reads: f64,
-    /// With the gets of updates.
+    /// Reads that can't be thinned, including the read half of each update.
     pub(super) other_reads: f64,
     pub(super) writes: f64,
 }
@@ -84,7 +86,7 @@ impl<'a> NamespaceGroup<'a> {
         let catalog = &case.namespaces[clients.namespace].catalog;
         let keys_per_item = catalog.count() as u32 / self.item_count;
         let may_thin = case.may_thin_reads(clients);
-        // Later steps are thinned with the first one.
+        // A flow's later steps are thinned along with its first step.
         let mut arrivals = case.arrival_source(clients).streams.iter();
         let follows_poisson =
             clients.is_triggered() && arrivals.all(|stream| stream.process.is_poisson());
@@ -133,12 +135,13 @@ impl<'a> NamespaceGroup<'a> {
         }
     }
 
-    /// Returns the operations per second on all its items.
+    /// Returns the total operations per second across the group's items.
     pub(super) fn total_rate(&self) -> f64 {
         self.sources.iter().map(|source| source.rates.total()).sum()
     }
 
-    /// The orders in which items are popular, that of their numbers first.
+    /// Returns the distinct popularity orders in use. The unshuffled order (`None`) comes first if
+    /// present.
     pub(super) fn orders(&self) -> Vec<Option<KeyChooser>> {
         let mut orders = Vec::new();
         for source in &self.sources {
@@ -153,8 +156,8 @@ impl<'a> NamespaceGroup<'a> {
         orders
     }
 
-    /// The ranks at which the popularity in an order has changed noticeably, in ascending order,
-    /// from 0 to the number of items.
+    /// Returns the sorted ranks at which popularity changes noticeably under `order`, including 0
+    /// and the item count.
     pub(super) fn popularity_breakpoints(&self, order: Option<KeyChooser>) -> Vec<u32> {
         let mut ranks = vec![0, self.item_count];
         for source in self
@@ -174,7 +177,7 @@ impl<'a> NamespaceGroup<'a> {
         ranks
     }
 
-    /// The rates of the item with this rank, for each demand that has this order.
+    /// Yields the rates for the item at `rank` from each traffic source that uses `order`.
     pub(super) fn source_rates_at(
         &self,
         order: Option<KeyChooser>,
@@ -192,7 +195,7 @@ impl<'a> NamespaceGroup<'a> {
         })
     }
 
-    /// The highest rate at which one item is written, among the most popular ones.
+    /// Returns the highest write rate among the top-ranked items of all popularity orders.
     pub(super) fn highest_write_rate(&self) -> f64 {
         let top_write_rate = |order| {
             let rates = self.in_order(order).rates_at(0);
@@ -204,7 +207,8 @@ impl<'a> NamespaceGroup<'a> {
             .fold(0.0, f64::max)
     }
 
-    /// The traffic by the ranks of one order. It reads all demands, so that its ranks need not.
+    /// Returns a view of the traffic ranked by `order`. Sources that use other orders are summed up
+    /// front, so per-rank lookups can skip them.
     pub(super) fn in_order(&self, order: Option<KeyChooser>) -> RankedTraffic<'_> {
         let item_fraction = 1.0 / f64::from(self.item_count);
 
@@ -221,16 +225,16 @@ impl<'a> NamespaceGroup<'a> {
     }
 }
 
-/// The demands of a group, as they look in one order of its items.
+/// A namespace group's traffic, ranked by one popularity order.
 #[derive(Default)]
 pub(super) struct RankedTraffic<'a> {
     sources: Vec<&'a AccessRates<'a>>,
-    /// The ranks of an item in other orders are unknown, so it has their mean rates.
+    /// Mean per-item rates from sources that use other orders, where an item's rank is unknown.
     unranked_rates: BTreeMap<NamespaceIx, Rates>,
 }
 
 impl RankedTraffic<'_> {
-    /// The rates of the item with this rank, in each namespace that has any.
+    /// Returns the rates for the item at `rank` in each namespace that has traffic.
     pub(super) fn rates_at(&self, rank: u32) -> BTreeMap<NamespaceIx, Rates> {
         let mut by_namespace = self.unranked_rates.clone();
         for source in &self.sources {
@@ -242,7 +246,7 @@ impl RankedTraffic<'_> {
 }
 
 impl AccessRates<'_> {
-    /// The approximate share of its operations that use the item with this rank.
+    /// Estimates the fraction of this source's operations that go to the item at `rank`.
     fn fraction_at(&self, rank: u32) -> f64 {
         let first_key = KeyId(rank * self.keys_per_item);
         let keys = f64::from(self.keys_per_item);
@@ -280,13 +284,13 @@ impl Rates {
     }
 }
 
-/// Whose shuffle orders the keys that a population uses for a kind of operations; `None` if they
-/// are not shuffled.
+/// Identifies the shuffle that orders a client group's keys for `kind` operations, or returns
+/// `None` if the keys aren't shuffled.
 fn shuffler(case: &Case, client_group: ClientGroupIx, kind: OpKind) -> Option<KeyChooser> {
     let clients = &case.client_groups[client_group];
     let order = clients.keys_for(kind)?.order?;
 
-    // Populations of changes have the keys of the clients that cause them.
+    // A change stream's client group inherits its keys from the original writers.
     if clients
         .streams
         .iter()
@@ -310,7 +314,8 @@ fn shuffler(case: &Case, client_group: ClientGroupIx, kind: OpKind) -> Option<Ke
     Some(KeyChooser { client_group, kind })
 }
 
-/// For each namespace, the number of its group. Groups are numbered by their first namespace.
+/// Returns each namespace's group index. Groups are the connected components formed by flows and
+/// change streams, numbered in order of their first namespace.
 fn group_namespaces(case: &Case) -> Vec<usize> {
     let mut neighbors = vec![Vec::new(); case.namespaces.len()];
     let mut link = |a: usize, b: usize| {

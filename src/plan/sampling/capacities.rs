@@ -1,9 +1,11 @@
-//! What caches of limited capacity demand of a sample.
+//! Limits sampling so that bounded caches still evict realistically.
 //!
-//! The entry of a sampled key takes the room of all keys of its stratum (SHARDS: C. A. Waldspurger,
-//! N. Park, A. Garthwaite, I. Ahmad, Efficient MRC construction with SHARDS, FAST 2015; here with
-//! unequal rates of sampling). A cache then behaves as with all keys if many such entries fit into
-//! it, and if thinned hits still keep the hot ones there.
+//! A sampled key's entry takes up the space of its whole stratum: if each key represents 100 keys,
+//! a 50,000-entry cache holds only 500. The cache still behaves like the real one as long as many
+//! such entries fit and thinning leaves enough hits to keep hot entries resident.
+//!
+//! This is SHARDS with nonuniform sampling rates (C. A. Waldspurger, N. Park, A. Garthwaite, I.
+//! Ahmad, Efficient MRC construction with SHARDS, FAST 2015).
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::cache::{Capacity, CapacityLimit, EvictionSpec, Tier};
@@ -12,25 +14,27 @@ use edgelag_model::case::{CacheGroup, Case, KeyMix};
 use crate::steady_state::requests_to_fill;
 use crate::tuning::{MIN_ENTRIES_PER_QUEUE, TURNOVERS};
 
-/// S3-FIFO keeps new entries in a queue with this share of the capacity.
+/// The fraction of capacity that S3-FIFO gives to its small queue, where new entries start.
 const SMALL_QUEUE_FRACTION: f64 = 0.1;
 
-/// The limited caches that the keys of each namespace pass.
+/// The bounded caches on each namespace's read path.
 pub(super) struct CacheCapacities<'a> {
     case: &'a Case,
     by_namespace: Vec<Vec<LimitedCache>>,
 }
 
-/// One of the equal sub-caches of a tier at a location, as one namespace uses it.
+/// One namespace's view of a bounded sub-cache. All sub-caches for a given tier and location are
+/// identical.
 #[derive(Clone)]
 struct LimitedCache {
     tier: Tier,
     capacity: Capacity,
-    /// How many entries of mean size fit; at most the number of keys that share it.
+    /// The capacity in average-sized entries, capped at the number of keys that share the cache.
     entries: f64,
-    /// Operations per second at the locations that it serves, divided among the sub-caches: those
-    /// of all namespaces that share it, and the gets of this one.
+    /// Operations per second from the locations served, per sub-cache, across all namespaces that
+    /// share the cache.
     total_request_rate: f64,
+    /// Like `total_request_rate`, but counts only this namespace's gets.
     namespace_get_rate: f64,
 }
 
@@ -57,8 +61,7 @@ impl<'a> CacheCapacities<'a> {
         capacities
     }
 
-    /// Adds the caches of a tier at a location to each namespace that uses them, if they are
-    /// limited.
+    /// Records the bounded caches for `tier` at location `at` under each namespace that uses them.
     fn add_caches(&mut self, loads: &Loads, tier: Tier, at: LocationIx) {
         let case = self.case;
         let namespace_loads: Vec<Load> = (0..case.namespaces.len())
@@ -86,15 +89,15 @@ impl<'a> CacheCapacities<'a> {
         }
     }
 
-    /// The greatest number of keys of a namespace for which one may stand in its caches; at least
-    /// 1, and `u32::MAX` if they have no limit.
+    /// Returns the maximum number of keys that one sampled key may represent in a namespace's
+    /// caches. The result is at least 1, and `u32::MAX` if the caches are unbounded.
     pub(super) fn widest_stratum(&self, namespace: NamespaceIx) -> u32 {
         let caches = &self.by_namespace[namespace];
         if caches.is_empty() {
             return u32::MAX;
         }
 
-        // Large values take most of the room, so they count most.
+        // Use the size-biased mean, since large values take up most of the space.
         let size = self.case.namespaces[namespace]
             .catalog
             .length_biased_mean_size();
@@ -109,8 +112,8 @@ impl<'a> CacheCapacities<'a> {
         (widest as u32).max(1)
     }
 
-    /// The shortest time in seconds within which a hit must follow the last one, so that a cache of
-    /// the first tier does not evict the entry before it expires; infinite if hits do not matter.
+    /// Returns how long an entry can go without a hit before a first-tier cache may evict it ahead
+    /// of its expiration. Returns infinity if hits don't affect eviction.
     pub(super) fn max_idle_seconds(&self, index: NamespaceIx) -> f64 {
         let namespace = &self.case.namespaces[index];
         let Some(rules) = namespace.first_tier_spec() else {
@@ -124,14 +127,15 @@ impl<'a> CacheCapacities<'a> {
                 continue;
             }
 
-            // At worst, each request brings a new entry.
+            // Assume the worst case, where every request inserts a new entry.
             let requests = cache.total_request_rate * self.case.max_peak_factor();
             let residence_time = cache.entries * cache.probation_fraction() / requests;
             let seconds = match cache.capacity.eviction {
                 EvictionSpec::Fifo => f64::INFINITY,
                 EvictionSpec::Lru if residence_time > lifetime.as_secs_f64() => f64::INFINITY,
                 EvictionSpec::Lru | EvictionSpec::S3Fifo => residence_time,
-                // The next miss can evict a new entry. Such a case is not sampled.
+                // These policies can evict a new entry on the very next miss, so such cases aren't
+                // sampled.
                 EvictionSpec::Sieve | EvictionSpec::Lfu => 0.0,
             };
             shortest = shortest.min(seconds);
@@ -139,8 +143,8 @@ impl<'a> CacheCapacities<'a> {
         shortest
     }
 
-    /// Whether the edge caches and upper caches replace their contents within this time, so that
-    /// they are as full as in a long run.
+    /// Returns true if the edge and upper caches turn over often enough within `time` to reach
+    /// steady-state occupancy.
     pub(super) fn fill_within(&self, time: Duration) -> bool {
         for (position, caches) in self.by_namespace.iter().enumerate() {
             let index = NamespaceIx::from_position(position);
@@ -166,7 +170,8 @@ impl<'a> CacheCapacities<'a> {
 }
 
 impl LimitedCache {
-    /// The share of the capacity that a new entry passes before it can be evicted.
+    /// Returns the length of the queue that a new entry moves through before it can be evicted, as
+    /// a fraction of capacity.
     fn probation_fraction(&self) -> f64 {
         match self.capacity.eviction {
             EvictionSpec::S3Fifo | EvictionSpec::Sieve | EvictionSpec::Lfu => SMALL_QUEUE_FRACTION,
@@ -175,7 +180,7 @@ impl LimitedCache {
     }
 }
 
-/// By namespace and location.
+/// Client request rates, indexed by namespace and then by location.
 struct Loads(Vec<Vec<Load>>);
 
 /// Mean rates per second.
@@ -198,7 +203,8 @@ impl Loads {
         Loads(rates)
     }
 
-    /// The traffic of the namespace at this position that can reach its caches of a tier at `at`.
+    /// Returns the traffic from namespace `position` that can reach its `tier` caches at location
+    /// `at`.
     fn served_by(&self, case: &Case, position: usize, tier: Tier, at: LocationIx) -> Load {
         let namespace = &case.namespaces[position];
         let Some(caches) = CacheGroup::at(namespace, tier, at) else {

@@ -1,9 +1,10 @@
-//! How long traffic must run before and after a window, so that the window is like the time
-//! around it, and after a fault, until the time is calm again.
+//! Computes the unmeasured *margin* that a sampling window needs on each side to avoid edge
+//! effects, and how long a fault's effects linger.
 //!
-//! An operation can act long after it has begun: its client waits and tries again, its write lags,
-//! its purge is repeated, and what it has left in a cache stays there. These times follow one
-//! another, so the margin is their sum.
+//! An operation has effects long after it starts: the client backs off and retries, the write
+//! replicates, the purge repeats, and the result sits in a cache. These delays occur in sequence,
+//! so the margin is their sum. For example, 2 s of retries, 5 s of lag, and a 60 s TTL need at
+//! least 67 s.
 
 use std::ops::Range;
 
@@ -14,10 +15,11 @@ use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, LinkImpairment};
 use crate::steady_state::memory_horizon;
 use crate::tuning::{MIN_MARGIN, THROTTLED_WRITES_PER_MARGIN};
 
-/// The one-way delay to the other side of the world.
+/// The network delay to the opposite side of the globe.
 const MAX_ONE_WAY_DELAY: Duration = Duration::from_millis(200);
 
-/// Returns the time after which clients, caches, and replicas no longer show that traffic paused.
+/// Returns how long clients, caches, and replicas take to get back to steady state after a gap in
+/// traffic.
 pub(super) fn margin(case: &Case) -> Duration {
     let mut margin = MIN_MARGIN;
     for index in case.namespace_indices() {
@@ -39,7 +41,8 @@ pub(super) fn margin(case: &Case) -> Duration {
     margin
 }
 
-/// How long a fault of this `length` keeps acting after its end, before things begin to recover.
+/// Returns how long the effects of a fault lasting `length` persist after it ends, before recovery
+/// can start.
 pub(super) fn recovery_delay(case: &Case, fault: &Fault, length: Duration) -> Duration {
     let effect_delay = match &fault.effect {
         FaultEffect::Clock { ahead, drift, .. } => {
@@ -61,8 +64,9 @@ pub(super) fn recovery_delay(case: &Case, fault: &Fault, length: Duration) -> Du
     effect_delay + fault.detection_time + failback.unwrap_or_default()
 }
 
-/// The times in which a write can be caught by the start of a fault: from when it would still be on
-/// its way, until its client has turned to a new leader. They are ascending and disjoint.
+/// Returns the sorted, disjoint time ranges in which a fault's onset can disrupt a write. Each
+/// range runs from the earliest write that could still be in flight until clients have switched to
+/// a new leader.
 pub(super) fn writes_in_flight(case: &Case) -> Vec<Range<Time>> {
     let mut windows = Vec::new();
     for index in case
@@ -101,7 +105,8 @@ pub(super) fn writes_in_flight(case: &Case) -> Vec<Range<Time>> {
     windows
 }
 
-/// How long replicas can need for the writes that they have missed in this time.
+/// Returns the worst-case time for replicas to catch up on the writes they missed during
+/// `downtime`.
 fn time_to_catch_up(case: &Case, downtime: Duration) -> Duration {
     let seconds = downtime.as_secs_f64() * case.max_peak_factor();
 
@@ -118,14 +123,14 @@ fn time_to_catch_up(case: &Case, downtime: Duration) -> Duration {
     longest
 }
 
-/// Returns how long a write can still reach replicas and caches, or win against later writes
-/// because clocks drift.
+/// Returns how long a write can keep propagating to replicas and caches, or beat later writes
+/// because of clock drift.
 fn write_propagation_time(case: &Case, index: NamespaceIx) -> Duration {
     let delays = Delays::planned(case, index);
     let replication = match delays.replication {
-        // Only its author knows its lags, and has chosen the warm-up by them.
+        // Only the policy's author knows its lag, so trust the configured warm-up to cover it.
         _ if case.namespaces[index].policy.has_opaque_lags() => case.warmup.since(Time::ZERO),
-        // Its replicas have timers that continue in the gaps, or a sample has no gaps.
+        // Either replica timers keep running between windows, or the sample has no gaps.
         None => Duration::ZERO,
         Some(lag) => lag,
     };

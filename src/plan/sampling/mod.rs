@@ -1,9 +1,10 @@
-//! Plans the [`SamplingPlan`] of a large case: how much time, and which keys, its trials can afford.
+//! Builds a [`SamplingPlan`] for a case that is too large to simulate in full, by choosing which
+//! time windows and keys fit the budget.
 //!
-//! Every plan gives the right expectation; a good one gives narrow intervals. Long windows are
-//! better than many keys, because margins are wasted and the few hottest keys cause most of the
-//! variance. So time gets as much as the coarsest sample of keys can afford with half of the
-//! operations, and further keys use up the rest.
+//! Any plan is unbiased, so the goal is to minimize variance. Longer windows help more than extra
+//! keys, because the margins around each window are pure overhead and a few hot keys cause most of
+//! the variance. The planner therefore picks the longest windows that the coarsest key sample can
+//! cover with half the budget, then spends the rest on more keys.
 
 mod access_rates;
 mod capacities;
@@ -26,10 +27,10 @@ use crate::sampling::queues::QueueForecast;
 use crate::steady_state::cache_settling_time;
 use crate::tuning::{FEW_WRITES, MIN_SPEEDUP, OPERATIONS_PER_HEDGER, SAMPLED_OPERATIONS};
 
-/// The sample with which a trial does the work of about `operations`, or the smallest true one if
-/// that is larger. `None` if it would save less than half of the work.
+/// Plans a sample that costs about `operations` per trial, or more if the smallest valid sample
+/// requires it. Returns `None` if sampling would save less than half the work.
 ///
-/// The case must have no obstacle to sampling.
+/// The case must have no sampling blocker.
 pub(crate) fn plan(case: &Case, operations: f64) -> Option<SamplingPlan> {
     let operations = operations.max(work_for_hedges(case));
     if case.operations() <= operations {
@@ -63,9 +64,11 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<SamplingPlan> {
     Some(base_plan)
 }
 
-/// Gives the flows that a sample would hardly see their own keys, and adds the work for those.
+/// Assigns dedicated keys to flows that the sample would rarely see, and adds their cost to the
+/// plan.
 fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
-    /// Ten trials with this many flows give a failure rate to about three points.
+    /// Ten trials with this many flows each estimate a failure rate to within about three
+    /// percentage points.
     const TARGET_FLOWS: f64 = 100.0;
 
     let base_operations = sample.operations;
@@ -85,7 +88,7 @@ fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
             .streams
             .iter()
             .all(|stream| stream.process.is_poisson());
-        // Extra flows would be counted in full at an independently drawn key.
+        // A step that draws its key independently would count the extra flows at full weight.
         let has_one_item = flow.steps.iter().all(|step| step.item_draw == 0);
         if is_rare && is_poisson && has_one_item && !is_thinned && sampled_fraction < 1.0 {
             let flows = rate * case.duration.as_secs_f64();
@@ -95,7 +98,8 @@ fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
     }
 }
 
-/// Returns the operations that even the coarsest sample of keys needs for this much unbroken time.
+/// Returns the cost, in operations, of simulating `seconds` of contiguous time with the coarsest
+/// key sample.
 pub(crate) fn min_operations(case: &Case, seconds: f64) -> f64 {
     let schedule = Schedule {
         periods: Vec::new(),
@@ -116,7 +120,7 @@ pub(crate) fn min_operations(case: &Case, seconds: f64) -> f64 {
 
 struct Planner<'a> {
     case: &'a Case,
-    /// The work that a trial should have.
+    /// The per-trial operation budget.
     operations: f64,
     traffic: ItemTraffic<'a>,
     capacities: CacheCapacities<'a>,
@@ -136,8 +140,8 @@ impl Planner<'_> {
         )
     }
 
-    /// The work that the coarsest sample of keys may take. Thinned reads and eventful times take
-    /// theirs even with the `smallest` schedule.
+    /// Returns the budget for the coarsest key sample. It always covers the `smallest` schedule,
+    /// since shorter windows can't avoid the cost of thinned reads and transients.
     fn schedule_budget(&self, smallest: &Schedule) -> f64 {
         let min_work = self.allocation(smallest).min_work();
         f64::max(self.operations / 2.0, MIN_SPEEDUP * min_work)
@@ -163,7 +167,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Returns the time in which all clients together start this many operations.
+    /// Returns how long all clients combined take to issue `operations` operations.
     fn time_for(&self, operations: f64) -> Duration {
         let rate: f64 = self
             .case
@@ -174,8 +178,9 @@ impl Planner<'_> {
         Duration::from_secs_f64(operations / rate)
     }
 
-    /// Simulates all traffic right after a cold start, if the keys outside the sample can then drop
-    /// out without a trace. They can't if they take up cache space or have to catch up.
+    /// Disables sampling right after a cold start, provided the unsampled keys can later be dropped
+    /// without side effects. That rules out cases where they compete for cache space or must catch
+    /// up after a fault.
     fn cover_cold_start(&self, sample: &mut SamplingPlan) {
         let case = self.case;
         let is_cold = case
@@ -185,7 +190,7 @@ impl Planner<'_> {
         let has_unlimited_caches = case
             .namespace_indices()
             .all(|index| self.capacities.widest_stratum(index) == u32::MAX);
-        // A schedule only ever runs on the sampled keys.
+        // Per-key schedules only run on sampled keys.
         let has_schedule = case
             .client_groups
             .iter()
@@ -203,8 +208,8 @@ impl Planner<'_> {
         }
     }
 
-    /// As many pairs as the popular keys have writes, as far as they are affordable. Further ones
-    /// would bring no more writes, but cost keys.
+    /// Picks a paired schedule with about one period pair per write to the hottest item, budget
+    /// permitting. More pairs would shrink the key sample without capturing more writes.
     fn pairs_for_rare_writes(&self) -> Option<Schedule> {
         let rates = self
             .traffic
@@ -229,12 +234,13 @@ impl Planner<'_> {
         Some(best)
     }
 
-    /// The sample with this schedule; `None` if it would save less than half of the work.
+    /// Builds the sampling plan for `schedule`, or returns `None` if it would save less than half
+    /// the work.
     fn build_plan(&self, schedule: Schedule) -> Option<SamplingPlan> {
         let allocation = self.allocation(&schedule);
 
-        // The coarsest sample has hardly any of the many rarely used keys, so they always get their
-        // half.
+        // The coarsest sample barely covers the long tail of cold keys, so always give them half
+        // the budget on top.
         let work_with_tail = allocation.min_work() + self.operations / 2.0;
         let density = allocation.density_for(self.operations.max(work_with_tail));
         let work = allocation.work_at(density)
@@ -268,7 +274,8 @@ impl Planner<'_> {
     }
 }
 
-/// Whether the stale reads of some namespace would rest on few writes in each trial.
+/// Returns true if any namespace has too few effective writes per trial for a reliable stale-read
+/// estimate.
 fn has_few_writes(case: &Case, sample: &SamplingPlan) -> bool {
     let seconds = sample.measured_span().as_secs_f64();
     let mut rates = case
@@ -277,7 +284,8 @@ fn has_few_writes(case: &Case, sample: &SamplingPlan) -> bool {
     rates.any(|rate| rate * seconds < FEW_WRITES)
 }
 
-/// Whether a periodic writer could write twice in a window. A sample draws at most one such write.
+/// Returns true if a periodic writer could write twice in one window. Rare-write sampling draws at
+/// most one such write.
 fn repeats_writes(case: &Case, sample: &SamplingPlan) -> bool {
     let window = sample
         .rare_writes
@@ -290,9 +298,10 @@ fn repeats_writes(case: &Case, sample: &SamplingPlan) -> bool {
     periods.any(|period| period.as_secs_f64() < 2.0 * window)
 }
 
-/// Whether the additional writes of a sample would often wait for one another in a log.
+/// Returns true if oversampled writes would cause frequent head-of-line blocking in a replication
+/// log.
 fn congests_logs(case: &Case, sample: &SamplingPlan) -> bool {
-    /// The share of the writes that may follow another one within the p99 of the jitter.
+    /// The maximum fraction of writes that may trail another write by less than the p99 jitter.
     const MAX_BLOCKED_FRACTION: f64 = 0.1;
 
     let jitter = case.network.extra_delay_tail_bound(100.0).as_secs_f64();
@@ -305,8 +314,8 @@ fn congests_logs(case: &Case, sample: &SamplingPlan) -> bool {
     })
 }
 
-/// The operations that every trial has in full: isolated writes, and periodic arrivals, all of
-/// which must be drawn to find those on the keys of the sample.
+/// Counts the operations that sampling can't skip: isolated writes and periodic arrivals. A trial
+/// has to generate every periodic arrival to find the ones that hit sampled keys.
 fn unsampled_work(case: &Case, seconds: f64) -> f64 {
     let mut work = 0.0;
     for namespace in &case.namespaces {
@@ -325,8 +334,8 @@ fn unsampled_work(case: &Case, seconds: f64) -> f64 {
     work
 }
 
-/// The operations that clients and coordinators need if they measure latencies to know when to
-/// hedge.
+/// Returns the minimum operation budget for quantile-based hedging, where clients and coordinators
+/// must first learn their latency distribution.
 pub fn work_for_hedges(case: &Case) -> f64 {
     let mut hedgers = 0;
     for clients in &case.client_groups {

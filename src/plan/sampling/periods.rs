@@ -1,4 +1,5 @@
-//! Cuts the duration into periods. Only calm ones are represented by a window.
+//! Splits a trial into periods for time sampling. One weighted window can represent a steady-state
+//! period, but transients must be simulated in full.
 
 use std::ops::Range;
 
@@ -10,30 +11,30 @@ use crate::load_conditions::peak_utilization;
 use crate::steady_state::backlog_factor;
 use crate::tuning::{MAX_DAILY_PERIOD, RECOVERY_MARGINS};
 
-/// Which parts of the duration of a case are calm.
+/// A trial's timeline, divided into steady-state and transient periods.
 pub(super) struct Calendar {
-    /// See [`Sample::margin`](edgelag_model::case::Sample::margin).
+    /// The unmeasured time simulated before and after each window.
     pub(super) margin: Duration,
-    /// When the first clients begin.
+    /// When the earliest clients start.
     starts_at: Time,
-    /// How long the last clients continue after the measured time.
+    /// How long traffic continues after measurement ends.
     cooldown: Duration,
     periods: Vec<UnweightedPeriod>,
 }
 
-/// A period whose weight is not decided yet.
+/// A period that hasn't been assigned a sampling weight yet.
 struct UnweightedPeriod {
     slices: Range<usize>,
     times: Range<Time>,
     is_steady: bool,
 }
 
-/// The periods of a sample, with the time that they take.
+/// A sample's weighted periods and the simulated time they require.
 pub(super) struct Schedule {
     pub(super) periods: Vec<SampledPeriod>,
-    /// For how long traffic runs, with margins.
+    /// The total time with traffic running, including margins.
     pub(super) simulated_seconds: f64,
-    /// The length of each time without traffic, in seconds.
+    /// The length of each gap in traffic, in seconds.
     pub(super) gaps: Vec<f64>,
     pub(super) rare_writes: Option<RareWrites>,
 }
@@ -50,7 +51,7 @@ impl Calendar {
             .flat_map(|group| &group.streams)
             .any(|stream| stream.process.has_daily_cycle());
 
-        // Queues are judged in the busiest hour, so that gets a window of its own.
+        // Queues are evaluated in the busiest hour, so give that hour its own window.
         let busiest_hours = if has_busy_queues {
             case.busiest_hour()
         } else {
@@ -91,19 +92,20 @@ impl Calendar {
         }
     }
 
-    /// With a shorter window, margins would take more than half of the work.
+    /// Returns the minimum window length. Below it, margins would account for more than half the
+    /// work.
     pub(super) fn shortest_window(&self) -> Duration {
         self.margin + self.margin
     }
 
-    /// With a window of this length, all time is measured.
+    /// Returns a window length that measures every period in full.
     pub(super) fn longest_window(&self) -> Duration {
         let lengths = self.periods.iter().map(UnweightedPeriod::length);
         lengths.fold(self.shortest_window(), Duration::max)
     }
 
-    /// Returns a window that leaves most operations to the incidents, and in which a daily curve is
-    /// flat. The windows add up to at least `min_total`.
+    /// Returns a window short enough that incidents get most of the operations and a daily curve is
+    /// nearly flat within it. The windows add up to at least `min_total`.
     pub(super) fn window_for_dense_sample(&self, min_total: Duration) -> Duration {
         let (steady_periods, transients): (Vec<_>, Vec<_>) =
             self.periods.iter().partition(|period| period.is_steady);
@@ -115,7 +117,8 @@ impl Calendar {
         Duration::from_nanos(total / steady_periods.len().max(1) as u64).max(self.shortest_window())
     }
 
-    /// The periods, if each calm one is measured for at least `window`.
+    /// Builds a schedule that measures each steady-state period for at least `window`. Transients
+    /// and short periods are measured in full.
     pub(super) fn schedule(&self, window: Duration) -> Schedule {
         let mut periods = Vec::new();
         let mut simulated = Duration::ZERO;
@@ -152,17 +155,17 @@ impl Calendar {
         }
     }
 
-    /// The schedules for [`RareWrites`], by ascending number of periods. There are none unless all
-    /// time is calm, and far longer than the margin.
+    /// Returns the candidate schedules for [`RareWrites`], fewest periods first. The list is empty
+    /// unless the trial has no transients and is much longer than the margin.
     pub(super) fn paired_schedules(&self, duration: Time) -> Vec<Schedule> {
-        /// A window must fit into its period, with a pause on either side.
+        /// The minimum period length in windows, which leaves room for a gap on each side.
         const MIN_WINDOWS: u64 = 4;
 
         if !self.periods.iter().all(|period| period.is_steady) {
             return Vec::new();
         }
 
-        // Timelines show a pair as one period, so it must not be longer than those were.
+        // Timelines plot each pair as one period, so keep pairs within the original period length.
         let longest_pair = self.periods[0].slices.len().max(2);
         let lengths = (1..=longest_pair / 2).rev();
 
@@ -204,8 +207,8 @@ fn slice_start(duration: Time, slice: usize) -> Time {
     start.min(duration)
 }
 
-/// The times that no window can stand for: the warm-up, a cold start, and incidents until things
-/// have recovered.
+/// Returns the time ranges that must be simulated in full: the warm-up, any cold start, and each
+/// incident through its recovery.
 fn transient_ranges(case: &Case, margin: Duration) -> Vec<Range<Time>> {
     let whole_trial = Time::ZERO..case.duration;
     if !case.may_sample_time() {
@@ -219,7 +222,7 @@ fn transient_ranges(case: &Case, margin: Duration) -> Vec<Range<Time>> {
         transients.push(Time::ZERO..Time::ZERO + recovery);
     }
 
-    // What has piled up can take as long to clear as it took to arise, and an overload far longer.
+    // A backlog can take as long to drain as it took to build, and much longer after an overload.
     let excess = peak_utilization(case) - 1.0;
     let drain_factor = 1.0 + backlog_factor(case, |_| excess);
     for incident in case.incidents() {

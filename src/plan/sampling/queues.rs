@@ -1,5 +1,5 @@
-//! Predicts whether a sample will reproduce the queues of a case. Only its trials know for sure,
-//! because they measure the load behind caches.
+//! Predicts whether sampling will preserve a case's queuing behavior. This is only a forecast,
+//! since the cache miss load isn't known until trials measure it.
 
 use edgelag_base::Bandwidth;
 use edgelag_model::case::{Case, ClientGroup, Load, QueueModel, QueueRules, Resource};
@@ -9,7 +9,7 @@ use crate::load_conditions::peak_loads;
 use crate::offered_load::{OfferedLoads, estimate_loads};
 use crate::tuning::SAMPLED_OPERATIONS;
 
-/// The estimated loads are lower bounds, so they are raised by this factor.
+/// A safety factor for load estimates, which are lower bounds.
 const HEADROOM: f64 = 1.25;
 
 /// The most demanding [`QueueModel`] that a case is expected to need.
@@ -35,7 +35,7 @@ impl QueueForecast {
                 .faults
                 .iter()
                 .any(|fault| matches!(fault.effect, FaultEffect::Site { .. }));
-        // Unequal weights about double the error of a count.
+        // Unequal sampling weights roughly double a count's standard error.
         let error = 2.0 * (resources.len() as f64 / SAMPLED_OPERATIONS).sqrt();
 
         let forecast = |resource| {
@@ -50,7 +50,8 @@ impl QueueForecast {
                     / f64::from(case.stations[station].sharding.machines);
             }
 
-            // Headroom would turn a load that risks a storm into an overload, which doesn't.
+            // Check for hedge storms without headroom, which could make a storm-prone load look
+            // like a plain overload and hide the risk.
             let expected_load = Load {
                 busy: load.busy / HEADROOM,
                 peak_busy: load.peak_busy / HEADROOM,
@@ -98,10 +99,11 @@ fn estimated_load(case: &Case, loads: &OfferedLoads, resource: Resource, error: 
     };
 
     Load {
-        // A load behind several caches is estimated as zero, but is no less likely to be disturbed.
+        // Keep the load positive. The estimate is zero behind multiple caches, but that queue can
+        // still be disrupted.
         busy: (HEADROOM * busy).max(f64::MIN_POSITIVE),
         peak_busy: 0.0,
-        // As if service times were exponential.
+        // Assume exponential service times, so E(S²) / E(S) is twice the mean.
         service: 2.0 * mean_service.unwrap_or(0.0),
         relative_error: error,
     }

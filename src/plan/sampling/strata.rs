@@ -1,9 +1,12 @@
-//! How densely the items of each rank are sampled.
+//! Divides a trial's work budget among the popularity bands of a stratified key sample.
 //!
-//! The variance of a total is least for a given work if an item is drawn with a chance in
-//! proportion to its standard deviation, divided by the root of its work (optimum allocation:
-//! W. G. Cochran, Sampling techniques, 3rd ed., 1977, section 5.5). Both are estimated roughly. A
-//! wrong estimate costs time or precision, and causes no bias.
+//! We use optimum allocation: for a fixed budget, an estimated total has minimum variance when each
+//! item's inclusion probability is proportional to `std_dev / sqrt(work)` (W. G. Cochran, Sampling
+//! Techniques, 3rd ed., 1977, section 5.5). An item with 6 times the standard deviation and 4 times
+//! the work is sampled 3 times as often.
+//!
+//! Both inputs are rough estimates. A bad estimate costs time or precision but can't bias the
+//! results.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -22,7 +25,7 @@ use crate::tuning::{
     READS_TO_STAY_CACHED, SHARED_VARIANCE, WRITE_ERROR_WEIGHT,
 };
 
-/// The bands of all items with their work, for one schedule.
+/// The estimated work and sampling priority of every popularity band, under one schedule.
 pub(super) struct Allocation {
     namespaces: Vec<SampledNamespace>,
     groups: Vec<ScoredGroup>,
@@ -40,28 +43,29 @@ struct ScoredRanking {
 
 struct ScoredBand {
     ranks: Range<u32>,
-    /// The limit of the width of its strata.
+    /// The maximum number of items per stratum.
     max_width: u32,
-    /// The work that one of its items causes in a trial, in operations.
+    /// Simulation work per item per trial, in operations.
     work: f64,
-    /// The chance of an item to be drawn is this number times the *density* of the sample.
+    /// Sampling priority. An item's target inclusion probability is `score * density`, where
+    /// *density* scales the whole sample.
     score: f64,
 }
 
-/// What the work for a key depends on, besides its rates.
+/// Per-namespace parameters for estimating a key's work and variance from its request rates.
 struct CostModel {
-    /// The number of caches of the first tier.
+    /// The number of first-tier caches.
     caches: f64,
-    /// The time for which they keep an entry, in seconds; 0 without caches.
+    /// The first-tier entry lifetime in seconds, or 0 if there are no caches.
     lifetime: f64,
     is_purged: bool,
     work_per_write: f64,
-    /// The error of one write counts as that of this many reads.
+    /// How heavily one write's sampling error counts, relative to one read's.
     write_importance: f64,
 }
 
 impl Allocation {
-    /// Rates all bands for trials of about this many `operations`.
+    /// Scores every band, given a budget of roughly `operations` per trial.
     pub(super) fn new(
         case: &Case,
         traffic: &ItemTraffic,
@@ -128,12 +132,12 @@ impl Allocation {
         Allocation { namespaces, groups }
     }
 
-    /// The work of a trial with the coarsest sample, in operations.
+    /// Estimates the operations per trial for the sparsest possible sample.
     pub(super) fn min_work(&self) -> f64 {
         self.work_at(0.0)
     }
 
-    /// The work of a trial with a sample of this density, in operations.
+    /// Estimates the operations per trial at the given sampling density.
     pub(super) fn work_at(&self, density: f64) -> f64 {
         let mut work = 0.0;
         for ranking in self.groups.iter().flat_map(|group| &group.rankings) {
@@ -144,9 +148,10 @@ impl Allocation {
         work
     }
 
-    /// The greatest density whose work is at most `operations`; about 0 if there is none.
+    /// Finds the highest density that fits a budget of `operations`. Returns nearly 0 if nothing
+    /// fits.
     pub(super) fn density_for(&self, operations: f64) -> f64 {
-        // Bisection of the logarithm, to a precision of 0.01%.
+        // Bisect in log space until the result is within 0.01%.
         const STEPS: u32 = 20;
         let mut low = 1e-18;
         let mut high = 1e18;
@@ -161,7 +166,7 @@ impl Allocation {
         low
     }
 
-    /// The strata of each group of namespaces.
+    /// Builds each namespace group's strata for the given sampling density.
     pub(super) fn strata_at(&self, density: f64) -> Vec<ItemStrata> {
         let to_ranking = |scored: &ScoredRanking| Ranking {
             shuffled_by: scored.shuffled_by,
@@ -184,13 +189,14 @@ impl Allocation {
 }
 
 impl ScoredGroup {
-    /// Rates each band by the item in its middle. No stratum has more than `widest` items.
+    /// Scores each band by its middle item and caps strata at `max_width` items.
     fn new(
         group: &NamespaceGroup,
         max_width: u32,
         item_cost: impl Fn(&RankedTraffic, u32) -> ItemCost,
     ) -> ScoredGroup {
-        // Each namespace has its own thresholds, so a quiet one needs the same relative precision.
+        // Normalize by traffic. Thresholds apply per namespace, so quiet namespaces need the same
+        // relative precision as busy ones.
         let importance = 1.0 / group.total_rate().max(f64::MIN_POSITIVE);
 
         let mut rankings = Vec::new();
@@ -218,7 +224,7 @@ impl ScoredGroup {
 
 impl ScoredBand {
     fn at(&self, density: f64) -> Band {
-        // `as` saturates, so a chance of 0 gives the widest strata.
+        // The cast saturates, so zero probability yields the maximum width.
         let width = (1.0 / (density * self.score)).round() as u32;
         Band {
             ranks: self.ranks.clone(),
@@ -227,22 +233,22 @@ impl ScoredBand {
     }
 }
 
-/// What one item adds to a trial.
+/// The work and variance that one item contributes to a trial.
 struct ItemCost {
-    /// In operations.
+    /// Simulation work, in operations.
     work: f64,
-    /// The variance of its counts per second.
+    /// The variance of the item's per-second counts.
     variance: f64,
 }
 
 impl ItemCost {
-    /// The cost of an item that is never used.
+    /// The fixed cost of sampling an item, even one with no traffic.
     const OVERHEAD: ItemCost = ItemCost {
         work: 1.0,
         variance: 0.0,
     };
 
-    /// Adds its operations in one namespace.
+    /// Adds the cost of the item's traffic in one namespace.
     fn add(
         &mut self,
         model: &CostModel,
@@ -319,8 +325,10 @@ impl CostModel {
         models
     }
 
-    /// The fetches of a key by all caches. Each has one in a cycle, which consists of the life of
-    /// an entry and the wait for the next read.
+    /// Estimates a key's total fetch rate across all first-tier caches.
+    ///
+    /// Each cache fetches once per renewal cycle: one entry lifetime plus the wait for the next
+    /// read.
     fn fetches_per_second(&self, rates: Rates) -> f64 {
         if self.caches == 0.0 || rates.reads() == 0.0 {
             return 0.0;
@@ -333,7 +341,8 @@ impl CostModel {
         1.0 / (lifetime / self.caches + 1.0 / rates.reads())
     }
 
-    /// The rate below which thinning the reads of a key would not pay, or not be true.
+    /// Returns the lowest per-second rate that a key's reads may be thinned to. Thinning further
+    /// would save little work or distort cache behavior.
     fn min_thinned_rate(&self, min_rate_per_cache: f64) -> f64 {
         if self.caches == 0.0 {
             return 0.0;
@@ -342,12 +351,13 @@ impl CostModel {
     }
 }
 
-/// The greatest number of items for which one may stand in a namespace.
+/// Returns the maximum number of items that one sampled item may represent in `namespace`.
 fn max_stratum_width(capacities: &CacheCapacities, namespace: NamespaceIx, item_count: u32) -> u32 {
     (item_count / MIN_STRATA).clamp(1, capacities.widest_stratum(namespace))
 }
 
-/// See [`SampledNamespace::min_cache_read_rate`].
+/// Returns the reads per second that thinning must leave each cache so that a key's entry isn't
+/// evicted or expired as idle.
 fn min_cache_read_rate(case: &Case, capacities: &CacheCapacities, namespace: NamespaceIx) -> f64 {
     let rules = case.namespaces[namespace].first_tier_spec();
     let sliding_ttl = rules.and_then(|rules| rules.lifetimes().max_idle);
@@ -355,7 +365,8 @@ fn min_cache_read_rate(case: &Case, capacities: &CacheCapacities, namespace: Nam
     READS_TO_STAY_CACHED / idle_timeout.min(capacities.max_idle_seconds(namespace))
 }
 
-/// Returns true if even the reads that thinning skips would queue.
+/// Returns whether every read passes through a capacity-limited station, including the reads that
+/// thinning skips.
 fn queues_every_read(case: &Case, index: NamespaceIx) -> bool {
     case.limited_stations().any(|(station, _)| {
         let station = &case.stations[station];

@@ -1,10 +1,10 @@
-//! The weights that the operations of a planned sample can be expected to have.
+//! Predicts the sampling weights that operations will carry under a sampling plan.
 
 use edgelag_model::case::{SamplingPlan, TypicalWeights, WeightMeans};
 
 use super::access_rates::ItemTraffic;
 
-/// Sums over the true traffic, each part of which has one weight.
+/// Running sums over the full, unsampled traffic, used to compute mean weights.
 #[derive(Clone, Copy, Default)]
 struct TrafficSums {
     total: f64,
@@ -19,7 +19,7 @@ impl TrafficSums {
         self.weighted_total += amount * weight;
     }
 
-    /// `None` without traffic.
+    /// Returns the mean weights, or `None` if there is no traffic.
     fn means(self) -> Option<WeightMeans> {
         if self.simulated > 0.0 {
             Some(WeightMeans {
@@ -32,8 +32,10 @@ impl TrafficSums {
     }
 }
 
-/// The weights of each namespace. They err on the high side: a key may be drawn more densely for
-/// other clients, and a read that starts a fetch is not thinned.
+/// Estimates each namespace's read, write, and time weights.
+///
+/// The estimates run high, because other clients may raise a key's sampling rate, and reads that
+/// trigger a fetch are never thinned.
 pub(super) fn typical_weights(traffic: &ItemTraffic, sample: &SamplingPlan) -> Vec<TypicalWeights> {
     let mut reads = vec![TrafficSums::default(); sample.namespaces.len()];
     let mut writes = reads.clone();
@@ -51,7 +53,8 @@ pub(super) fn typical_weights(traffic: &ItemTraffic, sample: &SamplingPlan) -> V
                         .floor()
                         .clamp(1.0, f64::from(sampled.max_thinning));
 
-                    // The quiet window of a split key counts for nearly both.
+                    // When a key is split across a pair of windows, the write-free window carries
+                    // nearly the weight of both.
                     let rare = sample.rare_writes;
                     let split =
                         rare.map_or(0.0, |plan| plan.split_probability(rates.writes, width));
@@ -74,7 +77,8 @@ pub(super) fn typical_weights(traffic: &ItemTraffic, sample: &SamplingPlan) -> V
 
     let namespace_weights = |(reads, writes): (TrafficSums, TrafficSums)| TypicalWeights {
         reads: reads.means().unwrap_or(WeightMeans::ONE),
-        // Values can change without clients that write, for example when they expire.
+        // Fall back to the read weights, since values can change without client writes (by
+        // expiring, for example).
         writes: writes.means().or(reads.means()).unwrap_or(WeightMeans::ONE),
         time: time.means().unwrap_or(WeightMeans::ONE),
     };

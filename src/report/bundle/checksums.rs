@@ -1,4 +1,5 @@
-//! The checksums in `run.json`. They show whether a file is still the one that edgelag wrote.
+//! Detects result files that were modified after edgelag wrote them, using checksums stored in
+//! `run.json`.
 
 use std::io::{self, Read};
 
@@ -8,20 +9,20 @@ use sha2::{Digest, Sha256};
 use crate::contents::ResultFile;
 use crate::files::scenario_input::to_hex;
 
-/// The key of the manifest that has the SHA-256 of each file, by name.
+/// The manifest field that maps file names to SHA-256 digests.
 const KEY: &str = "sha256";
 
-/// The checksums of the files of a results folder.
+/// SHA-256 checksums for a results directory, keyed by file name.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Checksums(Map<String, Value>);
 
 impl Checksums {
-    /// Those that a manifest has.
+    /// Reads the checksums from `manifest`. Returns an empty set if it has none.
     pub fn from_manifest(manifest: &Value) -> Checksums {
         Checksums(manifest[KEY].as_object().cloned().unwrap_or_default())
     }
 
-    /// Adds the checksums of new files, and replaces those of the same names.
+    /// Records a checksum for each file, replacing any previous entry with that name.
     pub fn add(&mut self, files: &[ResultFile]) {
         for (name, content) in files {
             let checksum = to_hex(Sha256::digest(content).into());
@@ -29,25 +30,26 @@ impl Checksums {
         }
     }
 
-    /// Keeps only the checksums of the files for which `keep` is true.
+    /// Keeps only the entries whose file name satisfies `keep`.
     pub fn retain(&mut self, keep: impl Fn(&str) -> bool) {
         self.0.retain(|name, _| keep(name));
     }
 
-    /// Stores them in a manifest.
+    /// Writes the checksums to `manifest`, replacing any already there.
     pub fn store_in(self, manifest: &mut Value) {
         manifest[KEY] = Value::Object(self.0);
     }
 
-    /// The names of the files.
+    /// Iterates over the checksummed file names.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.0.keys().map(String::as_str)
     }
 
-    /// Whether a file has a checksum, and its content has another one.
+    /// Returns whether `content` no longer matches the checksum recorded for `name`. A file with no
+    /// checksum counts as unchanged.
     ///
     /// # Errors
-    /// The content cannot be read.
+    /// Fails if reading `content` fails.
     pub fn has_changed(&self, name: &str, mut content: impl Read) -> io::Result<bool> {
         let Some(expected) = self.0.get(name) else {
             return Ok(false);

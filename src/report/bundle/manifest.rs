@@ -1,4 +1,4 @@
-//! `run.json`: the description of a run, with everything that is needed to repeat it.
+//! Builds `run.json`, the manifest that records everything needed to reproduce a run.
 
 use serde_json::{Value, json};
 
@@ -11,13 +11,15 @@ use super::Bundle;
 use crate::summary::visuals::Visuals;
 use crate::summary::{Verbosity, setup_lines_for_case};
 
-/// Those of more cases are only in `summary.csv`, so that a page stays small enough to send.
+/// Above this many cases, the full metric tables go only in `summary.csv`. This keeps the page
+/// small enough to share.
 const MAX_CASES_WITH_ALL_METRICS: usize = 30;
 
 impl Bundle<'_> {
-    /// The content of `run.json`. It does not depend on time, thread count or machine.
+    /// Builds the contents of `run.json`. The output is independent of wall-clock time, thread
+    /// count, and machine.
     ///
-    /// `files` are the names of the other files in the folder.
+    /// `files` lists the other files in the results directory.
     pub(super) fn manifest(
         &self,
         decision: &Decision,
@@ -42,7 +44,8 @@ impl Bundle<'_> {
         manifest
     }
 
-    /// The manifest of a folder without a run, whose page shows the map and the setup of `case`.
+    /// Builds a manifest for a directory with no run results. The resulting page shows the map and
+    /// setup for `case`.
     pub fn manifest_without_run(&self, case: &Case) -> Value {
         let mut manifest = self.description(&[]);
         manifest["setup"] = json!(setup_lines_for_case(case));
@@ -50,8 +53,11 @@ impl Bundle<'_> {
         manifest
     }
 
-    /// The part of the manifest that says what was run, without summary, parts and files. `asked`
-    /// are the cases that were to run: none for a folder that only `why` writes.
+    /// Builds the manifest's run metadata, with no summary and with empty `parts` and `files`
+    /// lists.
+    ///
+    /// `requested_cases` lists the cases scheduled to run. It is empty if the directory holds only
+    /// `why` output.
     pub fn description(&self, requested_cases: &[Case]) -> Value {
         let Bundle {
             scenario, results, ..
@@ -95,7 +101,7 @@ impl Bundle<'_> {
     }
 }
 
-/// The text of a manifest.
+/// Serializes a manifest as pretty-printed JSON with a trailing newline.
 pub fn manifest_json(manifest: &Value) -> Vec<u8> {
     format!("{manifest:#}\n").into_bytes()
 }
@@ -137,7 +143,7 @@ fn case_json(run: &CaseRun, case: &Case) -> Value {
     entry
 }
 
-/// `None` if the population replays no trace.
+/// Describes the trace that `client_group` replays, or returns `None` if it has no trace.
 fn trace_json(client_group: &ClientGroup) -> Option<Value> {
     let trace = client_group.trace.as_ref()?;
     let TraceCounts {
@@ -169,7 +175,7 @@ fn trace_json(client_group: &ClientGroup) -> Option<Value> {
     Some(entry)
 }
 
-/// How many cases pass, fail, or are inconclusive.
+/// Counts the passing, failing, and inconclusive cases.
 fn cases_by_status(results: &ExperimentResults) -> Value {
     let mut counts = json!({});
     for status in Status::ALL {

@@ -1,4 +1,4 @@
-//! The files of a results folder.
+//! Generates the files in a results directory.
 
 pub(crate) mod checksums;
 pub(crate) mod manifest;
@@ -17,28 +17,28 @@ use crate::summary::{DecidedRun, RunSummary, Verbosity};
 use checksums::Checksums;
 use manifest::manifest_json;
 
-/// The data from which the files of a results folder are generated.
+/// Everything needed to generate a results directory.
 #[derive(Clone, Copy, Debug)]
 pub struct Bundle<'a> {
-    /// The scenario's name, as in its file name.
+    /// The scenario name, derived from the file name.
     pub name: &'a str,
     pub scenario: &'a Scenario,
-    /// The warnings about the scenario, without those that the summary has.
+    /// Scenario warnings that aren't already in the summary.
     pub warnings: &'a [String],
-    /// The command that repeats the run.
+    /// The command line that reproduces the run.
     pub command: &'a str,
-    /// The estimates and curves.
+    /// The run's estimates and curves.
     pub results: &'a ExperimentResults,
-    /// The differences between variants, if they are compared.
+    /// The differences between variants, if the run compares them.
     pub comparison: Option<&'a Comparison>,
-    /// The files that the scenario names.
+    /// The input files that the scenario references.
     pub inputs: &'a [ScenarioInput],
-    /// Whether trials are missing.
+    /// Whether the run ended before all trials finished.
     pub partial: bool,
 }
 
 impl<'a> Bundle<'a> {
-    /// Complete results without a name, and with nothing besides them.
+    /// Creates a bundle for a completed run, leaving the name and other metadata empty.
     pub fn new(scenario: &'a Scenario, results: &'a ExperimentResults) -> Bundle<'a> {
         Bundle {
             name: "",
@@ -52,22 +52,23 @@ impl<'a> Bundle<'a> {
         }
     }
 
-    /// The conclusion of the run, as data.
+    /// Evaluates the results against the scenario to decide the run's outcome.
     pub fn decision(&self) -> Decision<'a> {
         self.results.decide(self.scenario)
     }
 
-    /// The summary in words. `decision` must be [`Bundle::decision`].
+    /// Builds the human-readable summary. `decision` must come from [`Bundle::decision`].
     pub fn summary(&self, decision: &Decision, verbosity: Verbosity) -> RunSummary {
         RunSummary::new(&self.decided_run(decision), verbosity)
     }
 
-    /// The thresholds as JUnit XML. Its tests fail exactly if the outcome of the decision does.
+    /// Renders the threshold checks as JUnit XML. The suite fails if and only if the decision's
+    /// outcome is a failure.
     pub fn junit(&self, decision: &Decision) -> String {
         junit(&self.decided_run(decision))
     }
 
-    /// The content of tables and charts.
+    /// Returns the input data for tables and charts.
     pub fn report(&self) -> Report<'a> {
         Report {
             scenario: self.name,
@@ -79,10 +80,11 @@ impl<'a> Bundle<'a> {
         }
     }
 
-    /// Returns the tables, the charts and the page, and separately the manifest.
+    /// Renders the results directory as `(files, manifest)`, where `files` holds the tables,
+    /// charts, and HTML page.
     ///
     /// # Panics
-    /// Only by a bug: if the page cannot parse the manifest that this function writes.
+    /// Panics if the page renderer can't parse the generated manifest, which would be a bug.
     pub fn files(
         &self,
         decision: &Decision,
@@ -113,17 +115,19 @@ impl<'a> Bundle<'a> {
         (files, manifest_json(&manifest))
     }
 
-    /// The charts that follow from the results alone. `decision` must be [`Bundle::decision`].
+    /// Builds the charts that depend only on the results. `decision` must come from
+    /// [`Bundle::decision`].
     pub fn visuals(&self, decision: &Decision) -> Visuals {
         Visuals::new(&self.decided_run(decision))
     }
 
-    /// Returns the illustrations with a fixed set of tiles, which stay in place from run to run.
+    /// Builds the visuals with a fixed set of tiles, so the layout stays stable between runs.
     pub fn builder_visuals(&self, decision: &Decision) -> Visuals {
         Visuals::with_fixed_tiles(&self.decided_run(decision))
     }
 
-    /// Charts a run whose cases are fixes as a table with bars. Returns `None` without results.
+    /// Builds a bar table comparing candidate fixes, one per case. Returns `None` if there are no
+    /// results.
     pub fn fixes_chart(&self, decision: &Decision) -> Option<Chart> {
         visuals::fixes(&self.decided_run(decision))
     }
@@ -140,7 +144,7 @@ impl<'a> Bundle<'a> {
 }
 
 impl Report<'_> {
-    /// All tables, in the order of writing.
+    /// Renders every nonempty CSV table, in output order.
     pub fn tables(&self) -> Vec<ResultFile> {
         files::tables::tables(self)
     }

@@ -1,7 +1,7 @@
-//! Axes with round ticks in the reader's units.
+//! Chart axes with ticks at round numbers in human-friendly units.
 //!
-//! plotters' own ranges put ticks at 2,000 s, have none between 0.002 and 0.009, and never return
-//! from an infinite range. [`Axis`] takes their place, and is valid whatever numbers it is given.
+//! The built-in plotters ranges pick awkward ticks such as 2,000 s, produce no ticks between 0.002
+//! and 0.009, and hang on an infinite range. [`Axis`] replaces them and is valid for any input.
 
 use std::ops::Range;
 
@@ -16,20 +16,20 @@ use super::typography::Font;
 use super::values::AxisQuantity;
 use crate::text::numbers::with_separators;
 
-/// An axis is logarithmic only if its values are further apart than this factor.
+/// The max-to-min ratio above which an axis may switch to a log scale.
 pub(super) const TWO_DECADES: f64 = 100.0;
 
 pub(super) const LOG_SCALE: &str = "log scale";
 
-/// Numbers beyond these are taken as these. Nothing that edgelag simulates comes near them.
+/// Axis limits are clamped to these magnitudes, which are far outside anything edgelag simulates.
 const SMALLEST: f64 = 1e-9;
 const LARGEST: f64 = 1e15;
-/// Longer labels of ticks are cut.
+/// Tick labels are truncated to this width.
 const MAX_LABEL_WIDTH: i32 = 110 * PX;
-/// The least distance between the labels of a horizontal axis.
+/// The minimum spacing between x-axis labels.
 const LABEL_GAP: i32 = 5 * PX;
 
-/// A scale from values to positions, with its ticks.
+/// A mapping from data values to canvas positions, plus the ticks to draw.
 #[derive(Clone, Debug)]
 pub(super) struct Axis {
     low: f64,
@@ -38,7 +38,7 @@ pub(super) struct Axis {
     ticks: Vec<Tick>,
 }
 
-/// A value with its label.
+/// A labeled value on an axis.
 #[derive(Clone, Debug)]
 pub(super) struct Tick {
     at: f64,
@@ -46,9 +46,9 @@ pub(super) struct Tick {
     width: i32,
 }
 
-/// The unit in which the ticks of an axis are round numbers.
+/// A display unit, such as minutes. Ticks fall on round multiples of it.
 struct TickUnit {
-    /// In the unit of the values.
+    /// The size in data units, such as 60 for minutes on an axis in seconds.
     size: f64,
     suffix: String,
 }
@@ -65,13 +65,14 @@ impl Tick {
 }
 
 impl Axis {
-    /// From zero to the first round number at or above `top`, in at most `max_steps` steps.
+    /// Creates a linear axis from zero to the first tick at or above `top`, with at most
+    /// `max_steps` intervals.
     pub(super) fn linear(quantity: AxisQuantity, top: f64, max_steps: u32) -> Axis {
         let top = if top > 0.0 { clamp_positive(top) } else { 1.0 };
         let unit = TickUnit::for_value(quantity, top);
         let step = round_step(top / unit.size / f64::from(max_steps));
 
-        // The division may exceed a whole number by a rounding error.
+        // The epsilon keeps floating-point error from adding an extra step.
         let steps = (top / unit.size / step - 1e-9).ceil().max(1.0) as u32;
         let ticks = (0..=steps).map(|index| unit.tick(f64::from(index) * step));
         Axis {
@@ -82,7 +83,8 @@ impl Axis {
         }
     }
 
-    /// Whole decades from at most `low` to at least `high`. Lower values lie at its start.
+    /// Creates a log axis that covers `low..=high`, rounded outward to powers of ten. Smaller
+    /// values are clamped to the start.
     pub(super) fn logarithmic(quantity: AxisQuantity, low: f64, high: f64) -> Axis {
         const MAX_TICKS: i32 = 7;
 
@@ -104,8 +106,10 @@ impl Axis {
         }
     }
 
-    /// Linear from zero, unless the values span more than two decades. Shares are always linear:
-    /// what matters about them is how far they are from 100%.
+    /// Creates a log axis if `values` are positive and span more than two decades, or a zero-based
+    /// linear axis otherwise.
+    ///
+    /// Percentages always get a linear axis, because readers care about the distance from 100%.
     pub(super) fn for_values(quantity: AxisQuantity, values: &[f64], max_steps: u32) -> Axis {
         let low = values.iter().copied().fold(f64::INFINITY, f64::min);
         let high = values.iter().copied().fold(0.0, f64::max);
@@ -116,7 +120,7 @@ impl Axis {
         Axis::linear(quantity, high, max_steps)
     }
 
-    /// A linear axis with the ticks of the caller, the most important first.
+    /// Creates a linear axis with custom ticks, listed from highest to lowest priority.
     pub(super) fn with_ticks(range: Range<f64>, ticks: Vec<Tick>) -> Axis {
         let low = range.start.clamp(-LARGEST, LARGEST);
         let high = range.end.clamp(-LARGEST, LARGEST);
@@ -130,7 +134,7 @@ impl Axis {
         }
     }
 
-    /// The same axis, but ending at `high` instead of at a tick.
+    /// Truncates the axis at `high`, which need not fall on a tick.
     pub(super) fn ending_at(mut self, high: f64) -> Axis {
         if high > self.low && high < self.high {
             self.high = high;
@@ -139,7 +143,7 @@ impl Axis {
         self
     }
 
-    /// The same axis with room before its start, as a share of its length, for dots that lie there.
+    /// Pads the start of a linear axis by `fraction` of its length, to make room for markers there.
     pub(super) fn with_start_padding(mut self, fraction: f64) -> Axis {
         if !self.is_logarithmic {
             self.low -= fraction * (self.high - self.low);
@@ -159,7 +163,7 @@ impl Axis {
         self.is_logarithmic
     }
 
-    /// The name of what it measures, and its scale if that is not linear.
+    /// Formats the axis title, appending "(log scale)" to `name` for a log axis.
     pub(super) fn title(&self, name: &str) -> String {
         if self.is_logarithmic {
             format!("{name} ({LOG_SCALE})")
@@ -168,13 +172,13 @@ impl Axis {
         }
     }
 
-    /// The width of its longest label; 0 without ticks.
+    /// Returns the widest tick label's width, or 0 if there are no ticks.
     pub(super) fn label_width(&self) -> i32 {
         self.ticks.iter().map(|tick| tick.width).max().unwrap_or(0)
     }
 
-    /// Drops each tick whose label would touch an earlier one, or leave `room`, if the axis runs
-    /// horizontally over `positions`.
+    /// Drops ticks whose labels would collide with an earlier label or overflow `bounds`.
+    /// `positions` is the axis's horizontal extent on the canvas.
     pub(super) fn prune_ticks(&mut self, positions: Range<i32>, bounds: Range<i32>) {
         let mut occupied: Vec<Range<i32>> = Vec::new();
         for tick in std::mem::take(&mut self.ticks) {
@@ -190,7 +194,7 @@ impl Axis {
         }
     }
 
-    /// How far along the axis a value lies, from 0 to 1.
+    /// Returns the relative position of `value` along the axis, clamped to `0..=1`.
     fn fraction(&self, value: f64) -> f64 {
         let fraction = if self.is_logarithmic {
             log10(clamp_positive(value) / self.low) / log10(self.high / self.low)
@@ -234,7 +238,7 @@ impl ValueFormatter<f64> for Axis {
 }
 
 impl TickUnit {
-    /// The unit in which the summary would write `top`.
+    /// Picks the unit that the summary would use to format `top`.
     fn for_value(quantity: AxisQuantity, top: f64) -> TickUnit {
         let unit = match quantity {
             AxisQuantity::Seconds => Unit::Seconds,
@@ -248,7 +252,8 @@ impl TickUnit {
         }
     }
 
-    /// Powers of ten are round only in seconds and milliseconds.
+    /// Picks the unit for a log-axis tick. Time units stop at seconds, since powers of ten aren't
+    /// round in minutes or hours.
     fn for_decade(quantity: AxisQuantity, value: f64) -> TickUnit {
         TickUnit::for_value(quantity, value.min(1.0))
     }
@@ -258,7 +263,7 @@ impl TickUnit {
             return Tick::new(0.0, "0");
         }
 
-        // Three times 0.1 is not 0.3.
+        // Round away floating-point noise, as in `3.0 * 0.1 != 0.3`.
         let rounded: f64 = format!("{count:.6e}").parse().unwrap_or(count);
         let label = match self.suffix.as_str() {
             " days" if rounded == 1.0 => "1 day".to_owned(),
@@ -268,7 +273,7 @@ impl TickUnit {
     }
 }
 
-/// The least of 1, 2, 5, 10, 20, … that is at least `least`.
+/// Rounds `min_step` up to 1, 2, or 5 times a power of ten.
 fn round_step(min_step: f64) -> f64 {
     let decade = pow(10.0, log10(min_step).floor());
     let steps = [decade, 2.0 * decade, 5.0 * decade];
@@ -278,7 +283,7 @@ fn round_step(min_step: f64) -> f64 {
     step.unwrap_or(10.0 * decade)
 }
 
-/// A positive number that is safe to compute with.
+/// Clamps `value` to a finite, positive range. NaN maps to the lower bound.
 fn clamp_positive(value: f64) -> f64 {
     if value > SMALLEST {
         value.min(LARGEST)

@@ -1,4 +1,4 @@
-//! Named values as horizontal bars, with their confidence intervals.
+//! Horizontal bar charts with confidence interval whiskers.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
@@ -16,7 +16,7 @@ const MAX_BARS: usize = 30;
 const GAP: i32 = 8 * PX;
 const HALF_BAR: i32 = 7 * PX;
 
-/// Bars from zero, in the order of their list.
+/// A bar chart with a zero baseline. Bars are drawn top to bottom in list order.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Bars {
     pub(crate) tone: Tone,
@@ -26,7 +26,7 @@ pub struct Bars {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Bar {
     pub(crate) name: String,
-    /// An infinite one is as long as there is room.
+    /// An infinite value fills the available width.
     pub(crate) value: LabeledValue,
 }
 
@@ -63,7 +63,8 @@ impl Bars {
         at_most(MAX_BARS, &self.bars)
     }
 
-    /// Reaches the ends of the intervals, unless that would dwarf the bars.
+    /// Builds an axis that covers the confidence intervals, capped at 1.5 times the longest bar so
+    /// that whiskers can't dwarf the bars.
     fn scale(&self) -> Axis {
         let values = self.visible_bars().iter().map(|bar| &bar.value);
         let longest = values
@@ -92,7 +93,7 @@ impl Bar {
         rows(lines.max(1), LINE_HEIGHT) + GAP
     }
 
-    /// `x` gives the horizontal position of a value.
+    /// Draws the bar with its whisker and labels. `x` maps a value to a horizontal position.
     fn draw<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,

@@ -1,4 +1,4 @@
-//! Labels for scattered markers, as on a map or in a scatter plot.
+//! Greedy label placement for point markers on maps and scatter plots.
 
 use itertools::Itertools;
 use plotters::prelude::*;
@@ -9,7 +9,8 @@ use super::layout::{Layout, Point, Rect, rects_along};
 use super::style::{MUTED, PX, stroke};
 use super::typography::{LINE_HEIGHT, Label};
 
-/// From a marker to its label, in halves; the best first.
+/// Candidate directions from a marker to its label, in order of preference. Components are doubled
+/// to keep them integers.
 const DIRECTIONS: [(i32, i32); 16] = [
     (2, 0),
     (-2, 0),
@@ -29,34 +30,35 @@ const DIRECTIONS: [(i32, i32); 16] = [
     (-2, 2),
 ];
 
-/// The pixels between a marker and a label that needs no leader line.
+/// The marker-to-label gap, in pixels, at which no leader line is needed.
 const ADJACENT_GAP: i32 = 3;
 const GAPS: [i32; 5] = [ADJACENT_GAP, 12, 24, 40, 62];
 
-// Each flaw is as bad as a gap of this many pixels.
+// Placement penalties, expressed as an equivalent gap in pixels.
 const LINE_OVERLAP_PENALTY: i32 = 15;
 const MARKER_CROSSING_PENALTY: i32 = 30;
 const OMISSION_PENALTY: i32 = 500;
 
-/// How often the label that fared worst gets to choose first.
+/// The maximum number of greedy passes. Each retry places the previous pass's costliest label
+/// first.
 const MAX_PASSES: usize = 6;
 
-/// A marker with its label.
+/// A point marker and its label.
 pub(super) struct Callout {
     pub(super) marker: Point,
     pub(super) radius: i32,
-    /// Empty for a marker that labels only have to keep clear of.
+    /// The label text. If empty, the marker is only an obstacle for other labels.
     pub(super) lines: Vec<Label>,
 }
 
-/// Labels, and the part of a picture where they can go.
+/// A set of labels to place within a bounding box.
 pub(super) struct Callouts {
-    /// The most important first.
+    /// The callouts, from highest to lowest priority.
     pub(super) items: Vec<Callout>,
     pub(super) bounds: Rect,
-    /// What a label covers only if it has no better position, such as the links of a map.
+    /// Areas that labels may cover at a penalty, such as links on a map.
     pub(super) soft_obstacles: Vec<Rect>,
-    /// The color behind a label that covers something.
+    /// The fill color behind a label that covers a soft obstacle.
     pub(super) background: RGBColor,
 }
 
@@ -68,7 +70,7 @@ struct Placement {
 }
 
 impl Callouts {
-    /// Writes as many labels as there is room for, and returns their number.
+    /// Draws the labels that fit and returns how many were drawn.
     pub(super) fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B, usize> {
         let placements = self.arrange(&canvas.layout);
         for (callout, placement) in &placements {
@@ -92,7 +94,7 @@ impl Callouts {
         Ok(placements.len())
     }
 
-    /// The best of a few greedy layouts.
+    /// Runs up to `MAX_PASSES` greedy passes and returns the lowest-cost layout.
     fn arrange(&self, layout: &Layout) -> Vec<(&Callout, Placement)> {
         let labeled = self
             .items
@@ -150,7 +152,8 @@ impl Callouts {
             let mut placement = callout.placement(direction, gap);
             let frame = placement.frame;
 
-            // Without a leader line, a label would seem to name any marker that is as close.
+            // A label with no leader line needs extra clearance, or it could appear to belong to a
+            // neighboring marker.
             let clearance = if placement.leader.is_some() {
                 PX
             } else {

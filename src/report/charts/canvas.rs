@@ -1,4 +1,4 @@
-//! What a chart is drawn on: an area of plotters that remembers which positions are taken.
+//! Wraps a plotters drawing area and tracks occupied space so that labels don't collide.
 
 use std::ops::Range;
 
@@ -12,35 +12,35 @@ use super::style::{INK, MUTED, PX, Tone, stroke};
 use super::typography::{Font, LINE_HEIGHT, Label};
 use super::values::{Limit, SeriesPoint};
 
-/// The height of the labels below a horizontal axis.
+/// The height reserved for x-axis tick labels.
 pub(super) const TICK_ROW: i32 = 28 * PX;
-/// The height of the title below those.
+/// The height reserved for the x-axis title, below the tick labels.
 pub(super) const TITLE_ROW: i32 = 22 * PX;
 /// The distance between an axis and its labels.
 const TICK_GAP: i32 = 4 * PX;
 
 pub(super) type DrawResult<B, T = ()> =
     Result<T, DrawingAreaErrorKind<<B as DrawingBackend>::ErrorType>>;
-/// A part of the picture with two axes, on which series are drawn.
+/// A plotting area with x and y axes.
 pub(super) type Panel<'a, B> = ChartContext<'a, B, Cartesian2d<Axis, Axis>>;
 
-/// Something that draws itself on any backend of plotters.
+/// A chart element that can render to any plotters backend.
 pub(super) trait Draw {
-    /// In units, on a canvas of this width.
+    /// Returns the height needed at the given `width`. Both are in canvas units.
     fn height(&self, width: i32) -> i32;
 
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B>;
 }
 
-/// A text for the pointer, and where it appears.
+/// Hover text and the area that triggers it.
 pub(super) struct Tooltip {
     pub(super) frame: Rect,
     pub(super) text: String,
-    /// On a map, the name of the location, so that a page can tell where a click is.
+    /// The location name, on maps only. The page uses it to identify the clicked location.
     pub(super) location: Option<String>,
 }
 
-/// An area with its labels and tooltips. All points are relative to its upper left corner.
+/// A drawing area that tracks its labels and tooltips. The origin is the top-left corner.
 pub(super) struct Canvas<B: DrawingBackend> {
     pub(super) area: DrawingArea<B, Shift>,
     pub(super) layout: Layout,
@@ -62,7 +62,7 @@ impl<B: DrawingBackend> Canvas<B> {
         }
     }
 
-    /// A canvas for a part of this one. Its tooltips are not kept.
+    /// Creates a child canvas covering `frame`. Tooltips added to the child are discarded.
     pub(super) fn subcanvas(&self, frame: Rect) -> Canvas<B> {
         let size = (frame.width(), frame.height());
         Canvas::new(self.area.clone().shrink((frame.left, frame.top), size))
@@ -73,7 +73,8 @@ impl<B: DrawingBackend> Canvas<B> {
         self.area.draw(&Rectangle::new(corners, color.filled()))
     }
 
-    /// The frame of a panel that covers these rows, and leaves room for the labels of its axes.
+    /// Computes the bounds for a panel spanning the vertical range `rows`, with side margins for
+    /// tick labels.
     pub(super) fn frame_for(&self, rows: Range<i32>, x: &Axis, y: &Axis) -> Rect {
         let y_label_margin = match y.label_width() {
             0 => 0,
@@ -87,8 +88,8 @@ impl<B: DrawingBackend> Canvas<B> {
         }
     }
 
-    /// A panel whose values fill `frame`, with horizontal grid lines and a base line. Below it, the
-    /// canvas must have a [`TICK_ROW`].
+    /// Creates a panel whose data area fills `frame`, and draws its tick labels, horizontal
+    /// gridlines, and baseline. The caller must leave a [`TICK_ROW`] of space below `frame`.
     pub(super) fn panel<'a>(
         &mut self,
         frame: Rect,
@@ -122,8 +123,8 @@ impl<B: DrawingBackend> Canvas<B> {
             .disable_x_mesh()
             .bold_line_style(stroke(MUTED.mix(0.2), 1.0))
             .axis_style(TRANSPARENT)
-            // The marks are invisible, but set the distance of the labels. Those below must keep
-            // clear of the lowest one beside the panel.
+            // Tick marks are invisible and only control label spacing. The x labels need extra
+            // space to clear the lowest y label.
             .set_tick_mark_size(LabelAreaPosition::Left, TICK_GAP)
             .set_tick_mark_size(LabelAreaPosition::Bottom, TICK_GAP + 3 * PX / 2)
             .label_style(Font::regular(MUTED).style(HPos::Left))
@@ -133,15 +134,15 @@ impl<B: DrawingBackend> Canvas<B> {
         Ok(panel)
     }
 
-    /// Where a pair of values lies. plotters gives positions in the whole picture, but draws
-    /// relative to an area.
+    /// Converts data coordinates to canvas coordinates. plotters reports absolute positions but
+    /// draws relative to an area, so we subtract the area's origin.
     pub(super) fn locate(&self, panel: &Panel<B>, values: (f64, f64)) -> Point {
         let (x, y) = panel.backend_coord(&values);
         let (left, top) = self.area.get_base_pixel();
         (x - left, y - top)
     }
 
-    /// The title of the horizontal axis of a panel, in the [`TITLE_ROW`] below its labels.
+    /// Draws a panel's x-axis title in the [`TITLE_ROW`] below the tick labels.
     pub(super) fn draw_x_title(&mut self, frame: Rect, title: &str) -> DrawResult<B> {
         let at = (frame.right, frame.bottom + TICK_ROW + TITLE_ROW / 2);
         self.write(
@@ -151,14 +152,15 @@ impl<B: DrawingBackend> Canvas<B> {
         )
     }
 
-    /// Writes a label at a position that the caller has kept free.
+    /// Draws a label and marks its space as occupied. The caller is responsible for avoiding
+    /// collisions.
     pub(super) fn write(&mut self, at: Point, align: HPos, label: &Label) -> DrawResult<B> {
         self.layout
             .add_text(Rect::for_text(at, align, label.width()));
         self.paint_text(at, align, label)
     }
 
-    /// Writes labels below one another, starting at the top edge of the first.
+    /// Draws a multiline label whose top edge is at `top`.
     pub(super) fn write_lines(
         &mut self,
         (x, top): Point,
@@ -171,8 +173,8 @@ impl<B: DrawingBackend> Canvas<B> {
         Ok(())
     }
 
-    /// Writes a label at the first of the `spots` around a mark that is free. Returns whether there
-    /// was one.
+    /// Draws a label at the first free position in `candidates`, which are relative to `mark`.
+    /// Returns `false` if none is free.
     pub(super) fn label(
         &mut self,
         mark: Point,
@@ -187,7 +189,7 @@ impl<B: DrawingBackend> Canvas<B> {
         Ok(true)
     }
 
-    /// Draws a curve that labels keep clear of.
+    /// Draws a curve and registers it as an obstacle for labels.
     pub(super) fn draw_curve(
         &mut self,
         panel: &mut Panel<B>,
@@ -200,7 +202,7 @@ impl<B: DrawingBackend> Canvas<B> {
         Ok(())
     }
 
-    /// Draws a straight dashed line that labels keep clear of.
+    /// Draws a dashed line segment and registers it as an obstacle for labels.
     pub(super) fn draw_dashed_line(
         &mut self,
         panel: &mut Panel<B>,
@@ -217,7 +219,7 @@ impl<B: DrawingBackend> Canvas<B> {
         Ok(())
     }
 
-    /// Draws the limit of a threshold on the vertical axis, and tints the values that miss it.
+    /// Draws a threshold as a horizontal dashed line and shades the failing side.
     pub(super) fn horizontal_limit(
         &mut self,
         panel: &mut Panel<B>,
@@ -232,7 +234,8 @@ impl<B: DrawingBackend> Canvas<B> {
         self.draw_dashed_line(panel, [(x.start, limit.at), (x.end, limit.at)])
     }
 
-    /// Writes a label beside the line between two points, as near to the first as there is room.
+    /// Labels a line segment at the free position closest to `from`. Omits the label if it fits
+    /// nowhere.
     pub(super) fn label_line(&mut self, from: Point, to: Point, label: &Label) -> DrawResult<B> {
         const CANDIDATES: [LabelPosition; 4] = [
             LabelPosition::new(6, -12),
@@ -267,13 +270,14 @@ impl<B: DrawingBackend> Canvas<B> {
             return Ok(());
         }
 
-        // plotters centers small letters. One pixel lower, digits and capitals look centered.
+        // plotters centers text on lowercase letters. Shift down one pixel so that digits and
+        // capitals look centered.
         let text = Text::new(label.text.as_str(), (x, y + PX), label.font.style(align));
         self.area.draw(&text)
     }
 }
 
-/// The area between the ends of the intervals of a curve.
+/// Builds the shaded confidence band around `curve`.
 pub(super) fn confidence_band(curve: &[SeriesPoint], color: RGBColor) -> Polygon<(f64, f64)> {
     let intervals = curve
         .iter()
@@ -283,12 +287,12 @@ pub(super) fn confidence_band(curve: &[SeriesPoint], color: RGBColor) -> Polygon
     Polygon::new(lower.chain(upper).collect::<Vec<_>>(), color.mix(0.18))
 }
 
-/// The first `count` items, or all if there are fewer.
+/// Returns up to the first `count` items.
 pub(super) fn at_most<T>(count: usize, items: &[T]) -> &[T] {
     &items[..items.len().min(count)]
 }
 
-/// The height of `count` rows.
+/// Returns the total height of `count` rows, saturating on overflow.
 pub(super) fn rows(count: usize, row_height: i32) -> i32 {
     i32::try_from(count).map_or(i32::MAX, |count| count.saturating_mul(row_height))
 }

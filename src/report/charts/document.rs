@@ -1,4 +1,4 @@
-//! One drawing in two wrappers: an element of a page, and an SVG file of its own.
+//! Renders a chart as either an inline `svg` element or a standalone SVG file.
 
 use maud::{PreEscaped, html};
 use plotters::prelude::*;
@@ -8,18 +8,18 @@ use super::canvas::{Canvas, Draw, DrawResult, Tooltip, rows};
 use super::style::{DARK_MODE_COLORS, INK, MUTED, PX};
 use super::typography::{Font, Label, is_printable};
 
-/// The space around the drawing in a file.
+/// The margin around a chart in a standalone file.
 pub(super) const MARGIN: i32 = 16 * PX;
 
 const HEADING_LINE: i32 = 23 * PX;
 const MAX_HEADING_LINES: usize = 4;
 
-/// The CSS apart from colors. A font that is wider than Arial shrinks until its digits are as wide
-/// as Arial's.
+/// The color-independent CSS rules. Fonts wider than Arial are scaled down to match its digit
+/// width.
 const BASE_CSS: &str = ".chart,.chart svg{overflow:visible;stroke-linejoin:round}\
                       .chart text{font-size-adjust:ch-width .556}";
 
-/// The words above a chart.
+/// The title and subtitle above a chart.
 #[derive(Clone, Copy)]
 pub(super) struct Heading<'a> {
     pub(super) title: &'a str,
@@ -49,7 +49,7 @@ impl Draw for Heading<'_> {
     }
 }
 
-/// An `svg` element that scales with its parent.
+/// Renders an inline `svg` element that scales with its container.
 pub(super) fn element(heading: Heading, plot: &impl Draw, width: i32) -> String {
     let view = format!("0 0 {width} {}", plot.height(width));
     let element = html! {
@@ -60,7 +60,7 @@ pub(super) fn element(heading: Heading, plot: &impl Draw, width: i32) -> String 
     element.into_string()
 }
 
-/// A whole SVG document.
+/// Renders a standalone SVG document, including the heading.
 pub(super) fn file(heading: Heading, plot: &impl Draw, width: i32) -> String {
     let full_width = width + 2 * MARGIN;
     let height = heading.height(width) + plot.height(width) + 2 * MARGIN;
@@ -84,19 +84,21 @@ pub(super) fn file(heading: Heading, plot: &impl Draw, width: i32) -> String {
     document.into_string() + "\n"
 }
 
-/// The CSS in a file. Programs other than browsers skip a media query, but fail on `light-dark()`.
+/// Builds the CSS for a standalone file. Dark mode uses a media query, because non-browser viewers
+/// ignore those but break on `light-dark()`.
 fn file_style_sheet() -> String {
     let dark = color_rules(|_, dark| dark.to_owned());
     format!("{BASE_CSS}@media screen and (prefers-color-scheme:dark){{{dark}}}")
 }
 
-/// The CSS for the charts of a page. They follow its `color-scheme`, which a switch may change.
+/// Builds the CSS for inline charts. Colors follow the page's `color-scheme`, so they respond to a
+/// theme toggle.
 pub(crate) fn style_sheet() -> String {
     BASE_CSS.to_owned() + &color_rules(|light, dark| format!("light-dark({light},{dark})"))
 }
 
-/// Replaces each color, given its light and dark form. plotters writes colors as attributes,
-/// which any rule overrides.
+/// Generates CSS rules that override each palette color with `replace(light, dark)`. This works
+/// because plotters emits colors as presentation attributes, which lose to any CSS rule.
 fn color_rules(replace: fn(&str, &str) -> String) -> String {
     let mut rules = String::new();
     for (RGBColor(red, green, blue), dark) in DARK_MODE_COLORS {
@@ -109,7 +111,7 @@ fn color_rules(replace: fn(&str, &str) -> String) -> String {
     rules
 }
 
-/// plotters' own document, followed by the tooltips, which it cannot write.
+/// Renders `plot` to SVG and appends the tooltips, which plotters doesn't support.
 fn render_svg(plot: &impl Draw, width: i32) -> String {
     let mut svg = String::new();
     let size = (width as u32, plot.height(width) as u32);
@@ -117,7 +119,7 @@ fn render_svg(plot: &impl Draw, width: i32) -> String {
     plot.draw(&mut canvas)
         .expect("writing to a string cannot fail");
 
-    // The backend finishes its document when it is dropped.
+    // The backend only finalizes the SVG on drop.
     let tooltips = std::mem::take(&mut canvas.tooltips);
     drop(canvas);
 
@@ -139,7 +141,7 @@ fn render_svg(plot: &impl Draw, width: i32) -> String {
         svg.push('\n');
     }
 
-    // plotters spells out defaults, which would take a tenth of a large map.
+    // Strip the default attributes that plotters emits. They make up about 10% of a large map.
     svg.replacen(" xmlns=\"http://www.w3.org/2000/svg\"", "", 1)
         .replace(" opacity=\"1\"", "")
         .replace(" stroke=\"none\" stroke-width=\"1\"", "")

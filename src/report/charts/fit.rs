@@ -1,4 +1,4 @@
-//! Measured values against predicted ones, as pairs of bars.
+//! Paired bar charts that compare measurements with predictions.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
@@ -12,7 +12,8 @@ use super::style::{INK, MUTED, PX, Tone, WIDTH};
 use super::typography::{Font, LINE_HEIGHT, Label};
 use super::values::LabeledValue;
 
-/// Whoever has more pairs chooses among them, and says so in [`Fit::footnote`].
+/// The maximum number of pairs drawn. Callers with more should pick a subset and mention that in
+/// [`Fit::footnote`].
 pub const MAX_PAIRS: usize = 24;
 
 const LEGEND_ROW: i32 = 30 * PX;
@@ -21,27 +22,28 @@ const GAP: i32 = 8 * PX;
 const HALF_BAR: i32 = 6 * PX;
 const MAX_FOOTNOTE_LINES: usize = 3;
 
-/// Pairs in the order of their list.
+/// A chart of measured versus predicted values. Pairs are drawn in list order.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Fit {
     pub pairs: Vec<Pair>,
-    /// What is not shown; empty if everything is.
+    /// A note describing any omitted pairs. Empty if all are shown.
     pub footnote: String,
 }
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Pair {
     pub name: String,
-    /// Neighbors in the same block share a scale. Lines divide the blocks.
+    /// The block ID. Consecutive pairs with the same ID share a scale, and horizontal rules
+    /// separate the blocks.
     pub block: usize,
     pub measured: LabeledValue,
     pub predicted: LabeledValue,
-    /// Stands below the name, such as `differs`.
+    /// An annotation below the name, such as `differs`.
     pub remark: String,
     pub tone: Tone,
 }
 
-/// The columns between which the bars lie.
+/// The horizontal extent available for bars.
 #[derive(Clone, Copy)]
 struct BarColumn {
     left: i32,
@@ -112,7 +114,8 @@ impl Pair {
         [&self.measured, &self.predicted]
     }
 
-    /// The two lines to the left of the bars. A long name takes both, unless there is a remark.
+    /// Lays out up to two text lines to the left of the bars. The second holds the remark, if any,
+    /// or else the rest of a long name.
     fn name_labels(&self) -> Vec<Label> {
         const MAX_WIDTH: i32 = WIDTH / 2;
 
@@ -174,7 +177,7 @@ fn draw_legend<B: DrawingBackend>(canvas: &mut Canvas<B>) -> DrawResult<B> {
     Ok(())
 }
 
-/// The names and looks of the two bars of a pair.
+/// Returns the legend names and styles for the measured and predicted bars.
 fn bar_styles(tone: Tone) -> [(&'static str, ShapeStyle); 2] {
     [
         ("measured", tone.color().filled()),

@@ -1,4 +1,4 @@
-//! A metric over two settings, as a grid of colored cells.
+//! Heatmaps that show how a metric varies across two settings.
 
 use std::ops::Range;
 
@@ -13,36 +13,36 @@ use super::style::{INK, PAPER, PX, Tone, WIDTH};
 use super::typography::{Font, LINE_HEIGHT, Label};
 use super::values::LabeledValue;
 
-/// The most rows, and the most columns.
+/// The maximum number of rows or columns.
 pub(crate) const MAX_SIDE: usize = 10;
 
 const GAP: i32 = 2 * PX;
 const PADDING: i32 = 2 * PX;
 const MIN_ROW: i32 = 46 * PX;
-/// Few rows share this height.
+/// The target grid height. Rows stretch toward it when there are only a few.
 const MIN_BODY: i32 = 200 * PX;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Heatmap {
     pub(crate) tone: Tone,
-    /// The values of the first setting, such as `R=1`.
+    /// Row labels, one per value of the first setting, such as `R=1`.
     pub(crate) rows: Vec<String>,
     pub(crate) columns: Vec<String>,
-    /// By row and column.
+    /// The cells, indexed as `[row][column]`.
     pub(crate) cells: Vec<Vec<HeatmapCell>>,
 }
 
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct HeatmapCell {
     pub(crate) value: Option<LabeledValue>,
-    /// Goes below the value, such as `fails`.
+    /// An annotation below the value, such as `fails`.
     pub(crate) remark: String,
-    /// Whether the configuration rules out what the metric counts.
+    /// Whether the configuration guarantees that the measured event never happens.
     pub(crate) is_never: bool,
     pub(crate) is_chosen: bool,
 }
 
-/// Columns that don't fit side by side continue in another block below.
+/// The grid geometry. Columns that overflow the chart width wrap into another block below.
 struct GridLayout {
     columns: Vec<Range<usize>>,
     left: i32,
@@ -159,13 +159,14 @@ impl HeatmapCell {
         lines
     }
 
-    /// The higher the value, the stronger the tint. Only "never" has a solid color.
+    /// Picks the fill color, with opacity increasing across the range `values`. Only "never" cells
+    /// are fully opaque.
     fn color(&self, tone: Tone, values: Range<f64>) -> RGBAColor {
         let intensity = match self.value.as_ref().map(|value| value.number) {
             _ if self.is_never => return Tone::New.color().into(),
             None | Some(Some(0.0)) => return Tone::Neutral.color().mix(0.06),
             Some(None) => 1.0,
-            // The scale spans at least a factor of two, so that noise does not look like a pattern.
+            // Make the scale span at least a factor of two so that noise doesn't look like a trend.
             Some(Some(number)) => {
                 (number - values.start) / (values.end - values.start).max(values.start)
             }

@@ -1,17 +1,17 @@
-//! Finds positions for labels, so that they cover neither marks nor one another.
+//! Collision detection that keeps labels off plotted marks and each other.
 
 use plotters::style::text_anchor::HPos;
 
 use super::style::PX;
 use super::typography::LINE_HEIGHT;
 
-/// A position in the picture: the units from its left and from its top edge.
+/// An `(x, y)` position in canvas units, measured from the top-left corner.
 pub(super) type Point = (i32, i32);
 
-/// The least distance between two texts in one line.
+/// The minimum horizontal spacing between labels.
 const TEXT_GAP: i32 = 2 * PX;
 
-/// A rectangle in the picture.
+/// An axis-aligned rectangle in canvas units.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Rect {
     pub(super) left: i32,
@@ -20,16 +20,16 @@ pub(super) struct Rect {
     pub(super) bottom: i32,
 }
 
-/// Where a label may stand, seen from what it names.
+/// A candidate label position, as an offset from the mark being labeled.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LabelPosition {
-    /// Pixels to the right, up to the nearest edge of the label; to its center if 0.
+    /// The rightward offset to the label's near edge, in pixels. Zero centers the label.
     pub(super) right: i32,
-    /// Pixels down, to the middle of the label.
+    /// The downward offset to the label's vertical center, in pixels.
     pub(super) down: i32,
 }
 
-/// What a picture already has.
+/// The canvas regions already occupied by text and marks.
 #[derive(Clone, Debug)]
 pub(super) struct Layout {
     bounds: Rect,
@@ -38,7 +38,7 @@ pub(super) struct Layout {
 }
 
 impl Rect {
-    /// A square that reaches `radius` from a point.
+    /// Creates a square centered on a point, with sides of `2 * radius`.
     pub(super) fn around((x, y): Point, radius: i32) -> Rect {
         Rect {
             left: x - radius,
@@ -48,7 +48,7 @@ impl Rect {
         }
     }
 
-    /// The rectangle with these opposite corners.
+    /// Creates a rectangle from two opposite corners, in either order.
     pub(super) fn between((x, y): Point, (other_x, other_y): Point) -> Rect {
         Rect {
             left: x.min(other_x),
@@ -58,7 +58,7 @@ impl Rect {
         }
     }
 
-    /// The room of a line of text that is aligned at a point.
+    /// Returns the bounding box for one line of text anchored at a point.
     pub(super) fn for_text((x, y): Point, align: HPos, width: i32) -> Rect {
         let left = match align {
             HPos::Left => x,
@@ -79,7 +79,7 @@ impl Rect {
         self.bottom - self.top
     }
 
-    /// The frame with a margin on all sides, which may be negative.
+    /// Expands the rectangle by `margin` on every side. A negative margin shrinks it.
     pub(super) fn inflate(self, margin: i32) -> Rect {
         Rect {
             left: self.left - margin,
@@ -105,7 +105,7 @@ impl Rect {
 }
 
 impl LabelPosition {
-    /// Around a dot on a curve, the best first.
+    /// Candidate positions around a point on a curve, in order of preference.
     pub(super) const AROUND: [LabelPosition; 13] = [
         LabelPosition::new(0, -17),
         LabelPosition::new(-6, -16),
@@ -130,7 +130,7 @@ impl LabelPosition {
         (x + self.right * PX, y + self.down * PX)
     }
 
-    /// A label extends away from what it names.
+    /// Returns the text alignment that makes the label extend away from its mark.
     pub(super) fn align(self) -> HPos {
         match self.right {
             1.. => HPos::Left,
@@ -161,19 +161,20 @@ impl Layout {
         });
     }
 
-    /// Keeps later labels out of a frame.
+    /// Registers `frame` as an obstacle for later labels.
     pub(super) fn add_mark(&mut self, frame: Rect) {
         self.marks.push(frame);
     }
 
-    /// Keeps later labels off a line through these points.
+    /// Registers the polyline through `points` as an obstacle for later labels.
     pub(super) fn add_line(&mut self, points: &[Point]) {
         for &[from, to] in points.array_windows() {
             self.marks.extend(rects_along(from, to));
         }
     }
 
-    /// Reserves the first of the `spots` around a mark that has room for a label of this width.
+    /// Reserves and returns the first candidate position around `mark` that fits a label of the
+    /// given `width`.
     pub(super) fn reserve(
         &mut self,
         mark: Point,
@@ -188,7 +189,7 @@ impl Layout {
         Some(position)
     }
 
-    /// Whether a frame is within the picture, and clear of all texts and marks.
+    /// Returns whether `frame` is in bounds and overlaps no text or mark.
     pub(super) fn is_free(&self, frame: Rect) -> bool {
         self.bounds.contains(frame)
             && !self.has_text_in(frame)
@@ -200,7 +201,7 @@ impl Layout {
     }
 }
 
-/// Small squares that cover a straight line.
+/// Approximates a line segment with small squares for collision tests.
 pub(super) fn rects_along((x, y): Point, (end_x, end_y): Point) -> impl Iterator<Item = Rect> {
     const STEP: i32 = 4 * PX;
     const RADIUS: i32 = 3 * PX / 2;

@@ -1,4 +1,4 @@
-//! The layout of a legend: entries from left to right, in as many rows as they need.
+//! Lays out legend entries left to right, wrapping as needed.
 
 use plotters::prelude::DrawingBackend;
 use plotters::style::text_anchor::HPos;
@@ -8,7 +8,7 @@ use super::layout::Point;
 use super::style::{INK, PX};
 use super::typography::{Font, Label};
 
-/// How far a symbol may reach to either side of its center.
+/// Half the maximum width of a legend symbol.
 pub(super) const HALF_SYMBOL: i32 = 11 * PX;
 
 const ROW: i32 = 24 * PX;
@@ -16,7 +16,7 @@ const INDENT: i32 = 2 * HALF_SYMBOL + 5 * PX;
 const GAP: i32 = 18 * PX;
 
 pub(super) struct Legend {
-    /// Each label with the upper left corner of its entry.
+    /// Each entry's top-left corner and label.
     entries: Vec<(Point, Label)>,
 }
 
@@ -42,7 +42,8 @@ impl Legend {
         self.entries.last().map_or(0, |((_, y), _)| y + ROW)
     }
 
-    /// Writes the labels, and returns where the caller should draw their symbols.
+    /// Draws the labels and returns the center points where the caller should draw the matching
+    /// symbols.
     pub(super) fn draw<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,

@@ -17,17 +17,17 @@ use super::style::{INK, MUTED, PAPER, PX, SERIES, Tone, stroke};
 use super::typography::{Font, LINE_HEIGHT};
 use super::values::{AxisQuantity, Limit, SeriesPoint};
 
-/// Each series needs its own color.
+/// The palette size limits the series count, since each series needs a distinct color.
 pub(crate) const MAX_SERIES: usize = SERIES.len();
 pub(crate) const MAX_FACETS: usize = 8;
-/// The highest quantile on the axis of percentiles.
+/// The quantile at the right end of the percentile axis.
 pub(crate) const LAST_QUANTILE: f64 = 0.999;
 
 const MAX_LINES: usize = 200;
 const MAX_SAMPLES: usize = 1_000;
 const MAX_INCIDENTS: usize = 200;
 
-/// Summaries show shorter latencies as `<0.1 ms`.
+/// The latency axis floor, in seconds. Summaries show anything lower as `<0.1 ms`.
 const MIN_LATENCY: f64 = 1e-4;
 
 const MIN_FACET_WIDTH: i32 = 400 * PX;
@@ -36,7 +36,7 @@ const LEADER_WIDTH: i32 = 14 * PX;
 const FACET_GAP: i32 = 10 * PX;
 const DOT_RADIUS: i32 = 3 * PX;
 
-/// One or more panels with the same axes.
+/// A line chart with one or more facets that share the same axes.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Lines {
     pub(crate) x: Domain,
@@ -48,11 +48,12 @@ pub struct Lines {
     pub(crate) limit: Option<Limit>,
 }
 
-/// What the horizontal axis measures.
+/// The quantity on the x-axis.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Domain {
-    /// From 0 to [`LAST_QUANTILE`]. Each nine gets the same width, as in HdrHistogram.
+    /// Quantiles from 0 to [`LAST_QUANTILE`], with p90, p99, and p99.9 evenly spaced as in
+    /// HdrHistogram.
     Quantile,
     SecondsSinceWrite,
     SecondsOfTrial,
@@ -62,26 +63,26 @@ pub(crate) enum Domain {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct LegendEntry {
     pub(crate) text: String,
-    /// Without one, the color only tells the series apart.
+    /// The semantic color. `None` picks a color from the categorical palette.
     pub(crate) tone: Option<Tone>,
 }
 
-/// A panel, such as that of one case.
+/// One panel in a small-multiples chart, such as a single case.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Facet {
-    /// Shown if there are several facets.
+    /// The panel title, shown only if the chart has multiple facets.
     pub(crate) name: String,
-    /// The start and the end of each fault or peak, which are shaded.
+    /// The `(start, end)` times of faults and peaks, drawn as shaded regions.
     pub(crate) incidents: Vec<(f64, f64)>,
     pub(crate) lines: Vec<Line>,
 }
 
-/// Connected points. A series with gaps has several lines.
+/// An unbroken polyline. A series with gaps is split into several of these.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Line {
-    /// A position in [`Lines::series`].
+    /// An index into [`Lines::series`].
     pub(crate) series: usize,
-    /// From left to right.
+    /// The points, in ascending x order.
     pub(crate) samples: Vec<SeriesPoint>,
 }
 
@@ -152,7 +153,7 @@ impl Lines {
     fn color(&self, series: usize) -> RGBColor {
         let tone = self.series.get(series).and_then(|entry| entry.tone);
         match tone {
-            // Gray would fade into the shading of a fault.
+            // A gray line would be hard to see against the incident shading.
             Some(Tone::Neutral) => INK,
             Some(tone) => tone.color(),
             None => SERIES[series % MAX_SERIES],
@@ -175,7 +176,7 @@ impl Lines {
                 Axis::with_ticks(0.0..nines(LAST_QUANTILE), ticks.to_vec())
             }
             Domain::SecondsSinceWrite => {
-                // On a linear axis, a line that falls much sooner than another would be invisible.
+                // Use a log axis if a curve decays so early that a linear axis would hide it.
                 let min_half_life = self.lines().filter_map(Line::half_life).fold(end, f64::min);
                 if end > TWO_DECADES * min_half_life {
                     return Axis::logarithmic(AxisQuantity::Seconds, min_half_life / 2.0, end);
@@ -223,7 +224,7 @@ impl Lines {
 
         for &(from, to) in at_most(MAX_INCIDENTS, &facet.incidents) {
             let [left, right] = [from, to].map(|time| canvas.locate(&panel, (time, 0.0)).0);
-            // Even the shortest one stays visible.
+            // Enforce a minimum width so that brief incidents stay visible.
             let region = Rect {
                 left,
                 right: right.max(left + 2 * PX),
@@ -281,7 +282,8 @@ impl Lines {
         }
     }
 
-    /// Stacks the series' names to the right of the panel, each as close to its line's end as fits.
+    /// Stacks the series labels to the right of the panel, each as close to its line's endpoint as
+    /// space allows.
     fn label_ends<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
@@ -295,7 +297,7 @@ impl Lines {
         for (index, entry) in series.iter().enumerate() {
             let series_paths = paths.iter().filter(|path| path.series == index);
             if let Some(&end) = series_paths.filter_map(|path| path.points.last()).max() {
-                // Break after a comma instead of inside `p99 145 ms`.
+                // Prefer to wrap at punctuation, which keeps phrases like `p99 145 ms` on one line.
                 let font = Font::regular(self.color(index));
                 let phrases = entry.text.split_inclusive([':', ',']);
                 let mut lines = phrases
@@ -332,8 +334,8 @@ impl Lines {
         Ok(())
     }
 
-    /// Returns a line's width in pixels. Read and write errors often coincide, so the lower line is
-    /// wider and stays visible.
+    /// Returns the stroke width in pixels. Read and write error curves often overlap, so the one
+    /// underneath is drawn thicker to stay visible.
     fn thickness(&self, series: usize) -> f64 {
         let is_under_errors = self.x == Domain::SecondsOfTrial
             && self.color(series) == INK
@@ -341,7 +343,7 @@ impl Lines {
         if is_under_errors { 4.0 } else { 2.0 }
     }
 
-    /// Writes each series' name next to its line, in the line's color.
+    /// Labels each series next to its line, in a matching color.
     fn label_paths<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
@@ -390,7 +392,7 @@ impl Line {
         at_most(MAX_SAMPLES, &self.samples)
     }
 
-    /// Where it has fallen below half of its first value.
+    /// Returns the first positive x at which the line is below half its initial value.
     fn half_life(&self) -> Option<f64> {
         let half = self.samples.first()?.y / 2.0;
         let crossing = self
@@ -407,10 +409,11 @@ struct Path {
     points: Vec<Point>,
 }
 
-/// Returns the point of a series that is farthest from other lines, axes, and earlier labels.
+/// Picks the point on `series` with the most clearance from other lines, the axes, and earlier
+/// labels.
 fn label_anchor(series: usize, paths: &[Path], frame: Rect, earlier: &[Callout]) -> Option<Point> {
     const MAX_CANDIDATES: usize = 60;
-    /// More room than this doesn't make a label any clearer.
+    /// Clearance beyond this doesn't improve legibility.
     const MAX_CLEARANCE: i32 = 50 * PX;
 
     let (series_paths, other_paths): (Vec<&Path>, Vec<&Path>) =
@@ -437,7 +440,8 @@ fn label_anchor(series: usize, paths: &[Path], frame: Rect, earlier: &[Callout])
     candidates.into_iter().step_by(step).max_by_key(clearance)
 }
 
-/// 1 for 90%, 2 for 99%, and so on.
+/// Converts a quantile to its number of nines: 1 for 0.9, 2 for 0.99, and so on up to
+/// `LAST_QUANTILE`.
 fn nines(quantile: f64) -> f64 {
     -log10(1.0 - quantile.min(LAST_QUANTILE))
 }

@@ -1,4 +1,5 @@
-//! Draws a story to scale: a lane for each user or component, with labels at the events.
+//! Draws a narrative as a to-scale swimlane timeline, with one lane per user or component and a
+//! label at each event.
 
 use std::cmp::Reverse;
 
@@ -13,47 +14,48 @@ use super::layout::{LabelPosition, Rect};
 use super::style::{INK, MUTED, PAPER, PX, Tone, WIDTH, stroke};
 use super::typography::{Font, LINE_HEIGHT, Label};
 
-/// The limit on steps, on lanes, and on the periods in a lane.
+/// The maximum number of steps, lanes, or spans per lane to draw.
 const MAX_ITEMS: usize = 30;
 const MAX_LINES: usize = 4;
 
-/// A wide chart names its lanes in a column. A narrow one names them above.
+/// Width of the lane name column in the wide layout. The narrow layout puts each name above its
+/// lane.
 const NAME_COLUMN: i32 = 200 * PX;
 const BAR_HEIGHT: i32 = 28 * PX;
 const LANE_GAP: i32 = 22 * PX;
 const GAP: i32 = 5 * PX;
 const ARROWHEAD: i32 = 9 * PX;
 const RADIUS: i32 = 5 * PX;
-/// Shorter periods are stretched to this width, so that they stay visible.
+/// Very short spans are widened to this so they remain visible.
 const MIN_SPAN_WIDTH: i32 = 3 * PX;
-/// The time shown before and after the story, as a fraction of its length.
+/// Padding at each end of the time axis, as a fraction of the narrative's duration.
 const MARGIN: f64 = 0.06;
 
-/// A timeline whose times are seconds since its start.
+/// A swimlane timeline. All times are in seconds from the start of the narrative.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct NarrativeChart {
     pub length: f64,
-    /// From top to bottom.
+    /// Lanes in top-to-bottom order.
     pub lanes: Vec<Lane>,
     pub steps: Vec<LaneStep>,
 }
 
-/// A user or a component, such as a cache.
+/// A timeline row for one user or component, such as a cache.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Lane {
     pub name: String,
     pub periods: Vec<LaneSpan>,
 }
 
-/// A bar in a lane, which may extend beyond the story.
+/// A time interval drawn as a bar in a lane. It may start before the narrative or end after it.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct LaneSpan {
     pub from: f64,
     pub to: f64,
     pub tone: Tone,
-    /// Shown inside the bar if it fits.
+    /// Text to draw inside the bar, if it fits.
     pub label: String,
-    /// Underlines the bar.
+    /// Whether to underline the bar to flag a stale value.
     pub is_stale: bool,
 }
 
@@ -61,7 +63,7 @@ pub struct LaneSpan {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct LaneStep {
     pub at: f64,
-    /// Its label on the time axis, such as `10 s`.
+    /// The formatted time for the axis tick, such as `10 s`.
     pub time: String,
     /// An index into [`NarrativeChart::lanes`].
     pub lane: usize,
@@ -70,7 +72,7 @@ pub struct LaneStep {
     pub arrow: Option<Arrow>,
 }
 
-/// The index of the lane that a step takes a value from, or sends one to.
+/// An arrow showing that a step receives a value from, or sends one to, the lane at this index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Arrow {
@@ -78,10 +80,10 @@ pub enum Arrow {
     To(usize),
 }
 
-/// A story with its positions at one width.
+/// The chart's computed layout for a given width.
 struct Placement<'a> {
     chart: &'a NarrativeChart,
-    /// The horizontal extent of the time axis.
+    /// The left and right x-coordinates of the time axis.
     x_range: (i32, i32),
     lanes: Vec<PlacedLane>,
     steps: Vec<PlacedStep<'a>>,
@@ -90,7 +92,7 @@ struct Placement<'a> {
 
 struct PlacedLane {
     name: Caption,
-    /// The top and bottom of its bar, which are equal if it has none.
+    /// The bar's top edge. Equals `bottom` if the lane has no spans.
     top: i32,
     bottom: i32,
 }
@@ -101,7 +103,7 @@ struct PlacedStep<'a> {
     caption: Caption,
 }
 
-/// Wrapped text and the room that it takes.
+/// Wrapped text with its bounding box.
 struct Caption {
     lines: Vec<Label>,
     frame: Rect,
@@ -116,7 +118,7 @@ impl Draw for NarrativeChart {
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let placement = Placement::new(self, canvas.width);
 
-        // Lines come first, so that labels can avoid or cover them.
+        // Draw lines first so that labels can avoid them or paint over them.
         for step in &placement.steps {
             placement.draw_lines(canvas, step)?;
         }
@@ -183,7 +185,8 @@ impl<'a> Placement<'a> {
         placement
     }
 
-    /// Puts a step's label beside its dot, in the first free row from `top` down.
+    /// Positions a step's dot and caption, moving them down from `top` until they overlap no other
+    /// step.
     fn place(&self, step: &'a LaneStep, mut top: i32) -> PlacedStep<'a> {
         let (start, end) = self.x_range;
         let x = self.time_to_x(step.at).clamp(start + RADIUS, end - RADIUS);
@@ -230,7 +233,7 @@ impl<'a> Placement<'a> {
             .map(&time, self.x_range)
     }
 
-    /// Ties a step's dot to its lane's bar, and draws its arrow.
+    /// Draws the leader line from a step's dot to its lane's bar, and the step's arrow, if any.
     fn draw_lines<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
@@ -303,7 +306,7 @@ impl<'a> Placement<'a> {
             )?;
         }
 
-        // If an arrow crosses the start of the bar, the label moves past it.
+        // Try the bar's left edge first. If an arrow is in the way, retry just past each step.
         let label = font.fit(&span.label, WIDTH / 2);
         let valid_starts = left..right - label.width() - INSET.right * PX;
         let starts = [left]
@@ -317,7 +320,8 @@ impl<'a> Placement<'a> {
         Ok(())
     }
 
-    /// Draws the time axis, with a tick for each step whose time has room. Failures go first.
+    /// Draws the time axis, with a tick for each step whose time label fits. Failed steps take
+    /// priority.
     fn draw_axis<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let ((start, end), y) = (self.x_range, self.axis_y);
         let style = stroke(MUTED, 1.0);
@@ -350,7 +354,7 @@ impl PlacedStep<'_> {
         self.caption.frame.top + LINE_HEIGHT / 2
     }
 
-    /// Returns the room for the dot and the label together.
+    /// Returns the bounding box around the dot and its caption, with horizontal padding.
     fn extent(&self) -> Rect {
         let text = self.caption.frame;
         Rect {
@@ -380,7 +384,7 @@ impl Caption {
         }
     }
 
-    /// Writes the text on an opaque background, so that no line runs through it.
+    /// Draws the text on an opaque background to mask any lines behind it.
     fn draw<B: DrawingBackend>(&self, canvas: &mut Canvas<B>) -> DrawResult<B> {
         let Rect {
             left, top, right, ..

@@ -1,5 +1,8 @@
-//! Charts as PNG. plotters paints without smoothing, so each is painted in units, and then averaged
-//! down to about three times its size in pixels, which fills a slide.
+//! Renders charts as PNG.
+//!
+//! plotters doesn't anti-alias, so this module supersamples: it draws one pixel per layout unit,
+//! then downsamples with a box filter. The output is about three times the chart's nominal size,
+//! enough to fill a slide.
 
 use std::sync::Once;
 
@@ -11,12 +14,12 @@ use super::document::{Heading, MARGIN};
 use super::style::PX;
 use super::typography::FONT_FAMILY;
 
-/// The units in a pixel of the file, in each direction.
+/// Layout units per output pixel, along each axis.
 const SUPERSAMPLING: usize = PX as usize / 3;
-/// Red, green and blue.
+/// Bytes per RGB pixel.
 const CHANNELS: usize = 3;
 
-/// The bytes of the file.
+/// Renders `plot` below `heading` and returns the encoded PNG.
 pub(super) fn png(heading: Heading, plot: &impl Draw, width: i32) -> Vec<u8> {
     register_fonts();
     let height = (heading.height(width) + plot.height(width) + 2 * MARGIN) as usize;
@@ -34,7 +37,7 @@ pub(super) fn png(heading: Heading, plot: &impl Draw, width: i32) -> Vec<u8> {
     encode(&downsampled, size).expect("the pixels fill the picture")
 }
 
-/// An installed program cannot count on the fonts of its system.
+/// Registers the embedded fonts once, so rendering doesn't depend on system fonts.
 fn register_fonts() {
     const FONTS: [(FontStyle, &[u8]); 2] = [
         (FontStyle::Normal, include_bytes!("fonts/Inter-Regular.otf")),
@@ -59,7 +62,7 @@ fn paint<B: DrawingBackend>(backend: B, heading: Heading, plot: &impl Draw) -> D
     plot.draw(&mut Canvas::new(rest))
 }
 
-/// The mean of each square of [`SUPERSAMPLING`] units.
+/// Averages each square block of `SUPERSAMPLING` pixels per side into one pixel (a box filter).
 fn downsample(supersampled: &[u8], width: usize) -> Vec<u8> {
     let mut downsampled = Vec::new();
     for band in supersampled.chunks_exact(width * CHANNELS * SUPERSAMPLING) {

@@ -1,5 +1,4 @@
-//! A metric over the values of a setting, with the limit of its threshold and the recommended
-//! value.
+//! Plots a metric against a swept setting, marking the threshold and the recommended value.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
@@ -17,43 +16,43 @@ use super::typography::{Font, LINE_HEIGHT};
 use super::values::{AxisQuantity, LabeledValue, Limit, SeriesPoint};
 
 const MAX_POINTS: usize = 1_000;
-/// More points are only a line.
+/// Above this many points, the line is drawn without its regular dots. Also caps the value labels.
 const MAX_DOTS: usize = 30;
 const TOP: i32 = 28 * PX;
 const BOTTOM: i32 = 250 * PX;
-/// The axis ends at this many times an upper limit, if values are far beyond it. They would
-/// otherwise flatten those that matter.
+/// The y-axis extends to this multiple of the threshold. Outliers far above an upper limit go off
+/// scale, so they don't flatten the values near it.
 const HEADROOM: f64 = 1.5;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct SettingChart {
-    /// The title of the horizontal axis, such as `TTL`.
+    /// The x-axis title, such as `TTL`.
     pub(crate) name: String,
     pub(crate) quantity: AxisQuantity,
     pub(crate) tone: Tone,
     pub(crate) limit: Option<Limit>,
-    /// In ascending order of the setting.
+    /// Sorted by ascending setting value.
     pub(crate) points: Vec<SettingPoint>,
 }
 
-/// The metric at one value of the setting.
+/// One setting value and the metric measured there.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct SettingPoint {
     pub(crate) at: f64,
-    /// Such as `60 s`.
+    /// The formatted setting value, such as `60 s`.
     pub(crate) name: String,
     pub(crate) value: LabeledValue,
-    /// Whether the value misses its threshold.
+    /// Whether the metric fails its threshold.
     pub(crate) misses: bool,
-    /// Whether the summary recommends this value of the setting.
+    /// Whether this is the setting that the summary recommends.
     pub(crate) is_chosen: bool,
 }
 
-/// A point with its position on the axes.
+/// A `SettingPoint` in axis coordinates.
 struct Dot<'a> {
     point: &'a SettingPoint,
     x: f64,
-    /// `None` if it lies above the panel.
+    /// `None` if the value is above the top of the y-axis.
     y: Option<f64>,
 }
 
@@ -87,7 +86,7 @@ impl Draw for SettingChart {
             self.draw_dot(canvas, &mut panel, dot)?;
         }
 
-        // A search ends with a cluster of dots, which can take only one label.
+        // A search converges on a tight cluster of dots, so keep only one label per cluster.
         let mut labeled_areas: Vec<Rect> = Vec::new();
         order.retain(|dot| {
             let area = Rect::around(dot.locate(canvas, &panel), 8 * PX);
@@ -96,7 +95,8 @@ impl Draw for SettingChart {
             is_clear
         });
 
-        // The solution gets the best position, then the threshold, then the other values.
+        // Label placement is greedy, so go in priority order: the recommended value, the threshold,
+        // then the rest.
         let chosen_count = order.iter().filter(|dot| dot.point.is_chosen).count();
         for dot in &order[..chosen_count] {
             label_dot(canvas, &panel, dot)?;
@@ -124,7 +124,7 @@ impl SettingChart {
             return false;
         };
 
-        // Evenly spaced values suit a linear axis, however small the first one is.
+        // The median check keeps evenly spaced values on a linear axis, even if the first is tiny.
         last > TWO_DECADES * first && positive[positive.len() / 2] < last / 4.0
     }
 
@@ -160,7 +160,7 @@ impl SettingChart {
     fn dots(&self, y: &Axis) -> Vec<Dot<'_>> {
         let is_logarithmic = self.is_logarithmic();
 
-        // Zero has no logarithm, so it stands one decade before the least value that has one.
+        // A log axis can't show zero, so plot it one decade below the smallest positive value.
         let min_positive = self
             .settings()
             .filter(|&at| at > 0.0)
@@ -183,7 +183,8 @@ impl SettingChart {
             .collect()
     }
 
-    /// The line skips values that are higher than their dots, because it would have a false slope.
+    /// Draws the line and its confidence band. The line breaks at off-scale or unbounded values,
+    /// where its slope would be misleading.
     fn draw_line<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
@@ -242,7 +243,8 @@ impl SettingChart {
 }
 
 impl Dot<'_> {
-    /// Whether the value lies above the panel, or has no upper bound.
+    /// Returns true if the value is above the y-axis range, or is a lower bound with no upper
+    /// bound.
     fn is_off_scale(&self) -> bool {
         self.y.is_none() || (self.point.value.is_at_least && self.point.value.bounds.is_none())
     }
@@ -260,7 +262,8 @@ impl Dot<'_> {
     }
 }
 
-/// The recommended value, what lies above the panel, both ends, and then the rest.
+/// Sorts dots by label priority: the recommended value, values above the y-axis range, the
+/// endpoints, then the rest.
 fn by_priority<'a, 'p>(dots: &'a [Dot<'p>]) -> Vec<&'a Dot<'p>> {
     let mut order: Vec<(usize, &Dot)> = dots.iter().enumerate().collect();
     order.sort_by_key(|&(index, dot)| {
@@ -270,7 +273,7 @@ fn by_priority<'a, 'p>(dots: &'a [Dot<'p>]) -> Vec<&'a Dot<'p>> {
     order.into_iter().map(|(_, dot)| dot).collect()
 }
 
-/// The ticks are the values that were simulated.
+/// Builds the x-axis, with a tick at each simulated value.
 fn setting_axis(dots: &[Dot]) -> Axis {
     let first = dots.first().map_or(0.0, |dot| dot.x);
     let last = dots.last().map_or(0.0, |dot| dot.x);

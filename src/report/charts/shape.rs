@@ -1,4 +1,4 @@
-//! The shapes of markers, which tell things apart without relying on color.
+//! Marker shapes, so that readers don't have to rely on color alone.
 
 use std::f64::consts::TAU;
 
@@ -16,14 +16,15 @@ pub(super) enum Shape {
 }
 
 impl Shape {
-    /// The filled shape. It looks about as large as a circle of this radius.
+    /// Returns a filled polygon centered on `(x, y)`, sized to look like a circle of the given
+    /// `radius`.
     pub(super) fn at(
         self,
         (x, y): Point,
         radius: i32,
         style: impl Into<ShapeStyle>,
     ) -> Polygon<Point> {
-        // The first corner is this share of a turn from the top.
+        // `rotation` is the first vertex's angle, in turns clockwise from the top.
         let (corners, rotation, scale) = match self {
             Shape::Square => (4, 0.125, 1.3),
             Shape::Diamond => (4, 0.0, 1.3),

@@ -1,25 +1,26 @@
-//! The sizes and colors of all charts.
+//! Dimensions and colors shared by all charts.
 
 use plotters::style::{Color, RGBColor, ShapeStyle};
 use serde::{Deserialize, Serialize};
 
 use edgelag_model::case::{MetricKey, MetricName};
 
-/// Units in a pixel. plotters rounds to whole units, so whole pixels would make curves wobble.
+/// Layout units per pixel. plotters uses integer coordinates, so curves would look jagged without
+/// subpixel units.
 pub(super) const PX: i32 = 10;
-/// The width of a chart. Text of 15 px still has 12.2 px on a phone of 390 px with margins of
-/// 16 px.
+/// The default chart width. On a 390 px phone screen with 16 px margins, 15 px text scales to a
+/// still legible 12.2 px.
 pub(super) const WIDTH: i32 = 440 * PX;
-/// The width of maps and small multiples, where there is room for it.
+/// The width for maps and small multiples on wide screens.
 pub(super) const WIDE: i32 = 860 * PX;
 
 pub(super) const PAPER: RGBColor = RGBColor(0xff, 0xff, 0xff);
 pub(super) const INK: RGBColor = RGBColor(0x1f, 0x23, 0x28);
-/// Axes and remarks.
+/// The color for axes and secondary text.
 pub(super) const MUTED: RGBColor = RGBColor(0x59, 0x63, 0x6e);
 
 const NEUTRAL: RGBColor = RGBColor(0x66, 0x71, 0x7e);
-// Vermilion and blue are those of Okabe and Ito (2008), which color-blind readers can tell apart.
+// The vermilion and blue come from the colorblind-safe palette of Okabe and Ito (2008).
 const OLD: RGBColor = RGBColor(0xd5, 0x5e, 0x00);
 const OLD_INK: RGBColor = RGBColor(0xa8, 0x44, 0x00);
 const NEW: RGBColor = RGBColor(0x00, 0x72, 0xb2);
@@ -33,10 +34,11 @@ pub(super) const GREEN: RGBColor = RGBColor(0x00, 0x8a, 0x63);
 const GOLD: RGBColor = RGBColor(0xb0, 0x85, 0x00);
 const VIOLET: RGBColor = RGBColor(0x82, 0x50, 0xdf);
 
-/// For lines whose colors only tell them apart. None of them looks like stale reads or errors.
+/// The categorical palette for data series. It avoids the colors reserved for stale reads and
+/// errors.
 pub(super) const SERIES: [RGBColor; 6] = [NEW, INK, GREEN, GOLD, VIOLET, NEUTRAL];
 
-/// Each color, and the one that replaces it in dark mode.
+/// Maps each color to its dark mode replacement.
 pub(super) const DARK_MODE_COLORS: [(RGBColor, &str); 14] = [
     (PAPER, "#15181c"),
     (INK, "#e8eaed"),
@@ -54,23 +56,23 @@ pub(super) const DARK_MODE_COLORS: [(RGBColor, &str); 14] = [
     (VIOLET, "#b795f7"),
 ];
 
-/// What a color means, in every chart and table.
+/// A semantic color, used consistently across charts and tables.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Tone {
-    /// Orange: an old value, or a stale read.
+    /// Orange: an outdated value or a stale read.
     Old,
-    /// Blue: the new value, or a fresh read.
+    /// Blue: the new value or a fresh read.
     New,
     /// Magenta: a failed operation, a lost write, or a failed threshold.
     Failed,
-    /// Gray: times, loads and costs.
+    /// Gray: durations, load, and cost.
     #[default]
     Neutral,
 }
 
 impl Tone {
-    /// The color of the bars and lines of a metric.
+    /// Returns the tone used to plot `metric`.
     pub(crate) fn for_metric(metric: MetricKey) -> Tone {
         match metric {
             MetricKey::STALE_RATE
@@ -84,7 +86,7 @@ impl Tone {
         }
     }
 
-    /// For lines, bars and dots.
+    /// Returns the color for lines, bars, and dots.
     pub(super) fn color(self) -> RGBColor {
         match self {
             Tone::Old => OLD,
@@ -94,7 +96,7 @@ impl Tone {
         }
     }
 
-    /// For text, which needs more contrast.
+    /// Returns the color for text, which needs higher contrast than shapes do.
     pub(super) fn ink(self) -> RGBColor {
         match self {
             Tone::Old => OLD_INK,
@@ -104,13 +106,13 @@ impl Tone {
         }
     }
 
-    /// For areas. It is translucent, and so suits light and dark paper.
+    /// Returns a translucent area fill that works on both light and dark backgrounds.
     pub(super) fn tint(self) -> ShapeStyle {
         self.color().mix(0.17).filled()
     }
 }
 
-/// A line that is this many pixels wide.
+/// Returns a line style with the given width in pixels.
 pub(super) fn stroke(color: impl Color, pixels: f64) -> ShapeStyle {
     color.stroke_width((pixels * f64::from(PX)) as u32)
 }

@@ -17,7 +17,8 @@ const MIN_COLUMN_WIDTH: i32 = 130 * PX;
 const GAP: i32 = 12 * PX;
 const BAR_HEIGHT: i32 = 8 * PX;
 
-/// One row per case and one column per metric. Columns that don't fit continue in a block below.
+/// A table with one row per case and one column per metric. Columns that don't fit wrap into
+/// another block below.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct BarTable {
     pub(crate) headings: Vec<String>,
@@ -38,7 +39,7 @@ pub(crate) struct BarCell {
     pub(crate) gauge: Option<Gauge>,
 }
 
-/// A value and its threshold, each as a fraction of the column's width.
+/// The bar length and threshold tick position for a cell, as fractions of the column width.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Gauge {
     pub(crate) value: f64,
@@ -50,7 +51,7 @@ pub(crate) struct Gauge {
 struct WrappedRow<'a> {
     name: Vec<Label>,
     texts: Vec<Vec<Label>>,
-    /// Empty for a row of headings.
+    /// Empty for a header row.
     cells: &'a [BarCell],
     is_best: bool,
 }
@@ -72,7 +73,8 @@ impl Draw for BarTable {
 }
 
 impl BarTable {
-    /// Spreads the columns evenly over as few blocks as possible.
+    /// Returns the column count that splits the table evenly into the fewest blocks that fit
+    /// `width`.
     fn columns_per_block(&self, width: i32) -> usize {
         let columns = self.headings.len().clamp(1, MAX_COLUMNS);
         let max_per_block = ((width - NAME_WIDTH) / MIN_COLUMN_WIDTH) as usize;

@@ -1,4 +1,4 @@
-//! Many cases by two metrics, each as a named dot.
+//! A labeled scatter plot that compares cases on two metrics.
 
 use plotters::prelude::*;
 use plotters::style::text_anchor::HPos;
@@ -13,7 +13,7 @@ use super::typography::{Font, LINE_HEIGHT, Label};
 use super::values::{AxisQuantity, LabeledValue, Limit};
 
 const MAX_DOTS: usize = 100;
-/// Further dots have their names only in tooltips.
+/// Dots beyond this count are unlabeled and show their names only in tooltips.
 const MAX_LABELS: usize = 30;
 const TOP: i32 = 40 * PX;
 const RADIUS: i32 = 5 * PX;
@@ -22,20 +22,20 @@ const RADIUS: i32 = 5 * PX;
 pub struct TradeOff {
     pub(crate) x: Dimension,
     pub(crate) y: Dimension,
-    /// The most important first.
+    /// Sorted by descending importance.
     pub(crate) cases: Vec<NamedDot>,
 }
 
-/// The metric of an axis.
+/// The metric plotted on one axis.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Dimension {
-    /// Such as `Stale reads`.
+    /// The axis title, such as `Stale reads`.
     pub(crate) name: String,
     pub(crate) quantity: AxisQuantity,
     pub(crate) limit: Option<Limit>,
 }
 
-/// A case. Infinite values lie at the end of their axis.
+/// One case in the scatter plot. Infinite values are clamped to the end of the axis.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct NamedDot {
     pub(crate) name: String,
@@ -99,11 +99,11 @@ impl Draw for TradeOff {
 }
 
 impl TradeOff {
-    /// Returns true if the cases spread out in both directions. If they line up along one axis, the
-    /// plot adds nothing to a table.
+    /// Returns true if the cases are spread out along both axes. Otherwise, the plot shows nothing
+    /// that a table wouldn't.
     pub(crate) fn separates_cases(&self) -> bool {
         const MIN_POSITIONS: usize = 3;
-        /// Closer dots, in percent of an axis, count as one position.
+        /// The minimum distance between distinct positions, as a percentage of the axis length.
         const MIN_GAP: i32 = 5;
 
         let spreads_out = |dimension: &Dimension, value: fn(&NamedDot) -> &LabeledValue| {
@@ -121,12 +121,14 @@ impl TradeOff {
         spreads_out(&self.x, |case| &case.x) && spreads_out(&self.y, |case| &case.y)
     }
 
-    /// More names need more room.
+    /// Returns the y-coordinate of the panel's bottom edge. The panel grows with the case count to
+    /// fit the labels.
     fn bottom(&self) -> i32 {
         TOP + rows(self.cases.len().clamp(9, 18), 28 * PX)
     }
 
-    /// If several dots lie near zero, there is room for names below them, too.
+    /// Builds the y-axis. If several dots are near zero, pads the bottom so labels can also go
+    /// below them.
     fn vertical_axis(&self, cases: &[NamedDot]) -> Axis {
         let axis = self.y.axis(cases.iter().map(|case| &case.y));
         let numbers = cases.iter().filter_map(|case| case.y.number);
@@ -150,7 +152,8 @@ impl TradeOff {
         )
     }
 
-    /// Without a tint: the names of dots within a limit often stand beyond it.
+    /// Draws each threshold as a dashed line. The failing side isn't shaded, because labels for
+    /// passing dots often extend into it.
     fn draw_limits<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,
@@ -202,7 +205,7 @@ impl Dimension {
 }
 
 impl NamedDot {
-    /// Whether its true position may be further right or further up. It is then drawn as a ring.
+    /// Returns true if either coordinate is only a lower bound. Such dots are drawn hollow.
     pub(crate) fn is_lower_bound(&self) -> bool {
         self.x.is_at_least || self.y.is_at_least
     }

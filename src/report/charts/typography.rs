@@ -1,4 +1,4 @@
-//! Texts in charts: their fonts, and how much room they take.
+//! Fonts, text measurement, truncation, and word wrapping for charts.
 
 use itertools::Itertools;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
@@ -8,16 +8,14 @@ use textwrap::wrap_algorithms::wrap_first_fit;
 
 use super::style::PX;
 
-/// These fonts have the same widths, and nearly every system has one of them.
+/// A stack of fonts with matching glyph widths. Nearly every system has at least one.
 pub(super) const FONT_FAMILY: &str = "Arial,Helvetica,Liberation Sans,Arimo,Roboto,sans-serif";
-/// The height that a line of text takes.
 pub(super) const LINE_HEIGHT: i32 = 18 * PX;
 
 const SIZE: i32 = 15 * PX;
 const TITLE_SIZE: i32 = 18 * PX;
 const ELLIPSIS: char = '…';
 
-/// How a text looks.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Font {
     size: i32,
@@ -25,7 +23,7 @@ pub(super) struct Font {
     color: RGBColor,
 }
 
-/// One line of text.
+/// A single line of styled text.
 #[derive(Clone, Debug)]
 pub(super) struct Label {
     pub(super) text: String,
@@ -55,9 +53,9 @@ impl Font {
         }
     }
 
-    /// The font for plotters, centered vertically on its point.
+    /// Converts the font to a plotters text style, vertically centered on the anchor point.
     pub(super) fn style(self, align: HPos) -> TextStyle<'static> {
-        /// plotters' backends divide sizes by this.
+        /// plotters backends divide the font size by this factor, so we multiply to compensate.
         const BACKEND_DIVISOR: f64 = 1.24;
 
         let weight = if self.is_bold {
@@ -70,7 +68,8 @@ impl Font {
         font.color(&self.color).pos(Pos::new(align, VPos::Center))
     }
 
-    /// The text, or as much of its start as fits into `room`, with an ellipsis.
+    /// Truncates `text` with an ellipsis if it's wider than `max_width`. Drops unprintable
+    /// characters.
     pub(super) fn fit(self, text: &str, max_width: i32) -> Label {
         let mut output = String::new();
         let mut width = 0;
@@ -96,9 +95,9 @@ impl Font {
         }
     }
 
-    /// The text in at most `max_lines` lines that fit into `room`.
+    /// Word-wraps `text` to `max_width`, truncating whatever doesn't fit in `max_lines` lines.
     pub(super) fn wrap(self, text: &str, max_width: i32, max_lines: usize) -> Vec<Label> {
-        // textwrap assumes that a space is one unit wide, so count it as part of each word instead.
+        // textwrap treats a space as one unit wide, so fold the real space width into each word.
         let space = self.advance(' ');
         let words: Vec<Word> = text
             .split(' ')
@@ -121,8 +120,8 @@ impl Font {
         lines.iter().map(|line| self.fit(line, max_width)).collect()
     }
 
-    /// A little more than the width of a character in Arial. plotters' own estimate counts bytes,
-    /// or asks the browser.
+    /// Returns a slight overestimate of the character's advance width in Arial. We avoid plotters'
+    /// estimate because it either counts bytes or queries the browser.
     fn advance(self, character: char) -> i32 {
         let percent = match character {
             'i' | 'j' | 'l' | '\'' => 24,
@@ -133,7 +132,7 @@ impl Font {
             'm' | 'M' | '%' => 89,
             'W' | '@' => 102,
             ' '..='~' | 'à'..='ÿ' => 58,
-            // Other scripts and symbols come from fonts that we do not know.
+            // Symbols and other scripts use unknown fallback fonts, so assume they're wide.
             '\u{2000}'..='\u{2fff}' | '\u{1f000}'.. => 130,
             _ => 105,
         };
@@ -151,7 +150,8 @@ impl Label {
     }
 }
 
-/// plotters escapes markup, but passes on characters that XML forbids or that reverse the text.
+/// Returns false for control characters, characters that XML forbids, and bidirectional overrides.
+/// plotters escapes markup but lets these through.
 pub(super) fn is_printable(character: char) -> bool {
     let is_bidi_control = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     let is_forbidden = character.is_control() || matches!(character, '\u{fffe}' | '\u{ffff}');

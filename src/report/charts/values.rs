@@ -1,50 +1,52 @@
-//! The numbers in the data of charts. JSON has no infinity, so all of them are finite.
+//! Numeric types for chart data. Every number must be finite, because JSON can't represent
+//! infinity.
 
 use serde::{Deserialize, Serialize};
 
 use edgelag_model::case::Unit;
 use edgelag_stats::IntervalEstimate;
 
-/// What the numbers of an axis mean.
+/// The kind of quantity that an axis measures.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum AxisQuantity {
-    /// From 0 to 1, shown in percent.
+    /// A fraction from 0 to 1, displayed as a percentage.
     Share,
     Seconds,
-    /// Its unit is in the title.
+    /// A plain number whose unit appears in the title.
     Number,
 }
 
-/// A value that stands at its mark, in the words of the summary.
+/// A plotted value and its label, formatted the same way as in the summary.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct LabeledValue {
-    /// `None` if it is infinite.
+    /// The value to plot, or `None` if it's infinite.
     pub number: Option<f64>,
-    /// Whether the true value may be any greater.
+    /// Whether the value is only a lower bound.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_at_least: bool,
-    /// Such as `4.8 ms`.
+    /// The formatted value, such as `4.8 ms`.
     pub text: String,
-    /// Such as `4.7 to 4.8 ms`; empty if the interval is unknown or within rounding.
+    /// The formatted confidence interval, such as `4.7 to 4.8 ms`. Empty if the interval is unknown
+    /// or vanishes after rounding.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub interval: String,
-    /// The ends of that interval or, for a maximum, the value and its upper bound.
+    /// The confidence interval's endpoints. For a maximum, these are the value and its upper bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bounds: Option<(f64, f64)>,
 }
 
-/// The limit of a threshold.
+/// A threshold line on a chart.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Limit {
     pub(crate) at: f64,
-    /// Whether values must stay above it. Otherwise they must stay below.
+    /// True for a lower limit, false for an upper limit.
     pub(crate) is_minimum: bool,
-    /// Such as `threshold < 400 ms`.
+    /// The line's label, such as `threshold < 400 ms`.
     pub(crate) label: String,
 }
 
-/// A point of a curve, with the 95% interval of its height.
+/// A point on a curve, with a 95% confidence interval for `y`.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct SeriesPoint {
     pub(crate) x: f64,
@@ -64,7 +66,7 @@ impl AxisQuantity {
 }
 
 impl SeriesPoint {
-    /// An estimate at `x`, with the digits that a chart can show.
+    /// Creates a point at `x`, rounding `estimate` to chart precision.
     pub(crate) fn new(x: f64, estimate: &IntervalEstimate) -> SeriesPoint {
         SeriesPoint {
             x,
@@ -75,7 +77,7 @@ impl SeriesPoint {
 }
 
 impl LabeledValue {
-    /// The text for a tooltip.
+    /// Formats the value for a tooltip, appending its confidence interval if it has one.
     pub(crate) fn with_interval(&self) -> String {
         if self.interval.is_empty() {
             return self.text.clone();
@@ -84,14 +86,16 @@ impl LabeledValue {
     }
 }
 
-/// The interval of an estimate, unless it is open.
+/// Returns the confidence interval rounded to chart precision, or `None` if it's missing or has no
+/// upper bound.
 pub(crate) fn bounds(estimate: &IntervalEstimate) -> Option<(f64, f64)> {
     let (low, high) = estimate.interval?;
     high.is_finite()
         .then(|| (round_for_chart(low), round_for_chart(high)))
 }
 
-/// A finite number with the four digits that a chart can show. More would only fill `run.json`.
+/// Rounds to four significant digits, and maps non-finite values to zero. Extra digits wouldn't be
+/// visible in a chart and would bloat `run.json`.
 pub fn round_for_chart(number: f64) -> f64 {
     if !number.is_finite() {
         return 0.0;

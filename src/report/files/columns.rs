@@ -1,36 +1,36 @@
-//! The tables of a results folder and their columns. Headers and the guide's reference are made
-//! from this list.
+//! Schemas for the CSV files in a results directory. Both the CSV headers and the guide's reference
+//! are generated from them.
 
 use edgelag_model::case::SweepAxis;
 
 use crate::text::format::csv_text;
 
-/// The description of a CSV file.
+/// The schema of one CSV file.
 #[derive(Clone, Copy, Debug)]
 pub struct TableFile {
-    /// Its name in the results folder, such as `summary.csv`.
+    /// The file name within the results directory, such as `summary.csv`.
     pub name: &'static str,
-    /// The content of a row and the condition for writing the file, as sentences.
+    /// Full sentences describing what each row contains and when the file is written.
     pub about: &'static str,
     groups: &'static [Columns],
 }
 
-/// Adjacent columns.
+/// A group of consecutive columns.
 type Columns = &'static [Column];
 
 impl TableFile {
-    /// Its columns, in order.
+    /// Returns the columns in file order.
     pub fn columns(&self) -> impl Iterator<Item = &'static Column> {
         self.groups.iter().copied().flatten()
     }
 }
 
-/// A column of a table.
+/// A CSV column and its documentation.
 #[derive(Clone, Copy, Debug)]
 pub struct Column {
-    /// Its name in the header.
+    /// The name used in the header row.
     pub name: &'static str,
-    /// What its cells hold: a sentence without the final period.
+    /// The column's description for the guide, without a trailing period.
     pub description: &'static str,
 }
 
@@ -38,7 +38,7 @@ const fn column(name: &'static str, description: &'static str) -> [Column; 1] {
     [Column { name, description }]
 }
 
-/// Stands for one column for each key that a sweep varies.
+/// A placeholder that `header` expands into one column per swept key.
 const AXES: Columns = &column(
     "KEY",
     "One column per swept key, with its value in this case. Numbers are in \
@@ -96,7 +96,7 @@ const SCOPE_WITH_LOCATION: Columns = &[SCENARIO[0], CASE[0], NAMESPACE[0], LOCAT
 const METRIC_WITH_VALUE: Columns = &[METRIC[0], STAT[0], VALUE[0], UNIT[0]];
 const SAMPLE: Columns = &[CI_LO[0], CI_HI[0], TRIALS[0], N[0]];
 
-/// All tables, in the order of the guide.
+/// Every table's schema, in the order the guide lists them.
 pub static TABLES: &[TableFile] = &[
     TableFile {
         name: "summary.csv",
@@ -344,7 +344,7 @@ pub static TABLES: &[TableFile] = &[
     },
 ];
 
-/// The names of the columns of the table with this file name; none if there is no such table.
+/// Returns the header row for the file `name`, or an empty vector if the table is unknown.
 pub(crate) fn header(name: &str, axes: &[SweepAxis]) -> Vec<String> {
     let Some(table) = TABLES.iter().find(|table| table.name == name) else {
         return Vec::new();
@@ -361,7 +361,8 @@ pub(crate) fn header(name: &str, axes: &[SweepAxis]) -> Vec<String> {
     names
 }
 
-/// A key such as `trials` must not hide the column of that name.
+/// Returns the column name for a sweep axis. Adds a `sweep.` prefix if the key would collide with a
+/// built-in column, such as `trials`.
 fn axis_heading(table: &TableFile, axis: &SweepAxis) -> String {
     if table.columns().any(|column| column.name == axis.path) {
         return format!("sweep.{}", axis.path);

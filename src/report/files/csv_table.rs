@@ -1,4 +1,4 @@
-//! Writes tables as CSV: RFC 4180, UTF-8, `.` as decimal point.
+//! Writes RFC 4180 CSV in UTF-8, with `.` as the decimal separator.
 
 use edgelag_model::case::SweepAxis;
 
@@ -7,7 +7,7 @@ use crate::contents::ResultFile;
 
 const CANNOT_FAIL: &str = "memory can be written, and each line has the columns of its table";
 
-/// A table of [`TABLES`](crate::TABLES) that is being written to memory.
+/// An in-memory CSV writer for one of the [`TABLES`](crate::TABLES).
 pub(super) struct CsvTable {
     name: String,
     writer: csv::Writer<Vec<u8>>,
@@ -15,12 +15,12 @@ pub(super) struct CsvTable {
 }
 
 impl CsvTable {
-    /// Starts the table with this file name, and writes its header.
+    /// Creates the table for the file `name` and writes its header row.
     pub(super) fn new(name: &str) -> CsvTable {
         CsvTable::with_axes(name, &[])
     }
 
-    /// Starts a table with a column for each axis of a sweep.
+    /// Creates a table whose header includes one column per sweep axis.
     pub(super) fn with_axes(name: &str, axes: &[SweepAxis]) -> CsvTable {
         let mut writer = csv::Writer::from_writer(Vec::new());
         writer.write_record(header(name, axes)).expect(CANNOT_FAIL);
@@ -31,13 +31,13 @@ impl CsvTable {
         }
     }
 
-    /// Appends a line, which must have a cell for each column.
+    /// Appends a row. Panics unless it has exactly one cell per column.
     pub(super) fn push_row(&mut self, cells: impl IntoIterator<Item = String>) {
         self.writer.write_record(cells).expect(CANNOT_FAIL);
         self.has_rows = true;
     }
 
-    /// Whether it has more than its header.
+    /// Returns true if the table has at least one data row.
     pub(super) fn has_rows(&self) -> bool {
         self.has_rows
     }
@@ -47,7 +47,7 @@ impl CsvTable {
     }
 }
 
-/// Writes a whole table at once.
+/// Builds the CSV file `name` from its standard header and `rows`.
 pub fn csv(
     name: &str,
     rows: impl IntoIterator<Item = impl IntoIterator<Item = String>>,

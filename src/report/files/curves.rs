@@ -1,4 +1,4 @@
-//! The tables of curves: a line for each point of a distribution or a timeline.
+//! CSV tables for distributions and timelines, with one row per point.
 
 use edgelag_experiment::{Curves, TimelinePoint};
 
@@ -94,7 +94,7 @@ pub(super) fn causes(report: &Report) -> CsvTable {
     table
 }
 
-/// The timelines of namespaces, then those of servers.
+/// Builds `timeline.csv`, with namespace rows first and server rows after.
 pub(super) fn timeline(report: &Report) -> CsvTable {
     let mut table = CsvTable::new("timeline.csv");
     for curves in all_curves(report) {
@@ -125,7 +125,8 @@ fn timeline_line(key: CsvRow, point: &TimelinePoint, format: NumberFormat) -> Cs
         .estimate_with_unit(&point.estimate, point.metric.unit(), format)
 }
 
-/// All curves of each case and namespace: first over all locations, then for each location.
+/// Iterates over the curves for each case and namespace, yielding the aggregate before the
+/// per-location curves.
 fn all_curves<'a>(report: &'a Report) -> impl Iterator<Item = &'a Curves> {
     report
         .curves
@@ -133,12 +134,13 @@ fn all_curves<'a>(report: &'a Report) -> impl Iterator<Item = &'a Curves> {
         .flat_map(|curves| std::iter::once(curves).chain(&curves.locations))
 }
 
-/// The columns that say whose curves these are.
+/// Starts a row with the scenario, case, namespace, and location columns.
 fn key_columns(report: &Report, curves: &Curves) -> CsvRow {
     CsvRow::for_case(report.scenario, &curves.case).scope(&curves.scope())
 }
 
-/// The curves of single locations are many and less precise, so they get fewer digits.
+/// Picks the output precision. Per-location curves are numerous and noisier, so they get fewer
+/// digits.
 fn number_format(curves: &Curves) -> NumberFormat {
     match curves.location {
         Some(_) => csv_number_short,

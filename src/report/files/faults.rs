@@ -1,4 +1,4 @@
-//! The table of when and where faults occur.
+//! Builds `faults.csv`, which lists when and where each fault occurs.
 
 use edgelag_experiment::NamespaceFaults;
 
@@ -26,7 +26,7 @@ pub(super) fn intervals(report: &Report) -> CsvTable {
     table
 }
 
-/// The columns that say whose faults these are.
+/// Starts a row with the scenario, case, and namespace columns.
 fn key_columns(report: &Report, faults: &NamespaceFaults) -> CsvRow {
     CsvRow::for_case(report.scenario, &faults.case).name(&faults.namespace)
 }

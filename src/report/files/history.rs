@@ -1,5 +1,6 @@
-//! The history of a trial as CSV, for consistency checkers:
-//! `client,op,key,value,start_ns,end_ns,ok,version`.
+//! Exports a trial's operation history as CSV for external consistency checkers.
+//!
+//! The base columns are `client,op,key,value,start_ns,end_ns,ok,version`.
 
 use std::io::{Error, Result, Write};
 
@@ -12,32 +13,33 @@ use edgelag_sim::{History, Record, Status};
 use super::columns::header;
 use super::line::CsvRow;
 
-/// The meaning of `end_ns` for writes.
+/// Selects which timestamp the `end_ns` column reports for writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum WriteEnd {
-    /// When the client receives the response; for checks of sessions and linearizability.
+    /// The time the client receives the response. Use this to check session guarantees and
+    /// linearizability.
     #[default]
     Return,
-    /// When the write commits, which the client learns later; for checks of staleness.
+    /// The commit time, which precedes the response. Use this to check staleness.
     Commit,
 }
 
-/// Which columns a history has.
+/// Selects which columns to export.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum HistoryColumns {
-    /// Only what clients observe.
+    /// Only the columns that clients can observe.
     Observed,
     /// Also `behind`, `stale_by_ns` and `violations`, with the verdicts of edgelag.
     Checked,
 }
 
-/// The number of columns before the verdicts.
+/// The number of columns that precede the check results.
 const OBSERVED_COLUMNS: usize = 8;
 
-/// Writes the history of one trial: one line for each operation, ordered by start.
+/// Writes a trial's history as CSV, with one row per operation in start time order.
 ///
 /// # Errors
-/// If writing fails.
+/// Returns any I/O error from writing to `out`.
 pub fn write_history(
     out: impl Write,
     case: &Case,
@@ -66,7 +68,8 @@ pub fn write_history(
     writer.flush()
 }
 
-/// Keeps the kind of the error, because the caller ignores a closed pipe.
+/// Converts a CSV error to an I/O error, preserving its kind so the caller can ignore a broken
+/// pipe.
 fn io_error(error: csv::Error) -> Error {
     match error.into_kind() {
         csv::ErrorKind::Io(error) => error,
@@ -85,7 +88,7 @@ fn observed_columns(case: &Case, record: &Record, write_end: WriteEnd) -> CsvRow
     }
 
     let version = record.version().number();
-    // The initial value is written like "not found".
+    // Export the initial value (version 0) as an empty cell, the same as "not found".
     let has_value = !record.version().is_absent() && version > 0;
     let has_version = status == Status::Done || version > 0;
     let has_end = status != Status::Unknown;
@@ -101,7 +104,8 @@ fn observed_columns(case: &Case, record: &Record, write_end: WriteEnd) -> CsvRow
         .optional(has_version.then_some(version))
 }
 
-/// Returns `POPULATION/LOCATION/USER`, with `.STEP` for a session that starts later in a flow.
+/// Formats the client as `GROUP/LOCATION/USER`, appending `.STEP` if its session starts after a
+/// flow's first step.
 fn client_name(case: &Case, record: &Record) -> String {
     let client_group = &case.client_groups[record.client.client_group];
     let home = &case.locations[record.client.home].name;
@@ -112,14 +116,14 @@ fn client_name(case: &Case, record: &Record) -> String {
     }
 }
 
-/// `NAMESPACE/KEY`.
+/// Formats the key as `NAMESPACE/KEY`.
 fn key_name(case: &Case, record: &Record) -> String {
     let namespace = &case.namespaces[record.namespace].name;
     let key = case.key_name(record.namespace, record.key);
     format!("{namespace}/{key}")
 }
 
-/// The words of Jepsen's histories.
+/// Returns the name that Jepsen histories use for `status`.
 fn status_name(status: Status) -> &'static str {
     match status {
         Status::Done => "ok",

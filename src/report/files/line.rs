@@ -1,4 +1,4 @@
-//! One line of a CSV table, built cell by cell.
+//! A builder for CSV rows.
 
 use std::fmt::Display;
 
@@ -8,29 +8,29 @@ use edgelag_stats::IntervalEstimate;
 
 use crate::text::format::{NumberFormat, csv_number, csv_text};
 
-/// The cells of a line. Each method appends to them.
+/// A CSV row under construction. Each builder method appends one or more cells.
 #[derive(Clone, Default)]
 pub(super) struct CsvRow {
     cells: Vec<String>,
 }
 
 impl CsvRow {
-    /// Starts with the two columns with which most tables begin.
+    /// Starts a row with the `scenario` and `case` columns, which come first in most tables.
     pub(super) fn for_case(scenario: &str, case: &str) -> CsvRow {
         CsvRow::default().name(scenario).name(case)
     }
 
-    /// A text that a user has chosen, which spreadsheets must not run as a formula.
+    /// Appends user-supplied text, escaped to prevent spreadsheet formula injection.
     pub(super) fn name(self, text: &str) -> CsvRow {
         self.cell(csv_text(text))
     }
 
-    /// An integer, or one of edgelag's own words.
+    /// Appends a trusted value, such as an integer or a built-in name, without formula escaping.
     pub(super) fn plain(self, value: impl Display) -> CsvRow {
         self.cell(value.to_string())
     }
 
-    /// Like [`CsvRow::plain`], with an empty cell for `None`.
+    /// Appends a trusted value, or an empty cell for `None`.
     pub(super) fn optional(self, value: Option<impl Display>) -> CsvRow {
         match value {
             Some(value) => self.plain(value),
@@ -46,31 +46,31 @@ impl CsvRow {
         self.optional(value.map(csv_number))
     }
 
-    /// The columns `namespace` and `location`.
+    /// Appends the `namespace` and `location` columns.
     pub(super) fn scope(self, scope: &Scope) -> CsvRow {
         self.name(scope.namespace_or_star())
             .name(scope.location_or_star())
     }
 
-    /// The columns `op`, `metric` and `stat`.
+    /// Appends the `op`, `metric`, and `stat` columns.
     pub(super) fn metric_key(self, metric_key: MetricKey) -> CsvRow {
         let [op, metric, stat] = metric_key.names();
         self.plain(op).plain(metric).plain(stat)
     }
 
-    /// The two ends of an interval; empty cells without one.
+    /// Appends the lower and upper bounds, or two empty cells for `None`.
     pub(super) fn interval(self, interval: Option<(f64, f64)>, format: NumberFormat) -> CsvRow {
         self.optional(interval.map(|(low, _)| format(low)))
             .optional(interval.map(|(_, high)| format(high)))
     }
 
-    /// The value, its interval, and the numbers of trials and of items behind it.
+    /// Appends the point estimate, confidence interval, trial count, and observation count.
     pub(super) fn estimate(self, estimate: &IntervalEstimate, format: NumberFormat) -> CsvRow {
         self.cell(format(estimate.value))
             .uncertainty(estimate, format)
     }
 
-    /// Like [`CsvRow::estimate`], with the unit after the value.
+    /// Appends the same columns as `estimate`, plus a unit column after the value.
     pub(super) fn estimate_with_unit(
         self,
         estimate: &IntervalEstimate,

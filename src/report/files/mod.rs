@@ -1,4 +1,4 @@
-//! Files for programs: the CSV tables with their columns, histories, and the inputs of a scenario.
+//! Machine-readable output: CSV tables and their schemas, operation histories, and scenario inputs.
 
 pub(crate) mod columns;
 pub(crate) mod csv_table;

@@ -1,5 +1,6 @@
-//! The files that a scenario names, as stored in `run.json`: small ones with their text, others by
-//! path and hash.
+//! Records a scenario's input files in `run.json` so that the run can be reproduced.
+//!
+//! Small text files are embedded. Other files are referenced by path and hash.
 
 use std::io;
 
@@ -7,42 +8,42 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_base::SourceFile;
 
-/// A file that a scenario names.
+/// An input file referenced by a scenario.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ScenarioInput {
-    /// The scenario that names it, if several scenarios are compared.
+    /// The scenario that references this file. Set only when a run compares several scenarios.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub variant: Option<String>,
-    /// Its name in the scenario.
+    /// The file name as written in the scenario.
     pub name: String,
-    /// What is needed to repeat the run with the same file.
+    /// The embedded text or file reference needed to reproduce the run.
     #[serde(flatten)]
     pub content: InputContent,
 }
 
-/// The content of a file, or a reference to it.
+/// An input file's contents, stored inline or by reference.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum InputContent {
-    /// The whole text of a small file.
+    /// A small text file, embedded in full.
     Text(String),
-    /// A file that is too large for `run.json`, or that is not text.
+    /// A reference to a file that is binary or too large to embed in `run.json`.
     File {
-        /// The path, relative to the folder of the original command.
+        /// The path, relative to the original command's working directory.
         path: String,
-        /// The SHA-256 of the content, in hexadecimal digits.
+        /// The file's hex-encoded SHA-256 digest.
         sha256: String,
     },
 }
 
-/// The maximum size of a file whose text is stored, in bytes.
+/// The size limit for embedded files.
 const MAX_INLINE_BYTES: u64 = 64 << 10;
 
 impl InputContent {
-    /// Describes the file at `path`.
+    /// Embeds `file` if it is valid UTF-8 and at most 64 KiB. Otherwise, records its path and hash.
     ///
     /// # Errors
-    /// The file cannot be read.
+    /// Fails if the file can't be read.
     pub fn new(path: &str, file: &SourceFile) -> io::Result<InputContent> {
         if let Some(bytes) = file.read_up_to(MAX_INLINE_BYTES)?
             && let Ok(text) = String::from_utf8(bytes)
@@ -60,10 +61,10 @@ impl InputContent {
         })
     }
 
-    /// Whether a file has the stored hash; true for a stored text.
+    /// Checks `file` against the recorded hash. Always returns `true` for embedded text.
     ///
     /// # Errors
-    /// The file cannot be read.
+    /// Fails if the file can't be read.
     pub fn matches(&self, file: &SourceFile) -> io::Result<bool> {
         match self {
             InputContent::Text(_) => Ok(true),

@@ -1,4 +1,4 @@
-//! The values that the keys of a sweep have in each case, as cells of `summary.csv`.
+//! The sweep columns in `summary.csv`, which hold each case's parameter values.
 
 use indexmap::IndexMap;
 
@@ -7,7 +7,8 @@ use edgelag_model::case::SweepAxis;
 use super::line::CsvRow;
 use crate::contents::Report;
 
-/// By the label of the case: a cell for each axis. Numbers are in s, 1/s, B or 1.
+/// Maps each case label to its sweep values, one cell per axis. Numbers are in base units (s, 1/s,
+/// or B) or dimensionless.
 pub(super) fn cells_by_case<'r>(report: &Report<'r>) -> IndexMap<&'r str, CsvRow> {
     report
         .cases
@@ -17,7 +18,8 @@ pub(super) fn cells_by_case<'r>(report: &Report<'r>) -> IndexMap<&'r str, CsvRow
         .collect()
 }
 
-/// `case` is a position among all cases of the scenario, also those without results.
+/// Builds one case's sweep cells. `case` indexes the scenario's full case list, including cases
+/// without results.
 fn cells(axes: &[SweepAxis], case: usize) -> CsvRow {
     let mut row = CsvRow::default();
     for axis in axes {

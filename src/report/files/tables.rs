@@ -1,4 +1,5 @@
-//! Which tables a report has, and those that list the rows of its summary.
+//! Generates a report's CSV files. The summary, trial, and comparison tables are built here, and
+//! the rest in sibling modules.
 
 use edgelag_base::parallel;
 use edgelag_experiment::SummaryRow;
@@ -9,7 +10,7 @@ use super::{curves, faults, sweep, thresholds};
 use crate::contents::{Report, ResultFile};
 use crate::text::format::csv_number;
 
-/// In the order in which they are listed.
+/// One builder per CSV table, in listing order.
 const TABLE_BUILDERS: [fn(&Report) -> CsvTable; 10] = [
     summary,
     thresholds::table,
@@ -23,7 +24,7 @@ const TABLE_BUILDERS: [fn(&Report) -> CsvTable; 10] = [
     faults::intervals,
 ];
 
-/// The tables that have rows.
+/// Builds all CSV tables in parallel and drops the empty ones.
 pub(crate) fn tables(report: &Report) -> Vec<ResultFile> {
     let tables = parallel::map(&TABLE_BUILDERS, |build| build(report));
     tables
@@ -86,7 +87,7 @@ fn comparison(report: &Report) -> CsvTable {
     table
 }
 
-/// The columns that say what a row estimates.
+/// Starts a CSV row with the columns that identify `row`: scenario, case, scope, and metric.
 fn key_columns(report: &Report, row: &SummaryRow) -> CsvRow {
     CsvRow::for_case(report.scenario, &row.case)
         .scope(row.scope())

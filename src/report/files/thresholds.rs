@@ -1,4 +1,4 @@
-//! `thresholds.csv`: how each case does against each threshold, and its objective.
+//! Builds `thresholds.csv`, which reports each case's threshold verdicts and objective value.
 
 use edgelag_experiment::{Assessment, Check, MetricValue};
 use edgelag_model::case::{MetricSelector, Objective};
@@ -8,7 +8,7 @@ use super::line::CsvRow;
 use crate::contents::Report;
 use crate::text::format::csv_number;
 
-/// A row of the table, without the cells that all rows of a case share.
+/// The row data specific to one threshold or objective. `to_csv_row` adds the per-case columns.
 struct ThresholdRow<'r> {
     text: &'r str,
     kind: &'static str,
@@ -87,7 +87,7 @@ impl<'r> ThresholdRow<'r> {
     }
 }
 
-/// Appends the namespace, the location and the phase of a value; empty cells without one.
+/// Appends the value's namespace, location, and phase, or three empty cells for `None`.
 fn with_scope(row: CsvRow, value: Option<&MetricValue>) -> CsvRow {
     let Some(value) = value else {
         return row.name("").name("").name("");

@@ -1,4 +1,4 @@
-//! The folds at the end of the page: all metrics, the scenario, and the files.
+//! The report's collapsible sections, such as the metric tables, scenario source, and downloads.
 
 use maud::{Markup, html};
 use serde::Deserialize;
@@ -10,17 +10,18 @@ use crate::charts::{Chart, Plot};
 use crate::summary::visuals::Visuals;
 use crate::summary::{RunSummary, SummaryTable};
 
-/// The texts of further variants are only in `run.json`.
+/// The maximum number of variants whose source is shown. The rest appear only in `run.json`.
 const MAX_VARIANTS: usize = 20;
 
-/// One of several scenarios that are compared.
+/// The name and resolved source of one scenario in a comparison.
 #[derive(Debug, Deserialize)]
 pub(super) struct VariantText {
     name: String,
     resolved: String,
 }
 
-/// The tables of the terminal. They start out folded if grids already show their values.
+/// Renders the same result tables that the terminal shows. The section starts collapsed if heatmaps
+/// already show the values.
 pub(super) fn results(summary: &RunSummary, visuals: &Visuals) -> Markup {
     let has_heatmaps = visuals
         .charts
@@ -71,7 +72,7 @@ pub(super) fn by_location(values: Option<&SummaryTable>) -> Markup {
     }
 }
 
-/// `resolved` is the whole scenario; if it is empty, each variant has a text of its own.
+/// Renders the resolved scenario source, or each variant's source if `resolved` is empty.
 pub(super) fn scenario(resolved: &str, variants: &[VariantText]) -> Markup {
     html! {
         details {
@@ -112,13 +113,15 @@ pub(super) fn downloads(files: &[String], charts: &[&Chart]) -> Markup {
     }
 }
 
-/// The names of charts may be forged, and must not lead to another folder or site.
+/// Returns `true` if `name` is safe to use in a link. Chart names are untrusted and must not point
+/// to another directory or website.
 fn is_safe_file_stem(name: &str) -> bool {
     name.bytes()
         .all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
 }
 
-/// `None` unless the file is a table or a chart: the list of files may be forged.
+/// Describes a downloadable file. The file list is untrusted, so anything but a known table or
+/// chart yields `None`.
 fn describe_file(file: &str, charts: &[&Chart]) -> Option<String> {
     if let Some(table) = TABLES.iter().find(|table| table.name == file) {
         return Some(table.about.replace('`', ""));

@@ -1,4 +1,4 @@
-//! The parts of a report, for another page to lay out.
+//! Renders report fragments for embedding in another page.
 
 use maud::html;
 use serde::Serialize;
@@ -8,19 +8,21 @@ use crate::charts;
 use crate::summary::RunSummary;
 use crate::summary::visuals::Visuals;
 
-/// HTML for a page that has the [`THEME`](super::THEME) and [`Excerpt::style_sheet`]. Each part
-/// belongs in an element of the class `report`.
+/// A report split into embeddable HTML fragments.
+///
+/// The host page must include [`THEME`](super::THEME) and [`Excerpt::style_sheet`], and wrap each
+/// fragment in an element with class `report`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Excerpt {
     summary: String,
     tiles: String,
     map: String,
-    /// The impact of faults, the request path, the charts, the setup, and the tables.
+    /// The fault impacts, request paths, charts, setup, and tables.
     details: String,
 }
 
 impl Excerpt {
-    /// `notes` are the warnings about the scenario.
+    /// Renders the fragments for a run, listing the scenario's `warnings` in the setup section.
     pub fn new(summary: &RunSummary, visuals: &Visuals, warnings: &[String]) -> Excerpt {
         let charts = gallery::drawn_charts(visuals)
             .filter(|chart| !matches!(chart.plot, charts::Plot::Map(_)));
@@ -40,7 +42,8 @@ impl Excerpt {
         }
     }
 
-    /// The style of all charts, and that of the report within elements of the class `report`.
+    /// Returns the CSS for the fragments: the report styles, scoped to `.report`, plus the chart
+    /// styles.
     pub fn style_sheet() -> String {
         format!(".report {{\n{STYLE}}}\n{}", charts::style_sheet())
     }

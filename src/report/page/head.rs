@@ -1,10 +1,10 @@
-//! The head of pages that need no other file.
+//! The `<head>` element for self-contained HTML pages.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use maud::{Markup, PreEscaped, html};
 use sha2::{Digest, Sha256};
 
-/// The head of a page: its title, its Content Security Policy and its style.
+/// Renders a `<head>` with the given title, Content Security Policy, and inline CSS.
 pub fn head(title: &str, policy: &str, style: &str) -> Markup {
     html! {
         head {
@@ -20,7 +20,8 @@ pub fn head(title: &str, policy: &str, style: &str) -> Markup {
     }
 }
 
-/// The Content-Security-Policy source expression that permits exactly this script or style.
+/// Returns the Content Security Policy hash source that allows an inline script or style with
+/// exactly this text.
 pub fn csp_hash(text: &str) -> String {
     format!(
         "'sha256-{}'",

@@ -1,4 +1,5 @@
-//! The impact of a fault: a table of bars that split requests into failed, stale and good ones.
+//! Shows a fault's impact as a table of stacked bars that split requests into failed, stale, and
+//! good.
 
 use maud::{Markup, html};
 
@@ -42,7 +43,8 @@ fn row(row: &ImpactRow) -> Markup {
     }
 }
 
-/// `stale` is a share of the requests that succeed.
+/// Renders one stacked bar and its labels. `stale` is a fraction of successful requests, not of all
+/// requests.
 fn outcome_bar(
     label: &str,
     errors: &LabeledValue,

@@ -1,7 +1,7 @@
-//! `report.html`: the summary of a run as one page that needs no other file, and has no script.
+//! Renders a run as `report.html`, a self-contained page with no JavaScript.
 //!
-//! It is drawn from `run.json`, which may come from somebody else. That has only texts and numbers,
-//! and all of them are escaped.
+//! The input, `run.json`, may come from someone else and is untrusted. It holds only plain text and
+//! numbers, all of which the renderer escapes.
 
 mod details;
 mod excerpt;
@@ -26,40 +26,41 @@ pub use excerpt::Excerpt;
 pub use head::{csp_hash, head};
 use prose::{heading, with_code};
 
-/// The file name of the page.
+/// The HTML report's file name.
 pub const PAGE: &str = "report.html";
 
-/// The colors and general styles, which the playground also uses.
+/// The color palette and base CSS, shared with the playground.
 pub const THEME: &str = include_str!("theme.css");
 
 const STYLE: &str = include_str!("style.css");
 
-/// A longer title or question loses its middle, so that it cannot push the summary off the screen.
+/// The length limit for the title and question. Longer text is truncated in the middle so that it
+/// can't push the summary off screen.
 const MAX_HEADER_CHARS: usize = 300;
 
 fn style() -> String {
     [THEME, STYLE, &charts::style_sheet()].concat()
 }
 
-/// An error in `run.json` that prevents the page from being generated.
+/// The error returned when `run.json` can't be parsed into a report page.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("{0}")]
 pub struct PageError(String);
 
-/// What `run.json` contains for the page.
+/// The subset of `run.json` needed to render the HTML report.
 #[derive(Debug, Deserialize)]
 pub struct PageContent {
     edgelag: String,
     scenario: String,
     title: String,
     question: String,
-    /// About the scenario.
+    /// Warnings about the scenario.
     #[serde(default)]
     warnings: Vec<String>,
     command: String,
-    /// `None` in a folder that only `why` has written.
+    /// The run summary, or `None` if the results directory holds only `why` output.
     summary: Option<RunSummary>,
-    /// Only if there is no summary, which has its own.
+    /// Fallback setup lines, used only when there is no `summary` to supply them.
     #[serde(default)]
     setup: Vec<SetupLine>,
     #[serde(default)]
@@ -75,10 +76,10 @@ pub struct PageContent {
 }
 
 impl PageContent {
-    /// Reads `run.json`.
+    /// Parses the contents of `run.json`.
     ///
     /// # Errors
-    /// The manifest is invalid, or comes from another version.
+    /// Fails if the manifest is malformed or was written by an incompatible edgelag version.
     pub fn parse(manifest: &[u8]) -> Result<PageContent, PageError> {
         serde_json::from_slice(manifest).map_err(|error| {
             PageError(format!(
@@ -88,7 +89,7 @@ impl PageContent {
         })
     }
 
-    /// The whole page in UTF-8, with its style and its charts.
+    /// Renders the page as UTF-8 HTML, with styles and charts inlined.
     pub fn to_html(&self) -> Vec<u8> {
         let policy = format!(
             "default-src 'none'; style-src {}; img-src data:; base-uri 'none'; form-action 'none'",
@@ -114,7 +115,8 @@ impl PageContent {
         shorten(name, MAX_HEADER_CHARS)
     }
 
-    /// Returns the summary or, without a run, the cause and the best fix that `why` found.
+    /// Returns the summary lines. For a `why`-only report, returns the cause and the best fix
+    /// instead.
     fn summary_lines(&self) -> Vec<String> {
         if let Some(summary) = &self.summary {
             return summary.lines.clone();
@@ -178,7 +180,8 @@ impl PageContent {
         }
     }
 
-    /// Returns the charts that don't open the report, and that are folded away or not.
+    /// Returns the non-lead charts that start out collapsed, or those that don't, depending on
+    /// `is_collapsed`.
     fn secondary_charts(&self, is_collapsed: bool) -> impl Iterator<Item = &Chart> {
         let lead = self.illustrations.lead_charts();
         gallery::drawn_charts(&self.illustrations).filter(move |chart| {
@@ -186,7 +189,8 @@ impl PageContent {
         })
     }
 
-    /// Lays out everything between the summary and the folds, starting with the answer.
+    /// Renders the content between the summary and the collapsible sections, with the main result
+    /// first.
     fn evidence(&self) -> Markup {
         let visuals = &self.illustrations;
         let setup_lines = self
@@ -208,7 +212,7 @@ impl PageContent {
 
         html! {
             @match visuals.lead {
-                // Without a run, the explanation is the answer.
+                // A `why`-only report has no run results, so it leads with the explanation.
                 _ if self.summary.is_none() => { (parts) div .overview { div .answer { (lead) } (setup) } }
                 LeadVisual::Map => {
                     div .overview { div .answer { (overview::map(visuals)) } (setup) }
@@ -227,9 +231,10 @@ impl PageContent {
     }
 }
 
-/// The words of a part beside its chart, and its table below them.
+/// Renders a report section. The default layout puts the text beside the chart and the table
+/// underneath.
 fn part(part: &ReportPart) -> Markup {
-    // A story's chart already has its title and all of its lines.
+    // A narrative chart already includes the section's title and text.
     if let Some(chart) = &part.chart
         && chart.title == part.title
     {

@@ -1,4 +1,4 @@
-//! The first screen: the summary, the map next to the setup, tiles, and the request path.
+//! The report's overview: summary, map, setup, metric tiles, and request paths.
 
 use maud::{Markup, html};
 
@@ -13,7 +13,7 @@ use crate::summary::visuals::single_run::{PathNode, RequestPath, Tile, Trend};
 use crate::summary::{SetupLine, with_nbsp};
 use crate::text::format::capitalized;
 
-/// The lines of the summary, in the words of the terminal.
+/// Renders the summary lines, worded exactly as in the terminal.
 pub(super) fn summary_lines(lines: &[String]) -> Markup {
     html! { @for line in lines { p .lead dir="auto" { (with_nbsp(line)) } } }
 }
@@ -33,7 +33,7 @@ pub(super) fn map(visuals: &Visuals) -> Markup {
     }
 }
 
-/// `notes` are the warnings about the scenario.
+/// Renders the setup section, followed by the scenario's `warnings`.
 pub(super) fn setup(lines: &[SetupLine], warnings: &[String]) -> Markup {
     html! {
         section .setup {
@@ -96,7 +96,7 @@ pub(super) fn impacts_and_paths(visuals: &Visuals) -> Markup {
     }
 }
 
-/// Boxes connected by bands, whose thickness is proportional to their rate.
+/// Renders a request path as boxes joined by bands. Band thickness is proportional to request rate.
 fn request_path(path: &RequestPath) -> Markup {
     const MAX_THICKNESS_PX: f64 = 18.0;
 

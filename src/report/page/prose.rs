@@ -1,10 +1,10 @@
-//! Texts on the page.
+//! Text rendering helpers for the HTML report.
 
 use maud::{Markup, html};
 
 use crate::summary::with_nbsp;
 
-/// A text whose parts in backticks are code.
+/// Renders `text`, turning backtick-delimited spans into `<code>` elements.
 pub(super) fn with_code(text: &str) -> Markup {
     html! {
         @for (backticks_before, piece) in text.split('`').enumerate() {
@@ -13,7 +13,7 @@ pub(super) fn with_code(text: &str) -> Markup {
     }
 }
 
-/// The title of a section, and how to read it.
+/// Renders a section heading, plus its subtitle if nonempty.
 pub(super) fn heading(title: &str, subtitle: &str) -> Markup {
     html! {
         h2 dir="auto" { (with_nbsp(title)) }

@@ -1,7 +1,7 @@
-//! Tables in HTML: cases as rows, and the metrics of one case.
+//! Renders summary tables as HTML, both case comparisons and single-case metric lists.
 //!
-//! The Content Security Policy forbids `style` attributes, so lengths are attributes of `col`
-//! elements.
+//! The Content Security Policy blocks inline `style` attributes, so column widths are set on
+//! `<col>` elements.
 
 use maud::{Markup, html};
 use unicode_width::UnicodeWidthStr;
@@ -11,19 +11,19 @@ use crate::summary::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark
 use crate::text::format::capitalized;
 use crate::text::grid::Grid;
 
-/// More columns don't fit a desktop screen.
+/// The maximum number of columns that fit on a desktop screen.
 const MAX_COLUMNS: usize = 8;
-/// As many as fit in one line on a phone.
+/// The maximum number of value columns that fit on a phone without wrapping.
 const PHONE_COLUMNS: usize = 5;
 
-/// Where a table has the intervals of its values.
+/// Where a table displays confidence intervals.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum IntervalDisplay {
     InTooltips,
     BelowValues,
 }
 
-/// The tables, each in as many blocks as a page needs for its columns.
+/// Splits each table into blocks of at most `MAX_COLUMNS` columns.
 pub(super) fn split_wide_tables(tables: &[SummaryTable]) -> Vec<SummaryTable> {
     let mut blocks = Vec::new();
     for table in tables {
@@ -52,12 +52,12 @@ pub(super) fn table(table: &SummaryTable, intervals: IntervalDisplay) -> Markup 
     }
 }
 
-/// Whether a table fits a phone as it is.
+/// Returns `true` if the table fits on a phone without the stacked layout.
 fn is_narrow(table: &SummaryTable) -> bool {
     !table.has_cases_as_rows && table.columns.len() <= 3
 }
 
-/// Whether a phone needs two lines for the values of a row.
+/// Returns `true` if a row's values wrap onto a second line on a phone.
 fn is_crowded(table: &SummaryTable) -> bool {
     table
         .columns
@@ -67,13 +67,13 @@ fn is_crowded(table: &SummaryTable) -> bool {
         > PHONE_COLUMNS
 }
 
-/// In pixels. Longer names wrap.
+/// Returns the name column's width in pixels. The width is capped, so long names wrap.
 fn name_column_width(table: &SummaryTable) -> usize {
     let longest = table.rows.iter().map(|row| row.name.width()).max();
     (longest.unwrap_or(0) * 8 + 36).clamp(110, 260)
 }
 
-/// The row that has each period above its columns.
+/// Renders a header row that groups adjacent columns by period, if any column has one.
 fn period_header(columns: &[TableColumn]) -> Markup {
     html! {
         @if columns.iter().any(|column| !column.period.is_empty()) {
@@ -88,8 +88,8 @@ fn period_header(columns: &[TableColumn]) -> Markup {
 }
 
 fn headings(table: &SummaryTable) -> Markup {
-    // The headings of other tables can be names. The longest word of a metric fits a phone only
-    // with a hyphen.
+    // "staleness", the longest word in a metric label, needs a soft hyphen to fit on a phone. Add
+    // it only when the columns are metrics, since other headings may be user-defined names.
     let text = |column: &TableColumn| {
         if table.has_cases_as_rows {
             column.heading.replace("staleness", "stale\u{ad}ness")
@@ -170,7 +170,7 @@ pub(super) fn mark_class(mark: VerdictMark) -> &'static str {
     }
 }
 
-/// The table of a part.
+/// Renders a `ReportPart`'s table, treating the first row and column as headers.
 pub(super) fn plain_table(grid: &Grid) -> Markup {
     let mut rows = grid.rows.iter();
     let headings = rows.next().map(Vec::as_slice).unwrap_or_default();

@@ -1,5 +1,7 @@
-//! The lines of a summary that state values: the worst harm, what `show` lists, and otherwise what
-//! differs most.
+//! Picks which metrics deserve one of the summary's few lines, and phrases them.
+//!
+//! The most severe alert comes first, then the metrics listed in `show`. If the scenario requests
+//! nothing, the summary reports the metrics that differ most.
 
 use std::ptr;
 
@@ -14,13 +16,14 @@ use super::{DecidedRun, MAX_LINES};
 use crate::text::format::capitalized;
 use crate::text::numbers::{amount, number, percent};
 
-/// A line lists different values in up to this many characters, or else the best and the worst.
+/// The length limit for a list of values. A longer list is cut down to its best and worst entries.
 const MAX_LIST_CHARS: usize = 64;
 
-/// All differences from this factor on are large, and keep the order of the table.
+/// The cap on `spread_ratio`. Metrics that reach it rank equally, so they stay in table order.
 const MAX_SPREAD_RATIO: f64 = 10.0;
 
-/// The series with a harm among the subjects that a reader may still choose, the gravest first.
+/// Returns the series that raise an alert, most severe first. Ignores cases that the decision has
+/// eliminated.
 pub(super) fn alerts<'s>(run: &DecidedRun, matrix: &'s MetricMatrix) -> Vec<&'s Series<'s>> {
     let focus = matrix.contenders(run);
     let severity = |series: &Series| {
@@ -38,7 +41,7 @@ pub(super) fn alerts<'s>(run: &DecidedRun, matrix: &'s MetricMatrix) -> Vec<&'s 
     sorted.map(|(series, _)| series).collect()
 }
 
-/// At most `room` lines, without the `harm` that already has one.
+/// Returns up to `max_lines` findings. Skips `alert`, which the caller has already reported.
 pub(super) fn lines(
     run: &DecidedRun,
     matrix: &MetricMatrix,
@@ -62,7 +65,7 @@ pub(super) fn lines(
         });
         describe_all(run, shown.collect())
     } else if !run.is_exploratory() {
-        // With several cases, the verdict states the objective.
+        // Report the objective only for a single case. Otherwise the verdict line covers it.
         let objective = with_role(MetricRole::Objective).filter(|series| series.cells.len() == 1);
         let findings = objective.chain(alerts(run, matrix)).filter(is_new);
         findings
@@ -93,7 +96,8 @@ pub(super) fn lines(
         largest_differences(run, breakdown.unwrap_or(matrix), alert, max_lines)
     };
 
-    // All traffic may fall into one phase, which leaves nothing to compare.
+    // If all traffic falls in one phase, there is nothing to compare. Fall back to listing the
+    // values.
     if lines.is_empty() && run.is_exploratory() && max_lines == MAX_LINES {
         let matrix = breakdown.unwrap_or(matrix);
         lines = describe_all(
@@ -109,7 +113,8 @@ pub(super) fn lines(
     lines
 }
 
-/// Such as `25% of reads are stale (edge cache), for up to 10 s`.
+/// Describes a single case's stale reads, e.g.,
+/// `25% of reads are stale (edge cache), for up to 10 s`.
 fn describe_staleness(run: &DecidedRun, matrix: &MetricMatrix) -> Option<String> {
     let (rate_series, stale_rate) = matrix.only_value(MetricKey::STALE_RATE)?;
     let qualifiers = run.qualifiers(&rate_series.selector, Some(stale_rate));
@@ -155,7 +160,8 @@ fn describe_staleness(run: &DecidedRun, matrix: &MetricMatrix) -> Option<String>
     Some(line)
 }
 
-/// Such as `Read latency: p50 4.8 ms, p99 145 ms`; that of writes if nothing is read.
+/// Describes read latency, e.g., `Read latency: p50 4.8 ms, p99 145 ms`. Falls back to write
+/// latency if there are no reads.
 fn describe_latency(run: &DecidedRun, matrix: &MetricMatrix) -> Option<String> {
     let line = |median: MetricKey, tail: MetricKey| {
         let (series, p99) = matrix.only_value(tail)?;
@@ -176,7 +182,7 @@ fn describe_latency(run: &DecidedRun, matrix: &MetricMatrix) -> Option<String> {
         .or_else(|| line(MetricKey::WRITE_P50, MetricKey::WRITE_P99))
 }
 
-/// The lines of the metrics that differ most, in the order of the table.
+/// Describes up to `max_lines` metrics that vary most across subjects, in table order.
 fn largest_differences(
     run: &DecidedRun,
     matrix: &MetricMatrix,
@@ -190,7 +196,8 @@ fn largest_differences(
         .filter(|series| series.differs(&focus))
         .collect();
     if differing.is_empty() {
-        // Next to a line about an incident's damage, this would read as a contradiction.
+        // "No clear difference" would seem to contradict an earlier line about the incident's
+        // impact.
         if matrix.axis == Axis::Phases && max_lines < MAX_LINES {
             return Vec::new();
         }
@@ -208,14 +215,15 @@ fn largest_differences(
     }
 
     differing.retain(|series| alert.is_none_or(|alert| alert.selector != series.selector));
-    // What a fault improves is an artifact: latency falls if the distant requests fail.
+    // Ignore improvements during a fault, which are survivorship bias: latency drops when distant
+    // requests fail.
     differing.retain(|series| matrix.axis != Axis::Phases || gets_worse(series, &focus));
     differing.sort_by(|a, b| {
         let by_alert = b.has_alert().cmp(&a.has_alert());
         by_alert.then(spread_ratio(b, &focus).total_cmp(&spread_ratio(a, &focus)))
     });
 
-    // Another percentile of the same times would add little.
+    // Keep one statistic per distribution, since a second percentile adds little.
     let dedup_key = |series: &&Series| {
         (
             series.metric().label_without_stat(),
@@ -236,7 +244,8 @@ fn largest_differences(
     describe_all(run, in_order.map(|series| (matrix, series)).collect())
 }
 
-/// Whether the worst subject clearly differs from the first one, or that has no value.
+/// Returns `true` if the worst of `subjects` clearly differs from the baseline (subject 0), or if
+/// either value is missing.
 fn gets_worse(series: &Series, subjects: &[usize]) -> bool {
     match (&series.cells[0].value, series.ranked(subjects).last()) {
         (Ok(baseline), Some((_, worst))) => are_different(series.metric(), baseline, worst),
@@ -244,15 +253,16 @@ fn gets_worse(series: &Series, subjects: &[usize]) -> bool {
     }
 }
 
-/// How many times the highest value is the lowest, up to [`MAX_SPREAD_RATIO`]. A change among tiny
-/// values, such as from zero to 0.01%, is no large one.
+/// Returns the max-to-min ratio across `subjects`, capped at `MAX_SPREAD_RATIO`.
+///
+/// The denominator has a floor, so a negligible change such as 0% to 0.01% doesn't rank as large.
 pub(super) fn spread_ratio(series: &Series, subjects: &[usize]) -> f64 {
     const FRACTION_FLOOR: f64 = 0.001;
 
     let metric = series.metric();
     let is_fraction = metric.unit() == Unit::Fraction;
     let values = series.ranked(subjects).into_iter().map(|(_, value)| {
-        // A hit ratio of 90% means ten times as many misses as one of 99%.
+        // Compare complements: a 90% hit ratio has ten times the misses of a 99% hit ratio.
         let is_complement = is_fraction && metric.polarity() == Polarity::Higher;
         if is_complement {
             1.0 - value.value()
@@ -268,7 +278,8 @@ pub(super) fn spread_ratio(series: &Series, subjects: &[usize]) -> f64 {
     (highest / lowest.max(floor)).min(MAX_SPREAD_RATIO)
 }
 
-/// A line for each series, except that those which follow the one number that varies share one.
+/// Formats one line per series. Series that trend with the swept parameter are merged into a single
+/// leading line.
 fn describe_all(run: &DecidedRun, entries: Vec<(&MetricMatrix, &Series)>) -> Vec<String> {
     let mut trends = Vec::new();
     let mut lines = Vec::new();
@@ -287,8 +298,10 @@ fn describe_all(run: &DecidedRun, entries: Vec<(&MetricMatrix, &Series)>) -> Vec
     lines.into_iter().unique().collect()
 }
 
-/// Such as `hit ratio 32% → 99.3%`; `None` unless the ends of the one number that varies have the
-/// best and the worst value.
+/// Describes how a metric changes over a sweep, e.g., `hit ratio 32% → 99.3%`.
+///
+/// Returns `None` unless the sweep varies one numeric parameter and the best and worst values fall
+/// at its endpoints.
 fn describe_trend(run: &DecidedRun, matrix: &MetricMatrix, series: &Series) -> Option<String> {
     let focus = matrix.contenders(run);
     let is_whole_axis = matrix.axis == Axis::Cases && focus.len() == matrix.entries.len();
@@ -316,7 +329,7 @@ fn describe_trend(run: &DecidedRun, matrix: &MetricMatrix, series: &Series) -> O
         .then(|| format!("{title} {} → {}", text(first), text(last)))
 }
 
-/// The line of one series.
+/// Formats a series as one summary line.
 pub(super) fn describe_series(run: &DecidedRun, matrix: &MetricMatrix, series: &Series) -> String {
     let metric = series.metric();
     let focus = matrix.contenders(run);
@@ -358,8 +371,11 @@ pub(super) fn describe_series(run: &DecidedRun, matrix: &MetricMatrix, series: &
     format!("{}: {body}", capitalized(&title))
 }
 
-/// Such as `0.45/s → 0.016/s with shared (28× lower)`: from the first of two cases to the other, or
-/// from before a fault to the phase that is worst. `None` for other subjects.
+/// Describes a change from the baseline, e.g., `0.45/s → 0.016/s with shared (28× lower)`.
+///
+/// Compares the first of two cases with the second, or the pre-fault phase with the worst phase
+/// (the best, if the worst is no different). Returns `None` for other comparisons, or if nothing
+/// clearly changed.
 fn describe_change(
     run: &DecidedRun,
     matrix: &MetricMatrix,
@@ -400,7 +416,8 @@ fn describe_change(
     ))
 }
 
-/// Such as `never with every strict quorum; up to 6.2% with R=1, W=1`.
+/// Groups subjects with similar values and lists the groups from best to worst, e.g.,
+/// `never with every strict quorum; up to 6.2% with R=1, W=1`.
 fn describe_ranking(
     run: &DecidedRun,
     matrix: &MetricMatrix,
@@ -451,7 +468,7 @@ fn describe_ranking(
     }
 }
 
-/// The name of some subjects, which are in ascending order.
+/// Returns a collective name for `subjects`, which must be sorted in ascending order.
 fn group_name(run: &DecidedRun, matrix: &MetricMatrix, subjects: &[usize]) -> String {
     let mechanism = &matrix.entries[subjects[0]].mechanism;
     let with_mechanism = matrix

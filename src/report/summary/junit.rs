@@ -1,4 +1,4 @@
-//! The thresholds as JUnit XML, which CI services show as tests.
+//! Exports threshold verdicts as JUnit XML so that CI systems can display them as test results.
 
 use maud::{Markup, PreEscaped, html};
 
@@ -8,7 +8,7 @@ use edgelag_scenario::text::escape;
 use super::verdict::{describe_check, obstacle};
 use super::{DecidedRun, RunSummary, Verbosity};
 
-/// One test of the document.
+/// A JUnit `<testcase>` element.
 struct TestCase {
     class: String,
     name: String,
@@ -16,11 +16,11 @@ struct TestCase {
     message: String,
 }
 
-/// The document, with the whole summary as its output.
+/// Renders the run as JUnit XML, with the full text summary in `<system-out>`.
 ///
-/// It has a test for each threshold of the cases that decide the outcome, so it fails exactly if
-/// the exit code does: every case counts, unless an objective chooses among them.
-/// An inconclusive threshold is an error, and so are missing trials.
+/// Emits one test per threshold for each case that determines the verdict, so the report always
+/// agrees with the exit code. Every case counts unless an objective selects among them.
+/// Inconclusive thresholds and unfinished trials are reported as errors.
 pub(crate) fn junit(run: &DecidedRun) -> String {
     let name = run.name;
     let mut tests = Vec::new();
@@ -49,7 +49,7 @@ pub(crate) fn junit(run: &DecidedRun) -> String {
         }
     }
 
-    // An objective or a search can be inconclusive although no threshold is.
+    // An objective or search can be inconclusive even when every threshold is decided.
     let summary = RunSummary::new(run, Verbosity::Normal);
     if let Some(status) = run
         .decision

@@ -1,4 +1,4 @@
-//! The words for metrics, periods, values and causes.
+//! User-facing labels for metrics, phases, values, and causes.
 
 use itertools::Itertools;
 
@@ -17,13 +17,15 @@ use crate::text::numbers::{
     UNCERTAIN, format_metric_value, interval_with_digits, is_uncertain, missing_text, range,
 };
 
-/// Longer names of namespaces, flows, locations and faults lose their middle.
+/// The length limit for namespace, flow, location, and fault names. Longer names are truncated in
+/// the middle.
 const MAX_NAME_CHARS: usize = 24;
 
 /// The incidents that divide a run's cases into phases.
 pub(super) struct Incidents {
     names: Vec<String>,
-    /// `fault`, `peak`, `cold start`, or `incident` for a mix.
+    /// The word used for these incidents in labels: `fault`, `peak`, `cold start`, or `incident` if
+    /// the kinds are mixed.
     noun: &'static str,
     has_daily_curve: bool,
 }
@@ -57,7 +59,8 @@ impl Incidents {
         self.names.len() > 1
     }
 
-    /// Returns true if any incident is a peak or a cold start.
+    /// Returns `true` if any incident is a peak or cold start. Also returns `true` if there are no
+    /// incidents.
     pub(super) fn may_add_load(&self) -> bool {
         self.noun != "fault"
     }
@@ -83,13 +86,14 @@ impl Incidents {
 }
 
 impl DecidedRun<'_> {
-    /// The name of a metric with its namespace, flow and location, such as `stale reads in pages`.
-    /// With a `value`, it names those that the value comes from.
+    /// Returns a metric label qualified by flow, namespace, and location, e.g.,
+    /// `stale reads in pages`. If given, `value` fills in qualifiers that the selector leaves open.
     pub(super) fn label(&self, selector: &MetricSelector, value: Option<&MetricValue>) -> String {
         selector.metric.label() + &self.qualifiers(selector, value)
     }
 
-    /// The part of [`DecidedRun::label`] after the metric, with a leading space; may be empty.
+    /// Returns the suffix that [`DecidedRun::label`] appends to the metric name. The suffix is
+    /// either empty or starts with a space.
     pub(super) fn qualifiers(
         &self,
         selector: &MetricSelector,
@@ -100,7 +104,7 @@ impl DecidedRun<'_> {
         let mut namespace = selector.namespace.as_ref();
         let mut location = selector.single_location();
 
-        // If the worst value is zero, all parts have it.
+        // A worst value of zero is a tie, so don't single out a flow, namespace, or location.
         if let Some(value) = value.filter(|value| value.value() > 0.0) {
             let has_other_namespaces = |name: &&String| {
                 case.namespaces
@@ -136,8 +140,8 @@ impl DecidedRun<'_> {
         text
     }
 
-    /// The time that a metric covers, such as `during the fault`; `None` if it is obvious. With a
-    /// `value`, it names the phase that the value comes from.
+    /// Describes the period that a metric covers, e.g., `during the fault`. If `value` is given,
+    /// names the phase in which it was measured. Returns `None` if the period needs no label.
     pub(super) fn period_label(
         &self,
         selector: &MetricSelector,
@@ -146,7 +150,7 @@ impl DecidedRun<'_> {
         let incidents = &self.incidents;
         match (&selector.period, value) {
             (TimeFilter::Phase(phase), _) => Some(incidents.describe_phase(phase)),
-            // If the worst value is zero, every phase has it.
+            // A worst value of zero is a tie, so don't single out a phase.
             (_, Some(value))
                 if value.value() == 0.0 && selector.metric.polarity() == Polarity::Lower =>
             {
@@ -166,7 +170,7 @@ impl DecidedRun<'_> {
         }
     }
 
-    /// [`DecidedRun::label`] and [`DecidedRun::when`].
+    /// Returns the metric label followed by its period, e.g., `stale reads during the fault`.
     pub(super) fn title(&self, selector: &MetricSelector, value: Option<&MetricValue>) -> String {
         let label = self.label(selector, value);
         match self.period_label(selector, value) {
@@ -175,7 +179,8 @@ impl DecidedRun<'_> {
         }
     }
 
-    /// A value with its unit, and with enough digits to tell it from any threshold on it.
+    /// Formats a value with its unit and enough precision to distinguish it from the metric's
+    /// thresholds. Zero becomes `never` if guaranteed, or `none seen` for adverse events.
     pub(super) fn value_text(&self, metric: MetricKey, value: &MetricValue) -> String {
         let counts_events = (metric.unit() == Unit::Fraction
             || metric.coverage() == TimeCoverage::Incident)
@@ -190,13 +195,13 @@ impl DecidedRun<'_> {
         self.number_text(metric, value)
     }
 
-    /// Formats a value for a sentence that needs a number, where "never" wouldn't fit.
+    /// Formats a value numerically even if it is zero, for sentences where "never" wouldn't fit.
     pub(super) fn number_text(&self, metric: MetricKey, value: &MetricValue) -> String {
         format_metric_value(metric, value, self.extra_digits(metric, value))
     }
 
-    /// [`DecidedRun::value_text`] for when there is no room for the interval. It is marked if
-    /// that is very wide.
+    /// Formats a value for display without its confidence interval, adding an uncertainty marker if
+    /// the interval is very wide.
     pub(super) fn text_without_interval(&self, metric: MetricKey, value: &MetricValue) -> String {
         let mark = if is_uncertain(metric, value) {
             UNCERTAIN
@@ -206,7 +211,8 @@ impl DecidedRun<'_> {
         format!("{mark}{}", self.value_text(metric, value))
     }
 
-    /// The interval of a value, rounded like [`DecidedRun::value_text`]; may be empty.
+    /// Formats a value's confidence interval at the same precision as [`DecidedRun::value_text`].
+    /// May return an empty string.
     pub(super) fn interval_text(&self, metric: MetricKey, value: &MetricValue) -> String {
         interval_with_digits(metric, value, self.extra_digits(metric, value))
     }
@@ -221,7 +227,7 @@ impl DecidedRun<'_> {
         digits.max().unwrap_or(0)
     }
 
-    /// The range of values that tie, such as `243–253 ms`.
+    /// Formats tied values as a range, e.g., `243–253 ms`.
     pub(super) fn range_text<'v>(
         &self,
         metric: MetricKey,
@@ -243,7 +249,7 @@ impl DecidedRun<'_> {
         )
     }
 
-    /// The value of a cell, or why it has none.
+    /// Formats a cell's value, or the reason the value is missing.
     pub(super) fn cell_text(&self, cell: &Cell) -> String {
         match &cell.value {
             Ok(value) => self.value_text(cell.selector.metric, value),
@@ -251,7 +257,8 @@ impl DecidedRun<'_> {
         }
     }
 
-    /// The main cause of a value of a case, if it has one.
+    /// Returns a label for the dominant staleness or failure cause behind a metric in `case`, if
+    /// any.
     pub(super) fn cause(&self, case: usize, selector: &MetricSelector) -> Option<&'static str> {
         Some(match self.candidate(case).main_cause(selector)? {
             MainCause::Stale(cause) => cause_label(cause),

@@ -1,4 +1,4 @@
-//! The table on the terminal during a run: the metrics so far, with their intervals.
+//! Shows running estimates and confidence intervals in the terminal while a run is in progress.
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
@@ -10,7 +10,7 @@ use edgelag_scenario::text::escape;
 
 use crate::text::numbers::{format_metric_value, interval};
 
-/// The table of all finished trials, in at most `lines` lines.
+/// Renders a metrics table from the trials finished so far, using at most `max_lines` lines.
 pub fn live_metrics(cases: &[CaseTrials], max_lines: usize) -> String {
     let summary = summarize_overall(cases);
     let started_cases = cases.iter().filter(|case| !case.trials.is_empty());
@@ -40,7 +40,7 @@ pub fn live_metrics(cases: &[CaseTrials], max_lines: usize) -> String {
     }
 }
 
-/// A row for each metric; the first one has the name of the case.
+/// Builds one row per available default metric. Only the first row carries the case title.
 fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
     let metrics = CaseMetrics::new(case.case, summary);
     let mut title = title(case);
@@ -59,7 +59,7 @@ fn rows(case: &CaseTrials, summary: &CaseSummary) -> Vec<[String; 4]> {
     rows
 }
 
-/// The case and the number of finished trials.
+/// Formats the case label and its finished trial count.
 fn title(case: &CaseTrials) -> String {
     let trials = pluralize(case.trials.len(), "trial");
     match case.case.label.as_str() {

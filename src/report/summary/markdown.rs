@@ -1,4 +1,4 @@
-//! The summary as Markdown, for a CI job or a comment on a pull request.
+//! Markdown output for CI job summaries and pull request comments.
 
 use itertools::Itertools;
 
@@ -7,7 +7,7 @@ use crate::text::format::capitalized;
 use crate::text::grid::escape_markdown;
 
 impl RunSummary {
-    /// `notes` are the warnings about the scenario.
+    /// Renders the summary as Markdown, listing the scenario's `warnings` after the setup.
     pub fn to_markdown(&self, warnings: &[String]) -> String {
         let lines = self.lines.iter();
         let headlines = lines

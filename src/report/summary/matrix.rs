@@ -1,4 +1,7 @@
-//! The values that a summary is made from: a series for each metric, with a cell for each subject.
+//! Picks the metrics worth reporting and collects their values for the summary.
+//!
+//! The result is a matrix with one series per metric. Each series has one cell per *entry*, which
+//! is a case, namespace, or phase.
 
 use std::cmp::Ordering;
 
@@ -16,10 +19,11 @@ use edgelag_scenario::text::escape;
 use super::names::mechanism;
 use super::{DecidedRun, Verbosity};
 
-/// Up to this many namespaces or flows get values of their own. Of more, the worst one counts.
+/// Maximum number of namespaces or flows to report separately. Past this limit, only the worst is
+/// reported.
 const MAX_PARTS: usize = 8;
 
-/// What an incident costs in total. Tables lead with these.
+/// Metrics that measure an incident's total impact. Tables list them before the other defaults.
 const INCIDENT_TOTALS: [MetricKey; 6] = [
     MetricKey::DOWNTIME.with_op(OpLabel::READ),
     MetricKey::DOWNTIME.with_op(OpLabel::WRITE),
@@ -29,7 +33,7 @@ const INCIDENT_TOTALS: [MetricKey; 6] = [
     MetricKey::RECOVERY,
 ];
 
-/// What the phases of a single case are compared by.
+/// Metrics for comparing the phases of a single case.
 const PHASE_METRICS: [MetricKey; 7] = [
     MetricKey::READ_ERROR_RATE,
     MetricKey::WRITE_ERROR_RATE,
@@ -40,14 +44,14 @@ const PHASE_METRICS: [MetricKey; 7] = [
     MetricKey::UTILIZATION,
 ];
 
-/// What stays in the table next to thresholds and objectives, as errors do.
+/// Metrics that, like error rates, still appear when the scenario has thresholds or an objective.
 const ESSENTIALS: [MetricKey; 3] = [
     MetricKey::STALE_RATE,
     MetricKey::READ_P99,
     MetricKey::WRITE_P99,
 ];
 
-/// What a fix may cost.
+/// Metrics that a fix might make worse.
 const TRADE_OFFS: [MetricKey; 7] = [
     MetricKey::FLOW_P99,
     MetricKey::READ_P50,
@@ -58,7 +62,7 @@ const TRADE_OFFS: [MetricKey; 7] = [
     MetricKey::MONTHLY_COST,
 ];
 
-/// What the report of a single case leads with, after its thresholds and harms.
+/// Headline metrics for a single-case report, listed after thresholds and alerts.
 const HEADLINE: [MetricKey; 8] = [
     MetricKey::FLOW_FAILURES,
     MetricKey::STALE_RATE,
@@ -70,27 +74,27 @@ const HEADLINE: [MetricKey; 8] = [
     MetricKey::ORIGIN_REQUESTS,
 ];
 
-/// Metrics by subjects.
+/// Metric values, indexed by series and then by entry.
 pub(super) struct MetricMatrix<'a> {
     pub(super) axis: Axis,
     pub(super) entries: Vec<MatrixEntry>,
     pub(super) series: Vec<Series<'a>>,
 }
 
-/// What the subjects of a sheet are.
+/// The dimension along which a matrix compares its entries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Axis {
-    /// The only case.
+    /// A single case, with no breakdown.
     Single,
     Cases,
-    /// The namespaces of the only case.
+    /// One entry per namespace in a single case.
     Namespaces,
-    /// The times before, during and after the faults and peaks of the only case.
+    /// One entry per phase in a single case: before, during, and after its faults and peaks.
     Phases,
 }
 
 impl Axis {
-    /// Returns the word that introduces a subject's name. Phase names include their own.
+    /// Returns the preposition to put before an entry's name. Phase names already include one.
     pub(super) fn preposition(self) -> &'static str {
         match self {
             Axis::Cases => "with ",
@@ -100,47 +104,47 @@ impl Axis {
     }
 }
 
-/// A case, or a namespace or a phase of one.
+/// One of the cases, namespaces, or phases being compared.
 #[derive(Default)]
 pub(super) struct MatrixEntry {
     pub(super) case: usize,
     pub(super) name: String,
-    /// How it replicates, such as `strict quorum`.
+    /// The replication mechanism, such as `strict quorum`.
     pub(super) mechanism: String,
     namespace: Option<String>,
     period: Option<TimeFilter>,
 }
 
-/// One metric, with a cell for each subject.
+/// One metric's values, with one cell per matrix entry.
 pub(super) struct Series<'a> {
     pub(super) selector: MetricSelector,
     pub(super) role: MetricRole<'a>,
     pub(super) cells: Vec<Cell>,
 }
 
-/// Why a sheet has a metric.
+/// The reason a metric is included in a matrix.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) enum MetricRole<'a> {
     Objective,
     Threshold(&'a Threshold),
-    /// It is listed in `show`.
+    /// Listed in the scenario's `show` key.
     Shown,
-    /// The scenario asks for nothing.
+    /// Included by default, without the scenario requesting it.
     Default,
-    /// Only because one of its values is a harm.
+    /// Included only if one of its values triggers an alert.
     Alert,
 }
 
 pub(super) struct Cell {
-    /// That of the series, narrowed to the subject.
+    /// The series' selector, narrowed to this cell's entry.
     pub(super) selector: MetricSelector,
     pub(super) value: Result<MetricValue, MissingReason>,
-    /// Only if it was checked against a threshold.
+    /// The threshold verdict, or `None` if no threshold applies.
     pub(super) status: Option<Status>,
 }
 
 impl<'a> MetricMatrix<'a> {
-    /// The cases of a run.
+    /// Builds a matrix with one entry per case.
     pub(super) fn new(run: &DecidedRun<'a>, verbosity: Verbosity) -> MetricMatrix<'a> {
         let entries = run.cases().into_iter().enumerate();
         let entries = entries.map(|(position, case)| MatrixEntry {
@@ -168,7 +172,8 @@ impl<'a> MetricMatrix<'a> {
         matrix
     }
 
-    /// The metrics of the only case that matter most, in this order, each with its worse side.
+    /// Builds the headline metrics for a single-case run, most important first. Under a partition,
+    /// each metric reports the worse side.
     pub(super) fn headline(run: &DecidedRun<'a>) -> MetricMatrix<'a> {
         let base = MetricMatrix::new(run, Verbosity::Normal);
         let notable = base.series.into_iter().filter(|series| {
@@ -183,7 +188,7 @@ impl<'a> MetricMatrix<'a> {
         let has_downtime = metrics
             .iter()
             .any(|(selector, _)| selector.metric.name == MetricName::LongestOutage);
-        // The latency of the requests that survive an outage would flatter it.
+        // Skip latency if there's an outage, since survivorship bias makes it look too good.
         let is_latency = |metric: &MetricKey| metric.name == MetricName::Latency;
         let others = HEADLINE
             .into_iter()
@@ -204,8 +209,8 @@ impl<'a> MetricMatrix<'a> {
         matrix
     }
 
-    /// Lists the only case's `fixed` metrics in order, even those without a value, followed by any
-    /// others that the scenario asks for.
+    /// Builds a single-case matrix that lists the `fixed` metrics in order, even if they have no
+    /// value, followed by any other metrics the scenario requests.
     pub(super) fn fixed(run: &DecidedRun<'a>, fixed: &[MetricKey]) -> MetricMatrix<'a> {
         let mut requested = select_metrics(run, Verbosity::Normal);
         requested.retain(|(_, role)| !matches!(role, MetricRole::Default | MetricRole::Alert));
@@ -227,8 +232,10 @@ impl<'a> MetricMatrix<'a> {
         matrix
     }
 
-    /// The only case by phase if it has faults or peaks, or else by namespace if clients read
-    /// several. `self` must be [`MetricMatrix::new`].
+    /// Breaks a single case down by phase if it has timed incidents, or else by namespace if
+    /// clients read from several. Returns `None` if neither applies.
+    ///
+    /// `self` must come from [`MetricMatrix::new`].
     pub(super) fn breakdown(
         &self,
         run: &DecidedRun<'a>,
@@ -238,7 +245,7 @@ impl<'a> MetricMatrix<'a> {
             return None;
         }
 
-        // Thresholds are checked for the whole case.
+        // Drop threshold roles, because thresholds apply to the case as a whole.
         let metrics = self.series.iter().map(|series| {
             let role = if series.role == MetricRole::Shown {
                 MetricRole::Shown
@@ -292,7 +299,8 @@ impl<'a> MetricMatrix<'a> {
         ))
     }
 
-    /// Leaves out repeated metrics, and those without anything to say that nobody asked for.
+    /// Looks up each metric for each entry. Skips duplicates (except thresholds) and unrequested
+    /// metrics that have nothing to report.
     fn build(
         run: &DecidedRun<'a>,
         axis: Axis,
@@ -317,7 +325,7 @@ impl<'a> MetricMatrix<'a> {
             let is_needed = match role {
                 MetricRole::Objective | MetricRole::Threshold(_) | MetricRole::Shown => true,
                 MetricRole::Default if series.metric().coverage() == TimeCoverage::Incident => {
-                    // If every case put writes at risk, losing none is a result too.
+                    // Zero lost writes is worth reporting if every case put writes at risk.
                     let risks_writes = series.metric() == MetricKey::LOST_WRITES
                         && series.cells.iter().all(|cell| cell.value.is_ok());
                     risks_writes || series.values().any(|value| value.value() > 0.0)
@@ -335,7 +343,7 @@ impl<'a> MetricMatrix<'a> {
         }
     }
 
-    /// Drops the steady state after the incidents, unless it differs from the one before them.
+    /// Drops the post-incident steady state if it matches the pre-incident one.
     fn drop_unchanged_end_state(&mut self) {
         let position = |stage| {
             self.entries
@@ -364,7 +372,8 @@ impl<'a> MetricMatrix<'a> {
         }
     }
 
-    /// Unless all of them are equal, and so the only result.
+    /// Drops default metrics that are about the same in every case, unless that would empty the
+    /// matrix.
     fn drop_equal_defaults(&mut self) {
         let is_informative = |series: &&Series| {
             series.role != MetricRole::Default
@@ -382,8 +391,8 @@ impl<'a> MetricMatrix<'a> {
         }
     }
 
-    /// Keeps only the worse side of a partition for each case and metric. One policy fails on this
-    /// side and another on that one, so a line about either would flatter some of them.
+    /// Merges the two sides of a partition, keeping the worse value per case and metric. Different
+    /// policies fail on different sides, so reporting a fixed side would bias the comparison.
     pub(super) fn merge_sides(&mut self) {
         let mut merged: Vec<Series> = Vec::new();
         for mut series in self.series.drain(..) {
@@ -409,7 +418,8 @@ impl<'a> MetricMatrix<'a> {
         self.series = merged;
     }
 
-    /// The series of a metric. In a sheet of namespaces, that is the one for all of them.
+    /// Finds the series for `selector`. In a namespace breakdown, a selector for any one namespace
+    /// matches the series that spans them all.
     pub(super) fn find(&self, selector: &MetricSelector) -> Option<&Series<'a>> {
         let mut selector = selector.clone();
         if self.axis == Axis::Namespaces {
@@ -420,7 +430,7 @@ impl<'a> MetricMatrix<'a> {
             .find(|series| series.selector == selector)
     }
 
-    /// The first series of a metric with its value, in a sheet of one subject.
+    /// Returns the first series for `metric` and its value. Assumes a single-entry matrix.
     pub(super) fn only_value(&self, metric: MetricKey) -> Option<(&Series<'a>, &MetricValue)> {
         let series = self
             .series
@@ -429,7 +439,8 @@ impl<'a> MetricMatrix<'a> {
         Some((series, series.values().next()?))
     }
 
-    /// The subjects that a reader may still choose: the chosen ones, or else those that don't fail.
+    /// Returns the entries still worth considering: the objective's winners, or else the cases that
+    /// don't fail. Returns every entry if all cases fail or the matrix doesn't compare cases.
     pub(super) fn contenders(&self, run: &DecidedRun) -> Vec<usize> {
         let all = 0..self.entries.len();
         if self.axis != Axis::Cases {
@@ -450,7 +461,7 @@ impl Series<'_> {
         self.selector.metric
     }
 
-    /// Its selection, in a form that the two sides of a partition share.
+    /// Returns the selector with its partition side erased, so that both sides compare equal.
     fn side_agnostic_selector(&self) -> MetricSelector {
         let mut selector = self.selector.clone();
         if let LocationFilter::Side(locations) = &mut selector.locations {
@@ -467,7 +478,7 @@ impl Series<'_> {
         self.cells.iter().any(|cell| cell.alert_ratio().is_some())
     }
 
-    /// Those of the subjects that have a value, the best first.
+    /// Ranks `entries` from best to worst, skipping any without a value.
     pub(super) fn ranked(&self, entries: &[usize]) -> Vec<(usize, &MetricValue)> {
         let with_value = |&entry: &usize| Some((entry, self.cells[entry].value.as_ref().ok()?));
         let badness = |entry: usize| self.cells[entry].badness();
@@ -481,12 +492,12 @@ impl Series<'_> {
         ranked
     }
 
-    /// Whether two values would mean the same to a reader if they were exact.
+    /// Returns true if `a` and `b` are practically equivalent, ignoring sampling error.
     pub(super) fn are_similar(&self, a: &MetricValue, b: &MetricValue) -> bool {
         a.is_guaranteed == b.is_guaranteed && !has_gap(self.metric(), a.value(), b.value())
     }
 
-    /// Whether its cells are not all alike, even if only by chance.
+    /// Returns true if the cells differ noticeably, even if the difference could be noise.
     pub(super) fn varies(&self) -> bool {
         let ranked = self.ranked(&(0..self.cells.len()).collect_vec());
         let Some(&(_, best)) = ranked.first() else {
@@ -498,7 +509,7 @@ impl Series<'_> {
                 .any(|(_, value)| !self.are_similar(best, value))
     }
 
-    /// Whether any of the subjects clearly differs from the best or the worst of them.
+    /// Returns true if any of `entries` differs significantly from the best or worst one.
     pub(super) fn differs(&self, entries: &[usize]) -> bool {
         let ranked = self.ranked(entries);
         let mut extremes = ranked.first().into_iter().chain(ranked.last());
@@ -522,7 +533,7 @@ impl Cell {
             checks, objective, ..
         } = &candidate.assessment;
 
-        // A variant can lack the threshold of another one.
+        // Variants can have different thresholds, so this case may not have this one.
         if let MetricRole::Threshold(threshold) = role
             && let Some(position) = candidate
                 .case()
@@ -552,7 +563,7 @@ impl Cell {
         }
     }
 
-    /// Orders the cells of a metric from the best value to the worst; `None` without a value.
+    /// Returns a sort key that orders cells from best to worst, or `None` if the value is missing.
     fn badness(&self) -> Option<(f64, bool)> {
         let value = self.value.as_ref().ok()?;
         let number = match self.selector.metric.polarity() {
@@ -562,8 +573,8 @@ impl Cell {
         Some((number, !value.is_guaranteed))
     }
 
-    /// How many times its value is the least that is a harm; `None` if it is less, or if a
-    /// threshold says what is acceptable.
+    /// Returns the value as a multiple of the metric's alert level. Returns `None` if the value is
+    /// below that level, or if a threshold already defines what's acceptable.
     pub(super) fn alert_ratio(&self) -> Option<f64> {
         let alert_level = self.selector.metric.alert_level()?.min_fraction();
         let ratio = self.value.as_ref().ok()?.value() / alert_level;
@@ -571,7 +582,7 @@ impl Cell {
     }
 }
 
-/// The metrics that a sheet may have, in the order of the table.
+/// Lists the metrics to consider for a matrix, in table order.
 fn select_metrics<'a>(
     run: &DecidedRun<'a>,
     verbosity: Verbosity,
@@ -623,7 +634,8 @@ fn select_metrics<'a>(
                 .map(|metric| (metric, MetricRole::Default)),
         )
     {
-        // A threshold on the worst namespace covers each of them.
+        // Skip metrics that are already listed. A threshold on the worst namespace covers every
+        // namespace.
         if metrics
             .iter()
             .all(|(selector, _)| *selector != metric.into())
@@ -652,7 +664,7 @@ fn defaults(run: &DecidedRun) -> Vec<MetricKey> {
         metrics.retain(|&metric| metric != MetricKey::ORIGIN_REQUESTS);
     }
 
-    // A closed loop sends less when responses are slow, so its throughput is a result.
+    // Closed-loop clients slow down as latency rises, so their throughput is worth reporting.
     let mut closed_loops = run.cases().into_iter().flat_map(Case::closed_loop_clients);
     if !(run.is_single_case() || run.incidents.has_timed()) || closed_loops.next().is_some() {
         metrics.push(MetricKey::THROUGHPUT);
@@ -660,13 +672,14 @@ fn defaults(run: &DecidedRun) -> Vec<MetricKey> {
     metrics
 }
 
-/// A selection for each namespace, flow and side, so that none hides the others.
+/// Splits `selector` by namespace, flow, and partition side, so that no part masks another.
 fn split(cases: &[&Case], selector: MetricSelector) -> Vec<MetricSelector> {
     let parts = split_by_namespace_or_flow(cases, selector).into_iter();
     parts.flat_map(|part| split_by_side(cases, part)).collect()
 }
 
-/// The two sides of a partition fare so differently that their mean describes neither.
+/// Splits an error rate or stale rate by partition side. The sides behave so differently that their
+/// average represents neither.
 fn split_by_side(cases: &[&Case], selector: MetricSelector) -> Vec<MetricSelector> {
     let is_per_location_rate = matches!(
         selector.metric.name,
@@ -751,7 +764,7 @@ fn phase_entries(run: &DecidedRun) -> Vec<MatrixEntry> {
         .flat_map(|results| results.summary.checked_phases.iter().flatten())
         .unique();
 
-    // Each incident is followed by its own recovery.
+    // Sort each recovery phase directly after its incident.
     let incidents = run.candidate(0).case().timed_incidents();
     let chronological = |phase: &&Phase| {
         let incident = incidents

@@ -1,8 +1,10 @@
-//! The summary of a run: a few lines, a table, and the setup.
+//! Condenses a run into a few headline findings, result tables, and a setup description.
 //!
-//! It does not guess the question. The scenario says what it asks, and the declarations of the
-//! metrics supply the rest. All values go into a `MetricMatrix` first. Lines and tables are both read from
-//! it, so they can't disagree; the terminal, Markdown, JSON, JUnit and the page only lay them out.
+//! The summary doesn't guess what the user wants to know. The scenario's objective, thresholds, and
+//! `show` list drive the content, and the metric definitions supply the rest.
+//!
+//! Findings and tables both read their values from a `MetricMatrix`, so they can't disagree. The
+//! terminal, Markdown, JSON, JUnit, and HTML outputs only handle layout.
 
 mod findings;
 pub(crate) mod junit;
@@ -37,48 +39,52 @@ pub(crate) use setup::setup_lines_for_case;
 pub use table::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark};
 pub(crate) use text::with_nbsp;
 
-/// The summary has at most this many lines, apart from a notice that trials are missing.
+/// The maximum number of summary lines, excluding the partial-results notice.
 const MAX_LINES: usize = 3;
 
-/// What a run says to its reader. `run.json` stores it for the page.
+/// A run's user-facing summary. It is stored in `run.json` for the HTML report.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RunSummary {
-    /// The title of the scenario, or else its name.
+    /// The scenario's title, or its name if it has no title.
     pub title: String,
-    /// The verdict, downtime and data loss, the worst harm, and the main findings, in this order.
+    /// The headlines, in order: verdict, downtime and data loss, most severe alert, and main
+    /// findings.
     pub lines: Vec<String>,
-    /// The values behind the lines.
+    /// The metric tables that back up the headlines.
     pub tables: Vec<SummaryTable>,
-    /// What the marks in the tables mean.
+    /// Explanations for the symbols in the tables.
     pub legend: Vec<String>,
-    /// What was simulated.
+    /// A description of the simulated system and workload.
     pub setup: Vec<SetupLine>,
-    /// How far the round trips of the model are from real ones, for the page; `None` if the
-    /// scenario states them.
+    /// A caveat about the error in modeled round-trip times, shown in the HTML report. `None` if
+    /// the scenario specifies its own round-trip times.
     pub(crate) accuracy: Option<String>,
 }
 
-/// How much the tables have.
+/// Controls which metrics the summary tables include.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Verbosity {
-    /// The metrics that the scenario asks for or else the main ones, and all harms.
+    /// The scenario's requested metrics (or the defaults if it requests none), plus any that raise
+    /// an alert.
     Normal,
-    /// Also the main metrics that differ between the cases, whatever the scenario asks for.
+    /// Like `Normal`, plus key metrics that differ between cases, even if the scenario doesn't
+    /// request them.
     WithTradeOffs,
-    /// All metrics of all cases.
+    /// Every metric for every case.
     Everything,
 }
 
-/// A run with its decision and the names of its cases. Cases are positions among the candidates of
-/// the decision.
+/// The input to a summary: a run's results, its decision, and display names for its cases.
+///
+/// Cases are identified by their index in `decision.candidates`.
 pub(crate) struct DecidedRun<'a> {
     name: &'a str,
     scenario: &'a Scenario,
     results: &'a ExperimentResults,
     decision: &'a Decision<'a>,
-    /// Whether trials are missing.
+    /// Whether some trials haven't finished.
     is_partial: bool,
-    /// See [`Decision::thresholds`].
+    /// The cached result of [`Decision::thresholds`].
     thresholds: Vec<&'a Threshold>,
     names: CandidateNames,
     incidents: Incidents,
@@ -113,12 +119,12 @@ impl<'a> DecidedRun<'a> {
         candidates.map(Candidate::case).collect()
     }
 
-    /// Whether it has one case, and nothing to compare it with.
+    /// Returns `true` if the run has exactly one case and is not a search.
     fn is_single_case(&self) -> bool {
         self.decision.candidates.len() == 1 && self.decision.solutions.is_none()
     }
 
-    /// Whether the scenario has no objective, no thresholds, and no `show`.
+    /// Returns `true` if the scenario has no objective, thresholds, or `show` list.
     fn is_exploratory(&self) -> bool {
         let decision = self.decision;
         decision.objective.is_none()
@@ -166,7 +172,7 @@ impl RunSummary {
         let tables = match verbosity {
             Verbosity::Normal => tables::standard(run, &matrix, breakdown.as_ref()),
             Verbosity::WithTradeOffs => {
-                // A fix's name already says what changes.
+                // Omit the mechanism, since each fix's name already describes the change.
                 let mut matrix = MetricMatrix::new(run, verbosity);
                 for subject in &mut matrix.entries {
                     subject.mechanism.clear();

@@ -1,4 +1,5 @@
-//! The reader's names for cases and locations: "Workers KV", "TTL 60 s", "Frankfurt".
+//! Turns case labels and location IDs into display names such as "Workers KV", "TTL 60 s", and
+//! "Frankfurt".
 
 use std::collections::BTreeMap;
 
@@ -17,43 +18,46 @@ use super::text::list_with;
 use crate::text::names::city;
 use crate::text::numbers::number;
 
-/// A line names up to this many cases of a group.
+/// The maximum number of cases to list by name. Larger groups become "X and N others".
 const MAX_LISTED_CASES: usize = 3;
 
-/// The names of the candidates of a decision, by their position in it.
+/// Display names for a decision's candidates, looked up by candidate index.
 pub(super) struct CandidateNames {
     cases: Vec<CaseName>,
-    /// The locations of all cases, by canonical name. The first spelling counts.
+    /// Location display names across all cases, keyed by canonical name. The first spelling seen
+    /// wins.
     locations: BTreeMap<String, String>,
 }
 
 struct CaseName {
     text: String,
-    /// The values of the keys that vary; empty for systems and variants.
+    /// This case's value for each swept setting. Empty when comparing systems or variants.
     settings: Vec<SettingLabel>,
 }
 
-/// The cases of a run in which two numbers vary.
+/// The cases from a two-dimensional numeric sweep, arranged in a grid.
 pub(super) struct CaseGrid {
-    /// The names of the two settings, such as `R` and `W`.
+    /// The row and column setting names, e.g., `R` and `W`.
     pub(super) settings: [String; 2],
-    /// The values of the first setting, such as `R=1`.
+    /// Row labels, one per value of the first setting, e.g., `R=1`.
     pub(super) rows: Vec<String>,
     pub(super) columns: Vec<String>,
-    /// By row and column; `None` if a case has no results.
+    /// Candidate indices, addressed as `[row][column]`. An entry is `None` if that case has no
+    /// results.
     pub(super) cases: Vec<Vec<Option<usize>>>,
 }
 
-/// A value with the words around it, such as `TTL 60 s` or `1,600 operations/s`.
+/// A display label for a setting's value, e.g., `TTL 60 s` or `1,600 operations/s`.
 struct SettingLabel {
     prefix: String,
     value: String,
     suffix: &'static str,
-    /// The value in the base unit of its key, if all values of the key are numbers.
+    /// The value in the setting's base unit, or `None` if the axis has any non-numeric value.
     number: Option<f64>,
 }
 
-/// How a namespace replicates, and whether it caches, such as `strict quorum` or `primary + cache`.
+/// Describes a namespace's replication policy and caching, e.g., `strict quorum` or
+/// `primary + cache`.
 pub(super) fn mechanism(namespace: &Namespace) -> String {
     let cache = if namespace.has_caches() {
         " + cache"
@@ -82,8 +86,8 @@ pub(super) fn policy_name(namespace: &Namespace) -> &'static str {
     }
 }
 
-/// The traffic that the scenario states, with a population for each step of a flow. It leaves out
-/// the copies of writers that stand for a stream of changes, and the writes after misses.
+/// Returns the client groups declared in the scenario, including one per flow step. Skips the
+/// synthetic writers that model change streams and fill misses.
 pub(super) fn declared_clients(case: &Case) -> impl Iterator<Item = &ClientGroup> {
     case.client_groups.iter().filter(|client_group| {
         let has_change_stream = case.namespaces[client_group.namespace]
@@ -94,12 +98,12 @@ pub(super) fn declared_clients(case: &Case) -> impl Iterator<Item = &ClientGroup
     })
 }
 
-/// One population for each `[client.NAME]` table.
+/// Returns one client group per `[client.NAME]` table, skipping triggered groups.
 pub(super) fn arriving_clients(case: &Case) -> impl Iterator<Item = &ClientGroup> {
     declared_clients(case).filter(|client_group| !client_group.is_triggered())
 }
 
-/// The sum of a rate over all clients, without peaks and flash crowds.
+/// Sums `rate` over all declared clients' traffic streams, excluding peaks and flash crowds.
 pub(super) fn baseline_rate(case: &Case, rate: fn(&TrafficStream) -> f64) -> f64 {
     let streams = declared_clients(case).flat_map(|client_group| &client_group.streams);
     streams
@@ -110,7 +114,7 @@ pub(super) fn baseline_rate(case: &Case, rate: fn(&TrafficStream) -> f64) -> f64
         .sum()
 }
 
-/// The locations that have a replica of any namespace, each once.
+/// Returns the distinct locations that host a replica of any namespace.
 pub(super) fn replica_locations(case: &Case) -> impl Iterator<Item = &Location> {
     let replicas = case.namespaces.iter().flat_map(|namespace| {
         let placement = &namespace.placement;
@@ -128,7 +132,8 @@ impl CandidateNames {
             .map(|position| CaseName::new(scenario, position))
             .collect();
 
-        // Two regions can lie in one city, and two rates can round to the same digits.
+        // Fall back to raw labels if names collide, as when two regions share a city or two rates
+        // round to the same value.
         if !cases.iter().map(|name| &name.text).all_unique() {
             for (name, position) in cases.iter_mut().zip(positions()) {
                 name.text = escape(row_label(scenario, position));
@@ -145,7 +150,7 @@ impl CandidateNames {
         CandidateNames { cases, locations }
     }
 
-    /// The location with this canonical name.
+    /// Looks up a location's display name by its canonical name.
     pub(super) fn location(&self, name: &str) -> String {
         self.locations
             .get(name)
@@ -157,7 +162,8 @@ impl CandidateNames {
         self.cases[case].text.clone()
     }
 
-    /// Whether the cases are the values of one number, such as a TTL.
+    /// Returns `true` if there are multiple cases and they differ in a single numeric setting, such
+    /// as a TTL.
     pub(super) fn is_numeric_sweep(&self) -> bool {
         self.cases.len() > 1
             && self
@@ -166,23 +172,26 @@ impl CandidateNames {
                 .all(|case| case.sole_numeric_setting().is_some())
     }
 
-    /// The value of the one number that varies, in its base unit and as the user wrote it.
+    /// Returns the swept value for `case`, both in base units and as display text. Returns `None`
+    /// unless a single numeric setting varies.
     pub(super) fn swept_value(&self, case: usize) -> Option<(f64, &str)> {
         let setting = self.cases[case].sole_numeric_setting()?;
         Some((setting.number?, &setting.value))
     }
 
-    /// The words around the values of the one number that varies, such as `TTL` or `reads/s`.
+    /// Returns the setting name for a one-dimensional numeric sweep, e.g., `TTL` or `reads/s`.
     pub(super) fn swept_setting(&self) -> Option<String> {
         Some(self.cases.first()?.sole_numeric_setting()?.name())
     }
 
-    /// The first and the last value of the one number that varies, such as `TTL 1 s → 5 min`.
+    /// Formats the first and last values of a one-dimensional numeric sweep, e.g.,
+    /// `TTL 1 s → 5 min`.
     pub(super) fn sweep_endpoints(&self) -> Option<String> {
         self.span(0, self.cases.len().checked_sub(1)?, "→")
     }
 
-    /// Such as `TTL 1 s to 6 s`; `None` unless the cases are all that lie between two numbers.
+    /// Formats `cases` as a range, e.g., `TTL 1 s to 6 s`. Returns `None` unless they cover a
+    /// contiguous part of a numeric sweep.
     fn range(&self, cases: &[usize]) -> Option<String> {
         let number = |case: usize| {
             self.swept_value(case)
@@ -210,7 +219,8 @@ impl CandidateNames {
         ))
     }
 
-    /// `None` unless exactly two numbers vary.
+    /// Arranges the cases in a grid. Returns `None` unless exactly two settings vary and both are
+    /// numeric.
     pub(super) fn grid(&self) -> Option<CaseGrid> {
         let mut rows = IndexSet::new();
         let mut columns = IndexSet::new();
@@ -239,13 +249,13 @@ impl CandidateNames {
         })
     }
 
-    /// The name of some cases: the setting that only they have, their
-    /// range, or their own names.
+    /// Returns a collective name for `cases`. Prefers a setting value unique to the group, then a
+    /// numeric range, and then a list joined with "and".
     pub(super) fn group(&self, cases: &[usize]) -> String {
         self.join(cases, "and")
     }
 
-    /// A [`CandidateNames::group`] of which the reader chooses one.
+    /// Names `cases` like [`CandidateNames::group`], but joins them with "or".
     pub(super) fn alternatives(&self, cases: &[usize]) -> String {
         self.join(cases, "or")
     }
@@ -316,7 +326,7 @@ impl CaseName {
         }
     }
 
-    /// Its setting, if it has only one and that is a number.
+    /// Returns the case's swept setting if there is exactly one and it is numeric.
     fn sole_numeric_setting(&self) -> Option<&SettingLabel> {
         let setting = self.settings.iter().exactly_one().ok()?;
         setting.number.and(Some(setting))
@@ -324,7 +334,7 @@ impl CaseName {
 }
 
 impl SettingLabel {
-    /// The words around the value.
+    /// Returns the label without its value, e.g., `TTL` for `TTL 60 s`.
     fn name(&self) -> String {
         let prefix = self.prefix.trim_end_matches(['=', ' ']);
         format!("{prefix}{}", self.suffix).trim().to_owned()
@@ -334,7 +344,7 @@ impl SettingLabel {
         format!("{}{}{}", self.prefix, self.value, self.suffix)
     }
 
-    /// The name of the value that `axis` has at `index`.
+    /// Builds the label for the value at `index` on `axis`.
     fn new(axis: &SweepAxis, index: usize, case: &Case) -> SettingLabel {
         let in_base_unit = axis.numbers.get(index).copied();
         let total = |rate: fn(&TrafficStream) -> f64, suffix| SettingLabel {
@@ -344,7 +354,8 @@ impl SettingLabel {
             number: in_base_unit,
         };
 
-        // Arrivals may be given for each location, but the reader thinks of all traffic.
+        // A scenario may set arrival rates per location, but users think in total traffic, so show
+        // the sum.
         let is_client_rate = axis.unit == "1/s" && axis.path.starts_with("client.");
         let prefix = match last_key(axis) {
             "reads" if is_client_rate => return total(TrafficStream::reads_per_second, " reads/s"),
@@ -374,9 +385,10 @@ impl SettingLabel {
     }
 }
 
-/// `Workers KV, TTL 30 s` for the label `workers-kv ttl=30s`, and likewise for other variants.
+/// Converts a variant label to a display name, e.g., `workers-kv ttl=30s` to
+/// `Workers KV, TTL 30 s`.
 pub(super) fn series_name(scenario: &Scenario, label: &str) -> String {
-    // A variant can have the name of a preset without using it.
+    // Search only the presets in use, since a variant may share its name with an unrelated preset.
     let find_preset = |name: &str| {
         let mut presets = scenario
             .inputs
@@ -398,7 +410,8 @@ pub(super) fn series_name(scenario: &Scenario, label: &str) -> String {
     parts.join(", ")
 }
 
-/// The label of a row. That of an `any_of` stands for all its cases, so it names no lost location.
+/// Returns the row label for the case at `position`. An `any_of` row represents its whole group, so
+/// it uses the group label, which omits the failed location.
 fn row_label(scenario: &Scenario, position: usize) -> &str {
     match scenario.any_of_group(position) {
         Some(group) => &group.label,
@@ -406,7 +419,7 @@ fn row_label(scenario: &Scenario, position: usize) -> &str {
     }
 }
 
-/// The words for the last key of a setting, such as `TTL`.
+/// Converts the last segment of a setting's path to a display name, e.g., `ttl` to `TTL`.
 pub(super) fn setting_name(key: &str) -> String {
     value_prefix(key).trim_end_matches(['=', ' ']).to_owned()
 }
@@ -415,13 +428,14 @@ fn last_key(axis: &SweepAxis) -> &str {
     axis.path.rsplit('.').next().unwrap_or_default()
 }
 
-/// The words for the name of an axis, which is the end of its key or a name of the user.
+/// Returns the text that precedes an axis value, e.g., `R=` for `r`. `name` is either the tail of
+/// the setting's path or a user-defined axis name.
 fn value_prefix(name: &str) -> String {
     if ["n", "r", "w"].contains(&name) {
         return format!("{}=", name.to_uppercase());
     }
 
-    // A location needs no word before it.
+    // Location names are self-explanatory and need no prefix.
     if name == "at" {
         return String::new();
     }
@@ -436,7 +450,8 @@ fn value_prefix(name: &str) -> String {
     format!("{} ", escape(&words.join(" ")))
 }
 
-/// `60 s` for `60s`. Other values stay as they are.
+/// Inserts a space between a number and its unit, so `60s` becomes `60 s`. Leaves other values,
+/// including multipliers like `2x`, unchanged.
 pub(super) fn with_space_before_unit(value: &str) -> String {
     let digits = value.trim_end_matches(|c: char| c.is_ascii_alphabetic());
     let is_multiple = value[digits.len()..] == *"x";

@@ -1,5 +1,5 @@
-//! Words what an on-call engineer asks first: how long reads and writes were down, for whom, and
-//! what was lost.
+//! Summarizes incidents for an on-call engineer: how long reads and writes were down, which
+//! locations were affected, and how many writes were lost.
 
 use itertools::Itertools;
 
@@ -18,28 +18,29 @@ use super::{DecidedRun, MAX_LINES};
 use crate::text::format::capitalized;
 use crate::text::numbers::{amount, number, percent};
 
-/// From this fraction of disrupted requests, an outage is total instead of partial.
+/// An outage counts as total, rather than partial, once this fraction of requests is disrupted.
 const TOTAL_OUTAGE_FRACTION: f64 = 0.9;
 
-/// The longest downtime also describes the locations that may have this fraction of it.
+/// A location counts as hardest hit if the upper bound on its downtime reaches this fraction of the
+/// longest downtime.
 const HARDEST_HIT_FRACTION: f64 = 0.8;
 
-/// A sentence counts more locations than this instead of naming them.
+/// Longer location lists collapse to a count.
 const MAX_NAMED_LOCATIONS: usize = 3;
 
-/// The summary lines about a run's incidents.
+/// Summary lines that describe a run's incidents.
 #[derive(Default)]
 pub(super) struct IncidentSummary {
-    /// The worst downtime and the worst data loss, if there is any.
+    /// The worst downtime (or cold-start latency) and the worst data loss, if any.
     pub(super) headlines: Vec<String>,
-    /// The milder outages and what went well, for when the summary has room.
+    /// Milder outages and good news, shown only if the summary has room.
     pub(super) details: Vec<String>,
     has_downtime: bool,
 }
 
 impl IncidentSummary {
     pub(super) fn new(run: &DecidedRun) -> IncidentSummary {
-        // Once an objective has chosen, the other cases no longer matter.
+        // If the objective picked winners, ignore the other cases.
         let chosen = &run.decision.chosen;
         let cases = (0..run.decision.candidates.len())
             .filter(|case| chosen.is_empty() || chosen.contains(case));
@@ -69,7 +70,7 @@ impl IncidentSummary {
             let group = similar.chain([worst.case]).sorted().collect_vec();
             details.push(prefix_with_cases(run, &group, &worst.sentence(run)));
         }
-        // With many different outages, the worst and the mildest give the range.
+        // Too many outages to list, so keep just the worst and the mildest.
         if details.len() > MAX_LINES {
             details.drain(1..details.len() - 1);
         }
@@ -98,7 +99,7 @@ impl IncidentSummary {
         }
     }
 
-    /// Returns true if a line about `series` would repeat these lines.
+    /// Returns true if this summary makes a separate line about `series` redundant.
     pub(super) fn covers(&self, series: &Series) -> bool {
         let metric = series.metric();
         let is_reported = match metric.name {
@@ -110,7 +111,8 @@ impl IncidentSummary {
     }
 }
 
-/// Says which cases a sentence is about.
+/// Prefixes `sentence` with the cases it applies to, as in `In both cases, ...`. Single-case runs
+/// get no prefix.
 fn prefix_with_cases(run: &DecidedRun, cases: &[usize], sentence: &str) -> String {
     match cases.len() {
         _ if run.is_single_case() => capitalized(sentence),
@@ -122,7 +124,8 @@ fn prefix_with_cases(run: &DecidedRun, cases: &[usize], sentence: &str) -> Strin
     }
 }
 
-/// A cold start has no earlier phase to compare its latency with, so no finding mentions it.
+/// Describes queueing during a cold start. The regular findings miss it because they need an
+/// earlier phase as a baseline.
 fn describe_cold_start(run: &DecidedRun, case: usize) -> Option<String> {
     let candidate = run.candidate(case);
     let time = candidate.cases[0].summary.cold_start_time?;
@@ -134,7 +137,8 @@ fn describe_cold_start(run: &DecidedRun, case: usize) -> Option<String> {
     ))
 }
 
-/// Returns `None` unless an incident puts acknowledged writes at risk.
+/// Describes the worst data loss among `cases`. Returns `None` if no incident puts acknowledged
+/// writes at risk.
 fn describe_data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
     let metric = MetricKey::LOST_WRITES;
     let values = cases
@@ -181,7 +185,7 @@ fn describe_data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
     Some(line)
 }
 
-/// The longest read outage and the longest write outage of one case.
+/// A case's longest read outage and longest write outage.
 struct CaseOutage {
     case: usize,
     clauses: Vec<OutageClause>,
@@ -212,7 +216,7 @@ impl CaseOutage {
             .into_iter()
             .filter_map(longest)
             .collect_vec();
-        // A blip next to a real outage is left to the table.
+        // Leave outages under a tenth as long as the longest one to the table.
         let longest_seconds = clauses
             .iter()
             .map(|clause| clause.downtime.value())
@@ -261,25 +265,25 @@ impl CaseOutage {
     }
 }
 
-/// One outage, ready to be worded.
+/// The data needed to describe one outage in a sentence.
 struct OutageClause {
     ops: Vec<OpKind>,
-    /// Such as ` in sessions`. Empty if the case has one namespace.
+    /// A suffix like ` in sessions`, or empty if the case has only one namespace.
     namespace: String,
-    /// Such as ` in Tokyo`.
+    /// A suffix like ` in Tokyo`.
     locations: String,
-    /// The longest downtime at the other locations, in seconds.
+    /// The longest downtime outside the hardest-hit locations, in seconds.
     downtime_elsewhere: f64,
-    /// Such as ` during cable-cut`.
+    /// A suffix like ` during cable-cut`.
     incidents: String,
     downtime: MetricValue,
     /// The fraction of requests that fail or stall at the affected locations.
     disrupted_fraction: f64,
-    /// How many of those fail, as a fraction.
+    /// The fraction of disrupted requests that fail rather than stall.
     failed_fraction: f64,
-    /// The number of failed requests in the whole incident.
+    /// Total failed requests over the whole incident.
     failures: f64,
-    /// False if a permanent fault or an overload would keep an ongoing outage from ever ending.
+    /// False if an ongoing outage can never end, due to a permanent fault or overload.
     can_recover: bool,
 }
 
@@ -363,7 +367,7 @@ impl OutageClause {
             )
     }
 
-    /// Returns text such as `writes are down for 31 s in Tokyo, and 60,000 fail`.
+    /// Renders the clause, for example `writes are down for 31 s in Tokyo, and 60,000 fail`.
     fn render(&self, run: &DecidedRun) -> String {
         let requests = self
             .ops
@@ -409,18 +413,18 @@ impl OutageClause {
     }
 }
 
-/// The locations that an outage hits hardest.
+/// The locations most affected by an outage.
 struct BlastRadius<'a> {
     outage: &'a Outage,
-    /// Empty if traffic is too sparse to time the outage at any single location.
+    /// Empty if no single location has enough traffic to measure the downtime.
     hardest_hit: Vec<(LocationIx, Downtime)>,
-    /// The longest downtime at the other locations, in seconds.
+    /// The longest downtime outside `hardest_hit`, in seconds.
     downtime_elsewhere: f64,
 }
 
 impl<'a> BlastRadius<'a> {
     fn new(outage: &'a Outage) -> BlastRadius<'a> {
-        /// Shorter downtime at other locations is left to the tables.
+        /// The shortest downtime worth mentioning for other locations. The tables show the rest.
         const MIN_SECONDS: f64 = 3.0;
 
         let confirmed = outage
@@ -450,7 +454,8 @@ impl<'a> BlastRadius<'a> {
         self.hardest_hit.iter().map(|(_, local)| count(local)).sum()
     }
 
-    /// Quiet locations can't confirm an outage, so their combined requests decide.
+    /// Returns true if the outage affects every location. Low-traffic locations can't confirm an
+    /// outage individually, so this falls back to the combined request counts.
     fn is_everywhere(&self) -> bool {
         let Outage {
             worst,

@@ -1,4 +1,4 @@
-//! The line that says what the trials of sampled cases have simulated.
+//! Describes how much of the workload a sampled case actually simulates.
 
 use itertools::Itertools;
 
@@ -6,7 +6,7 @@ use edgelag_model::case::{Case, MetricKey};
 
 use crate::text::numbers::{amount, number, range};
 
-/// Whether the trials of a case measure only windows of the duration.
+/// Returns true if `case` samples time windows instead of measuring its full duration.
 pub(super) fn omits_time(case: &Case) -> bool {
     case.sample
         .iter()

@@ -1,5 +1,7 @@
-//! What was simulated: system, traffic, flows, faults, assumptions and trials. What varies between
-//! the cases is left to their names.
+//! Builds the summary's setup section, which recaps the simulated system, traffic, flows, faults,
+//! assumptions, and trials.
+//!
+//! Case names already show the settings that vary, so this section focuses on the shared ones.
 
 use std::ops::Range;
 
@@ -31,25 +33,25 @@ use super::text::{list, list_with};
 use crate::text::names::city;
 use crate::text::numbers::{amount, exact_time, number, percent, range, with_separators};
 
-/// Of more locations, the text gives their number instead of their names.
+/// Longer location lists collapse to a count.
 const MAX_LOCATIONS: usize = 5;
-/// Further namespaces, flows, faults and peaks are only counted.
+/// Maximum lines per list of namespaces, flows, faults, or peaks, including a final `and N more`.
 const MAX_ITEMS: usize = 4;
 
-/// One line of the setup.
+/// A labeled line in the summary's setup section.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SetupLine {
-    /// One word, such as `Traffic`.
+    /// A one-word label, such as `Traffic`.
     pub label: String,
-    /// The rest of the line.
+    /// The text that follows the label.
     pub text: String,
 }
 
 impl SetupLine {
-    /// Stands between the phrases of a text.
+    /// Separates the phrases within `text`.
     pub(crate) const SEPARATOR: &str = " · ";
 
-    /// A line that begins with `label`.
+    /// Creates a setup line.
     pub fn new(label: &str, text: String) -> SetupLine {
         SetupLine {
             label: label.to_owned(),
@@ -91,7 +93,7 @@ pub(super) fn setup_lines(run: &DecidedRun) -> Vec<SetupLine> {
     lines
 }
 
-/// The system and the traffic of a case without results.
+/// Builds the `System` and `Traffic` lines for `case`. Needs no simulation results.
 pub(crate) fn setup_lines_for_case(case: &Case) -> Vec<SetupLine> {
     let systems = case.namespace_indices().map(|index| {
         let name = escape(&case.namespaces[index].name);
@@ -112,7 +114,8 @@ pub(crate) fn setup_lines_for_case(case: &Case) -> Vec<SetupLine> {
     lines
 }
 
-/// The intervals cover only chance, so the reader has to learn the error of the network model.
+/// Describes the network model's error, if the first case uses a network profile. Readers need this
+/// caveat because confidence intervals only cover sampling error.
 pub(super) fn accuracy_caveat(cases: &[&Case]) -> Option<String> {
     let profile = cases.first()?.network.profile_in_use()?;
     let Some(accuracy) = profile.accuracy() else {
@@ -126,7 +129,7 @@ pub(super) fn accuracy_caveat(cases: &[&Case]) -> Option<String> {
     ))
 }
 
-/// The phrases that hold for all cases.
+/// Returns the phrases that `describe` produces for every candidate.
 fn common_phrases(
     candidates: &[Candidate],
     describe: impl Fn(&Candidate) -> Vec<String>,
@@ -139,7 +142,7 @@ fn common_phrases(
     common
 }
 
-/// The lines that all cases have, and a remark if some have others.
+/// Returns the lines shared by all candidates, plus a note if any candidate has additional ones.
 fn common_lines(candidates: &[Candidate], describe: fn(&Candidate) -> Vec<String>) -> Vec<String> {
     let common = common_phrases(candidates, describe);
     let has_others = candidates
@@ -160,7 +163,7 @@ fn truncate_lines(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
-/// A line for each namespace.
+/// Describes the simulated system, one line per namespace.
 fn systems(run: &DecidedRun) -> Vec<String> {
     let candidates = &run.decision.candidates;
     let namespaces = &candidates[0].case().namespaces;
@@ -187,7 +190,7 @@ fn systems(run: &DecidedRun) -> Vec<String> {
                 .collect()
         });
 
-        // Latencies compare only as far as the locations do.
+        // Warn about differing placements, since they confound latency comparisons.
         if !phrases.iter().any(|phrase| phrase.starts_with(STORED_IN)) {
             phrases.push("replica locations differ between the cases".to_owned());
         }
@@ -202,7 +205,7 @@ fn systems(run: &DecidedRun) -> Vec<String> {
 
 const STORED_IN: &str = "stored in";
 
-/// The policy with the location of its leader, such as `primary in Singapore`.
+/// Describes the replication policy and its leader's location, for example `primary in Singapore`.
 pub(super) fn describe_policy(case: &Case, namespace: &Namespace) -> String {
     let policy = policy_label(namespace);
     let Some(leader) = namespace.policy.initial_leader() else {
@@ -260,7 +263,7 @@ fn describe_store(case: &Case, index: NamespaceIx) -> Vec<String> {
     phrases
 }
 
-/// Such as `edge cache: TTL 10 s, purges, coalescing`.
+/// Describes a cache tier, for example `edge cache: TTL 10 s, purges, coalescing`.
 fn describe_cache(tier: Tier, spec: &TierSpec) -> String {
     let coalescing = if spec.coalesce {
         "coalescing"
@@ -306,7 +309,7 @@ pub(super) fn cache_rules(spec: &TierSpec) -> String {
     rules.join(", ")
 }
 
-/// A phrase for each kind of pool that has a limited number of servers.
+/// Describes the concurrency limits that apply to a namespace, one phrase per station kind.
 fn concurrency_limits(case: &Case, index: NamespaceIx) -> Vec<String> {
     let mut counts: IndexMap<(&str, u32), Vec<u32>> = IndexMap::new();
     for station in case.stations.iter().filter(|station| station.serves(index)) {
@@ -336,7 +339,7 @@ fn concurrency_limits(case: &Case, index: NamespaceIx) -> Vec<String> {
 fn traffic(case: &Case) -> Vec<String> {
     let mut phrases = Vec::new();
 
-    // The rates of a closed loop are a result.
+    // Closed-loop request rates are an output of the simulation, not an input.
     if case.closed_loop_clients().next().is_some() {
         phrases.push("closed-loop clients".to_owned());
     } else {
@@ -358,7 +361,7 @@ fn traffic(case: &Case) -> Vec<String> {
     if streams.any(|stream| stream.process.has_daily_cycle()) {
         phrases.push("follows the time of day".to_owned());
     }
-    // The intervals then do not cover the variation of the traffic.
+    // Replaying one trace means that the confidence intervals exclude traffic variance.
     if arriving_clients(case).all(|group| group.trace.is_some()) {
         phrases.push("the same trace in each trial".to_owned());
     }
@@ -390,7 +393,7 @@ fn writes(case: &Case) -> Vec<String> {
     phrases
 }
 
-/// In the shortest unit of time in which something happens at least about once.
+/// Formats a rate using the smallest time unit that gives about one event or more.
 pub(super) fn format_rate(per_second: f64, noun: &str) -> String {
     if per_second == 0.0 {
         return format!("no {noun}s");
@@ -399,7 +402,7 @@ pub(super) fn format_rate(per_second: f64, noun: &str) -> String {
     pluralize(number(per_second / scale.size), noun) + scale.suffix
 }
 
-/// Describes the number of keys and the skew of their reads.
+/// Describes the key count and read skew.
 fn describe_keys(case: &Case) -> String {
     let count = pluralize(with_separators(case.declared_keys() as f64), "key");
     if case.declared_keys() == 1 {
@@ -430,7 +433,7 @@ fn describe_keys(case: &Case) -> String {
     }
 }
 
-/// A line for each client with steps, with as many details as all cases share.
+/// Describes each flow on one line, including step details only if all cases agree on them.
 fn flows(candidates: &[Candidate]) -> Vec<String> {
     let mut lines = Vec::new();
     for flow in &candidates[0].case().flows {
@@ -447,7 +450,7 @@ fn flows(candidates: &[Candidate]) -> Vec<String> {
     lines
 }
 
-/// The steps of a flow with their details, and without them.
+/// Returns a detailed and a brief description of `flow`, in that order.
 fn flow_descriptions(case: &Case, flow: &Flow) -> Vec<String> {
     let steps = |describe: fn(&Case, &FlowStep) -> String| {
         flow.steps
@@ -471,7 +474,7 @@ fn step_label(case: &Case, step: &FlowStep) -> String {
     format!("{} {}", step.kind.name(), escape(key))
 }
 
-/// Such as `read db in Tokyo after 200 ms (3 retries)`.
+/// Describes a flow step in full, for example `read db in Tokyo after 200 ms (3 retries)`.
 fn describe_step(case: &Case, step: &FlowStep) -> String {
     let time = |span: Duration| exact_time(span.as_secs_f64());
 
@@ -520,7 +523,7 @@ fn describe_step(case: &Case, step: &FlowStep) -> String {
     format!("{text} ({})", details.join(", "))
 }
 
-/// A line for each fault. With `any_of`, it names each location that is lost in turn.
+/// Describes each fault on one line. An `any_of` fault lists all of its alternative locations.
 fn faults(candidate: &Candidate) -> Vec<String> {
     let mut targets: IndexMap<(String, FaultKind, String), Vec<String>> = IndexMap::new();
     for results in candidate
@@ -579,7 +582,8 @@ fn peaks(case: &Case) -> Vec<String> {
     texts.unique().collect()
 }
 
-/// The operations per second at the height of a flash crowd or a burst, in all locations together.
+/// Returns the peak rate of a flash crowd or burst in operations per second, summed over all
+/// locations.
 fn added_rate(case: &Case, peak: &Incident) -> f64 {
     let mut total = 0.0;
     for client_group in declared_clients(case) {
@@ -598,12 +602,12 @@ fn added_rate(case: &Case, peak: &Incident) -> f64 {
     total
 }
 
-/// Such as `Singapore and Tokyo partitioned`.
+/// Describes a fault, for example `Singapore and Tokyo partitioned`.
 pub(super) fn describe_fault(case: &Case, fault: &Incident, kind: FaultKind) -> String {
     format_fault(kind, &fault_target(case, fault))
 }
 
-/// Such as `Singapore and Tokyo`, or `cache in Tokyo`.
+/// Names a fault's target, for example `Singapore and Tokyo` or `cache in Tokyo`.
 fn fault_target(case: &Case, incident: &Incident) -> String {
     let mut faults = case
         .faults
@@ -640,7 +644,8 @@ fn format_fault(kind: FaultKind, locations: &str) -> String {
     }
 }
 
-/// The locations of a fault or, for links, one text with both ends.
+/// Returns the names of a fault's locations. A link fault yields a single string with both
+/// endpoints.
 fn fault_locations(case: &Case, incident: &Incident) -> Vec<String> {
     let fault = case.faults.iter().find(|fault| fault.name == incident.name);
     let Some(fault) =
@@ -683,8 +688,8 @@ fn describe_timing(case: &Case, incident: &Incident) -> String {
     }
 }
 
-/// Names an incident that is already active when `period` starts, because the two then share their
-/// damage in the table.
+/// Returns an `, overlapping NAME` suffix if another incident is active when `period` starts. The
+/// table can't separate the impact of overlapping incidents.
 fn overlap_suffix(case: &Case, name: &str, period: &Range<Time>) -> String {
     if case.faults.len() > Case::MAX_NAMED_INCIDENTS {
         return String::new();
@@ -703,7 +708,8 @@ fn overlap_suffix(case: &Case, name: &str, period: &Range<Time>) -> String {
     }
 }
 
-/// Without its start, which edgelag may choose differently for each case.
+/// Describes how long a period lasts. Omits the start time, because edgelag may pick a different
+/// one per case.
 fn describe_period(case: &Case, Range { start, end }: &Range<Time>) -> String {
     match (*start > Time::ZERO, *end < case.duration) {
         (false, false) => "throughout".to_owned(),
@@ -729,7 +735,8 @@ fn list_or_count(locations: &[String]) -> String {
     }
 }
 
-/// What presets and the model assume for lack of data, and what costs leave out.
+/// Lists the assumptions that presets and the model make where data is missing, plus any charges
+/// excluded from cost estimates.
 fn assumptions(run: &DecidedRun) -> Vec<String> {
     let candidates = &run.decision.candidates;
     let mut values = candidates
@@ -790,8 +797,8 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
     phrases
 }
 
-/// Whether a log with a random lag feeds a limited number of servers. Only then does it matter how
-/// the lag changes over time, which its distribution does not say.
+/// Returns true if an ordered replication log with random lag feeds concurrency-limited servers.
+/// The lag's autocorrelation, which its distribution doesn't specify, only matters in that setup.
 fn random_lag_feeds_queue(case: &Case) -> bool {
     case.namespace_indices().any(|index| {
         let Namespace {

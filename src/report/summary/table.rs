@@ -1,4 +1,4 @@
-//! A table of the summary, as texts that are ready to be shown.
+//! The table model shared by the summary's output formats.
 
 use std::ops::Range;
 
@@ -9,76 +9,77 @@ use edgelag_experiment::Status;
 use crate::charts::table::Gauge;
 use crate::text::grid::{Cell, Grid};
 
-/// A table whose texts are ready to be shown.
+/// A table of preformatted strings.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct SummaryTable {
-    /// The heading above the names of the rows; may be empty.
+    /// The top-left heading, above the row names. May be empty.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub corner: String,
-    /// Whether each row is a case or a namespace, and each column a metric.
+    /// True if rows are cases or namespaces and columns are metrics.
     pub(crate) has_cases_as_rows: bool,
-    /// The columns after that of the names.
+    /// The columns, excluding the leading name column.
     pub columns: Vec<TableColumn>,
-    /// The rows, each with a cell for each column.
+    /// The rows, each with one cell per column.
     pub rows: Vec<TableRow>,
 }
 
-/// The head of a column.
+/// A column header.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TableColumn {
-    /// What the column has, such as `Read latency p99`; may be empty.
+    /// The column title, such as `Read latency p99`. May be empty.
     pub heading: String,
-    /// The time that its values cover, such as `during the fault`; empty for the whole run.
+    /// The period that the values cover, such as `during the fault`. Empty means the whole run.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) period: String,
-    /// What the user wants of its values, such as `< 5 s` or `minimize`; may be empty.
+    /// The column's threshold or objective, such as `< 5 s` or `minimize`. May be empty.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) threshold: String,
-    /// Whether it has words, and not values.
+    /// True if the column holds text rather than numbers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_text: bool,
 }
 
-/// A case or a metric with its values.
+/// A row of values for one case or metric.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct TableRow {
-    /// How it does against the thresholds.
+    /// The row's verdict, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mark: Option<VerdictMark>,
-    /// The reader's name for the case or the metric.
+    /// The display name of the case or metric.
     pub name: String,
-    /// The values.
+    /// One cell per column.
     pub cells: Vec<TableCell>,
 }
 
-/// A value in a table.
+/// A formatted value and its annotations.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct TableCell {
     /// The value with its unit, such as `≥179 s`.
     pub text: String,
-    /// How it does against its threshold.
+    /// The threshold verdict to show next to the value, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mark: Option<VerdictMark>,
-    /// Its 95% confidence interval, such as `24–26%`; empty if that is unknown or within rounding.
+    /// The 95% confidence interval, such as `24–26%`. Empty if it's unknown or vanishes when
+    /// rounded.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) interval: String,
-    /// Its bar, if the table compares cases.
+    /// An inline bar for the value. Only set in tables that compare cases.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) gauge: Option<Gauge>,
 }
 
-/// A verdict beside a name or a value.
+/// A verdict symbol shown next to a row name or value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum VerdictMark {
-    /// It passes, and is the best in the objective.
+    /// Passes and has the best objective value.
     Best,
-    /// It passes all thresholds.
+    /// Passes all thresholds.
     Pass,
-    /// It fails a threshold, is overloaded, or is not allowed.
+    /// Fails a threshold, is overloaded, or is not allowed.
     Fail,
-    /// The trials do not show whether it passes.
+    /// The trials establish neither a pass nor a failure.
     Inconclusive,
 }
 
@@ -93,7 +94,7 @@ impl From<Status> for VerdictMark {
 }
 
 impl VerdictMark {
-    /// All marks, in the order of the legend.
+    /// All marks, in legend order.
     pub(super) const ALL: [VerdictMark; 4] = [
         VerdictMark::Best,
         VerdictMark::Pass,
@@ -101,7 +102,7 @@ impl VerdictMark {
         VerdictMark::Inconclusive,
     ];
 
-    /// The symbol, one column wide.
+    /// Returns the mark's symbol, which is one terminal column wide.
     pub(crate) fn symbol(self) -> char {
         match self {
             VerdictMark::Best => '▶',
@@ -130,7 +131,7 @@ impl SummaryTable {
         }
     }
 
-    /// The table as plain cells, with one row of headings.
+    /// Converts the table to a plain grid with a single header row.
     pub fn to_grid(&self) -> Grid {
         let line = |name: String, cells: Vec<String>| {
             [vec![name], cells]
@@ -149,7 +150,7 @@ impl SummaryTable {
         Grid::new(rows)
     }
 
-    /// The names of the rows, and only these columns.
+    /// Returns a copy with only the row names and the given columns.
     pub(crate) fn select(&self, columns: Range<usize>) -> SummaryTable {
         self.filter_columns(|column| columns.contains(&column))
     }
@@ -158,7 +159,7 @@ impl SummaryTable {
         self.filter_columns(|column| self.cells(column).any(|cell| !cell.text.is_empty()))
     }
 
-    /// The cells of a column. A table that was read from a file may lack some.
+    /// Iterates over a column's cells. Skips short rows, which a deserialized table may contain.
     pub(crate) fn cells(&self, column: usize) -> impl Iterator<Item = &TableCell> {
         self.rows
             .iter()
@@ -205,7 +206,7 @@ impl TableColumn {
         }
     }
 
-    /// The heading with the period and the threshold, for formats that have one row of headings.
+    /// Joins the heading, period, and threshold, for formats with a single header row.
     pub fn full_heading(&self) -> String {
         let mut text = self.heading.clone();
         if !self.period.is_empty() {
@@ -219,7 +220,7 @@ impl TableColumn {
 }
 
 impl TableRow {
-    /// The name after its mark.
+    /// Returns the name, prefixed with the verdict symbol if there is one.
     pub fn marked_name(&self) -> String {
         match self.mark {
             Some(mark) => format!("{} {}", mark.symbol(), self.name),
@@ -236,7 +237,7 @@ impl TableCell {
         }
     }
 
-    /// The value before its mark.
+    /// Returns the text, followed by the verdict symbol if there is one.
     pub fn marked_text(&self) -> String {
         match self.mark {
             Some(mark) => format!("{} {}", self.text, mark.symbol()),

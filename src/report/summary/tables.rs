@@ -1,4 +1,4 @@
-//! Lays a sheet out as tables.
+//! Lays out a `MetricMatrix` as summary tables.
 
 use indexmap::IndexSet;
 use itertools::Itertools;
@@ -15,21 +15,21 @@ use crate::charts::values::round_for_chart;
 use crate::text::format::capitalized;
 use crate::text::numbers::{UNCERTAIN, amount, limit};
 
-/// Of more cases, a table lists only the best [`TRUNCATED_ROWS`].
+/// A table with more cases than this shows only the best [`TRUNCATED_ROWS`].
 const MAX_ROWS: usize = 30;
 const TRUNCATED_ROWS: usize = 20;
 
-/// Two settings with more values each are listed, not crossed.
+/// Maximum rows or columns in a two-parameter sweep grid. Larger sweeps use one row per case.
 const MAX_GRID_SIDE: usize = 10;
-/// Each metric takes a grid of its own, so with more of them, the cases are listed.
+/// Each metric needs its own grid, so sweeps with more metrics than this use one row per case.
 const MAX_GRIDS: usize = 3;
 
 const PERCENTILES: [Stat; 5] = [Stat::P50, Stat::P90, Stat::P99, Stat::P99_9, Stat::Max];
 
-/// Follows the name of a latency if many requests fail.
+/// Appended to latency labels when enough requests fail to bias the values.
 pub(super) const FOOTNOTE: char = '*';
 
-/// The tables of a run. `breakdown` must be that of the sheet.
+/// Builds a run's default tables. `breakdown` must be derived from `matrix`.
 pub(super) fn standard(
     run: &DecidedRun,
     matrix: &MetricMatrix,
@@ -76,7 +76,7 @@ pub(super) fn standard(
     tables
 }
 
-/// All metrics of all cases.
+/// Builds the verbose tables, which show every metric for every case.
 pub(super) fn verbose(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<SummaryTable> {
     let layout = Layout {
         is_verbose: true,
@@ -102,7 +102,7 @@ pub(super) fn verbose(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<SummaryTab
     tables
 }
 
-/// The meaning of each mark that occurs.
+/// Returns a legend entry for each symbol used in `tables`.
 pub(super) fn legend(tables: &[SummaryTable]) -> Vec<String> {
     let rows = || tables.iter().flat_map(|table| &table.rows);
     let cells = rows().flat_map(|row| &row.cells);
@@ -144,7 +144,7 @@ pub(super) fn legend(tables: &[SummaryTable]) -> Vec<String> {
     legend
 }
 
-/// The cases that a table lists, in its order.
+/// Returns the indices of the cases to show, in row order.
 pub(super) fn rows(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<usize> {
     let decision = run.decision;
     let mut cases: Vec<usize> = match &decision.solutions {
@@ -156,7 +156,8 @@ pub(super) fn rows(run: &DecidedRun, matrix: &MetricMatrix) -> Vec<usize> {
 
     let cost = |case: usize| decision.cost(case).unwrap_or(f64::INFINITY);
     if cases.len() > MAX_ROWS {
-        // Without a question, the first metric says which cases are the best.
+        // The first metric breaks ties, so it decides the ranking if there's no objective or
+        // threshold.
         let by_first_metric = matrix
             .series
             .first()
@@ -204,7 +205,7 @@ fn with_stat(series: &Series, stat: Stat) -> MetricSelector {
 struct Layout<'a> {
     run: &'a DecidedRun<'a>,
     matrix: &'a MetricMatrix<'a>,
-    /// Whether so many requests fail that latencies are misleading.
+    /// True if enough requests fail to make latencies misleading.
     has_errors: bool,
     is_verbose: bool,
 }
@@ -225,7 +226,8 @@ impl<'a> Layout<'a> {
         }
     }
 
-    /// A row for each metric of the only case, with its interval, threshold and main cause.
+    /// Builds a single-case table with one row per metric, showing its value, confidence interval,
+    /// threshold, and main cause.
     fn by_metric(&self, all_series: &[&Series]) -> SummaryTable {
         let mut rows = Vec::new();
         for series in all_series {
@@ -258,7 +260,7 @@ impl<'a> Layout<'a> {
         SummaryTable::new(columns, rows).without_empty_columns()
     }
 
-    /// A row for each kind of time of the only case.
+    /// Builds a single-case percentile table with one row per duration metric.
     fn percentiles(&self, all_series: &[&Series]) -> SummaryTable {
         let mut rows = Vec::new();
         for series in all_series
@@ -289,7 +291,7 @@ impl<'a> Layout<'a> {
         )
     }
 
-    /// A row for each metric, and a column for each phase.
+    /// Builds a table with one row per metric and one column per phase.
     fn by_phase(&self) -> SummaryTable {
         let cell = |cell: &Cell| match cell.value {
             Err(MissingReason::NotSimulated) => TableCell::default(),
@@ -307,7 +309,7 @@ impl<'a> Layout<'a> {
         SummaryTable::new(columns.collect(), rows.collect()).without_empty_columns()
     }
 
-    /// A row for each of these subjects, and a column for each metric.
+    /// Builds a table with one row per index in `entries` and one column per metric.
     fn by_entry(&self, entries: &[usize]) -> SummaryTable {
         let all_entries = &self.matrix.entries;
         let has_mechanisms = !all_entries.iter().map(|entry| &entry.mechanism).all_equal();
@@ -343,7 +345,7 @@ impl<'a> Layout<'a> {
         let mut columns = vec![TableColumn::for_text("")];
         let mut shows_worst_phases = false;
         for series in &self.matrix.series {
-            // The corner says it once for all columns.
+            // Show "worst phase" once in the corner instead of in every header.
             let mut column = self.column(series);
             if series.selector.period == TimeFilter::Worst {
                 shows_worst_phases |= !std::mem::take(&mut column.period).is_empty();
@@ -363,7 +365,7 @@ impl<'a> Layout<'a> {
         table
     }
 
-    /// Scales a case's value and threshold to the largest of those in its column.
+    /// Builds a case's inline bar, scaled to the column's largest finite value or threshold.
     fn gauge(&self, series: &Series, case: usize, visible_cases: &[usize]) -> Option<Gauge> {
         if self.is_verbose || self.matrix.axis != Axis::Cases {
             return None;
@@ -389,7 +391,8 @@ impl<'a> Layout<'a> {
         })
     }
 
-    /// A grid for each metric; `None` unless two numbers vary, and few metrics do.
+    /// Builds one pivot table per metric. Returns `None` unless the run is a small sweep over two
+    /// numeric parameters with few metrics.
     fn grids(&self) -> Option<Vec<SummaryTable>> {
         let grid = self.run.names.grid()?;
         let is_small = grid.rows.len().max(grid.columns.len()) <= MAX_GRID_SIDE;
@@ -406,8 +409,8 @@ impl<'a> Layout<'a> {
                 let case = (*case)?;
                 let mut cell = self.entry_cell(series, case);
 
-                // The first grid has the verdict of each case, but a threshold takes no blame for
-                // others.
+                // The first grid shows each case's overall verdict, unless that could blame its
+                // threshold for another threshold's failure.
                 let tightest = self.run.candidate(case).assessment.tightest();
                 let keeps_own_mark = series.cells[case].status.is_some()
                     && tightest.is_some_and(|check| check.status != Status::Pass);
@@ -459,7 +462,8 @@ impl<'a> Layout<'a> {
         heading
     }
 
-    /// Such as `< 5 s` or `minimize`; may be empty.
+    /// Formats the series' threshold or objective, such as `< 5 s` or `minimize`. Returns an empty
+    /// string if it has neither.
     fn requirement(&self, series: &Series) -> String {
         match (series.role, self.run.decision.objective) {
             (MetricRole::Threshold(threshold), _) => limit(threshold),
@@ -468,7 +472,8 @@ impl<'a> Layout<'a> {
         }
     }
 
-    /// A value, with its interval if that contains its limit, or a mark if it is very wide.
+    /// Formats a value. Appends the confidence interval if the verdict is inconclusive, and flags
+    /// very uncertain values that have no threshold.
     fn cell(&self, cell: &Cell) -> TableCell {
         let metric = cell.selector.metric;
         let mut table_cell = TableCell::plain(self.run.cell_text(cell));
@@ -491,7 +496,7 @@ impl<'a> Layout<'a> {
         if let Ok(value) = &cell.value
             && let Some(phase) = &value.phase
         {
-            // Readers assume that the worst phase is the incident itself.
+            // Name the failing phase, or readers will assume it's the incident itself.
             if cell.status == Some(Status::Fail) && phase.stage != Stage::During {
                 table_cell.text += &format!(" {}", self.run.incidents.describe_phase(phase));
             }
@@ -507,8 +512,8 @@ impl<'a> Layout<'a> {
         table_cell
     }
 
-    /// Returns the latency before the incidents, if they clearly raise it. Cases that fare alike in
-    /// an incident can still differ on every other day.
+    /// Formats the pre-incident latency if it's significantly lower than `worst`. Cases that look
+    /// the same during an incident can still differ in normal operation.
     fn baseline_latency(&self, cell: &Cell, worst: &MetricValue, entry: usize) -> Option<String> {
         let metric = cell.selector.metric;
         let selector = cell
@@ -526,8 +531,8 @@ impl<'a> Layout<'a> {
         .then(|| self.run.text_without_interval(metric, &before))
     }
 
-    /// Appends the bound on a maximum, such as `4.8 s (≤ 15 s)`, where a threshold or `-v` needs
-    /// it.
+    /// Appends the upper bound to an observed maximum, as in `4.8 s (≤ 15 s)`, if the cell has a
+    /// threshold or `-v` is set.
     fn with_bound(&self, text: String, cell: &Cell) -> String {
         match &cell.value {
             Ok(value)

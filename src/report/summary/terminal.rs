@@ -1,4 +1,4 @@
-//! The summary for a terminal.
+//! Renders the summary as plain text for a terminal.
 
 use comfy_table::{CellAlignment, LineStyle, TableStyle};
 use itertools::Itertools;
@@ -8,18 +8,18 @@ use super::text::{WIDTH, fill, unbreakable_pieces};
 use super::{RunSummary, SetupLine, SummaryTable, TableColumn, VerdictMark};
 use crate::text::grid::shorten;
 
-/// The room for the label of a line of the setup.
+/// Terminal columns reserved for a setup line's label.
 const LABEL_WIDTH: usize = 9;
-/// Longer names of rows lose their middle, so that there is room for values.
+/// Wider row names are elided in the middle to leave room for the values.
 const MAX_NAME_WIDTH: usize = 56;
-/// A heading wraps if it is wider than both this and its values.
+/// Headings wrap at this width or at the column's widest value, whichever is greater.
 const MIN_HEADING_WIDTH: usize = 12;
 
 const STYLE: TableStyle = TableStyle::new().header_separator(LineStyle::none().fill('─'));
 
 impl RunSummary {
-    /// The summary in lines of at most 100 columns. The `further` facts end it, and are never
-    /// broken, so that they can hold paths.
+    /// Renders the summary, wrapped to 100 columns. Appends `extra_lines` without wrapping, so file
+    /// paths in them stay intact.
     pub fn to_text(&self, extra_lines: &[SetupLine]) -> String {
         let mut setup = Vec::new();
         let indent = " ".repeat(LABEL_WIDTH);
@@ -43,7 +43,7 @@ impl RunSummary {
         text.trim_start_matches('\n').to_owned()
     }
 
-    /// Only the lines under a heading, and the tables with their legend.
+    /// Renders the summary lines, tables, and legend under `heading`, omitting the title and setup.
     pub fn results_to_text(&self, heading: &str) -> String {
         let mut lines = vec![heading.to_owned()];
         for line in &self.lines {
@@ -60,7 +60,8 @@ impl RunSummary {
 }
 
 impl SummaryTable {
-    /// The table in aligned columns. Those that don't fit follow below, again with the names.
+    /// Renders the table with aligned columns. Columns that don't fit continue in a new block
+    /// below, which repeats the row names.
     pub fn to_text(&self) -> String {
         let fits = |text: &str| text.lines().all(|line| line.width() <= WIDTH);
 
@@ -88,7 +89,7 @@ impl SummaryTable {
             columns.push(self.render_column(position, column));
         }
 
-        // Headings are aligned at the bottom.
+        // Bottom-align the headings.
         let height = columns
             .iter()
             .map(|(lines, _)| lines.len())
@@ -115,9 +116,9 @@ impl SummaryTable {
         table.trim_fmt()
     }
 
-    /// The lines of the heading of a column, and its cells.
+    /// Returns a column's wrapped header lines and its cell strings.
     fn render_column(&self, position: usize, column: &TableColumn) -> (Vec<String>, Vec<String>) {
-        // Digits stay in line if only some values have a mark.
+        // Pad unmarked values so their digits line up with marked ones.
         let has_marks = self.cells(position).any(|cell| cell.mark.is_some());
         let padding = if has_marks { "  " } else { "" };
         let cells = self.cells(position).map(|cell| match cell.mark {
@@ -144,7 +145,7 @@ impl SummaryTable {
     }
 }
 
-/// A name of at most [`MAX_NAME_WIDTH`] columns. Some characters take two.
+/// Shortens `name` to at most [`MAX_NAME_WIDTH`] columns, allowing for double-width characters.
 fn elide_name(name: &str) -> String {
     let shortened = shorten(name, MAX_NAME_WIDTH);
     if shortened.width() <= MAX_NAME_WIDTH {

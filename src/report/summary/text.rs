@@ -1,22 +1,22 @@
-//! Small pieces of English, and how a sentence is broken into lines.
+//! Helpers for plurals, lists, and line wrapping.
 
 use itertools::Itertools;
 use textwrap::core::Word;
 use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthStr;
 
-/// The columns of a terminal that the summary uses.
+/// The summary's line width, in terminal columns.
 pub(super) const WIDTH: usize = 100;
 
-/// Words that never begin a line if a number stands before them.
+/// Units that stay on the same line as the preceding number.
 const UNITS: [&str; 8] = ["ms", "s", "min", "h", "days", "kB", "MB", "GB"];
 
-/// `a`, `a and b`, or `a, b, and c`.
+/// Joins `items` as an English list: `a`, `a and b`, or `a, b, and c`.
 pub(super) fn list(items: &[String]) -> String {
     list_with(items, "and")
 }
 
-/// A [`list`] with another conjunction, such as `or`.
+/// Joins `items` like [`list`], but with a custom conjunction such as `or`.
 pub(super) fn list_with(items: &[String], conjunction: &str) -> String {
     match items {
         [] => String::new(),
@@ -26,8 +26,8 @@ pub(super) fn list_with(items: &[String], conjunction: &str) -> String {
     }
 }
 
-/// Puts as many pieces on each line as fit, with `separator` between them. The first line begins
-/// with `start`, and the others with `indent`. A piece is broken only if it is wider than a line.
+/// Joins `pieces` with `separator` and wraps them greedily. The first line starts with `prefix` and
+/// the rest with `indent`. A piece is split only if it's wider than a line.
 pub(super) fn fill(pieces: &[String], separator: &str, prefix: &str, indent: &str) -> Vec<String> {
     let max_width = WIDTH - prefix.width().max(indent.width());
     let pieces = pieces.iter().flat_map(|piece| {
@@ -64,12 +64,13 @@ pub(super) fn fill(pieces: &[String], separator: &str, prefix: &str, indent: &st
 
 const NBSP: &str = "\u{a0}";
 
-/// A text in which no line ends within a value, such as between a number and its unit.
+/// Replaces the spaces inside values such as `150 ms` with non-breaking spaces.
 pub(crate) fn with_nbsp(text: &str) -> String {
     let mut result = String::new();
     for (position, piece) in unbreakable_pieces(text).iter().enumerate() {
         if position > 0 {
-            // A terminal has too little room to keep a unit such as `operations/s` at its number.
+            // Also attach rate units like `operations/s`. `unbreakable_pieces` doesn't, because
+            // terminal lines are too short.
             let is_rate = result.ends_with(|c: char| c.is_ascii_digit()) && piece.contains('/');
             result.push_str(if is_rate { NBSP } else { " " });
         }
@@ -78,7 +79,7 @@ pub(crate) fn with_nbsp(text: &str) -> String {
     result
 }
 
-/// The words of a text; those of a value such as `read p99 150 ms` are one piece.
+/// Splits `text` into words, keeping a value such as `read p99 150 ms` in one piece.
 pub(super) fn unbreakable_pieces(text: &str) -> Vec<String> {
     let mut pieces: Vec<String> = Vec::new();
     let mut previous = "";

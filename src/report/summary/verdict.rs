@@ -1,4 +1,5 @@
-//! The lines of a summary that answer a threshold, an objective or a search.
+//! Writes the summary's verdict: whether the thresholds pass, which case wins, or what a search
+//! found.
 
 use itertools::Itertools;
 
@@ -16,10 +17,12 @@ use super::text::list;
 use crate::text::format::capitalized;
 use crate::text::numbers::{amount_with_digits, limit, percent, range};
 
-/// Of more solutions, only the table has the worst ones.
+/// The verdict line lists at most this many solutions, best first. The rest appear only in the
+/// table.
 const MAX_SOLUTIONS: usize = 6;
 
-/// The most important line first; none if the run asks nothing and nothing is ruled out.
+/// Returns the verdict lines, most important first. Returns no lines if the run has no threshold,
+/// objective, search, or obstacle.
 pub(super) fn lines(run: &DecidedRun) -> Vec<String> {
     let decision = run.decision;
     match (&decision.solutions, decision.objective) {
@@ -85,7 +88,7 @@ fn threshold_lines(run: &DecidedRun) -> Vec<String> {
     let passing = decision.with_status(Status::Pass);
     let total = decision.candidates.len();
 
-    // Otherwise one of the cases that pass would be chosen.
+    // A passing case would have been chosen if its objective value were known.
     if let Some(objective) = decision.objective
         && !passing.is_empty()
     {
@@ -117,7 +120,7 @@ fn threshold_lines(run: &DecidedRun) -> Vec<String> {
         }
     }];
 
-    // The line after the verdict says what decided it.
+    // Put the status that decided the verdict first.
     let mut statuses = [Status::Inconclusive, Status::Fail];
     statuses.sort_by_key(|&status| status != outcome);
     for status in statuses {
@@ -129,7 +132,8 @@ fn threshold_lines(run: &DecidedRun) -> Vec<String> {
     lines
 }
 
-/// How much of its tightest limit a case uses.
+/// Returns the fraction of its tightest threshold that `case` uses: 1 at the limit, 0 without
+/// thresholds, and infinity if the case is ruled out.
 pub(super) fn threshold_usage(run: &DecidedRun, case: usize) -> f64 {
     let assessment = &run.candidate(case).assessment;
     match assessment.tightest() {
@@ -153,7 +157,7 @@ fn objective_lines(run: &DecidedRun, objective: &Objective) -> Vec<String> {
         _ => " known to pass",
     };
 
-    // Of many that tie, only the first is named.
+    // Sort best first, because a large tie is reported by its first case only.
     let cost = |case: &usize| decision.cost(*case).unwrap_or(f64::INFINITY);
     let mut chosen = decision.chosen.clone();
     chosen.sort_by(|a, b| cost(a).total_cmp(&cost(b)));
@@ -169,13 +173,14 @@ fn objective_lines(run: &DecidedRun, objective: &Objective) -> Vec<String> {
     )];
     lines.extend(unranked_line(run, objective));
 
-    // Of the better cases, one that may pass matters most, and then the one that comes closest.
+    // Explain why a better-scoring case lost. Prefer one that might still pass, then the nearest
+    // miss.
     let status = |case: usize| run.candidate(case).assessment.status();
     let rival = decision.rivals().into_iter().min_by(|&a, &b| {
         let by_status = status(a).cmp(&status(b));
         by_status.then(threshold_usage(run, a).total_cmp(&threshold_usage(run, b)))
     });
-    // An overloaded case has no value to rank it by, but it marks the limit.
+    // An overloaded case has no objective value, but it still shows where the limit is.
     let rival = rival.or_else(|| {
         let mut failed = decision.with_status(Status::Fail).into_iter();
         failed.find(|&case| {
@@ -186,7 +191,7 @@ fn objective_lines(run: &DecidedRun, objective: &Objective) -> Vec<String> {
     lines
 }
 
-/// The cases that pass, and may be the best for all that is known.
+/// Lists the passing cases whose objective value is unknown, since any of them could be the best.
 fn unranked_line(run: &DecidedRun, objective: &Objective) -> Option<String> {
     let mut cases = run.decision.with_status(Status::Pass);
     cases.retain(|&case| run.decision.cost(case).is_none());
@@ -201,7 +206,7 @@ fn unranked_line(run: &DecidedRun, objective: &Objective) -> Option<String> {
     ))
 }
 
-/// A line for each kind of obstacle, in a comparison that asks nothing.
+/// Reports the first obstacle and the cases that share it, for a comparison without a verdict.
 fn obstacle_lines(run: &DecidedRun) -> Vec<String> {
     let cases = 0..run.decision.candidates.len();
     let obstacles: Vec<_> = cases
@@ -264,7 +269,7 @@ fn search_lines(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
         ),
     }];
 
-    // Without a solution, the table has the closest value, but not the one that is not allowed.
+    // If nothing passes, lead with the disallowed value. The table already shows the nearest miss.
     let mut attempts = [&solution.obstacle, &solution.worse_side_obstacle];
     if solution.best.is_none() {
         attempts.reverse();
@@ -315,7 +320,7 @@ fn multi_search_lines(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
         list(&parts)
     )];
 
-    // The table has one row for each series, so it can't say why another value is no solution.
+    // Explain rejected values here, because the table has only one row per series.
     for solution in sorted {
         let unsolved = match solution.best {
             Some(_) => None,
@@ -333,7 +338,7 @@ fn multi_search_lines(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
     lines
 }
 
-/// Formats a solution. A number of machines comes with its cost, if that's known.
+/// Formats a search's best value. For a machine count, appends the monthly cost if it's known.
 fn format_solution(run: &DecidedRun, solutions: &Solutions, best: &SearchAttempt) -> String {
     let mut text = number(&best.value);
     if let Ok(tested) = &best.outcome
@@ -355,7 +360,8 @@ fn has_no_limit(solutions: &Solutions, solution: &Solution) -> bool {
     solution.obstacle.is_none() && !(solutions.minimize && is_zero)
 }
 
-/// Such as `Longest TTL that passes`. `is_open` says that a better value is inconclusive.
+/// Builds a heading such as `Longest TTL that passes`. If a better value is inconclusive
+/// (`is_open`), the heading says `known to pass` instead.
 fn search_heading(solutions: &Solutions, is_open: bool) -> String {
     let name = setting_name(&solutions.name);
     let unit = solutions
@@ -391,7 +397,7 @@ fn describe_attempt(run: &DecidedRun, name: &str, attempt: &SearchAttempt) -> St
     }
 }
 
-/// Why a case does not pass, such as `30 s fails: max staleness 30.1 s (must be < 30 s)`.
+/// Explains why `case` doesn't pass, such as `30 s fails: max staleness 30.1 s (must be < 30 s)`.
 fn describe_rejection(run: &DecidedRun, name: &str, case: usize) -> String {
     let assessment = &run.candidate(case).assessment;
     let verb = match assessment.status() {
@@ -405,7 +411,8 @@ fn describe_rejection(run: &DecidedRun, name: &str, case: usize) -> String {
     format!("{name} {verb}: {}", reason.unwrap_or_default())
 }
 
-/// What keeps the values of a case from counting, whatever they are; `None` for most cases.
+/// Describes the problem, if any, that invalidates a case's results: an exceeded system limit, an
+/// overload, busy servers with an assumed capacity, or a queue that sampling can't reproduce.
 pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
     let candidate = run.candidate(case);
     if let Some(limit) = candidate.assessment.exceeded_limits.first() {
@@ -438,8 +445,8 @@ pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
     ))
 }
 
-/// The deciding value with its interval and its limit; the main cause of a failure, or what can
-/// decide an inconclusive check.
+/// Formats a threshold check's value, confidence interval, and limit. Appends the main cause of a
+/// failure, or advice for resolving an inconclusive check.
 pub(super) fn describe_check(run: &DecidedRun, case: usize, check: &Check) -> String {
     let selection = &check.threshold.selector;
     let metric = selection.metric;
@@ -491,7 +498,7 @@ pub(super) fn describe_check(run: &DecidedRun, case: usize, check: &Check) -> St
         (_, Some(_)) if value.is_unbounded() => {
             Some("; it outlasts the trial, so set a longer `duration`".to_owned())
         }
-        // A run stops at its first failure, whatever the effort.
+        // More effort wouldn't help, because a run stops at its first failure.
         _ if run.candidate(case).assessment.status() == Status::Fail => None,
         (_, Some(_)) => Some(match run.candidate(case).case().rounds.effort() {
             Some(effort) => match check.effort_to_decide() {

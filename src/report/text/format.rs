@@ -1,24 +1,27 @@
-//! Formats CSV cells. Numbers for people are formatted in `numbers.rs`.
+//! CSV cell formatting. See `numbers.rs` for human-readable numbers.
 
-/// Turns a value into text, with its unit if it has one.
+/// A function that formats a value, including its unit, if any.
 pub(crate) type NumberFormat = fn(f64) -> String;
 
-/// For CSV: nine significant digits, `.` as decimal point, no exponent, independent of the locale.
+/// Formats a CSV number with nine significant digits. The output never has an exponent and uses `.`
+/// as the decimal point in every locale.
 pub(crate) fn csv_number(value: f64) -> String {
     csv_rounded(value, 9)
 }
 
-/// For CSV: six significant digits, for large tables of less precise values.
+/// Formats a CSV number with six significant digits, for large tables that need less precision.
 pub(crate) fn csv_number_short(value: f64) -> String {
     csv_rounded(value, 6)
 }
 
-/// For CSV: seconds with nanosecond precision, for exact bounds of cumulative counts.
+/// Formats seconds with nanosecond precision, so the bucket bounds for cumulative counts stay
+/// exact.
 pub(crate) fn csv_instant(seconds: f64) -> String {
     ((seconds * 1e9).round() / 1e9).to_string()
 }
 
-/// For CSV: a name from the scenario, escaped so that spreadsheets do not run it as a formula.
+/// Escapes a user-supplied name so that spreadsheets don't evaluate it as a formula (CSV
+/// injection).
 pub fn csv_text(name: &str) -> String {
     if name.starts_with(['=', '+', '-', '@', '\t', '\r', '\'']) {
         format!("'{name}")
@@ -27,11 +30,12 @@ pub fn csv_text(name: &str) -> String {
     }
 }
 
-/// Rounds, but keeps enough digits that a share just below 1 does not become 1.
+/// Formats `value` with `digits` significant digits, or with 12 if it would otherwise round to 1.
+/// This keeps a ratio such as 0.9999999 from reading as 100%.
 fn csv_rounded(value: f64, digits: usize) -> String {
     const DIGITS_NEAR_ONE: usize = 12;
 
-    // Many values are small counts, which need no rounding.
+    // Fast path: small integer counts are common and need no rounding.
     if value.abs() < 1e6 && value.fract() == 0.0 {
         return value.to_string();
     }
@@ -50,7 +54,7 @@ fn round_to_significant(value: f64, digits: usize) -> f64 {
         .expect("a formatted float can be parsed")
 }
 
-/// The text with a capital first letter.
+/// Returns `text` with its first character in uppercase.
 pub fn capitalized(text: &str) -> String {
     let mut characters = text.chars();
     match characters.next() {
@@ -71,7 +75,7 @@ mod tests {
         assert_eq!(csv_number_short(1.0 / 3.0), "0.333333");
     }
 
-    /// One failure in ten million operations must remain visible.
+    /// Rounding must not hide a failure rate of one in ten million.
     #[test]
     fn values_near_one_keep_extra_digits() {
         assert_eq!(

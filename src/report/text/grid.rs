@@ -1,4 +1,4 @@
-//! A small table for people: aligned columns for a terminal, or Markdown.
+//! Renders small tables as aligned terminal text or Markdown.
 
 use std::ops::Range;
 
@@ -13,8 +13,8 @@ use edgelag_scenario::text::escape;
 const GAP: usize = 2;
 const STYLE: TableStyle = TableStyle::new().header_separator(LineStyle::none().fill('─'));
 
-/// A cell of a table. Names may come from untrusted files, so hidden characters are escaped before
-/// widths are measured.
+/// A table cell. The text may come from an untrusted file, so the `From` impls escape invisible
+/// characters before column widths are measured.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Cell {
@@ -35,7 +35,7 @@ impl From<&str> for Cell {
     }
 }
 
-/// A table. The first row is the header; the first column names the rows.
+/// A table with headings in the first row and row labels in the first column.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Grid {
@@ -43,13 +43,13 @@ pub struct Grid {
 }
 
 impl Grid {
-    /// A table with rows of equal length.
+    /// Creates a table. All rows must have the same length.
     pub fn new(rows: Vec<Vec<Cell>>) -> Grid {
         Grid { rows }
     }
 
-    /// All columns as text. Those that do not fit side by side follow below, again with the names
-    /// of the rows.
+    /// Renders the table for a terminal that is `width` characters wide. Columns that don't fit
+    /// wrap into further blocks, each of which repeats the row labels.
     pub(crate) fn into_blocks(mut self, width: usize) -> String {
         self.shorten_labels((width - GAP) / 2);
         if !self.fits(width) {
@@ -67,7 +67,7 @@ impl Grid {
         blocks.join("\n\n")
     }
 
-    /// A Markdown table, with the names on the left and all other columns aligned to the right.
+    /// Renders the table as Markdown, with left-aligned row labels and right-aligned values.
     pub(crate) fn to_markdown(&self) -> String {
         let mut lines = Vec::new();
         for row in &self.rows {
@@ -81,7 +81,7 @@ impl Grid {
         lines.join("\n")
     }
 
-    /// Aligned columns, with a line below the header.
+    /// Renders the table as aligned columns with a rule under the header.
     fn to_text(&self) -> String {
         self.to_table().trim_fmt()
     }
@@ -123,7 +123,7 @@ impl Grid {
         widths.into_iter().map(usize::from).collect()
     }
 
-    /// Shortens the headings and the names of the rows, but never a value.
+    /// Truncates headings and row labels to `max_length` characters, leaving values intact.
     fn shorten_labels(&mut self, max_length: usize) {
         for heading in self.rows.first_mut().into_iter().flatten() {
             heading.text = shorten(&heading.text, max_length);
@@ -133,7 +133,8 @@ impl Grid {
         }
     }
 
-    /// Writes headings that are wider than their column on two lines, except that of the names.
+    /// Moves a heading's last word to a second line if the heading is wider than every value below
+    /// it. Skips the label column.
     fn wrap_headings(&mut self) {
         let Some((headings, body)) = self.rows.split_first_mut() else {
             return;
@@ -148,7 +149,7 @@ impl Grid {
             }
         }
 
-        // Align the other headings at the bottom.
+        // Bottom-align the single-line headings.
         let is_wrapped = |heading: &Cell| heading.text.contains('\n');
         if headings.iter().any(is_wrapped) {
             for heading in headings.iter_mut().filter(|heading| !is_wrapped(heading)) {
@@ -157,7 +158,7 @@ impl Grid {
         }
     }
 
-    /// A table with only the names of the rows and these columns.
+    /// Returns a copy that contains only the row labels and `columns`.
     fn select_columns(&self, columns: Range<usize>) -> Grid {
         Grid {
             rows: self
@@ -169,8 +170,8 @@ impl Grid {
     }
 }
 
-/// The first column after `start` that no longer fits beside the names of the rows. A block has at
-/// least one column, however wide.
+/// Returns the exclusive end of the longest column range from `start` that fits in `max_width`
+/// alongside the row labels. The range always includes `start`, even if that column overflows.
 fn block_end(widths: &[usize], start: usize, max_width: usize) -> usize {
     let label_width = widths[0] + GAP;
 
@@ -181,12 +182,12 @@ fn block_end(widths: &[usize], start: usize, max_width: usize) -> usize {
     end
 }
 
-/// The width of columns with gaps between them.
+/// Sums the column widths and the gaps between them.
 fn total_width(widths: &[usize]) -> usize {
     widths.iter().sum::<usize>() + GAP * widths.len().saturating_sub(1)
 }
 
-/// Replaces the middle of a name with `…` if it has more than `max_length` characters.
+/// Truncates `name` to at most `max_length` characters by replacing its middle with `…`.
 pub(crate) fn shorten(name: &str, max_length: usize) -> String {
     let length = name.chars().count();
     if length <= max_length {
@@ -199,7 +200,7 @@ pub(crate) fn shorten(name: &str, max_length: usize) -> String {
     format!("{prefix}…{suffix}")
 }
 
-/// Escapes the characters that Markdown and HTML interpret.
+/// Backslash-escapes Markdown and HTML metacharacters.
 pub(crate) fn escape_markdown(text: &str) -> String {
     const SPECIAL: &str = "\\`*_[]<>|#~&";
 
@@ -260,7 +261,7 @@ mod tests {
         assert_eq!(grid.into_blocks(42).lines().count(), 3);
     }
 
-    /// Names of 64 characters, and more columns than fit.
+    /// Fits a 64-character row label and nine value columns into an 80-character terminal.
     #[test]
     fn wide_table_splits_into_blocks() {
         let row = |name: &str| {

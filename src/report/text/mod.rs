@@ -1,4 +1,4 @@
-//! What all output is made of: formats of numbers, names, and tables of text.
+//! Text formatting shared by all reports: numbers, names, tables, and shell arguments.
 
 pub mod format;
 pub mod grid;

@@ -1,9 +1,10 @@
-//! Names of locations and namespaces for people.
+//! Display names for locations.
 
 use edgelag_model::topology::Location;
 use edgelag_scenario::text::escape;
 
-/// The name of a location as the scenario spells it, except that an airport code becomes a city.
+/// Returns a location's display name: the city for an airport code, otherwise the name as written
+/// in the scenario.
 pub fn city(location: &Location) -> String {
     escape(&location.label)
 }

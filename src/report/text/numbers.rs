@@ -1,17 +1,18 @@
-//! Values as text: few digits, each in its natural unit.
+//! Formats numbers for display, rounded to a few significant digits and scaled to a convenient
+//! unit.
 
 use edgelag_experiment::{Bound, MAX_EXTRA_DIGITS, MetricValue, MissingReason, Rounded};
 use edgelag_model::case::{MetricKey, Operator, Threshold, Unit};
 use edgelag_stats::IntervalEstimate;
 
-/// Stands before a time of which only a lower bound is known.
+/// Prefix for a duration that is only a lower bound.
 pub(crate) const AT_LEAST: &str = "≥";
-/// Stands before a value whose interval is very wide.
+/// Prefix for a value with a very wide confidence interval.
 pub const UNCERTAIN: &str = "~";
-/// Stands for a metric that the case does not simulate.
+/// Placeholder for a metric that the case doesn't simulate.
 pub(crate) const NOT_SIMULATED: &str = "n/a";
 
-/// A metric value with its unit, such as `4.8 ms`.
+/// Formats a metric value with its unit, such as `4.8 ms`.
 pub fn amount(metric: MetricKey, value: f64) -> String {
     amount_with_digits(metric, value, 0)
 }
@@ -23,12 +24,12 @@ pub(crate) fn amount_with_digits(metric: MetricKey, value: f64, extra_digits: u8
     )
 }
 
-/// A number without a unit.
+/// Formats a unitless number.
 pub(crate) fn number(value: f64) -> String {
     with_unit(Rounded::new(Unit::Count, value, 0), Unit::Count)
 }
 
-/// A share from 0 to 1, in percent.
+/// Formats a fraction between 0 and 1 as a percentage.
 pub fn percent(fraction: f64) -> String {
     with_unit(Rounded::new(Unit::Fraction, fraction, 0), Unit::Fraction)
 }
@@ -69,7 +70,7 @@ pub fn format_estimate(estimate: &IntervalEstimate, unit: Unit) -> String {
     }
 }
 
-/// Formats a metric value, marked if it's only a lower bound.
+/// Formats a metric value, prefixed with `≥` if it's only a lower bound.
 pub fn format_metric_value(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
     let text = amount_with_digits(metric, value.value(), extra_digits);
     if value.is_lower_bound && value.is_unbounded() && value.value().is_finite() {
@@ -78,10 +79,10 @@ pub fn format_metric_value(metric: MetricKey, value: &MetricValue, extra_digits:
     text
 }
 
-/// Stands for a value that exists, but is not known.
+/// Placeholder for a value that exists but can't be computed, such as a cost with no price.
 pub(crate) const UNKNOWN: &str = "unknown";
 
-/// What a table shows in place of a value.
+/// Returns the table placeholder for a missing value.
 pub(crate) fn missing_text(reason: MissingReason) -> &'static str {
     match reason {
         MissingReason::NotSimulated => NOT_SIMULATED,
@@ -92,9 +93,11 @@ pub(crate) fn missing_text(reason: MissingReason) -> &'static str {
     }
 }
 
-/// Whether a value that matters is so unsure that a table without intervals has to mark it.
+/// Returns true if `value` is noisy enough to need the `~` marker in tables that omit confidence
+/// intervals. Negligible values, lower bounds, and maxima are never marked.
 pub(crate) fn is_uncertain(metric: MetricKey, value: &MetricValue) -> bool {
-    // A percentile between two modes can sit at one end of its interval.
+    // In a bimodal distribution, a percentile can sit at one end of its confidence interval, so the
+    // half-width alone understates the error.
     let (low, _) = value.range();
     let may_be_far_lower = metric.unit() == Unit::Seconds
         && value.value() > metric.floor()
@@ -105,7 +108,8 @@ pub(crate) fn is_uncertain(metric: MetricKey, value: &MetricValue) -> bool {
         && (may_be_far_lower || has_wide_interval(metric, &value.estimate))
 }
 
-/// Whether the interval is wider than ± 50% of a value that is shown with digits of its own.
+/// Returns true if the confidence interval is wider than ±50% of the estimate. Ignores estimates
+/// that are negligible or displayed only as a bound, such as `<0.01%`.
 pub fn has_wide_interval(metric: MetricKey, estimate: &IntervalEstimate) -> bool {
     let Some((low, high)) = estimate.interval else {
         return false;
@@ -119,12 +123,13 @@ pub fn has_wide_interval(metric: MetricKey, estimate: &IntervalEstimate) -> bool
     shows_digits && high > metric.floor() && half_width > estimate.value / 2.0
 }
 
-/// The interval of a value, such as `24–26%`; empty if it is unknown or within rounding.
+/// Formats a value's confidence interval, such as `24–26%`. Returns an empty string if there is no
+/// two-sided interval or both ends round to the same number.
 pub fn interval(metric: MetricKey, value: &MetricValue) -> String {
     interval_with_digits(metric, value, 0)
 }
 
-/// An [`interval`] with more digits.
+/// Formats a confidence interval like [`interval`], with `extra_digits` more digits.
 pub(crate) fn interval_with_digits(
     metric: MetricKey,
     value: &MetricValue,
@@ -145,9 +150,10 @@ pub(crate) fn interval_with_digits(
     range(&low, &high)
 }
 
-/// Two values with their unit once, such as `243–253 ms`; only one if they read the same.
+/// Joins two formatted values into a range, printing a shared unit only once, as in `243–253 ms`.
+/// Equal values collapse into one.
 pub(crate) fn range(low: &str, high: &str) -> String {
-    // "Below 0.01%" includes zero.
+    // An upper bound such as `<0.01%` already covers everything down to zero.
     if low == high || high.starts_with('<') {
         return high.to_owned();
     }
@@ -163,7 +169,7 @@ pub(crate) fn range(low: &str, high: &str) -> String {
     }
 }
 
-/// The limit of a threshold, such as `< 5 s`.
+/// Formats a threshold's operator and limit, such as `< 5 s`.
 pub fn limit(threshold: &Threshold) -> String {
     let unit = threshold.selector.metric.unit();
     let limit = with_unit(Rounded::new(unit, threshold.limit, MAX_EXTRA_DIGITS), unit);
@@ -200,7 +206,7 @@ fn with_unit(rounded: Rounded, unit: Unit) -> String {
     }
 }
 
-/// All digits of a number, with commas between the thousands.
+/// Formats `number` with commas as thousands separators, without rounding it.
 pub fn with_separators(number: f64) -> String {
     let mut text = number.to_string();
     let first_digit = usize::from(number < 0.0);
@@ -216,7 +222,7 @@ pub fn with_separators(number: f64) -> String {
 mod tests {
     use super::*;
 
-    /// The expected texts are written by hand.
+    /// The expected strings were worked out by hand.
     #[test]
     fn rounds_to_two_digits_or_three_from_100() {
         let examples = [
@@ -250,7 +256,7 @@ mod tests {
         }
     }
 
-    /// `tests/browser/numbers.test.js` checks the pages against the same samples.
+    /// `tests/browser/numbers.test.js` checks the web pages' formatter against the same samples.
     #[test]
     fn durations_match_shared_samples() {
         for line in include_str!("samples.csv").lines().skip(1) {

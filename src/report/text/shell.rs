@@ -1,15 +1,16 @@
-//! Quotes words for a command line.
+//! Builds command-line arguments that are safe to paste into a shell.
 
 use itertools::Itertools;
 
 use edgelag_scenario::Scenario;
 
-/// Quotes a word if it contains characters that a shell interprets.
+/// Quotes `word` if it's empty or contains shell metacharacters.
 ///
 /// # Panics
-/// Only by a bug: shlex fails for NUL alone, which is allowed here.
+/// Never panics in practice: `shlex` only rejects NUL bytes, and that check is disabled.
 pub fn shell_quote(word: &str) -> String {
-    // shlex also quotes `=`, `,` and `%`, which are harmless in an argument and common in settings.
+    // `shlex` would quote `=`, `,`, and `%`, but settings often contain them and they're safe in an
+    // argument.
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,+@%".contains(c);
     if !word.is_empty() && word.chars().all(is_plain) {
         return word.to_owned();
@@ -19,7 +20,8 @@ pub fn shell_quote(word: &str) -> String {
     quoted.expect("only NUL cannot be quoted").into_owned()
 }
 
-/// The options for the seed and the number of trials, where all cases have the same.
+/// Returns the `--seed` and `--trials` flags that reproduce a run. Omits a flag unless all cases
+/// share one fixed value for it.
 pub fn seed_and_trial_flags(scenario: &Scenario) -> Vec<String> {
     let cases = &scenario.cases;
 

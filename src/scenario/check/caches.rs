@@ -1,4 +1,4 @@
-//! Checks the cache tiers of a namespace.
+//! Validates a namespace's cache tiers.
 
 use edgelag_base::{Duration, Spanned};
 use edgelag_model::cache::{PurgeBy, Tier, TierSpec};
@@ -7,13 +7,14 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::CacheSpec;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
 
-/// Maximum number of sub-caches of a tier at one location.
+/// Maximum number of sub-caches per tier and location.
 const MAX_SUB_CACHES: u16 = 1_000;
 
-/// Shorter intervals of timers would flood a trial with polls that no client has asked for.
+/// Minimum for `refresh_every`. A shorter interval would flood the trial with background polls.
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// Checks each tier of caches. An upper tier also requires a tier in front of it.
+/// Validates each cache tier and how the tiers stack. For example, an upper tier needs a local or
+/// edge tier in front of it.
 pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
     if let Some(upper) = &cache.upper
         && cache.local.is_none()
@@ -43,7 +44,7 @@ pub(crate) fn check_caches(cache: &CacheSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Checks the keys that all tiers have in common.
+/// Validates the `sub_caches` and `purge` settings, which apply to every tier.
 fn check_tier(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     let spec = tier.get_ref();
     if !(1..=MAX_SUB_CACHES).contains(&spec.sub_caches) {
@@ -66,7 +67,7 @@ fn sub_caches_error(count: u16, span: SourceRange) -> Diagnostic {
     Diagnostic::unlabeled(message, span)
 }
 
-/// Checks `sliding_ttl` and `refresh_every`.
+/// Rejects a zero `sliding_ttl` and a `refresh_every` below 1 ms.
 fn check_timers(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     let spec = tier.get_ref();
     let mut report = |message: &str, help: &str| {
@@ -90,7 +91,7 @@ fn check_timers(tier: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Reports keys that belong to another tier.
+/// Rejects settings that are only valid on a different tier.
 fn check_tier_specific_keys(tier: Tier, table: &Spanned<TierSpec>, errors: &mut Vec<Diagnostic>) {
     let spec = table.get_ref();
     let mut report = |message: &str, span| errors.push(Diagnostic::unlabeled(message, span));
@@ -143,11 +144,11 @@ fn check_local_tier(spec: &TierSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Reports tiers that do not say how long entries last, or whose `refresh_ahead` does not fit their
-/// TTL.
+/// Rejects tiers that specify no entry lifetime, or whose `refresh_ahead` conflicts with their TTL.
 ///
-/// The rules of a service only have to fit the TTLs that it accepts. With a shorter one, the fault
-/// is the TTL: the case runs, and is reported as beyond the limits of the system.
+/// A system's `refresh_ahead` only has to fit the TTLs that the system allows, so a TTL below
+/// `min_ttl` counts as `min_ttl` here. Such a case still runs, and its TTL is reported as a system
+/// limit violation.
 pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut Vec<Diagnostic>) {
     for (name, namespace) in &file.namespace {
         let limits = namespace.limits.as_ref();
@@ -179,7 +180,8 @@ pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut 
     }
 }
 
-/// Whether the values in a tier expire, by its TTL or by its cap.
+/// Returns true if entries in `tier` ever expire, through either its own TTL or a cap inherited
+/// from the tiers behind it.
 fn entries_expire(cache: &CacheSpec, tier: Tier) -> bool {
     let tiers: Vec<_> = cache
         .tiers()
@@ -197,16 +199,15 @@ fn entries_expire(cache: &CacheSpec, tier: Tier) -> bool {
     capped_spec.is_some_and(|spec| spec.lifetimes().mean_fresh < Duration::MAX)
 }
 
-/// The error for a tier whose `refresh_ahead` is longer than its TTL. `path` is the dotted key of
-/// the tier.
+/// Builds the error for a `refresh_ahead` that exceeds the TTL. `path` is the tier's dotted key.
 fn refresh_ahead_error(tier: &Spanned<TierSpec>, path: &str, document: &Document) -> Diagnostic {
     let key_span = |key: &str| match document.get(&format!("{path}.{key}")) {
         Some(node) => node.span.clone(),
         None => tier.span(),
     };
 
-    // The two values often come from different texts, such as a preset and a sweep. The error
-    // points at the value that the user has written.
+    // The two values often come from different sources, such as a preset and a sweep. Put the
+    // primary span on the one the user wrote.
     let (primary, secondary) = if document.is_in_preset(&key_span("ttl")) {
         (key_span("refresh_ahead"), key_span("ttl"))
     } else {

@@ -1,4 +1,4 @@
-//! Checks the options of clients, among themselves and against the namespace that they use.
+//! Validates client options against each other and against the target namespace.
 
 use edgelag_base::{Duration, Probability, Spanned};
 use edgelag_model::case::{ClientGroup, Token, WhenBehind};
@@ -12,15 +12,15 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, SourceRange};
 
-/// A `[client.NAME]` table as written and as resolved. Checks need both: `spec` has the spans that
-/// errors point at, and `population` has the mix of operations even if a trace determines it.
+/// A `[client.NAME]` table in both parsed and resolved form. `spec` provides the spans for errors,
+/// and `client_group` provides the operation mix, even when it comes from a trace.
 #[derive(Clone, Copy)]
 pub(crate) struct ResolvedClients<'a> {
     pub(crate) spec: &'a ClientSpec,
     pub(crate) client_group: &'a ClientGroup,
 }
 
-/// Checks the timeout, the retry budget and hedging, which do not depend on the namespace.
+/// Validates the namespace-independent client options: timeout, retry budget, and hedging.
 pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     if let Some(timeout) = &spec.timeout {
         check_timeout(timeout, errors);
@@ -33,7 +33,7 @@ pub(crate) fn check_client_timeouts(spec: &ClientSpec, errors: &mut Vec<Diagnost
     }
 }
 
-/// Checks the timeout of clients or of a namespace.
+/// Rejects a client or namespace timeout of zero.
 pub(super) fn check_timeout(timeout: &Spanned<Duration>, errors: &mut Vec<Diagnostic>) {
     if *timeout.get_ref() == Duration::ZERO {
         let message = "`timeout` must be longer than 0s";
@@ -89,7 +89,8 @@ fn check_hedge(hedge: &Spanned<Hedge>, spec: &ClientSpec, errors: &mut Vec<Diagn
     }
 }
 
-/// Whether the mix or the total rates of clients include reads. A trace is assumed to have some.
+/// Returns true if the client group's mix or total rates include reads. Assumes that a trace
+/// contains reads.
 fn may_read(spec: &ClientSpec) -> bool {
     match spec.mix.value() {
         Some(mix) => mix.fraction(OpKind::Read) > 0.0,
@@ -97,7 +98,7 @@ fn may_read(spec: &ClientSpec) -> bool {
     }
 }
 
-/// Checks the options of clients that depend on their namespace or on their operations.
+/// Validates the client options that depend on the namespace or the operation mix.
 pub(super) fn check_clients_against_namespace(
     clients: ResolvedClients,
     namespace: &NamespaceSpec,
@@ -121,8 +122,7 @@ pub(super) fn check_clients_against_namespace(
     check_think_time(clients, namespace, errors);
 }
 
-/// Checks clients that write expiring values. The expiry comes from the option `expires`, or from
-/// the column `expires` of a trace.
+/// Validates value expiry, which is set by the `expires` option or a trace's `expires` column.
 fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
     let ResolvedClients { spec, client_group } = clients;
     let trace_has_expiry = client_group
@@ -164,7 +164,7 @@ fn check_expiry(clients: ResolvedClients, namespace: &NamespaceSpec, errors: &mu
     }
 }
 
-/// Checks the number of retries of clients, or of a compare-and-set.
+/// Rejects a client or compare-and-set retry count above `Retries::MAX`.
 pub(super) fn check_retry_count(rule: &Retries, span: SourceRange, errors: &mut Vec<Diagnostic>) {
     let count = rule.retries;
     if count > Retries::MAX {
@@ -176,7 +176,8 @@ pub(super) fn check_retry_count(rule: &Retries, span: SourceRange, errors: &mut 
     }
 }
 
-/// Checks that a single replica answers each read that carries a token.
+/// Checks that `policy` supports session tokens. A single replica must serve each read, and
+/// `when_behind = "primary"` needs a primary.
 pub(super) fn check_token(token: &Spanned<Token>, policy: &Policy, errors: &mut Vec<Diagnostic>) {
     if policy.read_path() != ReadPath::Local {
         errors.push(Diagnostic::new_with_help(
@@ -195,7 +196,8 @@ pub(super) fn check_token(token: &Spanned<Token>, policy: &Policy, errors: &mut 
     }
 }
 
-/// Checks that there are users who write, and a primary that has their writes.
+/// Checks that `primary_after_write` can take effect. It needs sessions that write and a primary
+/// that serves their latest writes.
 fn check_primary_after_write(
     clients: ResolvedClients,
     policy: &Policy,
@@ -234,8 +236,8 @@ fn check_primary_after_write(
     }
 }
 
-/// Reports a think time without effect. Clients think between the get and the put of an update, so
-/// they need updates that have both steps.
+/// Rejects a `think` time that has no effect. The delay falls between an update's get and put, so
+/// it only applies to client-side read-modify-write updates.
 fn check_think_time(
     clients: ResolvedClients,
     namespace: &NamespaceSpec,

@@ -1,4 +1,4 @@
-//! Reports faults without effect, and faults that the rest of a scenario does not support.
+//! Rejects faults that have no effect or that conflict with the rest of the scenario.
 
 use std::collections::BTreeSet;
 
@@ -11,10 +11,10 @@ use crate::spec::NO_SPAN;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
 
-/// Maximum number of faults of a case. A trial stores the index of a fault in a `u16`.
+/// Maximum number of faults per case. Trials store fault indices as `u16`.
 const MAX_FAULTS: usize = u16::MAX as usize;
 
-/// Checks the faults of a case.
+/// Validates the fault count and each fault's effect, and rejects overlapping outages.
 pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     let count = case.faults.len();
     if count > MAX_FAULTS {
@@ -105,7 +105,7 @@ fn check_effect(
     }
 }
 
-/// Checks that the replicas of a namespace can be rebuilt after they have lost their disks.
+/// Rejects disk loss in a namespace that merges writes, because its replicas can't be rebuilt.
 fn check_lost_disks(namespace: &Namespace, span: SourceRange, errors: &mut Vec<Diagnostic>) {
     if !namespace.conflicts.merges() {
         return;
@@ -123,7 +123,7 @@ fn check_lost_disks(namespace: &Namespace, span: SourceRange, errors: &mut Vec<D
     ));
 }
 
-/// Whether a namespace has a replica at one of the locations.
+/// Returns true if `namespace` has a replica at any of `locations`.
 pub(crate) fn has_replica_at(namespace: &Namespace, locations: &[LocationIx]) -> bool {
     intersects(&namespace.placement.at, locations)
 }
@@ -140,9 +140,8 @@ fn uses_clocks(case: &Case) -> bool {
         .any(|namespace| namespace.conflicts.uses_clocks())
 }
 
-/// Whether any message of the case travels between the two `ends`. Messages travel between two
-/// locations that serve the same namespace, and between such a location and the clients of that
-/// namespace.
+/// Returns true if any traffic can cross the link between `ends`. A namespace's serving locations
+/// exchange messages with each other and with its clients.
 fn carries_messages(case: &Case, ends: &LinkEnds) -> bool {
     for namespace in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
         let client_locations: BTreeSet<LocationIx> = case
@@ -162,7 +161,7 @@ fn carries_messages(case: &Case, ends: &LinkEnds) -> bool {
     false
 }
 
-/// The locations that can receive the requests of a namespace whose clients are at `clients`.
+/// Returns every location that can receive a request for namespace `index` from `client_locations`.
 fn serving_locations(
     case: &Case,
     index: NamespaceIx,
@@ -190,8 +189,8 @@ fn serving_locations(
     servers
 }
 
-/// Whether clients of a namespace may send requests to other clients' locations, for hedged reads
-/// or if a site is down.
+/// Returns true if hedged reads or failover can redirect the namespace's requests to another client
+/// location.
 fn can_switch_location(case: &Case, namespace: NamespaceIx) -> bool {
     let hedges = case.clients(namespace).any(|group| group.hedge.is_some());
     let fails_over = case.faults.iter().any(|fault| {
@@ -206,8 +205,8 @@ fn can_switch_location(case: &Case, namespace: NamespaceIx) -> bool {
     hedges || fails_over
 }
 
-/// Whether two faults stop the same site or replica at the same time. Faults at random times never
-/// count as overlapping.
+/// Returns true if both faults take down the same location or replica at the same time. Randomly
+/// scheduled faults never count as overlapping.
 fn faults_overlap(case: &Case, first: &Fault, second: &Fault) -> bool {
     let (Some(first_period), Some(second_period)) = (
         first.schedule.fixed_period(),

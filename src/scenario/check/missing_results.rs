@@ -1,5 +1,5 @@
-//! Finds thresholds that cannot have a result, because the case lacks the feature that their metric
-//! measures. An example is a threshold on `hit_ratio` in a case without caches.
+//! Detects thresholds that can never be evaluated because the case lacks the feature being
+//! measured, such as a `hit_ratio` threshold in a case with no caches.
 
 use indexmap::IndexMap;
 
@@ -13,7 +13,7 @@ use edgelag_model::workload::{Mix, OpKind};
 
 use super::warnings::{Warning, WarningMode};
 
-/// The cases that have a threshold with the same text.
+/// Tracks how many cases share a threshold and which of them can't evaluate it.
 #[derive(Default)]
 struct ThresholdCoverage<'c> {
     count: usize,
@@ -25,7 +25,7 @@ struct MissingResult<'c> {
     reason: String,
 }
 
-/// Warns of each threshold that has no result in some case.
+/// Returns a warning for each threshold that at least one case can't evaluate.
 pub(crate) fn missing_result_warnings(cases: &[Case], mode: WarningMode) -> Vec<Warning> {
     let case_count = cases.len();
     let mut coverage_by_threshold: IndexMap<(&str, MetricKey), ThresholdCoverage> = IndexMap::new();
@@ -47,7 +47,7 @@ pub(crate) fn missing_result_warnings(cases: &[Case], mode: WarningMode) -> Vec<
             continue;
         };
         let missing_count = coverage.without_result.len();
-        // A run reports this as an error.
+        // Skip the warning, since a run reports an error when no case has a result.
         if missing_count == case_count && mode == WarningMode::Run {
             continue;
         }
@@ -66,7 +66,7 @@ pub(crate) fn missing_result_warnings(cases: &[Case], mode: WarningMode) -> Vec<
     warnings
 }
 
-/// The reason why this case has no value for a metric; `None` if it may have one.
+/// Explains why `case` can't produce the selected metric, or returns `None` if it might.
 pub fn why_no_value(case: &Case, selector: &MetricSelector) -> Option<String> {
     if selector.metric.is_flow_metric() {
         return why_no_flow_value(case, selector);
@@ -100,14 +100,14 @@ pub fn why_no_value(case: &Case, selector: &MetricSelector) -> Option<String> {
             metric,
             ..selector.clone()
         };
-        // If this measure has rows, there is no reason, and `?` returns `None`.
+        // One metric with rows is enough, in which case `?` returns `None`.
         let reason = why_no_rows(case, &row_selector)?;
         first_reason.get_or_insert(reason);
     }
     first_reason
 }
 
-/// The reason why no selected flow has a value for a metric; `None` if one may have it.
+/// Explains why none of the selected flows can produce the metric, or returns `None` if one might.
 fn why_no_flow_value(case: &Case, selector: &MetricSelector) -> Option<String> {
     let mut flows = case.selected_flows(selector);
     if flows.is_empty() {
@@ -163,7 +163,7 @@ fn why_no_flow_value(case: &Case, selector: &MetricSelector) -> Option<String> {
     Some(format!("no step{client_suffix} {missing}"))
 }
 
-/// The reason why the results of this case have no such rows; `None` if they may have some.
+/// Explains why no result row can match `selector`, or returns `None` if one might.
 fn why_no_rows(case: &Case, selector: &MetricSelector) -> Option<String> {
     if matches!(
         selector.metric.definition().requires,
@@ -182,7 +182,7 @@ fn why_no_rows(case: &Case, selector: &MetricSelector) -> Option<String> {
             continue;
         }
         let index = NamespaceIx::from_position(position);
-        // If this namespace has rows, there is no reason, and `?` returns `None`.
+        // One namespace with rows is enough, in which case `?` returns `None`.
         let reason = why_no_feature(case, selector, index)
             .or_else(|| why_no_clients(case, selector, index))?;
         first_reason.get_or_insert(reason);
@@ -196,8 +196,8 @@ fn selects_location(case: &Case, selector: &MetricSelector, location: LocationIx
         .is_none_or(|selected| case.locations[location].is_within(selected, &case.locations))
 }
 
-/// The reason why a metric of servers or links has no rows; `None` if a selected location has the
-/// servers or the link that the metric measures.
+/// Explains why a server or link metric has no result rows. Returns `None` if a selected location
+/// has the resource being measured.
 fn why_no_server_rows(case: &Case, selector: &MetricSelector) -> Option<String> {
     let metric = selector.metric.name;
     let is_selected = |station: &&StationSpec| {
@@ -239,8 +239,8 @@ fn why_no_server_rows(case: &Case, selector: &MetricSelector) -> Option<String> 
     })
 }
 
-/// The reason why a namespace has no rows for the metric; `None` if the namespace has the feature
-/// that the metric measures.
+/// Explains which feature namespace `index` lacks for the selected metric, or returns `None` if
+/// nothing is missing.
 fn why_no_feature(case: &Case, selector: &MetricSelector, index: NamespaceIx) -> Option<String> {
     let namespace = &case.namespaces[index];
     let name = &namespace.name;
@@ -269,7 +269,7 @@ fn why_no_feature(case: &Case, selector: &MetricSelector, index: NamespaceIx) ->
         return Some(format!("`{name}` has no {} cache", tier.name()));
     }
 
-    // For the metric `cost`, the label `op` selects an item of the bill, such as storage.
+    // The `cost` metric uses its `op` label to select a line item, such as storage.
     if selector.metric.name == MetricName::Cost
         && let OpLabel::Cost(item) = selector.metric.op
         && let Some(price) = &namespace.price
@@ -283,8 +283,8 @@ fn why_no_feature(case: &Case, selector: &MetricSelector, index: NamespaceIx) ->
     None
 }
 
-/// Describes why a namespace has no such metric, for example "no edge caches". The text completes
-/// the sentence "`NAME` has …". Returns `None` if nothing is missing.
+/// Describes an unmet prerequisite with a phrase that completes "`NAME` has …", such as "no
+/// caches". Returns `None` if the prerequisite is met or is checked elsewhere.
 fn missing_feature(
     case: &Case,
     index: NamespaceIx,
@@ -328,7 +328,7 @@ fn missing_feature(
             "no faults that destroy disks or replace a leader",
         ),
 
-        // Incidents, clients, sites and flows are checked separately.
+        // Other functions check the incident, session, server, and flow prerequisites.
         Prerequisite::Nothing
         | Prerequisite::Incidents
         | Prerequisite::Sessions
@@ -342,8 +342,8 @@ fn missing_feature(
     if is_present { None } else { Some(missing) }
 }
 
-/// The reason why a metric of client operations has no rows; `None` if clients perform these
-/// operations at a selected location, or if the metric is of another kind.
+/// Explains why a client operation metric has no result rows. Returns `None` if clients issue those
+/// operations at a selected location, or if the metric doesn't count client operations.
 fn why_no_clients(case: &Case, selector: &MetricSelector, index: NamespaceIx) -> Option<String> {
     if !counts_client_operations(selector.metric.definition()) {
         return None;
@@ -390,7 +390,7 @@ fn why_no_clients(case: &Case, selector: &MetricSelector, index: NamespaceIx) ->
             .any(|kind| operations.contains(&OpLabel::Op(kind)) && mix.fraction(kind) > 0.0)
     };
     for group in selected_groups {
-        // The streams of traces and of flash crowds have mixes of their own.
+        // Trace and flash crowd streams have their own operation mixes.
         if has_counted_op(&group.mix)
             || selected_streams(case, selector, group).any(|stream| has_counted_op(&stream.mix))
         {
@@ -415,11 +415,12 @@ fn selected_streams<'c>(
         .filter(|stream| selects_location(case, selector, stream.location))
 }
 
-/// Whether a metric has rows only where clients start its operations.
+/// Returns true if `metric` only has result rows at locations where clients issue the operations it
+/// counts.
 fn counts_client_operations(metric: &MetricDefinition) -> bool {
     !metric.location_stats.is_empty()
         && metric.ops[0] != OpLabel::All
-        // A read-back can start at a location that has no clients.
+        // Staleness includes read-backs, which can start at a location with no clients.
         && metric.id != MetricName::Staleness
         && !matches!(
             metric.id,
@@ -432,8 +433,8 @@ fn is_session_guarantee(metric: &MetricDefinition) -> bool {
     metric.requires == Prerequisite::Sessions
 }
 
-/// The kinds of operations that count in these rows. An update consists of a read and a write, so
-/// it counts in metrics that have no rows for updates.
+/// Returns the operation kinds that contribute to the selected metric. Unless the metric reports
+/// updates separately, an update counts as both a read and a write.
 fn counted_operations(selector: &MetricSelector) -> &[OpLabel] {
     let has_update_rows = selector.metric.definition().ops.contains(&OpLabel::UPDATE);
     match selector.metric.op {

@@ -1,6 +1,7 @@
-//! Checks of a scenario: values that contradict each other, and settings without effect.
+//! Scenario validation, which catches conflicting values and settings that have no effect.
 //!
-//! A check adds its errors to a list and continues, so that the user sees all of them at once.
+//! Checks accumulate errors instead of stopping at the first one, so the user sees them all in one
+//! run.
 
 pub(crate) mod caches;
 pub(crate) mod clients;

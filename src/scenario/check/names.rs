@@ -1,4 +1,4 @@
-//! Checks the names of a scenario's tables, and the references to them.
+//! Validates table names and resolves references to them.
 
 use edgelag_base::{NamespaceIx, Spanned};
 
@@ -6,7 +6,8 @@ use crate::spec::NO_SPAN;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, suggestion};
 
-/// Checks that there are namespaces and clients, and that their names are valid.
+/// Checks that the scenario defines at least one namespace and one client group, all with valid
+/// names.
 pub(crate) fn check_required_tables(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     if file.namespace.is_empty() {
         errors.push(missing_table_error("namespace"));
@@ -27,7 +28,7 @@ fn missing_table_error(kind: &str) -> Diagnostic {
     )
 }
 
-/// Reports invalid names, and names that differ only in upper and lower case.
+/// Rejects invalid names and case-insensitive duplicates.
 pub(crate) fn check_table_names<'a>(
     names: impl Iterator<Item = &'a Spanned<String>>,
     errors: &mut Vec<Diagnostic>,
@@ -45,7 +46,8 @@ pub(crate) fn check_table_names<'a>(
     }
 }
 
-/// The namespace to which a client, a source or a fault refers; `None` after an error.
+/// Resolves a namespace reference from a client group, source, or fault. Records an error and
+/// returns `None` if the name is unknown.
 pub(crate) fn find_namespace(
     name: &Spanned<String>,
     file: &ScenarioFile,

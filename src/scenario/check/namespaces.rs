@@ -1,4 +1,4 @@
-//! Checks the options of a namespace against one another and against its replication policy.
+//! Validates namespace options against each other and against the replication policy.
 
 use edgelag_base::Spanned;
 use edgelag_model::case::Token;
@@ -12,7 +12,7 @@ use crate::check::clients::{
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::Diagnostic;
 
-/// Checks a namespace and the `clients` that use it.
+/// Validates a namespace and the client groups that use it.
 pub(crate) fn check_namespace(
     spec: &NamespaceSpec,
     clients: &[ResolvedClients],
@@ -26,7 +26,8 @@ pub(crate) fn check_namespace(
         errors.push(Diagnostic::unlabeled(problem, quota.span()));
     }
 
-    // The token is part of the store, so it need only fit the policy if some clients carry it.
+    // The store defines the token, but clients may not use it. Check it against the policy only if
+    // some do.
     let token_in_use = clients
         .iter()
         .any(|clients| clients.client_group.token.is_some());
@@ -69,8 +70,7 @@ fn check_catch_up(catch_up: &Spanned<CatchUp>, policy: &Policy, errors: &mut Vec
     }
 }
 
-/// The name of the mode of updates if that mode needs a single order of all writes of a key, and
-/// `None` otherwise.
+/// Returns the update mode's name if it requires a total order on each key's writes.
 fn ordered_mode_name(updates: &UpdatesSpec) -> Option<&'static str> {
     match updates {
         UpdatesSpec::ReadThenWrite => None,
@@ -79,7 +79,7 @@ fn ordered_mode_name(updates: &UpdatesSpec) -> Option<&'static str> {
     }
 }
 
-/// Checks the updates of a namespace whose replicas do not merge writes.
+/// Validates the `updates` setting for a namespace that doesn't merge writes.
 fn check_updates(
     updates: &Spanned<UpdatesSpec>,
     spec: &NamespaceSpec,
@@ -101,7 +101,7 @@ fn check_updates(
     let Some(mode) = ordered_mode_name(updates.get_ref()) else {
         return;
     };
-    // A lone replica orders all writes under any policy, if it applies them at once.
+    // A single replica serializes writes under any policy, unless replay lag delays them.
     let has_replay_lag = policy.lags().is_some_and(ReplicaLags::delays_any_replay);
     if !policy.orders_writes() && (placement.count() > 1 || has_replay_lag) {
         let message = format!(
@@ -119,7 +119,8 @@ fn check_updates(
     }
 }
 
-/// The setting of `conflicts` as messages quote it. `conflicts` must be a rule that merges writes.
+/// Formats the `conflicts` setting for an error message. The caller must pass a rule that merges
+/// writes.
 fn format_merge_rule(conflicts: &ConflictsSpec) -> &'static str {
     match conflicts {
         ConflictsSpec::Counter => "`conflicts = \"counter\"`",
@@ -128,7 +129,7 @@ fn format_merge_rule(conflicts: &ConflictsSpec) -> &'static str {
     }
 }
 
-/// Reports the options of a namespace that cannot be combined with replicas that merge writes.
+/// Rejects namespace options that are incompatible with merge-based conflict resolution.
 fn check_merging_replicas(
     conflicts: &Spanned<ConflictsSpec>,
     spec: &NamespaceSpec,
@@ -179,7 +180,7 @@ fn check_merging_replicas(
     }
 }
 
-/// Reports the options of clients that cannot be combined with replicas that merge writes.
+/// Rejects client options that are incompatible with merge-based conflict resolution.
 fn check_clients_support_merging(
     conflicts: &Spanned<ConflictsSpec>,
     clients: &[ResolvedClients],

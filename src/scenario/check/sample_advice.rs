@@ -1,4 +1,8 @@
-//! Why the trials of a case have far more work than a sample should, and what users can do.
+//! Explains why sampling can't make a case cheap to simulate, and suggests fixes.
+//!
+//! Some features rule out sampling or force a large sample. For example, if a cache is so small
+//! that each sampled key can represent only 10 keys, a namespace with a billion keys still needs
+//! 100 million of them.
 
 use std::cmp::Reverse;
 
@@ -10,28 +14,30 @@ use edgelag_plan::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, widest_strata, work_for_he
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document, Node, Notice, SourceRange, Value};
 
-/// A sample is far larger than asked for from this factor on.
+/// A sample counts as oversized once it exceeds its target size by this factor.
 const OVERSIZE_FACTOR: f64 = 10.0;
-/// A trial of this many operations takes about a minute. Nobody needs advice on shorter ones.
+/// Warning threshold for unsampled trials. This many operations take about a minute, and shorter
+/// trials aren't worth a warning.
 const LONG_TRIAL_OPERATIONS: f64 = 1e8;
-/// The caches are to blame if the keys that they need are this share of the work. Each has some
-/// operations, too.
+/// Small caches are blamed once the key count they require reaches this fraction of the simulated
+/// operations. The cutoff is low because each key also adds several operations.
 const MANY_KEYS_FRACTION: f64 = 0.01;
-/// If the busiest clients have less than this share of the operations, isolated writes cause them.
+/// If the busiest client group issues less than this fraction of all operations, the work comes
+/// from isolated writes instead.
 const MIN_CLIENT_FRACTION: f64 = 0.001;
 
-/// The fixes that change no rate, key or cache.
+/// Help text for the workarounds that leave rates, keys, and caches unchanged.
 const SHORTEN_OR_SHARD_HELP: &str = "a shorter `duration` preserves the hit ratio and stale read rate, \
                                 but widens the CIs; `--shard` spreads the trials over machines";
 
-/// Why a case simulates as much as it does.
+/// An explanation for a case's high operation count.
 struct SizeDiagnosis {
-    /// A clause that ends where the reason can follow.
+    /// The clause that introduces `obstacle.reason`, such as "a sample needs many keys".
     summary: &'static str,
     obstacle: SamplingObstacle,
 }
 
-/// The error for a scenario that asks for a sample at `span`, although it has an obstacle.
+/// Builds the error for a `sample` setting at `span` that `obstacle` rules out.
 pub(crate) fn cannot_sample_error(
     obstacle: &SamplingObstacle,
     span: SourceRange,
@@ -44,12 +50,14 @@ pub(crate) fn cannot_sample_error(
         .with_help(SHORTEN_OR_SHARD_HELP)
 }
 
-/// Returns true for `sample = "off"`, which a `ScenarioFile` can't tell from a missing key.
+/// Returns true if the scenario sets `sample = "off"`. A `ScenarioFile` can't distinguish that from
+/// an omitted key.
 pub(crate) fn is_sampling_off(document: &Document) -> bool {
     document.get("sample").is_some_and(Node::is_off)
 }
 
-/// Adds the reason to the error about a run with too many operations. `case` is its largest.
+/// Adds the likely cause and a fix to a "too many operations" error. `case` is the run's largest
+/// case.
 pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) -> Diagnostic {
     if case.simulated_operations() <= SAMPLED_ABOVE {
         return error;
@@ -72,7 +80,7 @@ pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) 
         .with_help(obstacle.fix)
 }
 
-/// The warning about a case whose trials take long although the scenario allows a sample.
+/// Returns a warning if the case's trials are still large even though sampling is allowed.
 pub(crate) fn size_warning(
     case: &Case,
     file: &ScenarioFile,
@@ -106,7 +114,8 @@ pub(crate) fn size_warning(
     ))
 }
 
-/// The likely reason why a case has much work; `None` if it is not that of its clients.
+/// Finds the most likely cause of the case's high operation count. Returns `None` if client traffic
+/// isn't responsible.
 fn diagnose_size(case: &Case) -> Option<SizeDiagnosis> {
     let diagnosis = |summary, obstacle| Some(SizeDiagnosis { summary, obstacle });
     let rate = ClientGroup::operations_per_second;
@@ -152,7 +161,8 @@ fn diagnose_size(case: &Case) -> Option<SizeDiagnosis> {
     diagnosis("the sample cannot be smaller", obstacle)
 }
 
-/// The obstacle of caches that are so small that few keys can stand for many.
+/// Returns an obstacle if small caches force a large sample by limiting how many keys each sampled
+/// key can represent.
 fn small_cache_obstacle(case: &Case) -> Option<SamplingObstacle> {
     for (namespace, max_weight) in case.namespaces.iter().zip(widest_strata(case)) {
         let min_keys = namespace.catalog.count() as f64 / f64::from(max_weight);
@@ -182,8 +192,8 @@ fn with_obstacle_span(
     }
 }
 
-/// The longest beginning of the key of an obstacle that the scenario has. Short forms and defaults
-/// can stand for the rest.
+/// Returns the longest prefix of the obstacle's dotted key that appears in `document`, expanding
+/// any `*`. The full key may be absent if the scenario uses a shorthand or a default.
 fn find_obstacle_key(obstacle: &SamplingObstacle, document: &Document) -> Option<String> {
     if let Some(key) = obstacle.key.strip_prefix("*.") {
         return find_cache_key(key, document);
@@ -198,13 +208,13 @@ fn find_obstacle_key(obstacle: &SamplingObstacle, document: &Document) -> Option
         keys.extend(longest_existing_prefix(key, document));
     }
 
-    // Unlike `max_by_key`, this takes the first of equally deep keys.
+    // Break ties in favor of the first key. `max_by_key` would pick the last.
     let depth = |key: &String| key.matches('.').count();
     let deepest = keys.into_iter().min_by_key(|key| Reverse(depth(key)));
     deepest.or_else(|| longest_existing_prefix(table.to_owned(), document))
 }
 
-/// The first site or cache tier that sets a key, with that key.
+/// Returns the full path to `key` in the first `site` table or cache tier that sets it.
 fn find_cache_key(key: &str, document: &Document) -> Option<String> {
     let mut paths = Vec::new();
     for site in document.entries("site") {

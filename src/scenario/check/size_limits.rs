@@ -1,21 +1,21 @@
-//! Limits on the size of a scenario, checked before the work that they bound.
+//! Rejects oversized scenarios before the loader spends time and memory on them.
 
 use edgelag_base::limits::{ENTRIES, LIST_LIMITS, PAIRS, VALUES_PER_CASE};
 
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Value};
 
-/// Rejects lists and tables that are too long.
+/// Enforces the entry limit on every list and table in `document`.
 ///
 /// # Errors
-/// One error for each list or table that is too long.
+/// Returns one error per oversized list or table.
 pub(crate) fn check_counts(document: &Document) -> Result<(), Diagnostics> {
     let mut errors = Vec::new();
     check_node(document.root(), &mut Vec::new(), &mut errors);
     Diagnostics::check(errors)
 }
 
-/// Checks `node`, whose keys from the root are `path`, and all nodes in it.
+/// Recursively checks the entry counts in `node`, which is at key path `path`.
 fn check_node<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diagnostic>) {
     let entries = match &node.value {
         Value::Array(items) => items.len(),
@@ -40,9 +40,9 @@ fn check_node<'n>(node: &'n Node, path: &mut Vec<&'n str>, errors: &mut Vec<Diag
     }
 }
 
-/// The error message if the list or table at `path` has too many `entries`, and `None` otherwise.
+/// Returns an error message if `entries` exceeds the limit for the list or table at `path`.
 fn too_many_entries(entries: usize, path: &[&str]) -> Option<String> {
-    // `limits.cases` limits the size of sweeps and the number of variants.
+    // Sweeps and variants are bounded by `limits.cases` instead.
     if matches!(path, ["sweep" | "variant", ..]) {
         return None;
     }
@@ -62,7 +62,7 @@ fn too_many_entries(entries: usize, path: &[&str]) -> Option<String> {
     ))
 }
 
-/// Whether a path matches a dotted key in which `*` stands for any name.
+/// Returns true if `path` matches the dotted `pattern`, where `*` matches any one segment.
 fn matches_pattern(path: &[&str], pattern: &str) -> bool {
     let expected_keys = pattern.split('.');
     expected_keys.clone().count() == path.len()
@@ -71,11 +71,11 @@ fn matches_pattern(path: &[&str], pattern: &str) -> bool {
             .all(|(expected, &key)| expected == "*" || expected == key)
 }
 
-/// Rejects scenarios that are too large for their number of cases: each case holds all values of
-/// the scenario. `max_cases` is the limit on cases that the scenario sets.
+/// Bounds the total size of all cases, since each one holds a copy of every scenario value. The
+/// budget scales with `max_cases`, the scenario's case limit.
 ///
 /// # Errors
-/// The number of cases times the number of values exceeds the limit.
+/// Fails if there are multiple cases and their combined value count exceeds the budget.
 pub(crate) fn check_total_size(
     document: &Document,
     cases: usize,
@@ -96,14 +96,13 @@ pub(crate) fn check_total_size(
     Err(Diagnostic::new_with_help(message, span.clone(), help))
 }
 
-/// Rejects scenarios with too many pairs of a location and a replica or upper cache. For each
-/// location, a case stores all replicas and upper caches in order of distance, so its memory grows
-/// with the number of pairs.
+/// Bounds the memory used for routing. Each location stores every replica and upper cache sorted by
+/// distance, so memory grows with `servers * locations`.
 ///
-/// `serving` is the number of replicas and upper caches of all namespaces.
+/// `servers` counts the replicas and upper caches across all namespaces.
 ///
 /// # Errors
-/// The number of pairs exceeds [`PAIRS`].
+/// Fails if that product exceeds [`PAIRS`].
 pub(crate) fn check_location_pairs(
     servers: usize,
     locations: usize,

@@ -1,4 +1,7 @@
-//! Checks the steps of flows as they are written, and the keys that their namespaces must have.
+//! Validates flow steps.
+//!
+//! `check_steps` catches errors that are visible within one `[client.NAME]` table. `check_flows`
+//! runs on the resolved case and checks each step against its namespace.
 
 use std::collections::BTreeSet;
 
@@ -17,21 +20,22 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::steps::{Requires, StepOperation, StepSpec};
 use crate::text::{Diagnostic, SourceRange, check_name};
 
-/// Maximum number of steps of a flow.
+/// Maximum steps per flow.
 const MAX_STEPS: usize = 20;
 
-/// Maximum number of keys that a request has. Workers KV has the same limit.
+/// Maximum keys per request, matching the Workers KV limit.
 const MAX_KEYS: u16 = 100;
 
-/// Maximum number of operations of one flow, if every attempt fails.
+/// Maximum operations per flow, assuming that every attempt fails and is retried.
 const MAX_OPERATIONS: u64 = 10_000;
 
-/// Checks the number of all steps. Each takes as much memory as a client without steps.
+/// Enforces the scenario-wide step limit. Each step uses as much memory as an ordinary client
+/// group.
 pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
     let lists = file.client.values().filter_map(|spec| spec.steps.as_ref());
     let mut count = 0;
     for list in lists {
-        // A list that is too long by itself gets an error of its own.
+        // Clamp the length, since `check_steps` reports oversized flows separately.
         count += list.get_ref().len().min(MAX_STEPS);
         if count > STEPS {
             let message = format!("the steps of all clients exceed the limit of {STEPS}");
@@ -42,7 +46,7 @@ pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Checks a flow, as far as its own `[client.NAME]` table allows.
+/// Runs the flow checks that need only the `[client.NAME]` table and the trial duration.
 pub(crate) fn check_steps(spec: &ClientSpec, duration: Duration, errors: &mut Vec<Diagnostic>) {
     let Some(list) = &spec.steps else {
         return;
@@ -70,7 +74,7 @@ pub(crate) fn check_steps(spec: &ClientSpec, duration: Duration, errors: &mut Ve
     for step in steps {
         check_step(step, errors);
     }
-    // Sums of invalid values would only repeat their errors.
+    // Skip the flow-wide totals if a step is invalid, to avoid cascading errors.
     if errors.len() == earlier_errors {
         check_total_wait(steps, duration, errors);
         check_operations(spec, steps, errors);
@@ -93,7 +97,7 @@ fn optional_span<T>(key: Option<&Spanned<T>>) -> Option<SourceRange> {
     key.map(Spanned::span)
 }
 
-/// Reports the keys of clients that say in another way what `steps` says.
+/// Rejects client settings that are mutually exclusive with `steps`.
 fn check_conflicting_keys(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     let mut reject = |key: &str, span: Option<SourceRange>, help: &str| {
         if let Some(span) = span {
@@ -185,7 +189,7 @@ fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
         ));
     }
 
-    // The default of `longest` would silently shorten the very time that the user looks for.
+    // Don't let the default `longest` silently cap `backoff`, the very delay the user is tuning.
     let Retries {
         backoff, longest, ..
     } = *rule;
@@ -198,7 +202,8 @@ fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Reports keys about the required version that have no effect.
+/// Rejects version requirement settings (`requires`, `keep`, and `by_version`) that have no effect
+/// on this step.
 fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>) {
     let requires = step.requires.value().copied();
     for (key, span) in step.requirement_keys() {
@@ -222,7 +227,8 @@ fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>
     }
 }
 
-/// A flow that outlasts the trial would end after all other traffic has stopped.
+/// Rejects a flow whose median delays and mean retry backoffs add up to `duration` or more. Such a
+/// flow would finish after all other traffic has stopped.
 fn check_total_wait(steps: &[Spanned<StepSpec>], duration: Duration, errors: &mut Vec<Diagnostic>) {
     let mut total_wait = Duration::ZERO;
     for step in steps {
@@ -248,7 +254,8 @@ fn check_total_wait(steps: &[Spanned<StepSpec>], duration: Duration, errors: &mu
     }
 }
 
-/// The limit on the operations of a run counts no retries, so these need a limit of their own.
+/// Rejects a flow that could exceed `MAX_OPERATIONS` through retry amplification. The run-wide
+/// operation limit doesn't count retries.
 fn check_operations(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut Vec<Diagnostic>) {
     let attempts = |rule: Option<&Retries>| rule.map_or(1, |rule| 1 + u64::from(rule.retries));
 
@@ -272,7 +279,8 @@ fn check_operations(spec: &ClientSpec, steps: &[Spanned<StepSpec>], errors: &mut
     }
 }
 
-/// Checks that `primary_after_write` concerns one namespace, and can apply to a read.
+/// Rejects `primary_after_write` if the flow spans several namespaces or if the setting can never
+/// affect a read.
 fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     let Some(window) = &spec.primary_after_write else {
         return;
@@ -298,9 +306,10 @@ fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Checks that each step fits its namespace, and the earlier step that it depends on.
+/// Checks each resolved step against its namespace and against the earlier step whose version it
+/// requires.
 pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
-    // A wrong number of keys concerns all steps in its namespace, but is one error.
+    // Report a bad key count once per namespace rather than once per step.
     let mut reported_namespaces = BTreeSet::new();
 
     for flow in &case.flows {
@@ -332,7 +341,8 @@ pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Dia
     }
 }
 
-/// Rejects a read that reacts to a version that only another session has seen.
+/// Rejects `retries`, `fallback`, or `by_version` on a read whose required version comes from
+/// another session. The client can't know that version.
 fn session_error(case: &Case, flow: &Flow, step: &FlowStep, spec: &StepSpec) -> Option<Diagnostic> {
     let earlier_step_number = step.requirement?.step + 1;
     if step.kind != OpKind::Read || case.knows_required_version(flow, step) {
@@ -407,7 +417,8 @@ fn item_count(case: &Case, step: &FlowStep) -> usize {
     key_count(case, step) / usize::from(step.key.keys_per_item)
 }
 
-/// The names that steps give to the keys in the namespace of this one: "`a`, `b`, no `key`".
+/// Formats the distinct key names used by all steps with this step's origin namespace, such as
+/// "`a`, `b`, no `key`".
 fn key_names(case: &Case, step: &FlowStep) -> String {
     case.indexed_flows()
         .flat_map(|(_, flow)| &flow.steps)
@@ -420,7 +431,7 @@ fn key_names(case: &Case, step: &FlowStep) -> String {
         .join(", ")
 }
 
-/// The error if the keys of a namespace cannot be divided evenly among their names.
+/// Rejects a step if its namespace's key count isn't a multiple of the number of key names.
 fn incomplete_item_error(case: &Case, step: &FlowStep, span: SourceRange) -> Option<Diagnostic> {
     let count = key_count(case, step);
     let per_item = usize::from(step.key.keys_per_item);
@@ -442,7 +453,8 @@ fn incomplete_item_error(case: &Case, step: &FlowStep, span: SourceRange) -> Opt
     ))
 }
 
-/// Rejects a step that must match an `earlier` one, if their keys can't be paired one to one.
+/// Rejects `step` if it has a different item count than the `earlier` step it depends on. Their
+/// keys must pair up one-to-one.
 fn item_count_mismatch_error(
     case: &Case,
     earlier: &FlowStep,

@@ -1,4 +1,4 @@
-//! Finds the published limits of systems that a scenario exceeds.
+//! Detects scenarios that exceed a real system's published limits, such as its maximum value size.
 
 use itertools::Itertools;
 
@@ -7,21 +7,23 @@ use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, Namespace};
 
 use crate::check::warnings::{Warning, key_in};
 
-/// Most distributions have some very short samples. Less than this share of them is ignored.
+/// The fraction of writes that must fall below `min_expiry` to count as a violation. Most
+/// distributions produce a few very short samples.
 const MIN_VIOLATION_FRACTION: f64 = 0.01;
 
-/// A limit that a namespace exceeds.
+/// A published system limit that a namespace violates.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ExceededLimit {
-    /// The key of the limit, such as `min_ttl`.
+    /// The limit's scenario key, such as `min_ttl`.
     pub key: &'static str,
-    /// The value in the scenario and the limit, such as `50 MB of values; the limit is 5 MB`.
+    /// A description of the violation, such as `50 MB of values; the limit is 5 MB`.
     pub text: String,
-    /// Where the limit is published, and when.
+    /// A dated citation for the limit.
     pub source: String,
 }
 
-/// The published limits of its system that a namespace exceeds; empty if the scenario names none.
+/// Returns the published system limits that a namespace violates. The list is empty if the
+/// namespace declares no limits.
 pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     if case.namespaces.len() == 1 {
         return find_violations(case, index, "");
@@ -30,7 +32,8 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     find_violations(case, index, &format!(" in \"{name}\""))
 }
 
-/// In each text, `scope` follows the value of the scenario.
+/// Collects a namespace's limit violations, inserting `scope` after the offending value in each
+/// message.
 fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<ExceededLimit> {
     let namespace = &case.namespaces[index];
     let Some(limits) = &namespace.limits else {
@@ -126,7 +129,7 @@ fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceeded
     violations
 }
 
-/// Describes a TTL of the edge caches or of a trace that is shorter than `minimum`, if any.
+/// Describes an edge cache TTL or trace TTL below `minimum`, if there is one.
 fn ttl_below(case: &Case, index: NamespaceIx, minimum: Duration) -> Option<String> {
     let namespace = &case.namespaces[index];
     let ttl = namespace.edge.as_ref()?.ttl.mean;
@@ -141,7 +144,7 @@ fn ttl_below(case: &Case, index: NamespaceIx, minimum: Duration) -> Option<Strin
     (ttl < minimum).then(|| format!("a TTL of {ttl} in a trace"))
 }
 
-/// Describes the values of these clients that expire sooner than `minimum`, if there are any.
+/// Describes how a client group's value expiry falls below `minimum`, if it does.
 fn expiry_below(clients: &ClientGroup, minimum: Duration) -> Option<String> {
     if let Some(trace) = &clients.trace
         && let Some(expiry) = trace.counts.shortest_expiry
@@ -161,14 +164,15 @@ fn expiry_below(clients: &ClientGroup, minimum: Duration) -> Option<String> {
         .then(|| format!("too short an expiry in {percent:.0}% of the writes"))
 }
 
-/// A TTL of zero stands for reads that bypass the caches, which a service may offer whatever its
-/// minimum TTL is.
+/// Returns whether `ttl` represents a cache bypass that the system supports. A bypass is modeled as
+/// a zero TTL and is exempt from the minimum.
 fn is_supported_bypass(namespace: &Namespace, ttl: Duration) -> bool {
     let adjustable = namespace.adjustable().unwrap_or_default();
     ttl == Duration::ZERO && adjustable.contains(&AdjustableSetting::Bypass)
 }
 
-/// The writes per second to a namespace at the highest peak, or their mean if there is no peak.
+/// Returns a namespace's writes per second during the highest peak, or the mean rate if the case
+/// has no peaks.
 fn highest_write_rate(case: &Case, index: NamespaceIx) -> f64 {
     let peak = case.highest_peak();
 
@@ -180,7 +184,7 @@ fn highest_write_rate(case: &Case, index: NamespaceIx) -> f64 {
     writes
 }
 
-/// Warns of each limit that a namespace exceeds.
+/// Returns one warning per violated system limit, across all namespaces.
 pub(crate) fn system_limit_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (position, Namespace { name, .. }) in case.namespaces.iter().enumerate() {
@@ -196,8 +200,8 @@ pub(crate) fn system_limit_warnings(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Formats a size with about three digits, such as `64 kB` or `25 MiB`. Multiples of 1,024 bytes
-/// get binary units.
+/// Formats a size to about three significant digits, such as `64 kB` or `25 MiB`. Uses binary units
+/// for multiples of 1,024 bytes.
 fn format_bytes(bytes: Bytes) -> String {
     let bytes = bytes.as_u64();
     let (factor, larger_units) = if bytes > 0 && bytes.is_multiple_of(1024) {

@@ -1,4 +1,4 @@
-//! `any_of` in a fault: one case for each location that may be lost.
+//! Expands a fault's `any_of` into one case per location that might fail.
 
 use std::ops::Range;
 
@@ -10,25 +10,26 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::locations::LocationNames;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, Value, parse_quoted_path, quoted};
 
-/// The cases that differ only in the location that is lost. They are one alternative, whose worst
-/// result counts.
+/// A group of cases that differ only in which location fails. The group counts as one alternative
+/// and is judged by its worst result.
 #[derive(Clone, Debug)]
 pub struct AnyOf {
-    /// The label that they have in common.
+    /// The label prefix shared by the group's cases.
     pub label: String,
-    /// Their positions in the scenario.
+    /// The group's index range in `Scenario::cases`.
     pub cases: Range<usize>,
 }
 
-/// The loss of one location.
+/// One expansion of `any_of`, in which a specific location fails.
 pub(super) struct LocationLoss {
-    /// The name of the fault with that of the location, such as `outage=FRA`.
+    /// The fault and location names, such as `outage=FRA`.
     pub(super) label: String,
-    /// Replaces `any_of` by `at`.
+    /// The patch that replaces `any_of` with `at`.
     pub(super) patch: Patch,
 }
 
-/// The losses that a case asks for; none without `any_of`. `earlier_cases` count against the limit.
+/// Expands `any_of` into one loss per location, or none if no fault uses it. Fails if the losses
+/// plus `earlier_cases` exceed the case limit.
 pub(super) fn location_losses(
     document: &Document,
     earlier_cases: usize,
@@ -46,7 +47,8 @@ pub(super) fn location_losses(
         return Ok(Vec::new());
     };
 
-    // Only a group is taken apart. A location is lost with all its nodes.
+    // Expand only group names into their members. A named location fails as a unit, with all its
+    // nodes.
     let is_location = |name: &str| {
         let mut custom_locations = file.locations.own.keys();
         !locations_named(name).is_empty()

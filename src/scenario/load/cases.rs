@@ -1,5 +1,7 @@
-//! Resolves the cases of drafts. Each case is deserialized from its own document, so it is checked
-//! like a scenario that was written by hand.
+//! Expands merged scenarios into cases.
+//!
+//! Each case is deserialized from its own document, so generated cases get the same validation as
+//! handwritten scenarios.
 
 use std::sync::Arc;
 
@@ -37,8 +39,8 @@ use crate::resolve::{CommonInputs, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Notice, dotted};
 
-/// Resolves a case for each draft and each point of its sweep. With several drafts, the cases are
-/// the variants of a comparison. There must be at least one draft.
+/// Resolves the cases for every sweep point in `scenarios`, which must not be empty. Passing more
+/// than one scenario produces a comparison.
 pub(super) fn resolve_cases(
     scenarios: &[MergedScenario],
     settings: &[Setting],
@@ -47,8 +49,9 @@ pub(super) fn resolve_cases(
     let values: Vec<SearchValue> = settings.iter().filter_map(Setting::search_value).collect();
     let scenario = resolve_with_times(scenarios, &values, policies, TrialTimes::default())?;
 
-    // Timelines can only be compared if they cover the same time. But a case of a search must be
-    // the same in each step, whichever others are loaded with it.
+    // Timelines must span the same period to be comparable, so resolve again with the longest times
+    // if they differ. Searches are exempt: a case must be identical in every search step,
+    // regardless of which cases are loaded with it.
     let timelines = scenario.cases.iter().filter(|case| has_timeline(case));
     let times = timelines.map(TrialTimes::from_case);
     if scenario.search.is_some() || times.clone().all_equal() {
@@ -58,7 +61,8 @@ pub(super) fn resolve_cases(
     resolve_with_times(scenarios, &values, policies, longest)
 }
 
-/// Resolves the drafts. The times that they leave out are at least `shared_times`.
+/// Resolves `scenarios`, using `shared_times` as a lower bound for any trial times they leave
+/// unset.
 fn resolve_with_times(
     scenarios: &[MergedScenario],
     search_values: &[SearchValue],
@@ -71,8 +75,8 @@ fn resolve_with_times(
         ..ScenarioBuilder::default()
     };
 
-    // `common` caches files by their relative name. For a scenario in another folder, the same name
-    // may mean another file, so that scenario needs a new cache.
+    // Use a fresh file cache per directory. `common` keys its cache by relative path, and the same
+    // path can refer to different files in different directories.
     let mut hashes = Vec::new();
     for siblings in scenarios.chunk_by(|a, b| std::ptr::addr_eq(a.files, b.files)) {
         let file_hashes = FileHashes::new(siblings[0].files);
@@ -90,7 +94,7 @@ fn resolve_with_times(
     builder.into_scenario(scenarios, ContentHash::combine(&hashes))
 }
 
-/// The cases so far, and what the scenario reports about them.
+/// Accumulates resolved cases and their metadata into a `Scenario`.
 #[derive(Default)]
 struct ScenarioBuilder {
     is_comparison: bool,
@@ -104,29 +108,30 @@ struct ScenarioBuilder {
     /// The [`SweepPoint::indices`] of each case.
     indices: Vec<Vec<usize>>,
     titles: IndexSet<String>,
-    /// The limits of the first case.
+    /// The first case's limits, which apply to the whole run.
     limits: Option<LimitsSpec>,
-    /// The seeds as written, before a comparison makes them equal.
+    /// Each case's original seed, before a comparison overrides it.
     seeds: Vec<u64>,
-    /// Whether any case states its duration.
+    /// Whether any case sets `duration`.
     has_explicit_duration: bool,
-    /// The document of the case with the most operations.
+    /// The largest case's simulated operation count and document.
     largest: Option<(f64, Document)>,
     size_warning: Option<Notice>,
     warnings: Vec<Notice>,
 }
 
-/// Where a case comes from. The label of the point is that of the case.
+/// The merged scenario and sweep point that produce a case. `point.label` becomes the case label.
 #[derive(Clone)]
 struct CaseOrigin<'d, 'f> {
     scenario: &'d MergedScenario<'f>,
-    /// The draft's text, including its sweep.
+    /// The merged document, including the sweep table.
     source: Arc<Document>,
     point: SweepPoint,
 }
 
 impl CaseOrigin<'_, '_> {
-    /// The errors of the case, with what its whole document adds to them.
+    /// Converts a case's diagnostics into a `LoadError`, adding unknown-name errors and hints based
+    /// on the full document.
     fn load_error(&self, errors: Diagnostics, document: &Document) -> LoadError {
         let errors = with_unknown_names(errors, document);
         let errors = suggest_names(errors, document);
@@ -182,8 +187,8 @@ impl ScenarioBuilder {
         Ok(())
     }
 
-    /// Adds an empty series for a point that has an unknown. Either all points have the same one,
-    /// or none has any.
+    /// Starts an empty search series if this sweep point has a search variable. Fails if the points
+    /// disagree: all must have the same variable and direction, or none may have one.
     fn start_series(
         &mut self,
         variable: Option<SearchVariable>,
@@ -224,7 +229,8 @@ impl ScenarioBuilder {
         Ok(Some(variable))
     }
 
-    /// Adds a case for each requested value of the latest series.
+    /// Fills in the current search series, adding cases for each requested value that isn't
+    /// rejected.
     fn add_series(
         &mut self,
         origin: &CaseOrigin,
@@ -250,7 +256,8 @@ impl ScenarioBuilder {
             origin.point.patch.extend(&patch);
             let text = document.to_toml();
 
-            // Only the user's own value is an error. Any other one merely limits the search.
+            // An invalid starting value is an error, because the user chose it. Other invalid
+            // values just bound the search.
             let first = self.cases.len();
             let rejection = if value == variable.start {
                 None
@@ -280,7 +287,7 @@ impl ScenarioBuilder {
         Ok(())
     }
 
-    /// Adds the case of a point, or one for each location of `any_of`.
+    /// Adds one case for a sweep point, or one per location if a fault uses `any_of`.
     fn add_point(
         &mut self,
         origin: &CaseOrigin,
@@ -397,8 +404,8 @@ impl ScenarioBuilder {
         self.titles.insert(file.title);
         self.cases.push(case);
 
-        // Two cases may read a trace with different settings and still get the same rows. Share
-        // those rows now, so that the copies do not pile up in memory.
+        // Different trace settings can yield identical rows. Deduplicate as we go to keep peak
+        // memory down.
         let last_two = self.cases.len().saturating_sub(2);
         traces::deduplicate(&mut self.cases[last_two..]);
         Ok(())
@@ -409,13 +416,13 @@ impl ScenarioBuilder {
             .extend(warnings.into_iter().map(|warning| warning.locate(document)));
     }
 
-    /// Whether the cases are compared trial by trial.
+    /// Returns whether the cases are compared using paired trials.
     fn pairs_trials(&self) -> bool {
         self.is_comparison && self.search.is_none()
     }
 
-    /// Gives the latest case the seed of the first one, so that their trials form pairs. Returns
-    /// whether that has changed its document.
+    /// Overrides the current case's seed with the first case's so that their trials are paired
+    /// (common random numbers). Returns whether `document` changed.
     fn apply_common_seed(&self, document: &mut Document) -> Result<bool, Diagnostics> {
         if self.seeds.last() == self.seeds.first() {
             return Ok(false);
@@ -434,7 +441,7 @@ impl ScenarioBuilder {
     ) -> Result<Scenario, LoadError> {
         let limits = self.limits.unwrap_or_default();
         finish_cases(&mut self.cases);
-        // The limit holds for each value of a search, not for all of them together.
+        // In a search, the operation limit applies per value, so skip the combined check.
         if let Some((_, document)) = &self.largest
             && self.search_values.is_empty()
         {
@@ -496,7 +503,7 @@ impl ScenarioBuilder {
     }
 }
 
-/// Why a search can't try a value.
+/// The reason a search can't evaluate a candidate value.
 struct Rejection {
     reason: String,
     is_too_large: bool,
@@ -531,7 +538,7 @@ fn find_rejection(document: &Document, common: &mut CommonInputs) -> Option<Reje
     })
 }
 
-/// The assignments that turn the text of a sweep into the case at this point.
+/// Returns the `key=value` assignments that narrow a sweep down to `point`.
 fn point_settings(point: &SweepPoint) -> Vec<String> {
     let mut settings = Vec::new();
     if !point.patch.edits.is_empty() {
@@ -543,7 +550,8 @@ fn point_settings(point: &SweepPoint) -> Vec<String> {
     settings
 }
 
-/// Each note once, with the names of the drafts that have it.
+/// Collects the notes from `scenarios`. In a comparison, each distinct note appears once, prefixed
+/// with the scenarios it applies to.
 fn collect_notes(scenarios: &[MergedScenario]) -> Vec<String> {
     if let [only] = scenarios {
         return only.notes.clone();
@@ -566,7 +574,8 @@ fn collect_notes(scenarios: &[MergedScenario]) -> Vec<String> {
     notes
 }
 
-/// Rejects a `system` that arrived inside a swept table, after the systems had been merged.
+/// Rejects a `system` key inside a swept table. Sweep values are applied after systems are merged,
+/// so the key comes too late.
 fn check_systems_are_merged(file: &ScenarioFile) -> Result<(), Diagnostic> {
     match file
         .namespace
@@ -582,15 +591,15 @@ fn check_systems_are_merged(file: &ScenarioFile) -> Result<(), Diagnostic> {
     }
 }
 
-/// Completes the cases of a scenario once all of them are resolved: equal traces are stored only
-/// once, and the cases share the limit of operations.
+/// Deduplicates traces and splits the operation limit across cases. Call this once all cases are
+/// resolved.
 fn finish_cases(cases: &mut [Case]) {
     traces::deduplicate(cases);
     split_operation_limit(cases);
 }
 
-/// Gives each case an equal share of `limits.operations`, which holds for the whole run. Each case
-/// has already divided it among its trials.
+/// Splits the run-wide `limits.operations` evenly across cases. Each case's limit has already been
+/// divided by its trial count.
 fn split_operation_limit(cases: &mut [Case]) {
     let count = cases.len() as u64;
     for case in cases {
@@ -598,7 +607,8 @@ fn split_operation_limit(cases: &mut [Case]) {
     }
 }
 
-/// The position of the first case with the most work in a trial.
+/// Returns the index of the case with the most simulated operations per trial. The first case wins
+/// ties.
 fn largest_case_index(cases: &[Case]) -> usize {
     let operations = cases.iter().map(Case::simulated_operations);
     operations
@@ -606,8 +616,8 @@ fn largest_case_index(cases: &[Case]) -> usize {
         .unwrap_or_default()
 }
 
-/// Rejects runs with more than `limit` simulated operations, over all cases and trials. `document`
-/// is that of the largest case.
+/// Rejects a run whose first round would simulate more than `limit` operations across all cases, or
+/// whose counters could overflow. `document` must belong to the largest case.
 fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(), Diagnostic> {
     let limit = limit as f64;
     let operations: f64 = cases
@@ -635,7 +645,7 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
         ))
 }
 
-/// Rejects a case whose sample would stand for more operations than its counts can hold.
+/// Rejects a case whose weighted sample represents enough operations to overflow the counters.
 fn check_counter_overflow(case: &Case, document: &Document) -> Result<(), Diagnostic> {
     let reject = |scope: &str, operations: f64, limit: f64, help: &str| {
         let message = format!(

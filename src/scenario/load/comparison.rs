@@ -1,4 +1,4 @@
-//! What the cases of a run must have in common, and notes on how compared cases differ.
+//! Checks that a run's cases are comparable, and flags differences that could mislead the user.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,12 @@ use edgelag_model::case::Case;
 use super::Variant;
 use crate::text::{Diagnostic, Document, Notice, Severity};
 
-/// The advice for scenarios that cannot be compared as they are.
+/// Help text for errors about incomparable scenarios.
 pub(super) const COMPARE_ON_HELP: &str =
     "to compare systems under one workload: edgelag run SCENARIO --on SYSTEM,SYSTEM";
 
-/// Rejects a case whose objective differs from that of the `first` case: no best one could be
-/// chosen. `case` was resolved from `document`.
+/// Checks that `case` has the same objective as `first`, since ranking cases requires a single
+/// objective. The error points into `document`, the source of `case`.
 pub(super) fn check_same_objective(
     first: &Case,
     case: &Case,
@@ -45,8 +45,8 @@ pub(super) fn check_same_objective(
     ))
 }
 
-/// Checks that `case` has a namespace in common with the `first` case; otherwise nothing can be
-/// compared. The error points into `document`, from which `case` was resolved.
+/// Checks that `case` shares a namespace name with `first`, since results are matched by namespace.
+/// The error points into `document`, the source of `case`.
 pub(super) fn check_comparable(
     first: &Case,
     case: &Case,
@@ -82,7 +82,8 @@ fn namespace_names(case: &Case) -> Vec<&str> {
         .collect()
 }
 
-/// A note that all cases use the first one's value of `key`, if their own `values` differ.
+/// Returns a note if the first case's value for `key` overrides a different value in another case.
+/// `values` holds each case's original value.
 pub(super) fn overridden_key_note(key: &str, cases: &[Case], values: &[u64]) -> Option<String> {
     let used = *values.first()?;
 
@@ -103,7 +104,7 @@ pub(super) fn overridden_key_note(key: &str, cases: &[Case], values: &[u64]) -> 
     ))
 }
 
-/// Warnings about entries of the table `variant` that do not differ.
+/// Returns a warning for each `variant` table entry that duplicates an earlier one.
 pub(super) fn duplicate_variant_warnings(variants: &[Variant]) -> Vec<Notice> {
     let mut first_name_by_toml: BTreeMap<&str, &str> = BTreeMap::new();
     let mut warnings = Vec::new();
@@ -120,7 +121,7 @@ pub(super) fn duplicate_variant_warnings(variants: &[Variant]) -> Vec<Notice> {
     warnings
 }
 
-/// A note that the variants are measured over different times, if they are.
+/// Returns a note listing each case's measurement window, unless all the windows match.
 pub(super) fn window_mismatch_note(cases: &[Case]) -> Option<String> {
     let first = cases.first()?;
     let has_same_window =
@@ -141,13 +142,13 @@ pub(super) fn window_mismatch_note(cases: &[Case]) -> Option<String> {
     ))
 }
 
-/// A note on namespaces that only one side of a comparison has.
+/// Returns a note listing any namespaces that have no counterpart to compare against.
 pub(super) fn uncompared_namespaces_note(cases: &[Case]) -> Option<String> {
     let (first, others) = cases.split_first()?;
 
     let mut uncompared = Vec::new();
     for case in cases {
-        // Each variant is compared with the first one only.
+        // The first case is the baseline. The others are never compared with each other.
         let counterparts = if case.label == first.label {
             others
         } else {

@@ -1,4 +1,4 @@
-//! Identifies a scenario by its content, so that finished trials can be reused.
+//! Hashes a scenario's content to determine when completed trials can be reused.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -10,19 +10,19 @@ use edgelag_model::case::Case;
 
 use crate::text::Files;
 
-/// A hash of the merged text without comments, and of the files that it names. Scenarios with the
-/// same hash have the same cases.
+/// A SHA-256 hash of the merged scenario (ignoring comments) and the files it references. Equal
+/// hashes imply equal cases.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ContentHash(pub [u8; 32]);
 
 impl ContentHash {
-    /// Tells apart cases that differ only in their label.
+    /// Mixes `label` into the hash to distinguish otherwise identical cases.
     pub(super) fn with_label(self, label: &str) -> ContentHash {
         let hash = Sha256::new_with_prefix(self.0).chain_update(label);
         ContentHash(hash.finalize().into())
     }
 
-    /// The hash of several scenarios in this order.
+    /// Combines several scenario hashes into one. Order matters.
     pub(super) fn combine(parts: &[ContentHash]) -> ContentHash {
         let mut hash = Sha256::new();
         for ContentHash(part) in parts {
@@ -32,10 +32,10 @@ impl ContentHash {
     }
 }
 
-/// Opens the files that a scenario names, and remembers them for their hashes.
+/// A file opener that tracks a scenario's dependencies so they can be hashed later.
 pub(super) struct FileHashes<'f> {
     files: &'f Files<'f>,
-    /// In a cell, because [`Files`] are called through a shared reference.
+    /// Needs interior mutability because [`Files`] is called through a shared reference.
     opened: RefCell<BTreeMap<String, SourceFile>>,
 }
 
@@ -47,16 +47,16 @@ impl<'f> FileHashes<'f> {
         }
     }
 
-    /// Opens a file, as [`Files`] does. If a name is opened again, the first handle is returned, so
-    /// that each file has a single hash.
+    /// Opens `name` through [`Files`]. Reopening a name returns the original handle, so each file
+    /// has exactly one hash.
     pub(super) fn open(&self, name: &str) -> Result<SourceFile, String> {
         let file = (self.files)(name)?;
         let mut opened = self.opened.borrow_mut();
         Ok(opened.entry(name.to_owned()).or_insert(file).clone())
     }
 
-    /// Hashes the merged text, the opened files and the traces of the cases. The cases are resolved
-    /// by now, so every file that they depend on has been opened.
+    /// Hashes the merged TOML, every opened file, and each case's traces. Resolving `cases` has
+    /// already opened all the files they depend on.
     pub(super) fn content_hash(&self, merged: &str, cases: &[Case]) -> ContentHash {
         let mut hash = Sha256::new();
         update_length_prefixed(&mut hash, without_limits(merged).as_bytes());
@@ -75,14 +75,15 @@ impl<'f> FileHashes<'f> {
     }
 }
 
-/// Hashes the length, too, so that moving bytes from one part to the next changes the hash.
+/// Feeds `part` to the hasher with a length prefix, so `("ab", "c")` and `("a", "bc")` hash
+/// differently.
 fn update_length_prefixed(hash: &mut Sha256, part: &[u8]) {
     hash.update((part.len() as u64).to_le_bytes());
     hash.update(part);
 }
 
-/// The merged text without the table `limits`. Limits decide whether a trial may finish, but they
-/// do not change its results.
+/// Strips the `limits` table from the merged TOML. Limits can abort a trial but never change its
+/// results, so they don't belong in the hash.
 fn without_limits(merged: &str) -> String {
     let Ok(mut scenario) = merged.parse::<toml::Table>() else {
         return merged.to_owned();

@@ -1,8 +1,8 @@
-//! Checks that compared scenarios have the same workload, however it is written: `22/s` is
-//! `1320/min`, and `IAD` is `Washington`.
+//! Checks that compared scenarios run the same workload.
 //!
-//! Two ways to write a value are equal if one can replace the other without changing the resolved
-//! case.
+//! A textual diff would be too strict: `22/s` equals `1320/min`, and `IAD` equals `Washington`.
+//! Instead, two values count as equivalent if substituting one for the other leaves the resolved
+//! case unchanged.
 
 use indexmap::IndexSet;
 
@@ -17,10 +17,10 @@ use crate::resolve::{CommonInputs, resolve};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document, Entry, Files, LoadError, Node, TEXT_START, Value};
 
-/// The most differences that an error lists.
+/// Maximum number of differences to list in one error.
 const MAX_LISTED: usize = 6;
 
-/// Checks that all scenarios have the workload of the first one.
+/// Checks that every scenario's workload matches the first scenario's.
 pub(super) fn check_equal_workloads(scenarios: &[&MergedScenario]) -> Result<(), LoadError> {
     let Some((baseline, variants)) = scenarios.split_first() else {
         return Ok(());
@@ -36,7 +36,8 @@ pub(super) fn check_equal_workloads(scenarios: &[&MergedScenario]) -> Result<(),
     Ok(())
 }
 
-/// The error for a variant that differs from the baseline at one or more paths.
+/// Builds an error listing the paths where `variant` differs from `baseline`. `differences` must
+/// not be empty.
 fn different_workloads_error(
     baseline: &MergedScenario,
     variant: &MergedScenario,
@@ -78,10 +79,10 @@ fn inline_value(scenario: &MergedScenario, path: &str) -> Option<String> {
     scenario.document.get(path).map(Node::to_inline)
 }
 
-/// The paths at which the workloads of two scenarios really differ.
+/// Returns the paths where two workloads differ in meaning, not just in spelling.
 ///
-/// The result is empty if the scenarios have no namespace in common, or if either is invalid. A
-/// later check rejects such scenarios with a more helpful error.
+/// Returns no paths if either scenario is invalid or they share no namespace, because a later check
+/// gives a better error for those problems.
 fn differing_paths(baseline: &MergedScenario, variant: &MergedScenario) -> Vec<String> {
     let namespaces = common_namespaces(&baseline.document, &variant.document);
     let mut paths = workload_paths(&baseline.document, &namespaces);
@@ -91,7 +92,7 @@ fn differing_paths(baseline: &MergedScenario, variant: &MergedScenario) -> Vec<S
         return Vec::new();
     }
 
-    // Check that the baseline is valid on its own.
+    // Bail out if the baseline itself doesn't resolve.
     let baseline_alone = Substitution {
         target: baseline,
         source: baseline,
@@ -112,8 +113,8 @@ fn differing_paths(baseline: &MergedScenario, variant: &MergedScenario) -> Vec<S
         return Vec::new();
     }
 
-    // A path matters if replacing only its value changes the case, or if keeping only its value
-    // does.
+    // Test each path from both ends: replace only that value, then replace everything else. Report
+    // the path if it affects either result.
     let mut differences = Vec::new();
     for path in &paths {
         let has_effect = substitution.resolve_to_text(Replace::Only(path)) != unchanged
@@ -123,23 +124,22 @@ fn differing_paths(baseline: &MergedScenario, variant: &MergedScenario) -> Vec<S
         }
     }
 
-    // The cases differ, but no single path explains it. So report all candidates.
+    // No single path accounts for the mismatch, so report every candidate.
     if differences.is_empty() {
         return paths.into_iter().collect();
     }
     differences
 }
 
-/// Copies values from the scenario `source` into the scenario `target`, to see whether the resolved
-/// case changes.
+/// Tests whether copying values from `source` into `target` changes the resolved case.
 struct Substitution<'a> {
     target: &'a MergedScenario<'a>,
     source: &'a MergedScenario<'a>,
-    /// The paths at which the values are written differently.
+    /// Paths where the two scenarios differ textually.
     paths: &'a IndexSet<String>,
 }
 
-/// Which of the paths of a [`Substitution`] get the value of its source.
+/// Selects the paths that a [`Substitution`] copies from its source.
 #[derive(Clone, Copy)]
 enum Replace<'a> {
     Nothing,
@@ -160,8 +160,8 @@ impl Replace<'_> {
 }
 
 impl Substitution<'_> {
-    /// Resolves the target with the selected values replaced, and returns the case as a text that
-    /// can be compared. `None` if the resulting scenario is invalid.
+    /// Applies the selected replacements to the target, resolves it, and renders the case for
+    /// comparison. Returns `None` if the modified scenario is invalid.
     fn resolve_to_text(&self, replace: Replace) -> Option<String> {
         let mut document = self.target.typical_document();
         for path in self.paths {
@@ -171,8 +171,8 @@ impl Substitution<'_> {
                 self.target
             };
 
-            // A value that is not replaced is written back, too, so that its lists get sorted.
-            // Errors are never shown, so any span will do.
+            // Rewrite unreplaced values too, so their lists are also sorted. The span is a
+            // placeholder because errors are discarded.
             if let Some(value) = origin.document.get(path) {
                 let value = with_sorted_lists(value);
                 document.set_value(path, &TEXT_START, value).ok()?;
@@ -181,26 +181,28 @@ impl Substitution<'_> {
             }
         }
 
-        // A value of the source may name a file that only the source has.
+        // A copied value may reference a file that only the source scenario can open.
         let files = |name: &str| (self.target.files)(name).or_else(|_| (self.source.files)(name));
         case_as_text(&document, &files)
     }
 }
 
-/// The debug text of the resolved case. Numbers are rounded, because 0.1 + 0.2 is not exactly 0.3.
+/// Resolves `document` and returns the case's `Debug` output, or `None` if it's invalid. Rounds
+/// floats to 12 decimals so that 0.1 + 0.2 matches 0.3.
 fn case_as_text(document: &Document, files: &Files) -> Option<String> {
     check_counts(document).ok()?;
     let file: ScenarioFile = document.deserialize().ok()?;
 
     let policies = CustomPolicies::new();
     let mut common = CommonInputs::new(files, &policies);
-    // The label is part of the text, so all compared cases must have the same label.
+    // Use a fixed label, since the label appears in the `Debug` output.
     let label = "";
     let case = resolve(&file, document, label, &mut common).ok()?;
     Some(format!("{case:.12?}"))
 }
 
-/// The value with its lists of locations in alphabetical order: their order has no meaning.
+/// Returns a copy of `node` with every string array sorted by location code, since location order
+/// is irrelevant.
 fn with_sorted_lists(node: &Node) -> Node {
     let value = match &node.value {
         Value::Array(items) => {
@@ -225,7 +227,7 @@ fn with_sorted_lists(node: &Node) -> Node {
     }
 }
 
-/// The code of a location that may be written as a city.
+/// Maps a city name to its location code. Unknown and ambiguous names pass through unchanged.
 fn location_code(location: &Node) -> &str {
     let name = location.as_str().unwrap_or_default();
     match locations_named(name)[..] {

@@ -1,4 +1,4 @@
-//! Reads the files that a scenario extends.
+//! Implements scenario inheritance through the `extends` key.
 
 use std::path::{Component, Path, PathBuf};
 
@@ -8,8 +8,8 @@ use edgelag_base::limits::EXTENDS_DEPTH;
 use crate::presets::{PRESET_PREFIX, preset_named};
 use crate::text::{Diagnostic, Document, Files, LoadError, Node, Value};
 
-/// Takes the tree of the scenario `name` out of its document, and reads all files that it extends,
-/// directly or not. Returns their trees, the scenario's own one last.
+/// Takes the root table out of `document` and loads its `extends` chain. Returns each file's root
+/// table in merge order, ending with the scenario `name` itself.
 pub(super) fn take_layers(
     document: &mut Document,
     name: &str,
@@ -38,7 +38,8 @@ pub(super) fn take_layers(
     Ok(layers)
 }
 
-/// Removes and returns the value of `key`, if `node` is a table that has it.
+/// Removes `key` from a table node and returns its value. Returns `None` if the key is missing or
+/// `node` isn't a table.
 pub(super) fn take_key(node: &mut Node, key: &str) -> Option<Node> {
     match &mut node.value {
         Value::Table(table) => table.take(key),
@@ -46,13 +47,12 @@ pub(super) fn take_key(node: &mut Node, key: &str) -> Option<Node> {
     }
 }
 
-/// A sequence of files in which each one builds on the next.
+/// An inheritance chain, in which each file extends the next.
 #[derive(Default)]
 pub(super) struct ExtendsChain {
-    /// The names of the files as they are written, for messages.
+    /// File names as the user wrote them, for error messages.
     names: Vec<String>,
-    /// The paths of the files, all relative to the folder of the scenario, so that they can be
-    /// compared.
+    /// File paths for cycle detection, all relative to the scenario's directory.
     paths: Vec<PathBuf>,
 }
 
@@ -65,8 +65,9 @@ impl ExtendsChain {
         }
     }
 
-    /// Adds the file that the last one calls `name`, and returns its path from the folder of the
-    /// scenario. Fails if that closes a cycle, or makes the chain too long.
+    /// Resolves `name` against the last file's directory and appends it to the chain. Returns the
+    /// path relative to the scenario's directory. Fails on a cycle or if the chain exceeds the
+    /// depth limit.
     pub(super) fn push(&mut self, name: &str) -> Result<String, InputError> {
         let directory = self.paths.last().and_then(|last| last.parent());
         let path = normalize(&directory.unwrap_or(Path::new("")).join(name));
@@ -88,8 +89,8 @@ impl ExtendsChain {
     }
 }
 
-/// The path without `.` and `folder/..`. [`Files`] hides the file system, so symbolic links are
-/// taken for folders.
+/// Normalizes `path` lexically by removing `.` and `dir/..`. Treats symlinks as ordinary
+/// directories because [`Files`] doesn't expose the file system.
 fn normalize(path: &Path) -> PathBuf {
     let mut components = Vec::new();
     for component in path.components() {
@@ -120,7 +121,7 @@ pub(super) fn read_scenario_file(path: &str, files: &Files) -> Result<Vec<u8>, I
         .map_err(|reason| InputError::new(format!("cannot read `{path}`: {reason}")))
 }
 
-/// Whether a name refers to a scenario file, rather than to a preset, a trace or a table.
+/// Returns true if `path` names a scenario file rather than a preset, trace, or table.
 #[expect(
     clippy::case_sensitive_file_extension_comparisons,
     reason = "a scenario means the same on every file system"
@@ -137,8 +138,8 @@ mod tests {
 
     use super::*;
 
-    /// Reads `first.toml`, which extends `base`. `text_of` gives the text of a file by its path.
-    /// Returns the message of the error, if any.
+    /// Loads a `first.toml` that extends `base` and returns the error message, if any. `read_file`
+    /// stubs the file system.
     fn extends_error(base: &str, read_file: fn(&str) -> String) -> Option<String> {
         let files = |path: &str| {
             let text = read_file(&path.replace('\\', "/"));

@@ -1,7 +1,8 @@
-//! Turns a scenario text and its settings into drafts: one document for each variant and system,
-//! with the axes of its sweep.
+//! Merges a scenario's configuration layers into one document per variant and system. Sweep axes
+//! are left unexpanded.
 //!
-//! Later layers override earlier ones: system, parent files, file, variant, sweep, flags.
+//! From lowest to highest precedence, the layers are system, parent files, scenario file, variant,
+//! sweep, and flags.
 
 use super::extends::{take_key, take_layers};
 use super::overrides::{OverrideLayers, Variation, apply_flags, check_distinct};
@@ -19,26 +20,26 @@ use crate::text::{
     check_name, dotted,
 };
 
-/// A scenario with everything merged into it, except for the values of its sweep.
+/// A scenario with every layer applied except the sweep values.
 pub(super) struct MergedScenario<'f> {
-    /// What tells it apart from the other drafts: its file, variant and system.
+    /// A distinguishing name built from the file, variant, and system names.
     pub(super) name: String,
-    /// Its key in the table `variant`; empty without variants.
+    /// The key in the `variant` table, or empty if there are no variants.
     pub(super) variant: String,
     pub(super) question: Option<String>,
     pub(super) document: Document,
-    /// The axes of its sweep, with full paths.
+    /// Sweep axes, with keys resolved to full paths.
     pub(super) axes: Vec<Axis>,
     pub(super) placements: Option<Placements>,
     pub(super) systems: Systems,
-    /// Notes on what the flags did.
+    /// User-facing notes about the flags' effects.
     pub(super) notes: Vec<String>,
     /// Opens files relative to the scenario.
     pub(super) files: &'f Files<'f>,
 }
 
 impl MergedScenario<'_> {
-    /// The scenario as one TOML text that needs no other file or flag.
+    /// Renders the scenario as self-contained TOML that loads without other files or flags.
     pub(super) fn to_toml(&self) -> String {
         let mut document = self.with_sweep();
         if varies_replicas(&self.axes) {
@@ -47,7 +48,7 @@ impl MergedScenario<'_> {
         document.to_toml()
     }
 
-    /// The document, with the axes as its table `sweep`.
+    /// Returns a copy of the document with the axes written back to its `sweep` table.
     pub(super) fn with_sweep(&self) -> Document {
         let mut document = self.document.clone();
         if let Some(first) = self.axes.first() {
@@ -62,7 +63,7 @@ impl MergedScenario<'_> {
         document
     }
 
-    /// A document with the keys that the cases have, including the swept ones.
+    /// Returns a representative case document, with a sample value filled in for each swept key.
     pub(super) fn typical_document(&self) -> Document {
         let mut document = self.document.clone();
         for axis in &self.axes {
@@ -71,7 +72,7 @@ impl MergedScenario<'_> {
         document
     }
 
-    /// The document of the case at one point of the sweep.
+    /// Builds the case document for one sweep point.
     pub(super) fn at_point(&self, point: &SweepPoint) -> Result<Document, Diagnostics> {
         let mut document = self.document.clone();
         point.patch.apply(document.root_mut())?;
@@ -83,19 +84,20 @@ impl MergedScenario<'_> {
     }
 }
 
-/// The parts of a scenario and its flags, parsed but not yet merged.
+/// A scenario's configuration layers, parsed but not yet merged.
 pub(super) struct Layers<'s> {
-    /// All texts, with an empty tree.
+    /// A document that holds every source text but no values.
     sources: Document,
     question: Option<String>,
-    /// The parent files and the file.
+    /// The parent files, followed by the scenario file itself.
     base: Patch,
     variants: Vec<VariantPatch>,
-    /// The axes whose key is `system`. They decide what all other keys refer to.
+    /// Axes that vary `system`. These expand first because the system determines what every other
+    /// key refers to.
     system_axes: Vec<Axis>,
-    /// The other axes of the table `sweep`.
+    /// Non-system axes from the `sweep` table.
     sweep: Vec<Axis>,
-    /// The other axes of `--vary`.
+    /// Non-system axes from `--vary`.
     varied: Vec<Axis>,
     flags: Flags<'s>,
     max_cases: u64,
@@ -129,8 +131,8 @@ impl<'s> Layers<'s> {
         Ok(layers)
     }
 
-    /// Adds the trees of the files to the base. Returns what they and the flags say about `sweep`
-    /// and `variant`, which decide what cases there are.
+    /// Appends the parsed `files` to the base layer. Splits off the `sweep` and `variant` edits,
+    /// which define the cases, from both files and flags, and returns them.
     fn add_files(&mut self, files: Vec<Node>) -> Patch {
         let mut cases = Patch::default();
         for mut file in files {
@@ -157,7 +159,7 @@ impl<'s> Layers<'s> {
         cases
     }
 
-    /// Reads the variants and all axes.
+    /// Parses the variants and the axes from both `sweep` and `--vary`.
     fn read_cases(&mut self, cases: &Patch) -> Result<(), Diagnostics> {
         let preview = self.flags.set.preview(&self.base.preview(&self.sources));
         check_counts(&preview)?;
@@ -196,7 +198,7 @@ impl<'s> Layers<'s> {
         let flag_axes: Vec<Axis> = self.varied.extract_if(.., is_system_axis).collect();
         self.system_axes = self.sweep.extract_if(.., is_system_axis).collect();
 
-        // A flag replaces an axis of the file, unless the two name different namespaces.
+        // A flag overrides the file's system axis unless they target different namespaces.
         let set_paths = self.flags.set.edits.iter().map(|edit| &edit.path);
         let varied_paths = flag_axes.iter().flat_map(|axis| &axis.keys);
         for path in set_paths
@@ -233,7 +235,8 @@ impl<'s> Layers<'s> {
         count_points(&self.system_axes).saturating_mul(self.variants.len() as u64)
     }
 
-    /// Checks that `count` cases of the size of `document` are within the limits.
+    /// Checks that `count` cases, each as large as `document`, fit the case count and total size
+    /// limits.
     fn check_case_count(
         &self,
         count: u64,
@@ -249,14 +252,14 @@ impl<'s> Layers<'s> {
         check_total_size(document, count as usize, limit, span)
     }
 
-    /// One draft for each variant and system. `name` is the start of their names.
+    /// Builds one merged scenario per variant and system, prefixing each name with `name_prefix`.
     pub(super) fn scenarios<'f>(
         &self,
         name_prefix: &str,
         files: &'f Files<'f>,
     ) -> Result<Vec<MergedScenario<'f>>, LoadError> {
         let system_points = points(&self.system_axes, |axis, index| {
-            // A single system is not compared with anything, and needs no label.
+            // Labels only distinguish systems, so a lone system doesn't need one.
             if axis.values.len() > 1 {
                 axis.value_names[index].clone()
             } else {
@@ -315,7 +318,8 @@ impl<'s> Layers<'s> {
         })
     }
 
-    /// Merges all layers into the empty `document`. Returns what is left to vary, and notes.
+    /// Merges the layers into `document`, which must be empty. Returns the unexpanded variation and
+    /// any notes for the user.
     fn merge(
         &self,
         before_flags: &Patch,
@@ -383,7 +387,7 @@ fn varies_replicas(axes: &[Axis]) -> bool {
         .any(|key| is_replicas_path(key))
 }
 
-/// Appends the thresholds of `--require` that the scenario does not have yet.
+/// Appends the `--require` thresholds, skipping any that the scenario already has.
 fn add_thresholds(thresholds: &Node, document: &mut Document) -> Result<(), Diagnostics> {
     let existing = document
         .get("require")
@@ -391,7 +395,7 @@ fn add_thresholds(thresholds: &Node, document: &mut Document) -> Result<(), Diag
     let mut all = match existing.map(Node::as_array) {
         None => Vec::new(),
         Some(Some(existing)) => existing.to_vec(),
-        // The error is reported with the rest of the scenario.
+        // `require` isn't an array. Scenario validation reports that later.
         Some(None) => return Ok(()),
     };
 
@@ -411,7 +415,8 @@ fn add_thresholds(thresholds: &Node, document: &mut Document) -> Result<(), Diag
     document.set_value("require", &thresholds.span, all)
 }
 
-/// Names the values of an axis of systems, unless the user has.
+/// Assigns default names to a system axis's values if the user gave none. Fails if a name is
+/// invalid or duplicated.
 fn name_systems(axis: &mut Axis) -> Result<(), Diagnostic> {
     let systems: Option<Vec<&str>> = axis
         .definition
@@ -434,7 +439,8 @@ fn name_systems(axis: &mut Axis) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Checks that the keys next to `system` mean the same for the systems of all these drafts.
+/// Checks that overrides mean the same thing on every compared system. An override that tunes one
+/// system's cache must not add that cache to another.
 fn check_overrides_fit(scenarios: &[MergedScenario]) -> Result<(), LoadError> {
     for scenario in scenarios {
         let document = scenario.typical_document();
@@ -448,7 +454,8 @@ fn check_overrides_fit(scenarios: &[MergedScenario]) -> Result<(), LoadError> {
     Ok(())
 }
 
-/// Adds a line to each error that names its case, if there are several cases.
+/// Adds a help line naming the case to each error. Does nothing if `label` is empty, as it is in a
+/// single-case run.
 pub(super) fn add_case_help(errors: Diagnostics, label: &str) -> Diagnostics {
     if label.is_empty() {
         return errors;

@@ -1,8 +1,10 @@
-//! Lets the flags override the sweep of a scenario.
+//! Resolves conflicts between command-line flags and a scenario's sweep.
 //!
-//! Flags are the top layer. But they are merged into the document that all cases share, so that one
-//! text reproduces the run. The two orders only agree if the sweep leaves the flags' values alone.
-//! So a swept key that a flag fixes is dropped, and any other overlap is an error.
+//! Flags take precedence over the sweep, yet they're merged first, into the document shared by all
+//! cases, so that a single TOML file reproduces the run. That reordering is only safe if the sweep
+//! never overwrites a flag's value. A swept key that a flag fully overrides is therefore dropped,
+//! and a partial overlap is an error. For example, `--set ttl=30s` cancels a sweep over
+//! `ttl = ["10s", "60s"]`.
 
 use std::collections::BTreeSet;
 
@@ -16,30 +18,32 @@ use super::systems::Systems;
 use super::table_typos::check_disabled_entry_exists;
 use crate::text::{Diagnostic, Diagnostics, Document, KeyPath, Node, dotted};
 
-/// The layers from the sweep upward.
+/// The sweep and the flag layers that override it.
 pub(super) struct OverrideLayers<'a> {
     pub(super) sweep: &'a [Axis],
     pub(super) set: &'a Patch,
     pub(super) varied: &'a [Axis],
     pub(super) max_cases: u64,
-    /// `None` if the scenario is compared with others, so that it can't search for a placement.
+    /// `None` if the scenario is part of a comparison, which disables placement search.
     pub(super) shortlist: Option<&'a Shortlist>,
 }
 
-/// What the cases of a scenario differ in.
+/// The dimensions along which a scenario's cases vary.
 pub(super) struct Variation {
-    /// With full paths.
+    /// Sweep axes, with keys resolved to full paths.
     pub(super) axes: Vec<Axis>,
     pub(super) placements: Option<Placements>,
 }
 
-/// Merges the fixed flags into `document`, and returns what its cases differ in.
+/// Merges the single-valued flags into `document` and returns the axes and placements left to
+/// expand.
 pub(super) fn apply_flags(
     layers: &OverrideLayers,
     systems: &Systems,
     document: &mut Document,
 ) -> Result<Variation, Diagnostics> {
-    // Short keys can refer to keys that only an earlier axis sets.
+    // Apply a sample value from each axis as we go, because an abbreviated key may refer to a key
+    // that an earlier axis creates.
     let mut typical = document.clone();
 
     let mut axes = layers.sweep.to_vec();
@@ -64,7 +68,7 @@ pub(super) fn apply_flags(
 
     let mut varied = layers.varied.to_vec();
     for axis in &mut varied {
-        // The name of an axis with several keys stands for these keys.
+        // If `--vary` names an existing axis, it applies to all of that axis's keys.
         match axes.iter().find(|swept| swept.path == axis.path) {
             Some(swept) => axis.keys.clone_from(&swept.keys),
             None => axis.resolve_keys(typical.root())?,
@@ -104,7 +108,7 @@ fn axis_paths(axes: &[Axis]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Checks that no axis varies a key that an earlier one varies, or that is `fixed` by a flag.
+/// Checks that no key is varied twice, or both varied and `fixed` by a flag.
 pub(super) fn check_distinct<'p>(
     axes: &[Axis],
     fixed: impl IntoIterator<Item = &'p KeyPath>,
@@ -128,11 +132,11 @@ pub(super) fn check_distinct<'p>(
     Ok(())
 }
 
-/// Removes the keys of an axis whose values the flags override completely. `root` has the flags
-/// merged into it.
+/// Removes every key from `axis` that `flags` fully overrides. `root` must already have the flags
+/// applied.
 ///
 /// # Errors
-/// The flags override only a part of the values.
+/// Fails if the flags only partially override a swept key.
 fn drop_fixed_keys(axis: &mut Axis, flags: &Patch, root: &Node) -> Result<(), Diagnostic> {
     if flags.edits.is_empty() {
         return Ok(());
@@ -149,7 +153,8 @@ fn drop_fixed_keys(axis: &mut Axis, flags: &Patch, root: &Node) -> Result<(), Di
                 path: path.clone(),
                 value: value.clone(),
             };
-            // An edit can depend on another axis. Its errors are reported with its case.
+            // Ignore failures here, since the edit may depend on another axis. Real errors surface
+            // when the case is built.
             let mut case = root.clone();
             _ = edit.apply(&mut case);
             let before = content(&case);
@@ -176,8 +181,8 @@ fn drop_fixed_keys(axis: &mut Axis, flags: &Patch, root: &Node) -> Result<(), Di
     Ok(())
 }
 
-/// Removes each `replicas = { choose = …, from = … }` from the namespaces, to become an axis. Like
-/// any other value, it has no effect if its path is already `swept`.
+/// Extracts each namespace's `replicas = { choose = …, from = … }` as an axis source. Skips paths
+/// in `swept`, where the sweep overrides it like any other value.
 fn take_chosen_replicas(swept: &BTreeSet<String>, document: &mut Document) -> Vec<AxisSource> {
     let mut sources = Vec::new();
     for path in replica_combination_paths(document) {

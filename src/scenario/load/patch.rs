@@ -1,8 +1,8 @@
-//! The one way to change a scenario. Systems, parent files, variants, sweeps and flags are all
-//! patches, so the same edit means the same thing wherever it is written.
+//! Defines the merge rules for all scenario edits. Systems, parent files, variants, sweeps, and
+//! flags are all expressed as patches, so an edit behaves the same no matter where it comes from.
 //!
-//! Tables are merged key by key. Everything else replaces the old value: plain values, lists, `{}`,
-//! `"off"`, a different alternative of a choice, and tables that the schema declares to be a whole.
+//! Tables are deep-merged. Anything else overwrites the old value: scalars, arrays, `{}`, `"off"`,
+//! a different enum variant, and tables that the schema marks as atomic.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::text::{
     missing_element,
 };
 
-/// Changes to a scenario, in the order in which they apply.
+/// An ordered list of scenario edits.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Patch {
     pub(super) edits: Vec<Edit>,
@@ -24,24 +24,24 @@ pub(super) struct Patch {
 /// A value to merge into the scenario.
 #[derive(Clone, Debug)]
 pub(super) struct Edit {
-    /// Where the value goes. It can be the end of a path, and is empty for a whole scenario.
+    /// The target path, which may be abbreviated to a suffix. An empty path targets the root table.
     pub(super) path: KeyPath,
     pub(super) value: Node,
 }
 
 impl Patch {
-    /// Appends the edits of a patch that overrides this one.
+    /// Appends the edits from `later`, giving them precedence over the existing ones.
     pub(super) fn extend(&mut self, later: &Patch) {
         self.edits.extend_from_slice(&later.edits);
     }
 
-    /// Applies all edits to the top-level table of a scenario.
+    /// Applies the edits in order to a scenario's root table.
     pub(super) fn apply(&self, root: &mut Node) -> Result<(), Diagnostic> {
         self.edits.iter().try_for_each(|edit| edit.apply(root))
     }
 
-    /// A copy of `document` with the edits that fit it. The others may be meant for a system that
-    /// is not there yet; if not, they are reported when the patch is applied for good.
+    /// Applies the patch to a copy of `document`, ignoring errors. A failing edit may depend on a
+    /// system that hasn't been merged yet, and `apply` reports real errors later.
     pub(super) fn preview(&self, document: &Document) -> Document {
         let mut preview = document.clone();
         for edit in &self.edits {
@@ -52,7 +52,7 @@ impl Patch {
 }
 
 impl Edit {
-    /// The edit that merges a whole scenario file.
+    /// Creates an edit that merges in an entire scenario file.
     pub(super) fn from_file(root: Node) -> Edit {
         Edit {
             path: Vec::new(),
@@ -60,16 +60,17 @@ impl Edit {
         }
     }
 
-    /// Merges the value into the top-level table of a scenario.
+    /// Merges this edit into a scenario's root table.
     ///
     /// # Errors
-    /// The path is ambiguous, or leads to nothing that can be changed.
+    /// Fails if the path is ambiguous or has no editable target.
     pub(super) fn apply(&self, root: &mut Node) -> Result<(), Diagnostic> {
         if self.path.is_empty() {
-            // Missing top-level keys are reported in the last file.
+            // Point errors about missing top-level keys at the last file merged.
             root.span = self.value.span.clone();
             if root.is_empty_table() {
-                // Most scenarios are a single file, which needs no schema.
+                // Fast path: most scenarios are a single file, so there's nothing to merge and no
+                // need for the schema.
                 root.value = self.value.value.clone();
                 return Ok(());
             }
@@ -87,8 +88,8 @@ impl Edit {
     }
 }
 
-/// Rejects a path into a table that is replaced as a whole. `mix.write=0.1` looks like a change of
-/// one weight, but would remove all others.
+/// Rejects a path that reaches inside an atomic table. For example, `mix.write=0.1` appears to
+/// change one weight but would discard all the others.
 fn check_path(path: &[Segment], scenario: &Shape) -> Result<(), Diagnostic> {
     let mut shape = scenario.clone();
     for (parent, segment) in path.iter().tuple_windows() {
@@ -106,8 +107,8 @@ fn check_path(path: &[Segment], scenario: &Shape) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Wraps a value in one table for each key of its path. Tables that already exist in `lower` keep
-/// their spans, so that errors about them still point to where they are written.
+/// Wraps `value` in nested tables, turning `a.b = 1` into `{ a = { b = 1 } }`. Tables already in
+/// `lower` keep their spans, so errors still point at the original definition.
 fn nest(path: &[Segment], value: Node, lower: Option<&Node>) -> Node {
     let Some((first, rest)) = path.split_first() else {
         return value;
@@ -133,7 +134,7 @@ fn nest(path: &[Segment], value: Node, lower: Option<&Node>) -> Node {
     Node::table(Table::from_iter([entry]), first.span.clone())
 }
 
-/// Merges the table of one namespace into that of another.
+/// Merges the namespace table `upper` into `lower`. `upper` wins conflicts.
 pub(super) fn merge_namespace(lower: &mut Node, upper: Node) -> Result<(), Diagnostic> {
     merge("namespace", lower, upper, &Shape::namespace())
 }
@@ -145,7 +146,7 @@ fn merge_tables(lower: &mut Table, upper: Table, shape: &Shape) -> Result<(), Di
         }
     }
 
-    // Searching the entries for each key would take quadratic time, and tables can be long.
+    // Index the keys up front. Tables can be large, and a linear search per key would be quadratic.
     let keys = lower.iter().map(|entry| entry.key.clone());
     let positions: BTreeMap<String, usize> = keys.zip(0..).collect();
 
@@ -166,9 +167,10 @@ fn merge_tables(lower: &mut Table, upper: Table, shape: &Shape) -> Result<(), Di
     Ok(())
 }
 
-/// Merges `upper` into `lower`, which are values of `key`.
+/// Merges two values for `key` in place, with `upper` overriding `lower`.
 fn merge(key: &str, lower: &mut Node, mut upper: Node, shape: &Shape) -> Result<(), Diagnostic> {
-    // A short form for several keys stands for the whole table, so it replaces a long one.
+    // Expand a short form so it can merge with a long form. The exception is an overriding short
+    // form with several fields, which replaces the whole table.
     let fields = shape.shorthand_keys();
     match (shape.is_long_form(lower), shape.is_long_form(&upper)) {
         (false, true) if !fields.is_empty() => expand_short_form(lower, &fields),
@@ -193,7 +195,8 @@ fn merge(key: &str, lower: &mut Node, mut upper: Node, shape: &Shape) -> Result<
     }
 }
 
-/// Turns `40` into `{ count = 40 }`, if the only field is `count`.
+/// Expands a short form into a table that assigns the value to each of `fields`. For example, `40`
+/// becomes `{ count = 40 }`.
 fn expand_short_form(node: &mut Node, fields: &[&str]) {
     if !node.is_off() && !node.is_empty_table() {
         let entries = fields.iter().map(|&field| Entry::new(field, node.clone()));
@@ -201,7 +204,8 @@ fn expand_short_form(node: &mut Node, fields: &[&str]) {
     }
 }
 
-/// Whether a table over a list changes elements of it, as `steps.2.keep = "1h"` does.
+/// Returns true if `table` edits individual array elements, as in `steps.2.keep = "1h"`, instead of
+/// replacing the array.
 fn is_element_patch(table: &Table, shape: &Shape) -> bool {
     let is_number = |entry: &Entry| entry.key.parse::<usize>().is_ok();
     !table.is_empty() && (shape.is_list() || table.iter().all(is_number))

@@ -1,7 +1,8 @@
-//! `replicas = { choose = 3, from = "aws" }` with too many combinations to run each as a case.
+//! Supports placement search when `replicas = { choose = 3, from = "aws" }` has too many
+//! combinations to simulate exhaustively.
 //!
-//! The loader only turns a [`Shortlist`] into cases. Which placements to try is decided by
-//! `experiment`, so the scenario is loaded again for each step of that search.
+//! `experiment` drives the search and reloads the scenario at each step. The loader just expands
+//! that step's [`Shortlist`] into cases.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,34 +10,35 @@ use super::sweep::combinations::Combinations;
 use super::sweep::{AxisSource, named_value_table};
 use crate::text::Diagnostics;
 
-/// Up to this many combinations are all run as cases.
+/// Maximum number of combinations to simulate exhaustively.
 const MAX_EXHAUSTIVE_CASES: u64 = 100;
 
-/// The placements among which a search chooses.
+/// The search space for replica placement.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Placements {
     /// The number of candidate locations.
     pub locations: usize,
-    /// How many of them a placement has; at least 1.
+    /// The number of locations per placement. Always at least 1.
     pub choose: usize,
-    /// The number of all placements, up to [`u64::MAX`].
+    /// The number of possible placements, saturating at [`u64::MAX`].
     pub count: u64,
-    /// How many of them the search has tried; 0 before it.
+    /// The number of placements tried so far, or 0 before the search starts.
     pub tried: usize,
 }
 
-/// The placements that are the cases of a scenario.
+/// The replica placements selected to run as cases.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Shortlist {
-    /// Each has the ascending positions of its locations among the candidates.
+    /// Each placement is a sorted list of indices into the candidate locations.
     pub placements: Vec<Vec<usize>>,
     /// See [`Placements::tried`].
     pub tried: usize,
 }
 
 impl Placements {
-    /// Replaces the combinations of an axis by the shortlist or, if that is empty, by the first one.
-    /// `None` if they are few enough to stay.
+    /// Restricts `axis` to the shortlisted placements, or to the initial placement if the shortlist
+    /// is empty. Returns `None` and leaves the axis unchanged if it's small enough to run
+    /// exhaustively.
     pub(super) fn apply_shortlist(
         axis: &mut AxisSource,
         shortlist: &Shortlist,
@@ -61,7 +63,7 @@ impl Placements {
         Ok(Some(placements))
     }
 
-    /// The placement from which the search starts.
+    /// Returns the search's initial placement: the first `choose` candidates.
     pub fn first(&self) -> Vec<usize> {
         (0..self.choose).collect()
     }

@@ -1,4 +1,4 @@
-//! The merged scenario, each value with its source.
+//! Shows which file or flag set each value in a merged scenario.
 
 use itertools::Itertools;
 
@@ -9,15 +9,15 @@ use crate::text::{
     Document, Files, LoadError, Node, SourceMap, SourceRange, SourceSpan, line_number, quoted,
 };
 
-/// The width to which assignments are padded, so that the comments after them line up.
+/// Assignments are padded to this width to align their trailing comments.
 const SOURCE_COLUMN: usize = 60;
 
-/// The merged scenario as TOML, one value per line. A comment names the file and line, or the
-/// option, that sets it. Variants and systems follow one another.
+/// Renders the merged scenario as TOML, one value per line, each with a comment naming its source
+/// (a file and line, or a flag). Each variant and system gets its own section.
 ///
 /// # Errors
-/// The errors of [`load`](super::load) that arise while the texts are merged. Cases are not
-/// resolved, so their errors are not found.
+/// Returns the same merge errors as [`load`](super::load). This function doesn't resolve cases, so
+/// it won't catch resolution errors.
 pub fn merged_toml_with_sources(
     name: &str,
     bytes: &[u8],
@@ -47,7 +47,7 @@ fn values_with_sources(document: &Document) -> String {
     text
 }
 
-/// Writes one line for each value at or below `path`. Arrays and empty tables count as values.
+/// Appends one line per leaf value at or under `path`. Arrays and empty tables are leaves.
 fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap) {
     if let Some(table) = node.as_table()
         && !table.is_empty()
@@ -61,7 +61,7 @@ fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap)
 
     let assignment = format!("{path} = {}", node.to_inline());
 
-    // Another text can have changed single elements of an array.
+    // An array has multiple sources if a later layer overrode individual elements.
     let source = node
         .spans()
         .into_iter()
@@ -71,8 +71,7 @@ fn write_values(text: &mut String, path: &str, node: &Node, sources: &SourceMap)
     text.push_str(&format!("{assignment:SOURCE_COLUMN$}  # {source}\n"));
 }
 
-/// Names the source text in which a span lies. The line number is added if that text has several
-/// lines.
+/// Formats the name of the source containing `span`, plus a line number for multiline sources.
 fn describe_source(span: &SourceRange, sources: &SourceMap) -> String {
     let Some(SourceSpan { name, text, range }) = sources.locate(span) else {
         return String::new();

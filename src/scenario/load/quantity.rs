@@ -1,5 +1,7 @@
-//! Numbers with units, read without knowing which key they belong to. Ranges in sweeps
-//! interpolate between such numbers, and write the results in the notation that the user chose.
+//! Parses numbers with units when the expected type isn't known.
+//!
+//! Sweep ranges use these types to interpolate between endpoints and format the results in the
+//! user's notation.
 
 use edgelag_base::{Bytes, Duration, Multiplier, Rate};
 
@@ -9,11 +11,11 @@ use crate::text::{Node, Value, parse_quantity};
 pub(super) const DIMENSIONLESS: &str = "1";
 const SECONDS: &str = "s";
 
-/// A number in the base unit of its quantity.
+/// A quantity normalized to its base unit.
 #[derive(Clone, Copy)]
 pub(super) struct BaseQuantity {
     pub(super) number: f64,
-    /// `s`, `1/s`, `B` or `1`.
+    /// One of `s`, `1/s`, `B`, or `1`.
     pub(super) unit: &'static str,
 }
 
@@ -22,7 +24,7 @@ impl BaseQuantity {
         BaseQuantity { number, unit }
     }
 
-    /// Reads a number, a percentage, a duration, a rate, a size or a multiple.
+    /// Parses a TOML value as a number, percentage, duration, rate, size, or multiplier.
     pub(super) fn read(node: &Node) -> Option<BaseQuantity> {
         match &node.value {
             Value::Integer(number) => Some(Self::new(*number as f64, DIMENSIONLESS)),
@@ -32,7 +34,7 @@ impl BaseQuantity {
         }
     }
 
-    /// Reads a plain number, or else as [`BaseQuantity::read`] reads a string.
+    /// Parses a bare number or any string that [`BaseQuantity::read`] accepts.
     pub(super) fn parse_any(text: &str) -> Option<BaseQuantity> {
         match text.parse() {
             Ok(number) => Some(Self::new(number, DIMENSIONLESS)),
@@ -62,19 +64,19 @@ impl BaseQuantity {
     }
 }
 
-/// A number in the unit in which the user wrote it.
+/// A quantity in the user's original unit and notation.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct WrittenQuantity {
     pub(super) number: f64,
     pub(super) notation: Notation,
 }
 
-/// How a number is written in TOML.
+/// A number's TOML representation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Notation {
     Integer,
     Float,
-    /// A string, such as `"5 ms"`. The unit includes the spaces before it.
+    /// A string such as `"5 ms"`. `unit` keeps any leading whitespace.
     Quoted {
         unit: String,
     },
@@ -85,7 +87,7 @@ impl Notation {
         matches!(self, Notation::Quoted { .. })
     }
 
-    /// Converts a number to a TOML value in this notation. `Integer` drops the fraction.
+    /// Converts `number` to a TOML value in this notation. `Integer` truncates toward zero.
     pub(super) fn to_value(&self, number: f64) -> Value {
         match self {
             Notation::Integer => Value::Integer(number as i64),
@@ -94,7 +96,7 @@ impl Notation {
         }
     }
 
-    /// The unit; empty for plain numbers.
+    /// Returns the unit suffix, which is empty for bare numbers.
     fn unit(&self) -> &str {
         match self {
             Notation::Quoted { unit } => unit,
@@ -102,8 +104,8 @@ impl Notation {
         }
     }
 
-    /// Converts a number from the unit of this notation to the base unit. `None` for plain numbers,
-    /// and for unknown units.
+    /// Converts `number` from this notation's unit to the base unit. Returns `None` if the unit is
+    /// missing or unknown.
     fn to_base_unit(&self, number: f64) -> Option<BaseQuantity> {
         match self.to_value(number) {
             Value::String(text) => BaseQuantity::parse(&text),
@@ -117,7 +119,7 @@ impl WrittenQuantity {
         WrittenQuantity { number, notation }
     }
 
-    /// Reads a finite number, or a string that starts with one. Its unit need not be known.
+    /// Parses a finite number or a string that starts with one. Accepts unknown units.
     pub(super) fn read(node: &Node) -> Option<WrittenQuantity> {
         match &node.value {
             Value::Integer(number) => Some(Self::new(*number as f64, Notation::Integer)),
@@ -130,7 +132,7 @@ impl WrittenQuantity {
     fn parse(text: &str) -> Option<WrittenQuantity> {
         let (mut number, mut unit) = split_number(text.trim())?;
 
-        // A duration in several parts, such as `1h30m`, has no single unit.
+        // A compound duration such as `1h30m` mixes units, so normalize it to seconds.
         if unit.contains(|character: char| character.is_ascii_digit()) {
             let duration = BaseQuantity::parse(text).filter(|base| base.unit == SECONDS)?;
             number = duration.number;
@@ -141,11 +143,11 @@ impl WrittenQuantity {
         Some(Self::new(number, Notation::Quoted { unit }))
     }
 
-    /// Converts the number to the unit of `target`; `None` if that measures another quantity.
+    /// Converts this quantity to `target`'s unit. Returns `None` if the units are incompatible.
     pub(super) fn convert_to(&self, target: &WrittenQuantity) -> Option<WrittenQuantity> {
-        // The size of the target unit is found by converting a sample to the base unit. That
-        // conversion rounds to whole bytes or nanoseconds, so a sample of 1,000 units gives a more
-        // precise size than a sample of one unit.
+        // Derive the conversion factor by converting a sample to the base unit. Parsing rounds to
+        // whole bytes or nanoseconds, so sampling 1,000 units instead of one reduces the rounding
+        // error.
         const SAMPLE: f64 = 1e3;
 
         if self.notation.unit() == target.notation.unit() {
@@ -163,24 +165,24 @@ impl WrittenQuantity {
     }
 }
 
-/// How the values of a numeric setting are written.
+/// The format for a numeric setting's values.
 #[derive(Clone, PartialEq, Debug)]
 pub enum SettingScale {
-    /// As whole numbers.
+    /// Integers with no unit.
     Integer,
-    /// As durations, each in the unit that suits its length.
+    /// Durations, with the unit chosen by magnitude.
     Duration,
-    /// In the unit of the scenario.
+    /// Numbers in the same unit that the scenario uses.
     Unit {
-        /// What follows the number, such as `k/s` or `%`; may be empty.
+        /// The unit suffix, such as `k/s` or `%`. May be empty.
         suffix: String,
-        /// The size of the unit in the base unit.
+        /// The conversion factor from this unit to the base unit.
         size: f64,
     },
 }
 
 impl SettingScale {
-    /// The scale of a key that has this value.
+    /// Infers a setting's scale from an example value.
     pub(super) fn from_example(text: &str, is_integer: bool) -> Option<SettingScale> {
         let (_, suffix) = split_number(text)?;
         if BaseQuantity::parse_any(text)?.unit == SECONDS {
@@ -190,7 +192,7 @@ impl SettingScale {
             return Some(SettingScale::Integer);
         }
 
-        // A single unit could be rounded to whole bytes.
+        // Parse 1,000 units instead of one to limit the error from rounding to whole bytes.
         let thousand = BaseQuantity::parse_any(&format!("1000{suffix}"))?;
         Some(SettingScale::Unit {
             suffix: suffix.to_owned(),
@@ -198,8 +200,8 @@ impl SettingScale {
         })
     }
 
-    /// Writes the roundest value that is within a factor of `tolerance` of a number in the base
-    /// unit, or else the nearest one.
+    /// Formats `number`, given in the base unit, with the fewest significant digits that keep it
+    /// within a factor of `tolerance`. Falls back to four significant digits.
     pub fn format_rounded(&self, number: f64, tolerance: f64) -> String {
         const MAX_DIGITS: usize = 4;
 
@@ -223,13 +225,15 @@ impl SettingScale {
     }
 }
 
-/// Rounds through decimal text, so that the result is also printed with at most `digits` digits.
+/// Rounds `number` to `digits` significant digits. Round-tripping through a decimal string ensures
+/// that the result prints without extra digits.
 pub(super) fn round_to_digits(number: f64, digits: usize) -> f64 {
     let decimals = digits - 1;
     format!("{number:.decimals$e}").parse().unwrap_or(number)
 }
 
-/// Splits a text after the longest prefix that is a finite number.
+/// Parses the longest prefix of `text` that is a finite number, and returns the number and the
+/// remaining text.
 fn split_number(text: &str) -> Option<(f64, &str)> {
     for end in (1..=text.len()).rev() {
         if let Some((digits, rest)) = text.split_at_checked(end)

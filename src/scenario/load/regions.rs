@@ -1,9 +1,10 @@
-//! Moves a system's replicas to other locations, along with every setting that depends on them.
-//! Both `--regions` and a `replicas` key next to a preset come through here.
+//! Relocates a system's replicas while keeping dependent settings, such as roles and quorum sizes,
+//! consistent. Handles both `--regions` and a `replicas` key that overrides a preset.
 //!
-//! The leader moves to the first new location, and the others follow in order, witnesses last. Each
-//! keeps its node count, roles, and lags. Extra locations copy the last one that holds data, and
-//! leftover old locations are dropped.
+//! Old locations map to new ones in order, leader first and witnesses last, carrying over their
+//! node counts, roles, and lags. Extra new locations copy the last data-bearing location, and extra
+//! old ones are dropped. For example, going from 3 single-node locations to 5 copies the third
+//! twice and raises a majority quorum from 2 to 3.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,7 @@ use crate::presets::{PLACED_BY_VENDOR, PRESET_PREFIX};
 use crate::spec::locations::{ReplicaCount, ReplicasSpec};
 use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node, SourceRange, Value, quoted};
 
-/// The keys below `replication` that name the replica that leads.
+/// Keys under `replication` that identify the leader.
 const LEADER_KEYS: [&str; 3] = [
     "primary-backup.primary",
     "consensus.leader",
@@ -27,31 +28,33 @@ const WITNESSES: &str = "consensus.witnesses";
 const ARBITERS: &str = "consensus.arbiters";
 const LEARNERS: &str = "consensus.learners";
 
-/// The primary-backup settings that are invalid without a backup.
+/// Primary-backup settings that require at least one backup.
 const BACKUP_KEYS: [&str; 4] = ["mode", "acknowledge", "fence_after", "wipes_backups"];
 
-/// A consensus group needs this many members to survive the loss of one.
+/// The smallest consensus group that tolerates one failure.
 const MIN_CONSENSUS_NODES: u32 = 3;
 
-/// The policies whose only replica is an origin, which has no copies elsewhere.
+/// Policies that keep data at a single, unreplicated origin.
 const ORIGIN_POLICIES: [&str; 2] = ["single", "stores"];
 
-/// The new locations that each old location moves to, by its canonical name; none if it is dropped.
+/// Maps each old location's canonical name to its replacements. A dropped location maps to an empty
+/// list.
 type Successors = BTreeMap<String, Vec<String>>;
 
-/// A location listed in the option.
+/// A destination listed in `--regions` or `replicas`.
 struct Region {
     /// The name as the user wrote it.
     name: String,
     span: SourceRange,
 }
 
-/// The number of replicas in each location or group.
+/// Replica counts by location or location group.
 type Layout = IndexMap<String, u32>;
 
-/// Moves the replicas of all namespaces to the locations in `list`, which are separated by commas.
-/// Returns notes on the namespaces that do not get replicas in exactly these locations, and on a
-/// service whose customers cannot choose them.
+/// Moves every namespace's replicas to the comma-separated locations in `list`.
+///
+/// Returns notes for the user if a namespace ends up with different locations than requested, or if
+/// the real service doesn't let customers choose regions.
 pub(super) fn move_replicas(
     document: &mut Document,
     origin: &str,
@@ -98,10 +101,10 @@ pub(super) fn move_replicas(
     Ok(notes)
 }
 
-/// Adapts a preset to the `replicas` that the user set in place of `preset_replicas`.
+/// Adapts a preset's replication settings when the user overrides `preset_replicas`.
 ///
-/// A plain list names regions, and means the same as `--regions`. Anything else, such as
-/// `{ London = 5 }`, gives the exact nodes.
+/// A plain list of regions behaves like `--regions`. Any other form, such as `{ London = 5 }`,
+/// specifies exact node counts.
 pub(super) fn follow_replicas(
     document: &mut Document,
     namespace: &str,
@@ -142,7 +145,8 @@ pub(super) fn follow_replicas(
         notes: IndexMap::new(),
     };
 
-    // Unlike a flag that applies to several systems, this key never loses a location.
+    // `--regions` may drop locations because it has to fit several systems. An explicit `replicas`
+    // key must keep them all.
     let would_drop_locations = mover.regions.len() > 1 && mover.is_central(namespace);
     if listed_regions.is_some() && !would_drop_locations {
         mover.move_namespace(namespace)?;
@@ -153,7 +157,7 @@ pub(super) fn follow_replicas(
     document.set_value(&path, &user_replicas.span.clone(), user_replicas)
 }
 
-/// Returns the location of the leader that the user named, if any.
+/// Returns the leader's location if the user, rather than a preset, specified a leader.
 fn user_leader_location(document: &Document, namespace: &str) -> Option<String> {
     let leader = LEADER_KEYS
         .iter()
@@ -164,7 +168,7 @@ fn user_leader_location(document: &Document, namespace: &str) -> Option<String> 
     Some(canonical_name(location, document))
 }
 
-/// Returns the paths of a namespace's settings that come from a preset and depend on its replicas.
+/// Returns the paths of the layout-dependent settings that `namespace` inherits from a preset.
 pub(super) fn inherited_layout_paths(document: &Document, namespace: &str) -> Vec<String> {
     let roles = LEADER_KEYS
         .into_iter()
@@ -185,7 +189,8 @@ pub(super) fn inherited_layout_paths(document: &Document, namespace: &str) -> Ve
 }
 
 fn is_placed_by_vendor(namespace: &str, document: &Document) -> bool {
-    // Every service has this key, and users seldom change it, so its source names the preset.
+    // Identify the preset by this key's source. Every service preset sets the key, and users rarely
+    // override it.
     document
         .get(&format!("namespace.{namespace}.limits.adjustable"))
         .and_then(|adjustable| document.sources().locate(&adjustable.span))
@@ -218,8 +223,8 @@ fn read_regions(items: &[Node], document: &Document) -> Result<Vec<Region>, Diag
     Ok(regions)
 }
 
-/// The code of a city that is written by name, so that `Frankfurt` and `FRA` are one location.
-/// Other names stay as they are; unknown ones are reported when the case is resolved.
+/// Normalizes a city name to its location code, so `Frankfurt` and `FRA` compare equal. Other names
+/// pass through unchanged, and the resolver reports unknown ones later.
 fn canonical_name(name: &str, document: &Document) -> String {
     let built_in = |name| match topology::locations_named(name)[..] {
         [location] if !is_custom_location(name, document) => Some(location.name),
@@ -244,15 +249,16 @@ fn is_group(name: &str, document: &Document) -> bool {
     matches!(name, "edges" | "replicas" | "all") || is_territory
 }
 
-/// Edits one document.
+/// Rewrites a document's replicas and dependent settings for a new set of regions.
 struct Mover<'a> {
     document: &'a mut Document,
     regions: &'a [Region],
-    /// Where the option is written. All new values come from there.
+    /// The span of the `--regions` or `replicas` value. Generated values are attributed to it.
     request_span: SourceRange,
-    /// Whether only a preset's settings move, because the user's already refer to the new replicas.
+    /// If true, only preset settings are rewritten, because the user's settings already refer to
+    /// the new replicas.
     keeps_user_settings: bool,
-    /// Notes without their subject, each with the namespaces that it is about.
+    /// Maps each note to the namespaces it applies to. The note text omits the namespace name.
     notes: IndexMap<String, Vec<String>>,
 }
 
@@ -316,7 +322,7 @@ impl Mover<'_> {
         replication.is_some_and(|node| node.get(policy).is_some() || node.as_str() == Some(policy))
     }
 
-    /// Returns true if a namespace has one central location by design.
+    /// Returns true if `namespace` is designed around a single central location.
     fn is_central(&self, namespace: &str) -> bool {
         let old = self.old_layout(namespace);
         let is_origin = ORIGIN_POLICIES
@@ -328,12 +334,13 @@ impl Mover<'_> {
         old.locations.len() == 1 && (is_origin || !old.groups.is_empty() || max_regions == Ok(1))
     }
 
-    /// Decides how many nodes each region gets.
+    /// Assigns a node count to each region.
     fn allocate_nodes(&self, regions: &[Region], namespace: &str) -> Layout {
         let old = self.old_layout(namespace);
         let is_consensus = self.has_policy(namespace, "consensus");
 
-        // Three members in one region spread out over three regions, instead of becoming nine.
+        // Spread a single-region consensus group instead of copying it: three nodes moved to three
+        // regions stay three nodes, not nine.
         let spreads_out = is_consensus && old.locations.len() == 1;
         let mut new = Layout::new();
         for (index, region) in regions.iter().enumerate() {
@@ -392,21 +399,21 @@ impl Mover<'_> {
         Ok(successors)
     }
 
-    /// Returns true if there's a setting at `path` that should follow the replicas.
+    /// Returns true if `path` is set and isn't a user setting that must be preserved.
     fn may_change(&self, path: &str) -> bool {
         self.document
             .get(path)
             .is_some_and(|node| !self.keeps_user_settings || self.document.is_in_preset(&node.span))
     }
 
-    /// Keeps writes from waiting for more backups than there are.
+    /// Adjusts primary-backup settings so that writes never wait for more backups than exist.
     fn adapt_backups(
         &mut self,
         path: &str,
         mut replicas: ReplicaCounts,
         primary_region_nodes: u32,
     ) -> Result<(), Diagnostics> {
-        // A service that fails over within its region doesn't wait for other regions either.
+        // A service with in-region failover also waits only for in-region backups.
         if self
             .document
             .deserialize_at(&format!("{path}.promote_locally"))
@@ -448,8 +455,8 @@ impl Mover<'_> {
         namespaces.push(namespace.to_owned());
     }
 
-    /// Puts the leader's location first and those of witnesses last. Returns the number of
-    /// locations that hold data.
+    /// Sorts `layout` with the leader first and witnesses and arbiters last. Returns the number of
+    /// data-bearing locations.
     fn sort_by_role(&self, layout: &mut Layout, policy_path: &str) -> usize {
         let leaders = LEADER_KEYS.map(|key| self.names_at(&format!("{policy_path}.{key}")));
         let leaders = leaders.concat();
@@ -500,12 +507,13 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// Gives the entries of `per_replica` to the successors of their replicas.
+    /// Reassigns each `per_replica` entry to the locations that replace its replica.
     fn move_lags(&mut self, policy_path: &str, successors: &Successors) -> Result<(), Diagnostics> {
         for policy in quoted_keys(self.document, policy_path) {
             let path = format!("{policy_path}.{policy}.per_replica");
 
-            // A new replica can have the name of another old one, so all entries leave first.
+            // Remove all entries before reinserting any, since a new name may collide with an old
+            // one.
             let entries: Vec<_> = self.document.entries(&path).cloned().collect();
             if !entries.is_empty() {
                 self.document.take(&path);
@@ -523,7 +531,8 @@ impl Mover<'_> {
                     let path = format!("{path}.{}", quoted(&name));
                     let mut lags = entry.node.clone();
                     if let Value::Table(lags) = &mut lags.value {
-                        // The user's entry for a location adds to the one that has just moved there.
+                        // Merge the user's entry with any entry already moved to this location. The
+                        // user's keys win.
                         for moved in self.document.entries(&path) {
                             if lags.get(&moved.key).is_none() {
                                 lags.push(moved.clone());
@@ -537,7 +546,8 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// Keeps the meaning of the sizes of a quorum: one, a majority, or all.
+    /// Updates a quorum's regions and sizes for the new layout. A size that meant one, a majority,
+    /// or all keeps that meaning.
     fn adapt_quorum(
         &mut self,
         path: &str,
@@ -554,7 +564,8 @@ impl Mover<'_> {
             self.set(&regions_path, Value::Array(regions.collect()))?;
         }
 
-        // With another scope, the sizes count within each region, which has not changed.
+        // Unless the scope is `all`, `r` and `w` are per-region counts, which the move doesn't
+        // affect.
         let scope = self.document.get(&format!("{path}.scope"));
         let counts_all_regions = scope
             .and_then(Node::as_str)
@@ -579,8 +590,8 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// Service times and the delays of single links belong to the replicas for which they are
-    /// given.
+    /// Retargets `site` and `network.link` entries so that service times and link delays move with
+    /// their replicas.
     fn move_sites_and_links(&mut self, successors: &Successors) -> Result<(), Diagnostics> {
         for site in quoted_keys(self.document, "site") {
             let path = format!("site.{site}.at");
@@ -606,7 +617,8 @@ impl Mover<'_> {
         self.set(path, self.list(&new))
     }
 
-    /// Returns the name or names at a path, if they should follow the replicas.
+    /// Returns the canonical names in the string or array at `path`. Returns an empty list if the
+    /// setting is missing or must be preserved.
     fn names_at(&self, path: &str) -> Vec<String> {
         let (Some(node), true) = (self.document.get(path), self.may_change(path)) else {
             return Vec::new();
@@ -623,7 +635,8 @@ impl Mover<'_> {
         list.map_or(0, <[Node]>::len)
     }
 
-    /// A list if each location has one replica, otherwise a table of counts.
+    /// Converts `layout` to a TOML array if every location has one replica, or to a table of counts
+    /// otherwise.
     fn layout_value(&self, layout: &Layout) -> Value {
         if layout.values().all(|&count| count == 1) {
             return self.list(&layout.keys().cloned().collect_vec());
@@ -645,7 +658,8 @@ impl Mover<'_> {
         Value::Array(items.collect())
     }
 
-    /// Where errors about a name point: at the name itself if it is in the option.
+    /// Returns the span for errors about `name`: its entry in the region list if present, or else
+    /// the whole list.
     fn span_for(&self, name: &str) -> SourceRange {
         let region = self.regions.iter().find(|region| region.name == name);
         region
@@ -670,14 +684,14 @@ impl Mover<'_> {
 struct OldLayout {
     /// Groups such as `edges`, which don't move.
     groups: Layout,
-    /// The leader's location comes first, and those of witnesses last.
+    /// Individual locations, ordered with the leader first and witnesses last.
     locations: Layout,
-    /// The number of locations that aren't witnesses.
+    /// The number of locations that aren't witnesses or arbiters.
     data_location_count: usize,
 }
 
 impl OldLayout {
-    /// Returns the name and node count of the location that the new one at `index` takes after.
+    /// Returns the name and node count of the old location that new location `index` inherits from.
     fn predecessor(&self, index: usize) -> (&str, u32) {
         let (name, &count) = self
             .locations
@@ -691,7 +705,8 @@ impl OldLayout {
     }
 }
 
-/// Reads the replicas at a path, with canonical names. Returns none if the value is malformed.
+/// Parses the replica layout at `path` and canonicalizes its names. Returns an empty layout if the
+/// value is malformed.
 fn layout_at(document: &Document, path: &str) -> Layout {
     let spec = document.deserialize_at::<ReplicasSpec>(path);
     let mut layout = Layout::new();
@@ -704,7 +719,7 @@ fn layout_at(document: &Document, path: &str) -> Layout {
     layout
 }
 
-/// The number of replicas of a key, before and after the move.
+/// The replication factor before and after the move.
 #[derive(Clone, Copy)]
 struct ReplicaCounts {
     old: u32,
@@ -712,7 +727,8 @@ struct ReplicaCounts {
 }
 
 impl ReplicaCounts {
-    /// The size of a quorum that means what `size` meant before.
+    /// Scales a quorum `size` to the new replica count, preserving one, majority, and all. Other
+    /// sizes are capped at the new count.
     fn scale_quorum(self, size: u32) -> u32 {
         if size == 1 || self.old == self.new {
             size
@@ -730,7 +746,8 @@ fn replica_count(layout: &Layout) -> u32 {
     layout.values().copied().fold(0, u32::saturating_add)
 }
 
-/// Replaces each location among the names by its successors. A node keeps its number.
+/// Replaces each location in `names` with its successors, preserving node numbers and removing
+/// duplicates.
 fn remap_names(names: &[String], successors: &Successors) -> Vec<String> {
     let mut new_names = Vec::new();
     for name in names {

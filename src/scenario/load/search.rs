@@ -1,7 +1,8 @@
-//! The search for the value of a setting, as `maximize = "ttl"` asks for.
+//! Supports parameter search, where the objective is a setting instead of a metric, as in
+//! `maximize = "ttl"`.
 //!
-//! The loader only turns values into cases. Which values to try is decided by `experiment`, so a
-//! scenario is loaded again for each step of its search.
+//! `experiment` drives the search and reloads the scenario at each step. The loader just expands
+//! that step's candidate values into cases.
 
 use std::ops::Range;
 
@@ -20,7 +21,7 @@ use crate::text::{
     Diagnostic, Diagnostics, Document, KeyPath, Node, SourceRange, Value, dotted, parse_quoted_path,
 };
 
-/// The top-level keys that say how a system is simulated.
+/// Top-level keys that configure the run rather than the simulated system. These can't be searched.
 const RUN_KEYS: [&str; 7] = [
     "seed", "trials", "effort", "duration", "warmup", "sample", "limits",
 ];
@@ -30,60 +31,60 @@ const RUN_KEYS: [&str; 7] = [
 pub struct Search {
     /// The setting as the user wrote it, such as `ttl` or `steps.2.keep`.
     pub setting: String,
-    /// Whether the lowest value is sought; otherwise the highest is.
+    /// True to search for the lowest passing value, or false for the highest.
     pub minimize: bool,
-    /// One for each case that the scenario would have without the search.
+    /// One series per case that the scenario would produce without the search.
     pub series: Vec<SearchSeries>,
 }
 
-/// The values of the setting for one system, variant or point of a sweep.
+/// The candidate values for one system, variant, or sweep point.
 #[derive(Clone, Debug)]
 pub struct SearchSeries {
-    /// The label that its cases have before the setting; empty if there is only one series.
+    /// The label prefix shared by this series' cases. Empty if there is only one series.
     pub label: String,
-    /// How its values are written.
+    /// The format for candidate values.
     pub scale: SettingScale,
-    /// The value in the scenario, or else a first guess.
+    /// The starting value: the scenario's value if set, or else a default guess.
     pub start: SearchNumber,
-    /// The values with which it was loaded, in ascending order.
+    /// The loaded candidates, in ascending order.
     pub points: Vec<SearchPoint>,
 }
 
-/// A value of a numeric setting.
+/// A numeric setting value in both text and parsed form.
 #[derive(Clone, PartialEq, Debug)]
 pub struct SearchNumber {
-    /// As `--set` takes it, such as `29.8s`.
+    /// The value in `--set` syntax, such as `29.8s`.
     pub text: String,
-    /// In the base unit.
+    /// The value in the base unit.
     pub number: f64,
-    /// The base unit: `s`, `1/s`, `B` or `1`.
+    /// The base unit: `s`, `1/s`, `B`, or `1`.
     pub unit: &'static str,
 }
 
-/// A value of the setting, and what the loader has made of it.
+/// A candidate value and the result of loading the scenario with it.
 #[derive(Clone, Debug)]
 pub struct SearchPoint {
-    /// The value.
+    /// The candidate value.
     pub value: SearchNumber,
-    /// The positions of its cases, or why the scenario or its system does not allow it.
+    /// The resulting case indices, or the reason the scenario or system rejected the value.
     pub cases: Result<Range<usize>, String>,
-    /// Whether it was refused only because it would take too long to simulate.
+    /// True if the value was rejected only because simulating it would take too long.
     pub is_too_large: bool,
-    /// Identifies its cases, whichever other values are loaded with it.
+    /// A hash of this point's cases, independent of the other candidates loaded alongside it.
     pub content: ContentHash,
 }
 
-/// A value that a search asks the loader for.
+/// A candidate value that the search passes to the loader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SearchValue {
-    /// The position in [`Search::series`].
+    /// An index into [`Search::series`].
     pub series: usize,
-    /// As `--set` takes it.
+    /// The value in `--set` syntax.
     pub text: String,
 }
 
 impl Search {
-    /// The key of its objective.
+    /// Returns the scenario key for this search's objective.
     pub(super) fn key(&self) -> &'static str {
         if self.minimize {
             "minimize"
@@ -92,12 +93,12 @@ impl Search {
         }
     }
 
-    /// The last key of the setting, as the labels of cases have it.
+    /// Returns the setting's last path segment, which is the name used in case labels.
     pub fn name(&self) -> &str {
         last_key(&self.setting)
     }
 
-    /// The setting as an axis with one value for each case.
+    /// Converts the search to a sweep axis with one value per case.
     pub(super) fn to_axis(&self) -> SweepAxis {
         let mut values = Vec::new();
         for point in self.series.iter().flat_map(|series| &series.points) {
@@ -116,7 +117,7 @@ impl Search {
     }
 }
 
-/// The setting that one case asks to solve for.
+/// The setting that a case's objective minimizes or maximizes.
 pub(super) struct SearchVariable {
     /// `minimize` or `maximize`.
     pub(super) key: &'static str,
@@ -128,7 +129,8 @@ pub(super) struct SearchVariable {
 }
 
 impl SearchVariable {
-    /// Removes the objective from a case if it names a setting. `axes` are those of its sweep.
+    /// Removes and parses the objective in `document` if it names a setting. Fails if that setting
+    /// can't be searched, for example because one of the sweep `axes` already varies it.
     pub(super) fn take(
         document: &mut Document,
         axes: &[Axis],
@@ -136,7 +138,7 @@ impl SearchVariable {
         let Some((key, node)) = objective(document) else {
             return Ok(None);
         };
-        // Anything else is checked as a metric.
+        // An objective that isn't a setting is validated later as a metric.
         let Some(user_path) = setting_path(node, document) else {
             return Ok(None);
         };
@@ -158,7 +160,8 @@ impl SearchVariable {
             ));
         };
 
-        // Some numbers, such as the weights of locations, cannot be changed one by one.
+        // Dry-run an edit to reject values that can't be set individually, such as location
+        // weights.
         if let Some(value) = document.get(&dotted(&paths[0])).cloned() {
             let path = paths[0].clone();
             Edit { path, value }.apply(&mut document.root().clone())?;
@@ -193,8 +196,8 @@ impl SearchVariable {
         }))
     }
 
-    /// Those of `values` that belong to a series, in ascending order. Without any values, a search
-    /// is at its start.
+    /// Returns the distinct candidates for `series` in ascending order. If `values` is empty, the
+    /// search is on its first step, so the only candidate is the starting value.
     pub(super) fn values_for(&self, series: usize, values: &[SearchValue]) -> Vec<SearchNumber> {
         if values.is_empty() {
             return vec![self.start.clone()];
@@ -209,13 +212,14 @@ impl SearchVariable {
         numbers
     }
 
-    /// Gives the setting a value, and returns the edits that did it.
+    /// Assigns `value` to the setting in `document` and returns the applied patch.
     pub(super) fn set(
         &self,
         value: &SearchNumber,
         document: &mut Document,
     ) -> Result<Patch, Diagnostics> {
-        // Errors in the user's own value should point to where it is written.
+        // Skip the edit if the scenario already has this value, so errors still point at the user's
+        // source.
         let mut patch = Patch::default();
         if *value != self.start || configured_value(&self.paths[0], document).is_none() {
             for path in &self.paths {
@@ -228,24 +232,26 @@ impl SearchVariable {
         Ok(patch)
     }
 
-    /// The part of a label that names a value, such as `ttl=30s`.
+    /// Formats `value` for a case label, as in `ttl=30s`.
     pub(super) fn label(&self, value: &SearchNumber) -> String {
         format!("{}={}", last_key(&self.setting), value.text)
     }
 }
 
-/// Whether a scenario chooses among its cases by a metric.
+/// Returns true if the scenario's objective is a metric rather than a setting.
 pub(super) fn has_metric_objective(document: &Document) -> bool {
     objective(document).is_some_and(|(_, node)| setting_path(node, document).is_none())
 }
 
-/// The key `minimize` or `maximize` with its value; `None` unless exactly one is set.
+/// Returns the objective's key (`minimize` or `maximize`) and value, or `None` unless exactly one
+/// is set.
 fn objective(document: &Document) -> Option<(&'static str, &Node)> {
     let lookup = |key| Some((key, document.get(key).filter(|node| !node.is_off())?));
     lookup("minimize").xor(lookup("maximize"))
 }
 
-/// The path that an objective names, as it is written; `None` if it names no setting.
+/// Parses `objective` as a setting path without expanding abbreviations. Returns `None` if it
+/// doesn't name a setting.
 fn setting_path(objective: &Node, document: &Document) -> Option<KeyPath> {
     let text = objective.as_str()?.trim();
     let path = parse_quoted_path(text, &objective.span).ok()?;
@@ -263,8 +269,8 @@ impl SearchNumber {
     }
 }
 
-/// The value at a path, or else a first guess, and how to write others like it; `None` unless it is
-/// a number from 0 up.
+/// Returns the scale and starting value for the setting at `path`, guessing from its type if it's
+/// unset. Returns `None` if there is no non-negative number to start from.
 fn read_start(path: &KeyPath, document: &Document) -> Option<(SettingScale, SearchNumber)> {
     let keys = path.iter().map(|segment| &segment.key);
     let shape = keys.fold(Shape::scenario(), |shape, key| shape.child(key));

@@ -1,4 +1,4 @@
-//! Changes from outside the scenario text, such as `--set duration=60s`.
+//! Scenario overrides from outside the TOML file, such as `--set duration=60s`.
 
 use itertools::Itertools;
 
@@ -8,36 +8,37 @@ use super::search::SearchValue;
 use super::sweep::AxisSource;
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Node, Value, split_assignment};
 
-/// A change that overrides values of a scenario.
+/// A scenario override from a command-line flag or a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
-    /// Where it comes from, such as `--set` or `--seed`. Messages show this as its file name.
+    /// The override's source, such as `--set` or `--seed`. Diagnostics show it in place of a file
+    /// name.
     pub origin: String,
-    /// The text `key.path=value`. The value is TOML, but a plain string needs no quotes. The end of
-    /// the path is enough if only one key of the scenario has it.
+    /// The unparsed text, typically `key.path=value`. The value is TOML, with quotes optional for
+    /// plain strings. The path may be shortened to any unambiguous suffix.
     assignment: String,
     kind: SettingKind,
 }
 
-/// How the text of a setting is read.
+/// Determines how a setting's text is parsed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum SettingKind {
-    /// `require=[…]`, which adds to the thresholds of the scenario.
+    /// `require=[…]`: thresholds to append to the scenario's.
     Thresholds,
     /// `key=value`.
     Value,
-    /// `key=value,value,…`: a case for each value.
+    /// `key=value,value,…`: one case per value.
     Values,
-    /// `location,location,…`: where the replicas are.
+    /// `location,location,…`: new replica locations.
     Regions,
-    /// A value for the series of a search at this position.
+    /// A candidate value for the search series with this index.
     SearchValue(usize),
-    /// The placements of a search. It has no text.
+    /// Candidate placements from a search. The text is unused.
     Shortlist(Shortlist),
 }
 
 impl Setting {
-    /// An assignment that messages attribute to `origin`.
+    /// Creates a `key=value` override that diagnostics attribute to `origin`.
     pub fn new(origin: impl Into<String>, assignment: impl Into<String>) -> Setting {
         Setting {
             origin: origin.into(),
@@ -46,12 +47,12 @@ impl Setting {
         }
     }
 
-    /// An assignment of the option `--set`.
+    /// Creates a `--set key=value` override.
     pub fn from_set(assignment: impl Into<String>) -> Setting {
         Setting::new("--set", assignment)
     }
 
-    /// The thresholds of the option `--require`. They add to those of the scenario.
+    /// Creates a `--require` setting, which adds `thresholds` to the scenario's own.
     pub fn require(thresholds: &[String]) -> Setting {
         Setting {
             kind: SettingKind::Thresholds,
@@ -59,28 +60,28 @@ impl Setting {
         }
     }
 
-    /// The objective of the option `--minimize`. It replaces that of the scenario.
+    /// Creates a `--minimize` setting, which replaces the scenario's objective.
     pub fn minimize(metric: &str) -> Setting {
         Setting::for_option("minimize", &toml::Value::from(metric))
     }
 
-    /// The objective of the option `--maximize`. It replaces that of the scenario.
+    /// Creates a `--maximize` setting, which replaces the scenario's objective.
     pub fn maximize(metric: &str) -> Setting {
         Setting::for_option("maximize", &toml::Value::from(metric))
     }
 
-    /// The metrics of the option `--show`. They replace those of the scenario.
+    /// Creates a `--show` setting, which replaces the scenario's list of displayed metrics.
     pub fn show(metrics: &[String]) -> Setting {
         Setting::for_option("show", &toml::Value::from(metrics.to_vec()))
     }
 
-    /// The assignment of an option that has the name of its key.
+    /// Creates an override for a flag named after the scenario key it sets.
     fn for_option(key: &str, value: &toml::Value) -> Setting {
         Setting::new(format!("--{key}"), format!("{key}={value}"))
     }
 
-    /// The option `--vary`: a case for each value of `key=value,value,…`. It replaces an axis of
-    /// the scenario's sweep that varies the same key. Two such settings must not vary the same key.
+    /// Creates a `--vary key=value,value,…` setting, which produces one case per value. It replaces
+    /// any sweep axis over the same key. Loading fails if two settings vary the same key.
     pub fn vary(assignment: impl Into<String>) -> Setting {
         Setting {
             kind: SettingKind::Values,
@@ -88,7 +89,7 @@ impl Setting {
         }
     }
 
-    /// The option `--on`, which is short for `--vary system=…`.
+    /// Creates an `--on` setting, which is shorthand for `--vary system=…`.
     pub fn on(systems: &[impl AsRef<str>]) -> Setting {
         let mut values = systems.iter().map(|name| toml::Value::from(name.as_ref()));
         Setting {
@@ -97,7 +98,8 @@ impl Setting {
         }
     }
 
-    /// A value that a search tries. With any such setting, a scenario has only the cases of these.
+    /// Creates a setting for one search candidate. If any candidates are given, the loader builds
+    /// cases only for them.
     pub fn from_search(value: &SearchValue) -> Setting {
         Setting {
             kind: SettingKind::SearchValue(value.series),
@@ -105,7 +107,8 @@ impl Setting {
         }
     }
 
-    /// The placements that a scenario with [`Placements`](super::Placements) has as its cases.
+    /// Creates a setting that selects which of a scenario's [`Placements`](super::Placements)
+    /// become cases.
     pub fn from_shortlist(shortlist: &Shortlist) -> Setting {
         Setting {
             kind: SettingKind::Shortlist(shortlist.clone()),
@@ -121,7 +124,7 @@ impl Setting {
         Some(SearchValue { series, text })
     }
 
-    /// The option `--regions`: moves the replicas of all namespaces to these locations.
+    /// Creates a `--regions` setting, which moves every namespace's replicas to `regions`.
     pub fn regions(regions: &[String]) -> Setting {
         Setting {
             kind: SettingKind::Regions,
@@ -130,22 +133,22 @@ impl Setting {
     }
 }
 
-/// The parsed settings of a run.
+/// A run's overrides, parsed and grouped by kind.
 #[derive(Default)]
 pub(super) struct Flags<'s> {
-    /// The values that all cases get.
+    /// Edits applied to every case.
     pub(super) set: Patch,
-    /// The keys that get one value per case.
+    /// Axes from `--vary` and `--on`.
     pub(super) vary: Vec<AxisSource>,
-    /// The list of thresholds that all cases get besides their own.
+    /// The `--require` array, appended to every case's thresholds.
     pub(super) thresholds: Option<Node>,
-    /// The origin and the text of `--regions`.
+    /// The origin and unparsed location list from `--regions`.
     pub(super) regions: Option<(&'s str, &'s str)>,
     pub(super) shortlist: Shortlist,
 }
 
 impl<'s> Flags<'s> {
-    /// Parses the settings. Their texts join the `document`.
+    /// Parses `settings` and adds their text to `document`'s source map for diagnostics.
     pub(super) fn parse(
         settings: &'s [Setting],
         document: &mut Document,
@@ -182,7 +185,8 @@ impl<'s> Flags<'s> {
 }
 
 impl Setting {
-    /// The key and the value. `form` describes the assignment for the error.
+    /// Splits the assignment into key and value. On failure, the error shows `syntax` as the
+    /// expected format.
     fn split(&self, syntax: &str) -> Result<(&str, &str), LoadError> {
         let text = &self.assignment;
         split_assignment(text).ok_or_else(|| {

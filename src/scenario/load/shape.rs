@@ -1,11 +1,12 @@
-//! What the JSON Schema says about a value, as far as patches need to know it.
+//! Schema lookups that determine whether a patch merges into a value or replaces it.
 //!
-//! Three extension keywords declare what the structure of the schema does not show:
+//! Standard JSON Schema can't express every merge rule, so the schema adds three keywords:
 //!
-//! - `x-whole`: the entries of this table only make sense together, like the weights of `mix`.
-//! - `x-replaces`: the sibling keys that this key is an alternative to.
-//! - `x-short-for`: any other value is short for these keys of the table. For example, `keys = 40`
-//!   sets `count`, and `service = "4ms"` sets `read` and `write`.
+//! - `x-whole` marks an atomic table, whose entries only make sense together, such as the `mix`
+//!   weights.
+//! - `x-replaces` lists the sibling keys that are mutually exclusive with a key.
+//! - `x-short-for` lists the table keys that a shorthand value sets. For example, `keys = 40` sets
+//!   `count`, and `service = "4ms"` sets `read` and `write`.
 
 use std::sync::LazyLock;
 
@@ -18,22 +19,23 @@ use crate::text::{Node, Table, element_index};
 static SCHEMA: LazyLock<Json> =
     LazyLock::new(|| serde_json::from_str(crate::SCHEMA).expect("the schema is valid JSON"));
 
-/// The forms that the value at one path of a scenario can take. An unknown path has none.
+/// The forms that the schema allows at one scenario path. Empty if the path is unknown.
 #[derive(Clone, Default)]
 pub(super) struct Shape {
-    /// The schema of the value, and every schema that it refers to for the same value.
+    /// The value's schema, plus all subschemas reachable through `$ref`, `allOf`, `anyOf`, and
+    /// `oneOf`.
     forms: Vec<&'static Json>,
 }
 
 impl Shape {
-    /// The shape of a whole scenario.
+    /// Returns the shape of the scenario's root table.
     pub(super) fn scenario() -> Shape {
         let mut shape = Shape::default();
         shape.add_forms(&SCHEMA);
         shape
     }
 
-    /// The shape of `[namespace.NAME]`.
+    /// Returns the shape of a `[namespace.NAME]` table.
     pub(super) fn namespace() -> Shape {
         Shape::scenario().child("namespace").child("NAME")
     }
@@ -53,7 +55,7 @@ impl Shape {
         }
     }
 
-    /// The shape of the entry or element that `key` names.
+    /// Returns the shape of the table entry or array element at `key`.
     pub(super) fn child(&self, key: &str) -> Shape {
         let mut child = Shape::default();
         for form in &self.forms {
@@ -66,7 +68,7 @@ impl Shape {
         child
     }
 
-    /// The keys that edgelag defines for this table, as opposed to names that users choose.
+    /// Iterates over this table's schema-defined keys, which excludes user-chosen names.
     pub(super) fn fields(&self) -> impl Iterator<Item = &'static str> {
         self.forms.iter().flat_map(|form| field_names(form))
     }
@@ -77,14 +79,14 @@ impl Shape {
             .any(|form| !form["properties"][key].is_null())
     }
 
-    /// The fields that `table` could get without losing an entry.
+    /// Returns the fields that can be set in `table` without displacing its other entries.
     pub(super) fn compatible_fields(&self, table: &Table) -> Vec<&'static str> {
         let keys: Vec<&str> = table.iter().map(|entry| entry.key.as_str()).collect();
         self.mergeable_forms(&keys).flat_map(field_names).collect()
     }
 
-    /// Whether the entries of two tables can be combined. They cannot if the tables select
-    /// different alternatives, or if they are replaced as a whole.
+    /// Returns true if `overlay` can be merged into `base` key by key. Atomic tables can't be
+    /// merged, nor can tables that select different alternatives.
     pub(super) fn can_merge(&self, base: &Table, overlay: &Table) -> bool {
         if self.table_forms().next().is_none() {
             return true;
@@ -95,17 +97,17 @@ impl Shape {
         self.mergeable_forms(&keys).next().is_some()
     }
 
-    /// Whether `key` is an entry of a table that can only be replaced as a whole.
+    /// Returns true if `key` belongs to an atomic table, which can't be edited key by key.
     pub(super) fn is_in_atomic_table(&self, key: &str) -> bool {
         self.is_known(key) && self.mergeable_forms(&[key]).next().is_none()
     }
 
-    /// Whether the value can be of a type that the schema defines, such as `Duration`.
+    /// Returns true if the named schema type, such as `Duration`, is allowed here.
     pub(super) fn accepts(&self, definition: &str) -> bool {
         self.forms.contains(&&SCHEMA["definitions"][definition])
     }
 
-    /// Whether a number here must be whole.
+    /// Returns true if the schema allows integers here, but not floats.
     pub(super) fn is_integer(&self) -> bool {
         let allows = |name: &str| {
             self.forms.iter().any(|form| match &form["type"] {
@@ -116,19 +118,20 @@ impl Shape {
         allows("integer") && !allows("number")
     }
 
-    /// Whether the value can only be a list.
+    /// Returns true if the schema allows a list here, but not a table.
     pub(super) fn is_list(&self) -> bool {
         self.table_forms().next().is_none()
             && self.forms.iter().any(|form| form["items"].is_object())
     }
 
-    /// The sibling keys that this value is an alternative to.
+    /// Iterates over the sibling keys that are mutually exclusive with this value.
     pub(super) fn replaced_keys(&self) -> impl Iterator<Item = &'static str> + use<> {
         let keys = self.keyword("x-replaces").and_then(Json::as_array);
         keys.into_iter().flatten().filter_map(Json::as_str)
     }
 
-    /// The keys of the table that the short form stands for; none if there is no short form.
+    /// Returns the table keys that a shorthand value sets, or an empty list if there is no
+    /// shorthand.
     pub(super) fn shorthand_keys(&self) -> Vec<&'static str> {
         match self.keyword("x-short-for") {
             Some(Json::Array(keys)) => keys.iter().filter_map(Json::as_str).collect(),
@@ -136,7 +139,7 @@ impl Shape {
         }
     }
 
-    /// Whether a value is the table that a short form stands for.
+    /// Returns true if `value` uses the full table syntax instead of the shorthand.
     pub(super) fn is_long_form(&self, value: &Node) -> bool {
         let Some(table) = value.as_table().filter(|table| !table.is_empty()) else {
             return false;
@@ -163,10 +166,10 @@ impl Shape {
         self.forms.iter().copied().filter(is_table)
     }
 
-    /// The forms that can be edited key by key, and that allow all these keys.
+    /// Iterates over the non-atomic table forms that allow every key in `keys`.
     ///
-    /// Unknown keys count for nothing, so a typo never decides what is replaced. It stays in the
-    /// table and is reported when the scenario is deserialized.
+    /// Unknown keys are ignored so that a typo can't turn a merge into a replacement. The
+    /// misspelled key stays in the table, and deserialization reports it.
     fn mergeable_forms(&self, keys: &[&str]) -> impl Iterator<Item = &'static Json> {
         let is_atomic = self.keyword("x-whole").is_some();
         self.table_forms().filter(move |form| {
@@ -184,12 +187,13 @@ fn field_names(form: &'static Json) -> impl Iterator<Item = &'static str> {
         .map(|(key, _)| key.as_str())
 }
 
-/// The schema of the entry `key` in one form of a table; `None` if that form has no such key.
+/// Looks up the schema for `key` in one table form. Returns `None` if the form doesn't allow the
+/// key.
 fn entry_schema(form: &'static Json, key: &str) -> Option<&'static Json> {
     if let Some(field) = form["properties"].get(key) {
         return Some(field);
     }
-    // Percentiles such as `p99` are the only keys that follow a pattern.
+    // The schema only uses `patternProperties` for percentile keys such as `p99`.
     if let Some(patterns) = form["patternProperties"].as_object() {
         return PercentileKey::parse(key).and(patterns.values().next());
     }
@@ -197,8 +201,8 @@ fn entry_schema(form: &'static Json, key: &str) -> Option<&'static Json> {
         .filter(|schema| schema.is_object())
 }
 
-/// Whether a table has a weight or a count for each of some locations. Like a list of locations, it
-/// is replaced as a whole.
+/// Returns true if `form` is a map of per-location weights or counts. Patches replace these maps
+/// wholesale, just like location lists.
 fn is_numeric_map(form: &Json) -> bool {
     let entry_type = form["additionalProperties"]["type"].as_str();
     matches!(entry_type, Some("number" | "integer"))

@@ -1,4 +1,5 @@
-//! Keys that are written by their end only: `ttl` for `namespace.kv.cache.edge.ttl`.
+//! Resolves short keys by suffix matching, so users can write `ttl` instead of
+//! `namespace.kv.cache.edge.ttl`.
 
 use itertools::Itertools;
 
@@ -8,20 +9,19 @@ use crate::text::{
     Diagnostic, KeyPath, Node, Segment, SourceRange, Table, Value, dotted, element_key, nearest,
 };
 
-/// The most candidates that an error lists.
 const MAX_PATHS_PER_ERROR: usize = 8;
 
-/// The full paths that `written` stands for in the scenario `root`.
+/// Expands `short_path` to the full paths it matches in the scenario `root`.
 ///
-/// A path that begins with a top-level key stands for itself. Any other path must be the end of
-/// exactly one key that the scenario has or, failing that, that one of its tables could have. Its
-/// last keys may be new: `edge.purge.by` is found by `edge`.
+/// A path that starts with a top-level key is returned unchanged. Any other path must be a suffix
+/// of exactly one existing key or, failing that, one unset field in an existing table. Trailing
+/// segments don't have to exist yet: `edge` is enough to anchor `edge.purge.by`.
 ///
-/// Keys that differ only in their namespace or cache tier, and have the same value, count as one
-/// setting. For example, `ttl` changes both tiers of Workers KV, as its `cacheTtl` does.
+/// Multiple matches are allowed if they have the same value and differ only in namespace or cache
+/// tier. That lets `ttl` set both Workers KV tiers, like the real `cacheTtl` option.
 ///
 /// # Errors
-/// No key, or several unrelated keys, end with `written`.
+/// Fails if `short_path` matches no key or is ambiguous.
 pub(super) fn full_paths(short_path: &[Segment], root: &Node) -> Result<Vec<KeyPath>, Diagnostic> {
     let scenario = Shape::scenario();
     let Some(first) = short_path
@@ -49,34 +49,35 @@ pub(super) fn full_paths(short_path: &[Segment], root: &Node) -> Result<Vec<KeyP
     Ok(paths)
 }
 
-/// Whether `written` begins with a key that the scenario has, or that one of its tables could have.
+/// Returns true if `short_path` starts with an existing key, or with an unset field in an existing
+/// table.
 pub(super) fn has_key(short_path: &[Segment], root: &Node) -> bool {
     let mut keys = Vec::new();
     collect_keys(root, &Shape::scenario(), &[], &mut keys);
 
-    // A lone name, such as that of a namespace, is no setting.
+    // A bare name, such as a namespace name, doesn't identify a setting.
     let is_setting = |key: &&Key| key.kind != KeyKind::Name || short_path.len() > 1;
     best_matches(short_path, &keys).iter().any(is_setting)
 }
 
-/// A key that a short path can begin with.
+/// A candidate match for a short path's first segment.
 struct Key {
     path: Vec<String>,
     kind: KeyKind,
 }
 
-/// Short paths prefer the earlier kinds.
+/// A key's match priority, from highest to lowest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum KeyKind {
-    /// A client's rate, set or not. Policies, quotas and prices have `reads` and `writes`, too, but
-    /// users mean their traffic.
+    /// A client's request rate, even if unset. Policies, quotas, and prices also have `reads` and
+    /// `writes` keys, but users typically mean the traffic.
     Rate,
-    /// A field that has a value.
+    /// A field that the scenario sets.
     Set,
-    /// A field that an existing table could have.
+    /// An unset field in an existing table.
     Unset,
-    /// The name of a namespace, a client and so on. Names come last, so that calling a client `ttl`
-    /// does not change what `ttl` means.
+    /// A user-chosen name, such as a namespace or client name. Names rank last so that a client
+    /// named `ttl` can't shadow the `ttl` field.
     Name,
 }
 
@@ -94,8 +95,8 @@ impl Key {
         &self.path[self.path.len() - 1]
     }
 
-    /// The full path for a short path that begins with this key. The keys that the user has not
-    /// written get the span of the first one.
+    /// Prepends this key's ancestors to `short_path`. The added segments have no source text, so
+    /// they reuse the first segment's span.
     fn expand(&self, short_path: &[Segment]) -> KeyPath {
         let parents = self.path[..self.path.len() - 1].iter().map(|key| Segment {
             key: key.clone(),
@@ -105,7 +106,8 @@ impl Key {
     }
 }
 
-/// Adds the keys below `node`, which is at `path`, to `keys`. A key comes before those inside it.
+/// Appends all keys under `node` to `keys`, visiting table entries in preorder. `path` is the path
+/// to `node`.
 fn collect_keys(node: &Node, shape: &Shape, path: &[String], keys: &mut Vec<Key>) {
     let mut add_unset = |parent: &[String], fields: &mut dyn Iterator<Item = &str>| {
         keys.extend(
@@ -143,7 +145,7 @@ fn collect_keys(node: &Node, shape: &Shape, path: &[String], keys: &mut Vec<Key>
                 collect_keys(item, &shape.child(&number), &inner_path, keys);
             }
         }
-        // `replication = "quorum"` is short for `replication.quorum = {}`.
+        // Treat `replication = "quorum"` like its long form, `replication.quorum = {}`.
         Value::String(choice) if shape.has_field(choice) => {
             let key = Key::new(path, choice, KeyKind::Set);
             add_unset(&key.path, &mut shape.child(choice).fields());
@@ -158,8 +160,8 @@ fn is_set(table: &Table, key: &str) -> bool {
     table.get(key).is_some_and(|value| !value.is_off())
 }
 
-/// The keys that `written` most likely begins with: those below which the most of its further keys
-/// are known, and of these the preferred kind.
+/// Returns the top-ranked matches for the first segment of `short_path`. Fields beat names. Ties
+/// are broken by how well the remaining segments match, then by key kind.
 fn best_matches<'k>(short_path: &[Segment], keys: &'k [Key]) -> Vec<&'k Key> {
     let rank = |start: &Key| {
         let mut path = start.path.clone();
@@ -167,7 +169,7 @@ fn best_matches<'k>(short_path: &[Segment], keys: &'k [Key]) -> Vec<&'k Key> {
         for segment in &short_path[1..] {
             path.push(segment.key.clone());
             let known_key = keys.iter().find(|key| key.path == path);
-            // An unknown key ranks behind all kinds.
+            // Unknown keys rank last.
             ranks.push(known_key.map_or(u8::MAX, |key| key.kind as u8));
         }
         (start.kind == KeyKind::Name, ranks, start.kind)
@@ -177,7 +179,7 @@ fn best_matches<'k>(short_path: &[Segment], keys: &'k [Key]) -> Vec<&'k Key> {
     candidates.min_set_by_key(|key| rank(key))
 }
 
-/// Whether the paths differ only in the namespace or in the cache tier, and have the same value.
+/// Returns true if all `paths` have the same value and differ only in namespace or cache tier.
 fn are_same_setting(paths: &[KeyPath], root: &Node) -> bool {
     let mut settings = Vec::new();
     for path in paths {
@@ -216,10 +218,10 @@ fn unknown_key_error(short_path: &[Segment], keys: &[Key], span: SourceRange) ->
     }
 }
 
-/// The paths that `written` would have in tables that the scenario does not have yet. Users try
-/// `ttl` on a store without knowing whether it has a cache.
+/// Suggests full paths for `short_path` in tables that don't exist yet. For example, a user may set
+/// `ttl` without realizing that the store has no cache.
 fn paths_in_new_tables(short_path: &[Segment], keys: &[Key]) -> Vec<KeyPath> {
-    /// `cache.edge.ttl` is two levels below `cache`.
+    /// Deep enough to reach `cache.edge.ttl` from `cache`.
     const MAX_DEPTH: usize = 2;
 
     let mut tables: Vec<(Vec<String>, Shape)> = Vec::new();

@@ -1,4 +1,4 @@
-//! A single case of a scenario, extracted so that it can be changed and rerun.
+//! Extracts one case from a scenario so that callers can modify and rerun it.
 
 use std::collections::BTreeSet;
 
@@ -14,15 +14,15 @@ use super::systems::WORKLOAD_KEYS;
 use super::{Scenario, SourceText, VARIANTS, Variant, load};
 use crate::text::{Document, Files, LoadError, quoted, split_assignment};
 
-/// A single case: the text of its scenario, and the settings that select this case.
+/// A standalone case, stored as scenario text plus the settings that select the case.
 #[derive(Clone, Debug)]
 pub struct SingleCase {
-    /// The merged text of the scenario, or of the variant if this case is one.
+    /// The scenario's merged TOML, or the variant's if this case is a variant.
     text: String,
-    /// Assignments `key.path=value`, as for `--set`: an empty `sweep`, and this case's value of
-    /// each swept key.
+    /// Assignments in `--set` syntax (`key.path=value`) that clear `sweep` and pin each swept key
+    /// to this case's value.
     pub settings: Vec<String>,
-    /// The name of this case in the table `variant` of the user's scenario, if it comes from there.
+    /// This case's name in the user's `variant` table, if it was defined there.
     variant: Option<String>,
     unmodified_systems: BTreeSet<String>,
     /// The namespaces whose `concurrency` is a preset's assumption, which the merged text can't say.
@@ -30,7 +30,7 @@ pub struct SingleCase {
 }
 
 impl Scenario {
-    /// Extracts the case at this index.
+    /// Extracts the case at `index`.
     pub fn single_case(&self, index: usize) -> SingleCase {
         match self.variants.get(index) {
             Some(variant) => self.variant_case(index, variant),
@@ -68,10 +68,10 @@ fn assumed_capacities(case: &Case) -> Vec<String> {
 }
 
 impl SingleCase {
-    /// Loads the case with additional assignments.
+    /// Loads the case with `assignments` applied on top.
     ///
     /// # Errors
-    /// All errors of the resulting scenario.
+    /// Returns all errors in the modified scenario.
     pub fn load_with(&self, assignments: &[String], files: &Files) -> Result<Case, LoadError> {
         let all_assignments = self.settings.iter().chain(assignments);
         let settings: Vec<Setting> = all_assignments.map(Setting::from_set).collect();
@@ -96,11 +96,11 @@ impl SingleCase {
         }
     }
 
-    /// Loads a comparison of the case with itself. Each variant has a name and further assignments;
-    /// there must be at least one.
+    /// Loads a scenario that compares variants of this case. `variants` must yield at least one
+    /// `(name, assignments)` pair.
     ///
     /// # Errors
-    /// All errors of the first variant that has any.
+    /// Returns all errors in the first invalid variant.
     pub fn load_variants<'v>(
         &self,
         variants: impl IntoIterator<Item = (&'v str, Vec<String>)>,
@@ -112,7 +112,8 @@ impl SingleCase {
         let variants = Vec::from_iter(variants);
         let mut merged_scenarios = Vec::new();
         for (name, assignments) in &variants {
-            // The text has its systems merged in, so even an unmodified one must be cleared first.
+            // Systems are already inlined in the text, so a switch has to clear the old store even
+            // if the user never modified it.
             let assignments: Vec<String> = assignments
                 .iter()
                 .flat_map(|assignment| self.expand_system_switch(assignment))
@@ -129,8 +130,8 @@ impl SingleCase {
         Ok(scenario)
     }
 
-    /// Returns the assignments that move a namespace to another system, without carrying over any
-    /// settings that the user made for the old one.
+    /// Returns the assignments that switch `namespace` to `system` and discard the user's overrides
+    /// for the old system.
     pub fn assignments_to_switch(&self, namespace: &str, system: &str) -> Vec<String> {
         let assignment = format!("namespace.{}.system={system}", quoted(namespace));
         if self.unmodified_systems.contains(namespace) {
@@ -139,7 +140,8 @@ impl SingleCase {
         self.expand_system_switch(&assignment)
     }
 
-    /// Expands `namespace.NAME.system=…` to start from an empty namespace with the same data.
+    /// Expands `namespace.NAME.system=…` into assignments that clear the namespace, set its system,
+    /// and restore its workload keys. Other assignments pass through unchanged.
     fn expand_system_switch(&self, assignment: &str) -> Vec<String> {
         let Some(namespace) =
             split_assignment(assignment).and_then(|(path, _)| path.strip_suffix(".system"))
@@ -155,9 +157,9 @@ impl SingleCase {
         assignments
     }
 
-    /// Rewrites an assignment for this case so that the user can apply it to the whole scenario. If
-    /// this case is the variant `a`, then `duration=60s` becomes `variant.a.duration=60s`. For
-    /// other cases, the assignment is unchanged.
+    /// Scopes `assignment` to this case's variant so that the user can apply it to the original
+    /// scenario. For variant `a`, `duration=60s` becomes `variant.a.duration=60s`. Returns the
+    /// assignment unchanged if the case isn't from the `variant` table.
     pub fn for_whole_scenario(&self, assignment: &str) -> String {
         if let Some(name) = &self.variant
             && let Some((path, value)) = split_assignment(assignment)
@@ -167,24 +169,26 @@ impl SingleCase {
         assignment.to_owned()
     }
 
-    /// The value at a path, as one line of TOML.
+    /// Returns the value at `path` as inline TOML.
     pub fn toml_at(&self, path: &str) -> Option<String> {
         Some(self.document()?.get(path)?.to_inline())
     }
 
-    /// The assignment that removes `key` from the table at a path; `None` if it has no such key.
+    /// Returns an assignment that removes `key` from the table at `path`, or `None` if the key
+    /// isn't set.
     pub fn assignment_to_remove(&self, path: &str, key: &str) -> Option<String> {
         let path = format!("{path}.{}", quoted(key));
         let is_set = !self.document()?.get(&path)?.is_off();
         is_set.then(|| format!("{path}=off"))
     }
 
-    /// The value at a path; `None` if there is none, or if it is not a `T`.
+    /// Deserializes the value at `path`. Returns `None` if the value is missing or isn't a valid
+    /// `T`.
     pub fn read<T: DeserializeOwned>(&self, path: &str) -> Option<T> {
         self.document()?.deserialize_at(path).ok()
     }
 
-    /// The text with the settings applied.
+    /// Parses the scenario text and applies this case's settings.
     fn document(&self) -> Option<Document> {
         let mut document = Document::parse("resolved", &self.text).ok()?;
         let settings: Vec<Setting> = self.settings.iter().map(Setting::from_set).collect();

@@ -1,13 +1,12 @@
-//! Improves the errors in the steps of flows with what only the whole document shows.
+//! Post-processes flow step errors that need context from the whole document.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::text::{Diagnostic, Diagnostics, Document, Node};
 
-/// The most spans that an error marks besides its own.
 const MAX_SECONDARY_SPANS: usize = 3;
 
-/// Explains numbers that name no step, and reports a mistake that several steps share only once.
+/// Explains references to nonexistent steps, and deduplicates errors that repeat across steps.
 pub(super) fn clarify_step_errors(errors: Diagnostics, document: &Document) -> Diagnostics {
     let step_lists: Vec<&Node> = document
         .entries("client")
@@ -25,13 +24,14 @@ pub(super) fn clarify_step_errors(errors: Diagnostics, document: &Document) -> D
         .expect_err("there was at least one error")
 }
 
-/// A path such as `steps.3.keep` leaves a table instead of a list if the client has no steps.
+/// Returns a missing-step error if `steps` is a table with numeric keys. Setting a path such as
+/// `steps.3.keep` creates such a table when the client has no step list.
 fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
     let numbered_entries = steps
         .as_table()?
         .iter()
         .filter_map(|entry| Some((entry.key.parse::<usize>().ok()?, entry)));
-    // If any number is too large, the largest one is.
+    // Blame step 0 if present, and otherwise the highest number, which is out of range if any is.
     let (number, entry) = numbered_entries.max_by_key(|&(number, _)| (number == 0, number))?;
 
     Some(Diagnostic::new_with_help(
@@ -41,7 +41,7 @@ fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
     ))
 }
 
-/// Joins the errors in these lists of steps that have the same words.
+/// Merges errors within `step_lists` that have the same message and help text.
 fn merge_duplicates(errors: Vec<Diagnostic>, step_lists: &[&Node]) -> Vec<Diagnostic> {
     let spans = step_lists.iter().flat_map(|list| list.spans());
     let starts_in_steps: BTreeSet<usize> = spans.map(|span| span.start).collect();
@@ -49,7 +49,8 @@ fn merge_duplicates(errors: Vec<Diagnostic>, step_lists: &[&Node]) -> Vec<Diagno
     let mut merged: Vec<Diagnostic> = Vec::new();
     let mut index_by_text = BTreeMap::new();
     for error in errors {
-        // Without help, a message such as "expected a string" can stand for different mistakes.
+        // Only merge errors that have help text. A generic message such as "expected a string" can
+        // describe unrelated mistakes.
         if error.help.is_empty() || !starts_in_steps.contains(&error.primary.span.start) {
             merged.push(error);
             continue;

@@ -1,4 +1,4 @@
-//! Sweeps: keys with several values each. Every combination of values is a case.
+//! Parses parameter sweeps and expands them into one case per combination of axis values.
 
 pub(super) mod combinations;
 mod range;
@@ -18,18 +18,18 @@ use crate::text::{
 };
 use combinations::{CaseBudget, expand_combinations, is_combinations};
 
-/// One combination of values.
+/// A point in the sweep grid, with one value per axis.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SweepPoint {
-    /// Names each axis with its value at this point, such as `r=1 w=2`.
+    /// The axis names and values, such as `r=1 w=2`.
     pub(super) label: String,
     pub(super) patch: Patch,
-    /// The index of the value of each axis.
+    /// For each axis, the index into its `values`.
     pub(super) indices: Vec<usize>,
 }
 
-/// All combinations of the values of the axes; the last axis varies fastest. Without axes, there is
-/// one point that changes nothing. `label` names the value of an axis at an index.
+/// Returns the Cartesian product of `axes`, with the last axis varying fastest. An empty `axes`
+/// yields one point with an empty patch. `label` formats an axis value, given its index.
 pub(super) fn points(axes: &[Axis], label: impl Fn(&Axis, usize) -> String) -> Vec<SweepPoint> {
     let mut points = vec![SweepPoint::default()];
     for axis in axes {
@@ -49,7 +49,7 @@ pub(super) fn points(axes: &[Axis], label: impl Fn(&Axis, usize) -> String) -> V
     points
 }
 
-/// Joins two parts of the label of a case. Either may be empty.
+/// Joins two case label fragments with a space, skipping empty ones.
 pub(super) fn join_labels(first: &str, second: &str) -> String {
     format!("{first} {second}").trim().to_owned()
 }
@@ -59,7 +59,7 @@ pub(super) fn count_points(axes: &[Axis]) -> u64 {
     lengths.fold(1, u64::saturating_mul)
 }
 
-/// An axis from outside the table `sweep`, before its values are read.
+/// An unparsed axis defined outside the `sweep` table, such as on the command line.
 #[derive(Clone)]
 pub(super) struct AxisSource {
     pub(super) key: String,
@@ -67,25 +67,25 @@ pub(super) struct AxisSource {
     pub(super) values: Node,
 }
 
-/// One or more keys that get each of some values.
+/// One sweep dimension: a list of values, and the keys they are assigned to.
 #[derive(Clone)]
 pub(super) struct Axis {
-    /// The dotted path of the key. If the axis changes several keys together, this is the name or
-    /// the short key that the user wrote.
+    /// The swept key's dotted path. A multi-key axis keeps the name or short key that the user
+    /// wrote.
     pub(super) path: String,
-    /// Where `path` is written.
+    /// The source span of `path`.
     pub(super) span: SourceRange,
-    /// The keys that get each value; usually one.
+    /// The keys that this axis sets in lockstep. Most axes have only one.
     pub(super) keys: Vec<KeyPath>,
     pub(super) values: Vec<Node>,
-    /// The name of each value in labels.
+    /// Display names for case labels, parallel to `values`.
     pub(super) value_names: Vec<String>,
-    /// The list, range, combinations or table from which the values come.
+    /// The list, range, combinations, or named-value table that `values` was expanded from.
     pub(super) definition: Node,
 }
 
 impl Axis {
-    /// The patch that gives all keys this value.
+    /// Builds a patch that sets all of this axis's keys to `value`.
     pub(super) fn patch(&self, value: &Node) -> Patch {
         let edits = self.keys.iter().map(|path| Edit {
             path: path.clone(),
@@ -96,13 +96,14 @@ impl Axis {
         }
     }
 
-    /// A patch that shows which keys the cases have: that of the first value that is not `"off"`.
+    /// Builds the patch for the first value other than `"off"`. Callers use it to preview which
+    /// keys the cases will have.
     pub(super) fn typical_patch(&self) -> Patch {
         let value = self.values.iter().find(|value| !value.is_off());
         value.map(|value| self.patch(value)).unwrap_or_default()
     }
 
-    /// Replaces short keys by their full paths in the scenario `root`.
+    /// Expands this axis's short keys to full paths in the scenario `root`.
     pub(super) fn resolve_keys(&mut self, root: &Node) -> Result<(), Diagnostic> {
         let is_named = !matches!(&self.keys[..], [key] if self.matches_path(key));
 
@@ -127,7 +128,7 @@ impl Axis {
         self.definition.as_table().is_some_and(is_combinations)
     }
 
-    /// The axis as an entry of the table `sweep`.
+    /// Converts the axis back into a `sweep` table entry.
     pub(super) fn to_entry(&self) -> Entry {
         let node = |value| Node {
             span: self.span.clone(),
@@ -148,14 +149,15 @@ impl Axis {
         Entry::new(&self.path, node(Value::Table(table)))
     }
 
-    /// The axis for tables and charts, which call it `name`. See [`SweepAxis::indices`].
+    /// Builds the axis metadata for tables and charts, labeled `name`. For `indices`, see
+    /// [`SweepAxis::indices`].
     pub(super) fn to_axis(&self, name: &str, indices: Vec<usize>) -> SweepAxis {
         let quantities: Option<Vec<BaseQuantity>> =
             self.values.iter().map(BaseQuantity::read).collect();
         let quantities = quantities.unwrap_or_default();
         let unit = quantities.first().map_or(DIMENSIONLESS, |first| first.unit);
 
-        // Values have positions on a scale only if all are numbers of the same quantity.
+        // A numeric scale requires every value to be a number with the same base unit.
         let numbers = if quantities.iter().all(|quantity| quantity.unit == unit) {
             quantities.iter().map(|quantity| quantity.number).collect()
         } else {
@@ -172,7 +174,8 @@ impl Axis {
         }
     }
 
-    /// The last key of the path. The number of an element stays with its list: `steps.2`.
+    /// Returns the last path segment, keeping an array index together with its array name, as in
+    /// `steps.2`.
     fn last_key(&self) -> &str {
         let before_numbers = self
             .path
@@ -184,7 +187,8 @@ impl Axis {
     }
 }
 
-/// The last key of the path, or the whole path if another axis has the same last key.
+/// Returns the axis's last path segment, or its full path if that segment is ambiguous among
+/// `axes`.
 pub(super) fn short_name<'a>(axis: &'a Axis, axes: &[Axis]) -> &'a str {
     let last_key = axis.last_key();
     let matches = axes.iter().filter(|axis| axis.last_key() == last_key);
@@ -195,13 +199,14 @@ pub(super) fn short_name<'a>(axis: &'a Axis, axes: &[Axis]) -> &'a str {
     }
 }
 
-/// The values of an axis as a table in which each is its own name.
+/// Builds a named-value table that keys each axis value by its formatted text.
 pub(super) fn named_value_table(values: impl Iterator<Item = Node>, span: &SourceRange) -> Node {
     let entries = values.map(|value| Entry::new(format_value(&value), value));
     Node::table(entries.collect(), span.clone())
 }
 
-/// Whether one value stands for several: a range or combinations.
+/// Returns true if `node` is a range or a combinations table, both of which expand to a list of
+/// values.
 pub(super) fn is_expandable(node: &Node) -> bool {
     match node.as_table() {
         Some(table) => {
@@ -211,7 +216,7 @@ pub(super) fn is_expandable(node: &Node) -> bool {
     }
 }
 
-/// Reads all axes of a table. A range may have at most `max_steps` values.
+/// Parses every axis in a sweep table, limiting each range to `max_steps` values.
 pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<Axis>, Diagnostics> {
     let Some(entries) = table.as_table() else {
         let message = "`sweep` must be a table of lists";
@@ -226,7 +231,7 @@ pub(super) fn read_axes(table: &Node, max_steps: u64) -> Result<Vec<Axis>, Diagn
     reader.finish()
 }
 
-/// Reads axes that are written outside of a table. A range may have at most `max_steps` values.
+/// Parses axes defined outside the `sweep` table, limiting each range to `max_steps` values.
 pub(super) fn read_sources(
     sources: &[AxisSource],
     max_steps: u64,
@@ -239,13 +244,13 @@ pub(super) fn read_sources(
     reader.finish()
 }
 
-/// The forms of an entry in the table `sweep`.
+/// The syntax that a `sweep` table entry uses.
 enum EntryShape<'a> {
-    /// Only the values of the entry's own key: `seed = [1, 2]`.
+    /// Values for the entry's key, as in `seed = [1, 2]`.
     Values,
-    /// `{ keys = […], values = … }` or `{ values = { NAME = … } }`.
+    /// An explicit axis definition: `{ keys = […], values = … }` or `{ values = { NAME = … } }`.
     AxisTable { table: &'a Table, values: &'a Node },
-    /// Further entries, whose paths continue that of this one.
+    /// A subtable whose keys extend this entry's path.
     Nested(&'a Table),
 }
 
@@ -273,7 +278,7 @@ impl EntryShape<'_> {
     }
 }
 
-/// Collects axes, and all errors in them.
+/// An axis parser that accumulates errors instead of stopping at the first one.
 struct AxisReader {
     max_steps: u64,
     axes: Vec<Axis>,
@@ -294,7 +299,8 @@ impl AxisReader {
         Ok(self.axes)
     }
 
-    /// Reads the axes of an entry. Its `path` may be written as one quoted key or as nested tables.
+    /// Parses the axes under `entry`. Users can write `path` as a single quoted key or as nested
+    /// tables.
     fn read_entry(&mut self, path: String, entry: &Entry) {
         let span = &entry.key_span;
         match EntryShape::new(&entry.node) {
@@ -318,7 +324,8 @@ impl AxisReader {
         }
     }
 
-    /// The parsed path, or nothing after an error.
+    /// Parses `path` into a one-element list. On failure, records the error and returns an empty
+    /// list.
     fn read_key(&mut self, path: &str, span: &SourceRange) -> Vec<KeyPath> {
         match parse_quoted_path(path, span) {
             Ok(key) => vec![key],
@@ -329,8 +336,8 @@ impl AxisReader {
         }
     }
 
-    /// Reads the values of an axis: a list, combinations, a range, or a table of values by their
-    /// names.
+    /// Expands `definition` into values and adds the resulting axis. Accepts a list, combinations,
+    /// a range, or a named-value table.
     fn read_axis(
         &mut self,
         path: String,
@@ -348,7 +355,8 @@ impl AxisReader {
                     cases_so_far: count_points(&self.axes),
                     limit: self.max_steps,
                 };
-                // A position such as `#17` would not say which locations were chosen.
+                // Always spell out the locations, since a fallback name such as `#17` would hide
+                // them.
                 expand_combinations(definition, budget).inspect(|lists| {
                     explicit_names = Some(lists.iter().map(format_value).collect())
                 })
@@ -384,7 +392,7 @@ impl AxisReader {
         }
     }
 
-    /// Checks that the table of the axis `name` has nothing but `keys` and `values`.
+    /// Records an error for every entry in an axis table other than `keys` and `values`.
     fn check_axis_table(&mut self, name: &str, table: &Table) {
         for entry in table {
             if entry.key != "keys" && entry.key != "values" {
@@ -396,7 +404,7 @@ impl AxisReader {
         }
     }
 
-    /// Reads the list of keys that the axis `name`, which is written at `span`, changes together.
+    /// Parses the `keys` list for a multi-key axis. `name` and `span` identify the axis in errors.
     fn read_key_list(&mut self, name: &str, span: &SourceRange, list: &Node) -> Vec<KeyPath> {
         const EXAMPLE: &str =
             "use ttl = { keys = [\"edge.ttl\", \"upper.ttl\"], values = [\"30s\", \"60s\"] }";
@@ -428,8 +436,8 @@ fn no_values_error(path: &str, span: &SourceRange) -> Diagnostic {
     Diagnostic::unlabeled(format!("`{path}` has no values"), span.clone())
 }
 
-/// The values of the list at `span`. None may be repeated, because cases are identified by their
-/// values.
+/// Validates and copies an explicit value list. The list must be nonempty, and it can't contain
+/// duplicates because values identify cases.
 fn list_values(path: &str, list: &[Node], span: &SourceRange) -> Result<Vec<Node>, Diagnostic> {
     if list.is_empty() {
         return Err(no_values_error(path, span));
@@ -449,12 +457,12 @@ fn list_values(path: &str, list: &[Node], span: &SourceRange) -> Result<Vec<Node
     Ok(list.to_vec())
 }
 
-/// The maximum length, in characters, of the name of a value. Tables and charts would cut longer
-/// names, and different values could then look the same.
+/// The maximum length of a default value name, in characters. Tables and charts truncate longer
+/// names, which could make distinct values look identical.
 const MAX_NAME_LENGTH: usize = 32;
 
-/// Names each value by its text. A value whose text is too long is named by its position instead,
-/// such as `#2`.
+/// Formats each value as a display name, falling back to its 1-based position, such as `#2`, if the
+/// text is too long.
 fn default_names(values: &[Node]) -> Vec<String> {
     let mut names = Vec::new();
     for (index, value) in values.iter().enumerate() {
@@ -468,7 +476,7 @@ fn default_names(values: &[Node]) -> Vec<String> {
     names
 }
 
-/// A value for labels: shorter than TOML, without quotes and added spaces.
+/// Formats `value` compactly for a label, omitting TOML's quotes and padding.
 fn format_value(value: &Node) -> String {
     match &value.value {
         Value::String(text) => text.clone(),
@@ -495,7 +503,7 @@ mod tests {
     use super::*;
     use crate::text::Document;
 
-    /// The messages of the errors in a sweep with this entry.
+    /// Parses a sweep containing `entry` and returns the error messages.
     fn errors(entry: &str) -> Vec<String> {
         let text = format!("[sweep]\n{entry}");
         let document = Document::from_bytes("case.toml", text.as_bytes()).unwrap();

@@ -1,4 +1,5 @@
-//! The values of the system in a merged document, and which of them a preset has only assumed.
+//! Extracts system parameters and their provenance from a merged document, so that reports can flag
+//! a preset's assumptions.
 
 use itertools::Itertools;
 
@@ -8,33 +9,34 @@ use super::topics::Topic;
 use crate::presets::{Preset, Provenance};
 use crate::text::{Document, Node, quoted};
 
-/// A value that describes the system, not its workload. A distribution is one value.
+/// A parameter of the simulated system, as opposed to the workload. A distribution counts as one
+/// parameter.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SystemValue {
-    /// Its key, as for `--set`.
+    /// The dotted key path, in `--set` syntax.
     pub path: String,
-    /// The value, as one line of TOML.
+    /// The value as inline TOML.
     pub toml: String,
-    /// Its namespace; `None` for sites, clients and the network.
+    /// The owning namespace, or `None` for `site`, client, and network parameters.
     pub namespace: Option<String>,
-    /// What it is about.
+    /// The category that reports list this parameter under.
     pub topic: Topic,
-    /// What its preset says about it; `None` if the user has written it, or a part of it while no
-    /// other part is assumed.
+    /// Where the preset got the value. `None` if the user set any part of the value, unless another
+    /// part is still an assumption.
     pub provenance: Option<Provenance>,
 }
 
 impl SystemValue {
-    /// Whether it comes from a preset, and nothing published or measured fixes it.
+    /// Returns true if a preset assumes this value without a published source or measurement.
     pub fn is_assumed(&self) -> bool {
         self.provenance == Some(Provenance::Assumed)
     }
 }
 
-/// The values of a preset, with those that it inherits, as the namespace `kv`.
+/// Loads `preset` into a namespace named `kv` and returns its parameters, including inherited ones.
 ///
 /// # Panics
-/// If the preset is invalid, which no built-in one is.
+/// Panics if the preset is invalid. All built-in presets are valid.
 pub fn preset_system_values(preset: &Preset) -> Vec<SystemValue> {
     system_values(&preset_document(preset))
 }
@@ -51,7 +53,8 @@ fn preset_document(preset: &Preset) -> Document {
     merged_scenarios.swap_remove(0).document
 }
 
-/// The values of a case; none if it builds on no preset, because it then assumes nothing.
+/// Returns a case's system parameters. A case without a preset has no assumptions to report, so its
+/// list is empty.
 pub(super) fn case_system_values(document: &Document) -> Vec<SystemValue> {
     if !document.has_preset() {
         return Vec::new();
@@ -65,7 +68,7 @@ fn system_values(document: &Document) -> Vec<SystemValue> {
     values
 }
 
-/// Adds the values at or below `node`, to which the `keys` lead.
+/// Recursively appends the parameters in `node` to `values`. `keys` is the path to `node`.
 fn collect<'d>(
     document: &Document,
     keys: &mut Vec<&'d str>,
@@ -107,8 +110,8 @@ fn collect<'d>(
     });
 }
 
-/// The weakest mark among the parts of a value. A part that is not from a preset voids what is
-/// known about the whole, but an assumed part stays assumed.
+/// Returns the weakest provenance among the leaves of `node`. A leaf that isn't from a preset makes
+/// the result `None`, unless the other leaves' weakest provenance is `Assumed`.
 fn provenance(document: &Document, node: &Node) -> Option<Provenance> {
     if let Some(table) = node.as_table()
         && !table.is_empty()
@@ -130,8 +133,9 @@ fn provenance(document: &Document, node: &Node) -> Option<Provenance> {
     Provenance::in_document(document, &node.span)
 }
 
-/// Price lists and limits name their own sources. But a page of limits does not say what customers
-/// can adjust.
+/// Returns true if the value at `keys` carries its own citation, as price lists and limits with a
+/// `source` do. `adjustable` is excluded because vendors' limit pages don't document what customers
+/// can change.
 fn has_embedded_source(document: &Document, keys: &[&str]) -> bool {
     match keys {
         ["namespace", _, "price", "list"] => true,
@@ -168,7 +172,7 @@ mod tests {
         }
     }
 
-    /// Summaries can't list an assumption that has no topic.
+    /// An assumption without a topic would be missing from summaries.
     #[test]
     fn every_preset_assumption_has_topic() {
         for preset in presets() {

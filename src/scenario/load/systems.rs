@@ -1,7 +1,8 @@
-//! `system = "NAME"` in a namespace: a preset or a file that supplies the store.
+//! Resolves a namespace's `system = "NAME"` to the preset or file that defines its store.
 //!
-//! The system is the lowest layer of its namespace, but any layer can name it. So all patches are
-//! applied twice: first to learn the systems, then on top of them.
+//! The system is the namespace's base layer, yet any higher layer can select it. The loader breaks
+//! this cycle with two passes: it applies all patches to discover the systems, then reapplies the
+//! patches on top of those systems.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,28 +23,30 @@ use crate::text::{
 
 const SYSTEM: &str = "system";
 
-/// The keys of a namespace that describe its data, not its store.
+/// Namespace keys that describe the data rather than the store.
 pub(super) const WORKLOAD_KEYS: [&str; 3] = ["keys", "source", "visibility"];
 
-/// The systems of the namespaces of a scenario.
+/// The system selected for each namespace in a scenario.
 #[derive(Default)]
 pub(super) struct Systems {
-    /// All namespaces in their order, even those without a system; none if no namespace has one.
+    /// Every namespace in document order, including those without a system. Empty if the scenario
+    /// uses no systems.
     namespaces: Vec<NamespaceSystem>,
 }
 
 struct NamespaceSystem {
     namespace: Segment,
-    /// The name of the system; empty if the namespace has none.
+    /// The preset name or file path. Empty if the namespace has no system.
     name: String,
-    /// The table of the namespace before any patch.
+    /// The namespace's unpatched base table.
     store: Node,
-    /// If an edit removes the namespace and a later one redefines it: the table that it had first.
+    /// The original base table, if one edit removes the namespace and a later edit redefines it.
     replaced_store: Option<Node>,
 }
 
 impl Systems {
-    /// Reads the systems that the namespaces have after `patch`. Their texts join the `document`.
+    /// Loads the system that each namespace selects once `patch` is applied, and adds the systems'
+    /// source text to `document`.
     pub(super) fn read(
         patch: &Patch,
         document: &mut Document,
@@ -86,7 +89,7 @@ impl Systems {
         Ok(systems)
     }
 
-    /// The preset of each namespace that has one, by the name of the namespace.
+    /// Returns the presets in use, keyed by namespace name.
     pub(super) fn presets(&self) -> BTreeMap<String, &'static Preset> {
         let systems = self.namespaces.iter();
         systems
@@ -94,7 +97,7 @@ impl Systems {
             .collect()
     }
 
-    /// Adapts each preset to the `replicas` that its namespace has in `document`.
+    /// Adapts each preset to its namespace's `replicas` setting in `document`.
     pub(super) fn adapt_to_replicas(&self, document: &mut Document) -> Result<(), Diagnostics> {
         for system in self
             .namespaces
@@ -108,8 +111,8 @@ impl Systems {
         Ok(())
     }
 
-    /// Replaces the presets' layout-dependent settings with a reference to each preset, so that
-    /// they still follow the replicas when the document is saved and loaded again.
+    /// Replaces inherited layout-dependent settings with a `system` reference to their preset. This
+    /// lets the settings keep tracking `replicas` after the document is saved and reloaded.
     pub(super) fn restore_preset_references(&self, document: &mut Document) {
         for (namespace, preset) in self.presets() {
             let namespace = quoted(&namespace);
@@ -122,12 +125,13 @@ impl Systems {
                 span: span.clone(),
                 value: Value::String(preset.name.to_owned()),
             };
-            // If the namespace isn't a table, the resolver reports that.
+            // This fails if the namespace isn't a table, which the resolver reports later.
             _ = document.set_value(&format!("namespace.{namespace}.{SYSTEM}"), &span, name);
         }
     }
 
-    /// Returns the namespaces whose store, in the finished `document`, comes from a system alone.
+    /// Returns the namespaces whose store settings have no user overrides in the fully merged
+    /// `document`.
     pub(super) fn unmodified_namespaces(&self, document: &Document) -> BTreeSet<String> {
         let is_unmodified = |system: &&NamespaceSystem| {
             let path = format!("namespace.{}", quoted(&system.namespace.key));
@@ -142,9 +146,10 @@ impl Systems {
             .collect()
     }
 
-    /// Applies an edit to a scenario whose namespaces begin as their systems.
+    /// Applies `edit` to `root`, first initializing any missing namespace from its system.
     pub(super) fn apply(&self, edit: &Edit, root: &mut Node) -> Result<(), Diagnostic> {
-        // An earlier edit may have removed a namespace that this one defines anew.
+        // Check before every edit, because this one may redefine a namespace that an earlier edit
+        // removed.
         for NamespaceSystem {
             namespace,
             store,
@@ -165,8 +170,8 @@ impl Systems {
         edit.apply(root)
     }
 
-    /// Checks that the finished `document` of a case keeps the replication policy of each system.
-    /// With another policy, the results would bear the name of a system that was not simulated.
+    /// Rejects a merged case `document` that replaces a system's replication policy. The results
+    /// would otherwise be attributed to a system that was never simulated.
     pub(super) fn check_policies(&self, document: &Document) -> Result<(), Diagnostic> {
         for system in &self.namespaces {
             let path = format!("namespace.{}.replication", quoted(&system.namespace.key));
@@ -176,7 +181,8 @@ impl Systems {
                 continue;
             };
 
-            // A bare `"quorum"` selects the defaults of that policy, not the system's settings.
+            // Matching names aren't enough: a bare `"quorum"` resets the system's settings to the
+            // policy defaults.
             if let Some((name, _)) = selected_choice(system_policy)
                 && let Some((merged_name, span)) = selected_choice(merged_policy)
                 && (merged_name != name
@@ -194,7 +200,8 @@ impl Systems {
         Ok(())
     }
 
-    /// Checks that no edit that adjusts a cache of the `other` systems adds a cache to these.
+    /// Rejects cache settings in `document` for a tier that only the `other` systems have. An edit
+    /// meant to tune their cache would otherwise add a cache to these systems.
     pub(super) fn check_no_added_caches(
         &self,
         other: &Systems,
@@ -232,14 +239,14 @@ impl NamespaceSystem {
     }
 }
 
-/// Removes the key `system` from all namespaces, once their systems are merged into them.
+/// Strips the `system` key from every namespace. Call this after merging the systems in.
 pub(super) fn remove_system_keys(document: &mut Document) {
     for path in namespace_paths(document, &[SYSTEM]) {
         document.take(&path);
     }
 }
 
-/// Whether a path, full or short, leads to the system of a namespace.
+/// Returns true if `path` is a full or short path to a namespace's `system` key.
 pub(super) fn is_system_path(path: &[Segment]) -> bool {
     let keys: Vec<&str> = path.iter().map(|segment| segment.key.as_str()).collect();
     match keys[..] {
@@ -249,7 +256,8 @@ pub(super) fn is_system_path(path: &[Segment]) -> bool {
     }
 }
 
-/// Returns true if all of an entry's values still point into the text of the `original` table.
+/// Returns true if `entry` and all its descendants come from the `original` table, judging by their
+/// source spans.
 fn is_inherited(entry: &Entry, original: &Node) -> bool {
     original.get(&entry.key).is_some_and(|original| {
         let mut children = entry.node.as_table().into_iter().flatten();
@@ -257,8 +265,9 @@ fn is_inherited(entry: &Entry, original: &Node) -> bool {
     })
 }
 
-/// Reads the system that a namespace has until `patch` removes it, if it does. Earlier edits such as
-/// `ttl=30s` refer to that system, and may mean nothing in the final one.
+/// Loads the system that `namespace` used before `patch` removed the namespace, if any. Edits
+/// before the removal, such as `ttl=30s`, target that system and may not resolve against the final
+/// one.
 fn read_replaced_store(
     namespace: &str,
     patch: &Patch,
@@ -293,7 +302,8 @@ fn system_reference(table: &Node) -> Option<&Node> {
     table.get(SYSTEM).filter(|reference| !reference.is_off())
 }
 
-/// The alternative of `"quorum"` or `{ quorum = … }`, and where it is written.
+/// Returns the name and span of the selected alternative, given either `"quorum"` or
+/// `{ quorum = … }` syntax.
 fn selected_choice(choice: &Node) -> Option<(&str, &SourceRange)> {
     match choice.as_table() {
         Some(table) => table
@@ -304,7 +314,7 @@ fn selected_choice(choice: &Node) -> Option<(&str, &SourceRange)> {
     }
 }
 
-/// Whether a choice is more than the name of an alternative.
+/// Returns true if `choice` configures its alternative instead of just naming it.
 fn has_settings(choice: &Node) -> bool {
     let mut alternatives = choice.as_table().into_iter().flatten();
     alternatives.any(|alternative| !alternative.node.is_empty_table())
@@ -321,8 +331,8 @@ fn namespace_edit(namespace: &Segment, table: Node) -> Edit {
     }
 }
 
-/// Reads the system that `reference` names, as the table of a namespace. A system can itself have
-/// the key `system`, and then changes that one.
+/// Loads the preset or file named by `reference` as a namespace table. A system with its own
+/// `system` key is merged on top of that parent system.
 fn read_store(
     reference: &Node,
     document: &mut Document,
@@ -362,7 +372,7 @@ fn read_store(
     Ok(merged)
 }
 
-/// Checks that a system is a store and nothing else.
+/// Rejects a system definition that sets scenario-level or workload keys.
 fn check_store_keys(store: &Node, name: &str) -> Result<(), Diagnostic> {
     let scenario = Shape::scenario();
     let namespace = Shape::namespace();
@@ -378,8 +388,8 @@ fn check_store_keys(store: &Node, name: &str) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Names each system after its preset, or after its file without the extension. Files with the same
-/// name keep as many folders as tell them apart: `a/kv.toml` and `b/kv.toml` become `a/kv` and
+/// Returns each system's display name, which is its preset name or file stem. Colliding names keep
+/// just enough parent directories to be unique: `a/kv.toml` and `b/kv.toml` become `a/kv` and
 /// `b/kv`.
 pub(super) fn system_names(systems: &[&str]) -> Vec<String> {
     let paths: Vec<Vec<&str>> = systems.iter().copied().map(path_components).collect();
@@ -389,7 +399,7 @@ pub(super) fn system_names(systems: &[&str]) -> Vec<String> {
         .collect()
 }
 
-/// The folders and the name of a system.
+/// Splits a system's path into its directories and file stem.
 fn path_components(system: &str) -> Vec<&str> {
     let path = system.strip_suffix(".toml").unwrap_or(system);
 
@@ -405,8 +415,8 @@ fn path_components(system: &str) -> Vec<&str> {
     components
 }
 
-/// The shortest suffix of `path` that no other path in `all` ends with. `all` includes `path`
-/// itself. If every suffix is shared, the whole path is returned.
+/// Returns the shortest suffix of `path` that is unique in `paths`, falling back to the whole path.
+/// `paths` must include `path`.
 fn shortest_unique_suffix<'a>(path: &'a [&'a str], paths: &[Vec<&str>]) -> &'a [&'a str] {
     for start in (0..path.len()).rev() {
         let suffix = &path[start..];

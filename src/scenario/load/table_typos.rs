@@ -1,17 +1,18 @@
-//! Paths that misspell the name of a namespace, client, peak, fault or site.
+//! Diagnoses misspelled namespace, client, peak, fault, and site names in key paths.
 
 use super::patch::Edit;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, nearest, suggestion};
 
-/// The top-level tables whose keys are names that the user chose.
+/// Top-level tables keyed by user-defined names.
 const SECTIONS: [&str; 5] = ["namespace", "client", "peak", "fault", "site"];
 
-/// Suggests a similar name for each incomplete table that a path has created. For example,
-/// `--set namespace.kvv.timeout=1s` creates a namespace without replicas.
+/// Replaces errors about implicitly created tables with a "did you mean" suggestion when a similar
+/// name exists. For example, the typo in `--set namespace.kvv.timeout=1s` creates a namespace with
+/// no replicas.
 pub(super) fn suggest_names(errors: Diagnostics, document: &Document) -> Diagnostics {
     let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
     for section in SECTIONS {
-        // A table without a text of its own has the span of its key.
+        // An implicit table has no source text, so it shares its key's span.
         let implicit_tables = document
             .entries(section)
             .filter(|entry| entry.node.span == entry.key_span);
@@ -35,7 +36,8 @@ pub(super) fn suggest_names(errors: Diagnostics, document: &Document) -> Diagnos
     Diagnostics::check(errors).expect_err("there was at least one error")
 }
 
-/// Rejects an edit such as `fault.ct=off` if there is no such fault, because it would do nothing.
+/// Rejects an edit such as `fault.ct=off` whose target doesn't exist, since it would be a silent
+/// no-op.
 pub(super) fn check_disabled_entry_exists(edit: &Edit, root: &Node) -> Result<(), Diagnostic> {
     let [section, name] = &edit.path[..] else {
         return Ok(());

@@ -1,83 +1,84 @@
-//! What the keys of a system are about, in the terms of a reader.
+//! Groups system parameters into topics, so that reports can show readable labels instead of key
+//! paths.
 
-/// What a value of a system is about. The order is that of lists.
+/// A category of system parameters. Variants are declared in display order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Topic {
-    /// The TTL of local caches.
+    /// The local cache TTL.
     LocalTtl,
-    /// The TTL of edge caches.
+    /// The edge cache TTL.
     EdgeTtl,
-    /// The TTL of upper caches.
+    /// The upper cache TTL.
     UpperTtl,
-    /// The TTL of "not found".
+    /// The TTL for cached "not found" responses.
     NegativeTtl,
-    /// The interval in which a timer fetches entries again.
+    /// The interval between periodic cache refreshes.
     RefreshInterval,
-    /// How long an expired entry is served while it is refreshed.
+    /// How long a cache may serve an expired entry while revalidating it.
     StaleWhileRevalidate,
-    /// How long an expired entry is served if fetching fails.
+    /// How long a cache may serve an expired entry when fetches fail.
     StaleIfError,
-    /// The time until a purge arrives.
+    /// The purge propagation delay.
     PurgeDelay,
-    /// The share of purges that never arrive.
+    /// The fraction of purges that are lost.
     PurgeLoss,
-    /// The share of writes that update the cache of their location.
+    /// The fraction of writes that update the cache at the writer's location.
     WriteThrough,
-    /// Where caches are.
+    /// Cache placement.
     CacheLocations,
-    /// Any other key of caches.
+    /// Cache settings without a more specific topic.
     CacheRules,
-    /// The time until a replica has received a write.
+    /// The delay before a write reaches a replica.
     Lag,
-    /// The time from then until it has applied the write.
+    /// The delay between a replica receiving a write and applying it.
     ReplayLag,
-    /// The interval of pulls or gossip.
+    /// The interval between replication pulls or gossip rounds.
     SyncInterval,
-    /// The time until a replica gets a write that it has missed.
+    /// The delay before a replica recovers a missed write.
     RepairDelay,
-    /// How far in the past reads are.
+    /// How far a read's timestamp trails the current time.
     ReadAge,
-    /// The time until a change has passed from one namespace to another.
+    /// The change feed delay between two namespaces.
     ChangeDelay,
-    /// The time until a leader or primary is replaced.
+    /// The time it takes to replace a failed leader or primary.
     FailoverTime,
-    /// The time until a primary that is cut off refuses writes.
+    /// The delay before a partitioned primary starts rejecting writes.
     FenceTime,
-    /// The time for which a write waits for clocks.
+    /// The time a write spends waiting out clock uncertainty.
     CommitWait,
-    /// How far clocks differ.
+    /// The offset between clocks.
     ClockSkew,
-    /// Where replicas are.
+    /// Replica placement.
     ReplicaLocations,
-    /// The locations that a preset defines, such as zones.
+    /// Preset-defined locations, such as availability zones.
     Zones,
-    /// Any other key of replication, conflicts and updates.
+    /// Replication, conflict, and update settings without a more specific topic.
     ReplicationRules,
-    /// The time between a client and its location, one way.
+    /// The one-way latency between a client and its location.
     AccessTime,
-    /// The time that a cache takes for a request.
+    /// A cache's service time per request.
     CacheTime,
-    /// The time that a replica takes for a read.
+    /// A replica's service time per read.
     ReadTime,
-    /// The time that a replica takes for a write.
+    /// A replica's service time per write.
     WriteTime,
-    /// The number of servers, and other keys of sites.
+    /// Server counts, queues, and other `site` settings.
     Capacity,
-    /// The time after which a request fails.
+    /// The request timeout.
     Timeout,
-    /// The rates beyond which requests are rejected.
+    /// Rate limits above which the system rejects requests.
     Quota,
-    /// What the system allows.
+    /// The system's service limits.
     Limits,
-    /// Whose prices apply.
+    /// The vendor price list to use.
     PriceList,
-    /// Single prices.
+    /// Individual prices.
     Prices,
 }
 
 impl Topic {
-    /// The words for it, which can follow "depends on the". Topics that a reader need not tell
-    /// apart share them.
+    /// Returns a noun phrase that completes "depends on the …". Topics share a label where the
+    /// distinction doesn't matter to readers.
     pub const fn label(self) -> &'static str {
         match self {
             Topic::LocalTtl => "local TTL",
@@ -114,7 +115,8 @@ impl Topic {
         }
     }
 
-    /// The topic of a key whose value is one whole, even if it is a table, as a distribution is.
+    /// Returns the topic if the path `keys` names an atomic value. Such a value counts as one
+    /// parameter even if it is a table, like a distribution.
     pub(super) fn for_atomic_value(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "cache", rest @ ..] => return Topic::for_cache_key(rest),
@@ -139,7 +141,8 @@ impl Topic {
         Some(topic)
     }
 
-    /// The topic of any other value; `None` if it belongs to the workload, or only names something.
+    /// Returns the fallback topic for a value that `for_atomic_value` doesn't match. Returns `None`
+    /// for workload settings and plain names.
     pub(super) fn fallback_for(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "limits", "source"] | ["site", _, "at"] => return None,

@@ -1,4 +1,4 @@
-//! The table `variant`: each of its entries is a patch that makes one side of a comparison.
+//! Parses the `variant` table into one patch per side of a comparison.
 
 use super::patch::{Edit, Patch};
 use crate::text::{
@@ -6,22 +6,22 @@ use crate::text::{
     check_name, parse_quoted_path,
 };
 
-/// Keys that cannot differ between the cases of a comparison.
+/// Top-level keys that all cases in a comparison must share.
 const SHARED_KEYS: [&str; 4] = ["seed", "trials", "title", "limits"];
 
-/// The most keys of one variant. Each is searched for in the whole scenario.
+/// The maximum number of keys per variant. Resolving each key scans the whole scenario.
 const MAX_EDITS: usize = 200;
 
 const EXAMPLE: &str = "put each variant's changes in its own table: [variant.NAME] ttl = \"30s\"";
 
-/// An entry of the table `variant`. A scenario without that table has one, without name or edits.
+/// A parsed `variant` table entry. A scenario without variants gets one unnamed, empty patch.
 #[derive(Default)]
 pub(super) struct VariantPatch {
     pub(super) name: String,
     pub(super) patch: Patch,
 }
 
-/// Reads the value of the key `variant`.
+/// Parses the `variant` table, which must have at least two enabled entries.
 pub(super) fn read_variants(node: &Node) -> Result<Vec<VariantPatch>, Diagnostics> {
     let Some(table) = node.as_table() else {
         let message = "`variant` must be a table of tables";
@@ -55,8 +55,8 @@ pub(super) fn read_variants(node: &Node) -> Result<Vec<VariantPatch>, Diagnostic
     Ok(variants)
 }
 
-/// Moves `variant.NAME.KEY` behind the variant's other keys. They apply in order, so a flag that
-/// replaces an early one could otherwise be undone by a later one.
+/// Moves the entry at `variant.NAME.KEY` to the end of its variant. Keys are applied in order, so a
+/// later key could otherwise undo a command-line override.
 pub(super) fn move_variant_key_last(path: &[Segment], root: &mut Node) {
     fn child<'a>(node: &'a mut Node, segment: &Segment) -> Option<&'a mut Node> {
         match &mut node.value {
@@ -132,7 +132,7 @@ fn read_patch(variant: &Entry) -> Result<Patch, Diagnostic> {
     Ok(patch)
 }
 
-/// Checks that the value at a path may differ between the cases of a comparison.
+/// Rejects `path` if it starts with a key that all cases in a comparison must share.
 pub(super) fn check_may_differ(path: &[Segment]) -> Result<(), Diagnostic> {
     match path.first() {
         Some(Segment { key, span }) if SHARED_KEYS.contains(&key.as_str()) => {

@@ -1,4 +1,4 @@
-//! Warnings about a scenario, to read before trusting the results.
+//! Collects warnings about scenarios that are valid but may produce misleading results.
 
 use indexmap::IndexMap;
 use itertools::Itertools;
@@ -19,8 +19,8 @@ use crate::check::warnings::{Warning, WarningMode, key_in};
 use crate::text::{Notice, Severity, quoted};
 
 impl Scenario {
-    /// The warnings about the scenario. A warning that applies to several cases appears only once,
-    /// with the number of those cases.
+    /// Returns all warning messages. A warning shared by several cases appears once, with a case
+    /// count.
     pub fn warnings(&self) -> Vec<String> {
         self.warnings_for(WarningMode::Check)
     }
@@ -74,7 +74,8 @@ impl Scenario {
         notices
     }
 
-    /// Whether the user has set the edge TTL of a namespace, while a preset sets the upper one.
+    /// Returns true if the user set the namespace's edge TTL but left the upper TTL at its preset
+    /// value.
     fn changes_only_edge_ttl(&self, case: usize, namespace: &str) -> bool {
         let is_from_preset = |tier: &str| {
             let path = format!("namespace.{}.cache.{tier}.ttl", quoted(namespace));
@@ -85,7 +86,7 @@ impl Scenario {
     }
 }
 
-/// Several cases' warnings about one subject, represented by the first.
+/// Warnings with the same subject, deduplicated across cases. Only the first one is kept.
 struct WarningGroup {
     warning: Warning,
     first_case: usize,
@@ -93,7 +94,7 @@ struct WarningGroup {
 }
 
 impl WarningGroup {
-    /// Adds which cases the warning applies to, and finds its source line.
+    /// Builds a notice that identifies the affected cases and points to the source line.
     fn into_notice(self, scenario: &Scenario) -> Notice {
         let WarningGroup {
             mut warning,
@@ -143,14 +144,15 @@ fn case_warnings(scenario: &Scenario, case: &Case, mode: WarningMode) -> Vec<War
     }
     warnings.extend(missing_repairs(case));
 
-    // The steps of a flow are populations with one name, and would repeat its warnings.
+    // Each flow step is a separate client group with the flow's name, so drop the duplicate
+    // warnings.
     warnings
         .into_iter()
         .unique_by(|warning| warning.subject.clone())
         .collect()
 }
 
-/// Warns of faults that start before the measurement, and so have no baseline.
+/// Warns about faults that start during warm-up, which leaves no baseline to compare against.
 fn fault_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for fault in &case.faults {

@@ -1,16 +1,16 @@
-//! The workload of a scenario, as opposed to the system that stores its data: clients, keys,
-//! locations, network and faults.
+//! Identifies a scenario's workload settings (clients, keys, locations, network, and faults), so
+//! that workloads can be compared independently of the storage system.
 
 use indexmap::IndexSet;
 
 use crate::text::{Document, quoted};
 
-/// Keys of `[namespace.NAME]` by which workloads are compared.
+/// The `[namespace.NAME]` keys included in a workload comparison.
 const WORKLOAD_KEYS: [&str; 1] = ["keys"];
-/// Keys of `[namespace.NAME]` that a system supplies, unless the workload has values of its own.
-/// Those in a preset always belong to its system.
+/// The `[namespace.NAME]` keys that come from the system unless the workload overrides them. A
+/// preset's values always count as part of the system.
 pub(super) const TIMEOUT_KEYS: [&str; 2] = ["timeout", "write_timeout"];
-/// Paths outside the namespaces by which workloads are compared. Clients are compared, too, but key
+/// The non-namespace paths included in a workload comparison. Clients are compared separately, key
 /// by key.
 const WORKLOAD_TABLES: [&str; 6] = [
     "locations.edges",
@@ -21,8 +21,8 @@ const WORKLOAD_TABLES: [&str; 6] = [
     "start",
 ];
 
-/// The paths `namespace.NAME.KEY` for all namespaces of a document and all `keys`, whether they
-/// have a value or not.
+/// Returns `namespace.NAME.KEY` for every namespace in `document` and every key in `keys`, set or
+/// not.
 pub(super) fn namespace_paths(document: &Document, keys: &[&str]) -> Vec<String> {
     let mut paths = Vec::new();
     for name in quoted_keys(document, "namespace") {
@@ -33,7 +33,7 @@ pub(super) fn namespace_paths(document: &Document, keys: &[&str]) -> Vec<String>
     paths
 }
 
-/// The namespaces that two scenarios have in common, quoted for paths.
+/// Returns the namespace names that appear in both documents, quoted for use in paths.
 pub(super) fn common_namespaces(first: &Document, second: &Document) -> Vec<String> {
     let second_names = quoted_keys(second, "namespace");
     let mut names = quoted_keys(first, "namespace");
@@ -41,7 +41,8 @@ pub(super) fn common_namespaces(first: &Document, second: &Document) -> Vec<Stri
     names
 }
 
-/// The paths of the values that define the workload of a scenario in these namespaces.
+/// Returns the paths that define the workload in `document`, skipping any namespace not in
+/// `namespaces`.
 pub(super) fn workload_paths(document: &Document, namespaces: &[String]) -> IndexSet<String> {
     let mut paths = IndexSet::from(WORKLOAD_TABLES.map(str::to_owned));
 
@@ -66,13 +67,13 @@ pub(super) fn workload_paths(document: &Document, namespaces: &[String]) -> Inde
     paths
 }
 
-/// Whether there is a value at a path, and it is not that of a preset.
+/// Returns true if `path` has a value that doesn't come from a preset.
 pub(super) fn is_set_by_user(document: &Document, path: &str) -> bool {
     let value = document.get(path);
     value.is_some_and(|value| !document.is_in_preset(&value.span))
 }
 
-/// The keys of the table at a path, quoted for paths.
+/// Returns the keys in the table at `path`, quoted for use in paths.
 pub(super) fn quoted_keys(document: &Document, path: &str) -> Vec<String> {
     document
         .entries(path)

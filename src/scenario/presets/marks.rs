@@ -1,22 +1,23 @@
-//! Reads where each value of a preset comes from, as marked in its comments.
+//! Parses the provenance marks in a preset's TOML comments, so users can tell sourced values from
+//! guesses.
 
 use std::ops::Range;
 
 use crate::text::Document;
 
-/// Where a value of a preset comes from. The best evidence is first.
+/// The evidence behind a preset value, ordered from strongest to weakest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Provenance {
-    /// A source states it: `[1]`.
+    /// Stated by a cited source. Marked `[1]`.
     Published,
-    /// We or others have measured it: `MEASURED [1]`.
+    /// Measured by us or a third party. Marked `MEASURED [1]`.
     Measured,
-    /// It was chosen to match a published value: `FITTED to [1]`.
+    /// Tuned to reproduce a published value. Marked `FITTED to [1]`.
     Fitted,
-    /// Nothing published or measured fixes it: `ASSUMPTION`. A published bound, or a time that is
-    /// called typical, does not fix a distribution.
+    /// Not determined by any publication or measurement. Marked `ASSUMPTION`. This includes
+    /// distributions based only on a published bound or "typical" time.
     Assumed,
-    /// The preset does not say. No built-in preset has such a value.
+    /// The value has no mark. Built-in presets mark every value.
     Unmarked,
 }
 
@@ -27,7 +28,7 @@ const KEYWORDS: [(&str, Provenance); 3] = [
 ];
 
 impl Provenance {
-    /// Returns the evidence for the value at `span`, or `None` if it doesn't come from a preset.
+    /// Returns the provenance of the value at `span`, or `None` if the value isn't from a preset.
     pub(crate) fn in_document(document: &Document, span: &Range<usize>) -> Option<Provenance> {
         let source = document.sources().locate(span)?;
         document
@@ -35,8 +36,8 @@ impl Provenance {
             .then(|| Provenance::at(source.text, source.range))
     }
 
-    /// The mark of the value at `span` in the text of a preset: in the comments of its lines, or
-    /// directly above them. A mark at the header of a table counts for values that have none.
+    /// Parses the mark for the value at `span` in a preset's `text`. Checks the comments on and
+    /// directly above the value's lines, then falls back to the table header's comments.
     fn at(text: &str, span: Range<usize>) -> Provenance {
         let value_mark = Provenance::from_comments(&comments_at(text, span.clone()));
         if value_mark != Provenance::Unmarked {
@@ -50,7 +51,7 @@ impl Provenance {
         Provenance::from_comments(&comments_at(text, header..header))
     }
 
-    /// The first keyword counts; without one, a citation.
+    /// Classifies `comments` by their first keyword. A citation with no keyword means `Published`.
     fn from_comments(comments: &str) -> Provenance {
         let matches = KEYWORDS
             .into_iter()
@@ -64,7 +65,7 @@ impl Provenance {
     }
 }
 
-/// The comment lines directly above a span, followed by the comments in its own lines.
+/// Joins the comment block directly above `span` with any trailing comments on the spanned lines.
 fn comments_at(text: &str, span: Range<usize>) -> String {
     let start = text[..span.start].rfind('\n').map_or(0, |end| end + 1);
     let line_tail = text[span.end..].lines().next().unwrap_or_default();
@@ -77,14 +78,14 @@ fn comments_at(text: &str, span: Range<usize>) -> String {
         .collect();
     comments.reverse();
 
-    // In an address, no space follows a `#`.
+    // Require a space after `#` to avoid matching URL fragments.
     for line in text[start..end].lines() {
         comments.extend(line.split_once("# ").map(|(_, comment)| comment));
     }
     comments.join("\n")
 }
 
-/// Whether a text has the number of a source, such as `[12]`.
+/// Returns whether `text` contains a numbered citation, such as `[12]`.
 fn has_citation(text: &str) -> bool {
     text.split('[').skip(1).any(|rest| {
         rest.split_once(']')
@@ -96,7 +97,7 @@ fn has_citation(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// The mark of the only `7` in a text.
+    /// Returns the provenance of the value `7`, which must appear once in `text`.
     fn parse_mark(text: &str) -> Provenance {
         let start = text.find('7').unwrap();
         Provenance::at(text, start..start + 1)

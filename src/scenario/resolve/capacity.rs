@@ -1,4 +1,4 @@
-//! Checks the capacities of cache tiers and of `[site.NAME]` tables.
+//! Validates the cache capacities set on tiers and in `[site.NAME]` tables.
 
 use edgelag_base::{InputError, LocationIx, NamespaceIx};
 use edgelag_model::cache::{Capacity, Tier};
@@ -8,8 +8,7 @@ use edgelag_model::station::ServerRole;
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
 
-/// Checks that each capacity limits at least one cache, and that it can be divided among the
-/// sub-caches.
+/// Checks that every capacity applies to at least one cache and can be split across its sub-caches.
 pub(super) fn check_capacities(
     case: &Case,
     file: &ScenarioFile,
@@ -34,7 +33,7 @@ pub(super) fn check_capacities(
             continue;
         };
 
-        // For each edge cache and each upper cache, the namespaces that share it.
+        // Pair each edge and upper cache with the namespaces that share it.
         let mut caches = locations
             .iter()
             .flat_map(|&at| [(Tier::Edge, &edges[at]), (Tier::Upper, &uppers[at])]);
@@ -46,7 +45,7 @@ pub(super) fn check_capacities(
             ));
         }
 
-        // Report one problem. The other locations usually have the same one.
+        // Stop at the first error, since the other locations would usually repeat it.
         let result = caches.try_for_each(|(tier, namespaces)| {
             check_sub_caches(case, *capacity.get_ref(), tier, namespaces)
         });
@@ -56,8 +55,8 @@ pub(super) fn check_capacities(
     }
 }
 
-/// Checks the namespaces that use one cache. They must have the same number of sub-caches, and
-/// dividing a capacity among them must not round it down to 0.
+/// Checks that the `namespaces` sharing a cache agree on its sub-cache count, and that the
+/// per-sub-cache capacity doesn't round down to zero.
 fn check_sub_caches(
     case: &Case,
     capacity: Capacity,

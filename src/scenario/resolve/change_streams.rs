@@ -1,4 +1,4 @@
-//! Resolves streams of changes between namespaces.
+//! Resolves change streams (change data capture), which feed one namespace's commits into another.
 
 use std::borrow::Cow;
 
@@ -14,8 +14,8 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::Diagnostic;
 
-/// Resolves the stream of changes that the namespace `receiver` gets from its `source`. Returns
-/// `None` if the namespace has no source, or if the source is unknown or part of a cycle.
+/// Resolves the change stream that feeds `receiver`. Returns `None` if its `source` is unset, is
+/// unknown, or leads to a cycle.
 pub(super) fn resolve_change_stream(
     file: &ScenarioFile,
     receiver: NamespaceIx,
@@ -56,14 +56,13 @@ pub(super) fn resolve_change_stream(
     })
 }
 
-/// Follows `source` from namespace to namespace, and returns the last namespace of that chain.
-/// Clients write to this namespace.
+/// Follows `source` links upstream to the namespace that clients write to. Returns `None` on
+/// reaching a cycle.
 ///
-/// For example, if C receives the changes of B, and B receives the changes of A, the result is A
-/// for all three. Returns `None` if the chain leads into a cycle.
+/// For example, if A feeds B and B feeds C, all three resolve to A.
 pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Option<NamespaceIx> {
     let mut current = namespace;
-    // Without a cycle, the chain visits each namespace with a source at most once.
+    // An acyclic chain has at most one link per receiver.
     for _ in 0..=RECEIVERS {
         let source = file.namespace_at(current).source.value();
         match source.and_then(|source| file.find_namespace(source.namespace.get_ref())) {
@@ -88,7 +87,7 @@ pub(super) fn check_receiver_count(file: &ScenarioFile) -> Result<(), Diagnostic
     Err(Diagnostic::unlabeled(message, source.span()))
 }
 
-/// Checks that [`rebuild_change_client_groups`] adds at most [`CLIENT_GROUPS`] to those of the clients.
+/// Checks that [`rebuild_change_client_groups`] would add at most [`CLIENT_GROUPS`] groups.
 pub(super) fn check_change_group_count(
     file: &ScenarioFile,
     clients: &[ClientGroup],
@@ -115,14 +114,14 @@ pub(super) fn check_change_group_count(
     Ok(())
 }
 
-/// Rebuilds the populations that represent streams of changes. They follow the first
-/// `client_count` populations, which are those of clients and their steps.
+/// Regenerates the synthetic client groups that represent change streams. Keeps the first
+/// `client_count` groups, which belong to real clients and their flow steps.
 ///
-/// A namespace with a source gets one such population for each population that writes to its
-/// original source.
+/// Each receiving namespace gets one synthetic group per client group that writes to its original
+/// source.
 ///
-/// These populations only supply rates for estimates, such as the load of servers. In the
-/// simulation, each change is caused by a commit in the source.
+/// Synthetic groups exist only to provide rates for estimates such as server load. At run time,
+/// commits in the source drive the stream.
 pub(super) fn rebuild_change_client_groups(
     file: &ScenarioFile,
     client_count: usize,
@@ -146,7 +145,7 @@ pub(super) fn rebuild_change_client_groups(
     client_groups.extend(changes);
 }
 
-/// Checks the namespaces with a source, and the faults that pause their streams.
+/// Validates change stream receivers and the faults that pause their streams.
 pub(super) fn check_change_streams(
     case: &Case,
     file: &ScenarioFile,

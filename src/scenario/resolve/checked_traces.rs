@@ -1,4 +1,4 @@
-//! Reads and checks a trace file. A cache avoids reading the file again if the next case replays it
+//! Loads and validates trace files, caching the result for consecutive cases that replay a trace
 //! with the same settings.
 
 use std::fmt::Display;
@@ -13,28 +13,28 @@ use edgelag_model::workload::{
 
 use crate::text::{Diagnostic, Files, SourceRange};
 
-/// Maximum number of different problems of rows that an error lists.
+/// Maximum number of distinct row errors listed in a diagnostic.
 const MAX_LISTED_ERRORS: usize = 10;
 
-/// The resolutions of timestamps that logs commonly have, in seconds, the coarsest first.
+/// Common log timestamp resolutions in seconds, coarsest first.
 const COMMON_RESOLUTIONS: [u64; 2] = [60, 1];
 
-/// The number of rows of each kind of operation, indexed by `OpKind`.
+/// Row counts indexed by `OpKind`.
 type OperationCounts = [u64; 4];
 
-/// A trace that can be replayed, with its operation counts.
+/// A validated trace and its operation counts.
 #[derive(Clone)]
 pub(super) struct CheckedTrace {
     pub(super) trace: Trace,
-    /// Whether its rows name locations.
+    /// Whether the trace's rows specify locations.
     pub(super) has_locations: bool,
-    /// The counts for each location, indexed by [`LocationIx`]. The list ends with the last
-    /// location that has rows. Rows that name no location are counted at index 0.
+    /// Row counts indexed by [`LocationIx`], up to the last location with any rows. Rows without a
+    /// location count toward index 0.
     operations: Vec<OperationCounts>,
 }
 
 impl CheckedTrace {
-    /// The mix of operations over all rows.
+    /// Returns the operation mix across all locations.
     pub(super) fn mix(&self) -> Mix {
         let totals =
             std::array::from_fn(|kind| self.operations.iter().map(|counts| counts[kind]).sum());
@@ -57,8 +57,8 @@ impl CheckedTrace {
     }
 }
 
-/// The settings with which a trace is read. Equal requests give equal results, so a request is the
-/// key of the [`TraceCache`].
+/// Settings for reading a trace. Equal settings produce equal results, so this doubles as the
+/// [`TraceCache`] key.
 #[derive(Clone, PartialEq)]
 pub(super) struct TraceRequest {
     pub(super) reader: TraceReader,
@@ -66,8 +66,8 @@ pub(super) struct TraceRequest {
     pub(super) skip_bad_rows: bool,
 }
 
-/// Why a trace cannot be replayed. Unlike a [`InputError`], it can have many lines of help, in which
-/// it lists the bad rows.
+/// An error that prevents replaying a trace. Unlike [`InputError`], it holds multiple help lines so
+/// that it can list bad rows.
 pub(super) struct TraceError {
     message: String,
     help: Vec<String>,
@@ -90,10 +90,10 @@ impl From<InputError> for TraceError {
     }
 }
 
-/// Keeps the traces that the previous case has read, so that the next case can reuse them.
+/// Caches parsed traces from one case to the next.
 ///
-/// The cache keeps a trace only if it is the only trace of its namespace. All traces of a namespace
-/// share one numbering of keys, so the result of reading one trace depends on the other traces.
+/// Only namespaces with a single trace are cached. Traces in the same namespace share a key ID
+/// space, so each one's IDs depend on the others.
 #[derive(Default)]
 pub(super) struct TraceCache {
     entries: Vec<CachedTrace>,
@@ -103,12 +103,12 @@ struct CachedTrace {
     request: TraceRequest,
     keys: Arc<TraceKeys>,
     checked: CheckedTrace,
-    /// Whether the current case replays it.
+    /// Whether the current case replays this trace.
     is_used: bool,
 }
 
 impl TraceCache {
-    /// Forgets the traces that the last case did not replay.
+    /// Starts a new case, evicting traces that the previous case didn't use.
     pub(super) fn start_case(&mut self) {
         self.entries.retain(|entry| entry.is_used);
         for entry in &mut self.entries {
@@ -116,13 +116,14 @@ impl TraceCache {
         }
     }
 
-    /// Returns the cached trace for `request`, or else reads and checks the whole trace.
+    /// Returns the trace for `request`, reading and validating the whole file on a cache miss.
     ///
-    /// `keys` holds the keys that earlier traces of the namespace have named. The keys of this
-    /// trace are added to it.
+    /// Interns the trace's keys into `keys`, which already holds the keys from the namespace's
+    /// earlier traces.
     ///
     /// # Errors
-    /// The trace cannot be read, is not sorted, has bad rows, or has no rows to replay.
+    /// Fails if the trace is unreadable or unsorted, has bad rows without `skip_bad_rows`, or has
+    /// no rows to replay.
     pub(super) fn get_or_read(
         &mut self,
         request: TraceRequest,
@@ -131,8 +132,8 @@ impl TraceCache {
     ) -> Result<CheckedTrace, TraceError> {
         let is_first_in_namespace = keys.count() == 0;
         if !is_first_in_namespace {
-            // Drop the first trace of the namespace from the cache. Otherwise the cache would still
-            // share `keys`, and `make_mut` would have to copy them.
+            // Evict the namespace's first trace. Its reference to `keys` would force `make_mut` to
+            // clone them.
             self.entries.retain(|entry| !Arc::ptr_eq(&entry.keys, keys));
             return read_trace(&request, files, Arc::make_mut(keys));
         }
@@ -158,7 +159,7 @@ impl TraceCache {
     }
 }
 
-/// Reads and checks a whole trace, and adds its keys to `keys`.
+/// Reads and validates an entire trace, interning its keys into `keys`.
 fn read_trace(
     request: &TraceRequest,
     files: &Files,
@@ -199,8 +200,8 @@ fn read_trace(
     )?;
     let trace = Trace {
         file: file.to_owned(),
-        // `CaseTraces::finish` sets `keys` once all traces are read.
-        // `TrafficContext::resolve_trace` sets `location_shares` from the weights.
+        // Placeholders: `CaseTraces::finish` fills in the keys after reading all traces, and
+        // `TrafficContext::resolve_trace` derives the location fractions from the weights.
         keys: Arc::default(),
         location_fractions: Vec::new(),
         counts: collector.counts,
@@ -224,17 +225,16 @@ fn cannot_read(file: &str, reason: impl Display) -> InputError {
     InputError::new(format!("cannot read `{file}`: {reason}"))
 }
 
-/// The counts and rows that are collected while a trace is read.
+/// Accumulates rows and their counts during a pass over a trace.
 #[derive(Default)]
 struct RowCollector {
     counts: TraceCounts,
     /// See [`CheckedTrace::operations`].
     operations: Vec<OperationCounts>,
     replayed: CompactRows,
-    /// Replayed rows that are not counted yet. Their keys are looked up together, which is faster.
+    /// Rows waiting to be counted, buffered because batched key lookups are faster.
     pending: RowBlock,
-    /// The bad rows, grouped by their problem. Only the first [`MAX_LISTED_ERRORS`] problems get
-    /// a group.
+    /// Bad rows grouped by error, for the first [`MAX_LISTED_ERRORS`] distinct errors.
     bad_rows: Vec<BadRowGroup>,
 }
 
@@ -255,7 +255,7 @@ impl RowCollector {
         }
     }
 
-    /// Numbers the keys of the pending rows, and counts these rows.
+    /// Assigns key IDs to the buffered rows, counts the rows, and moves them to `replayed`.
     fn flush_pending(&mut self, keys: &mut TraceKeys) {
         self.pending.assign_key_ids(keys, |row, key| {
             let TraceRow {
@@ -305,14 +305,14 @@ impl RowCollector {
     }
 }
 
-/// The bad rows that have the same problem.
+/// Rows rejected with the same error.
 struct BadRowGroup {
     first: BadRow,
     count: u64,
 }
 
 impl BadRowGroup {
-    /// For example `t.csv:7: it has no key (also 2 other rows)`.
+    /// Formats the group as a help line, such as `t.csv:7: it has no key (and 2 other rows)`.
     fn describe(&self, file: &str) -> String {
         let others = match self.count - 1 {
             0 => String::new(),
@@ -323,7 +323,8 @@ impl BadRowGroup {
     }
 }
 
-/// Checks a trace that has been read to its end.
+/// Rejects a trace that is unsorted, has bad rows that can't be skipped, or has nothing to replay.
+/// `rows` must be fully consumed.
 fn check_rows(
     rows: &TraceRows,
     collector: &RowCollector,
@@ -375,7 +376,7 @@ fn check_rows(
     Ok(())
 }
 
-/// One line for each problem, and one for the rows with further problems.
+/// Formats one help line per bad row group, followed by a count of any unlisted rows.
 fn list_bad_rows(collector: &RowCollector, file: &str) -> Vec<String> {
     let mut lines: Vec<String> = collector
         .bad_rows
@@ -393,11 +394,11 @@ fn list_bad_rows(collector: &RowCollector, file: &str) -> Vec<String> {
     lines
 }
 
-/// Completes the `count` rows that trials replay. If the trace sets a `resolution`, the rows are
-/// first spread over it. `sha256` is the hash of the file.
+/// Finalizes the `count` rows to replay, spreading tied timestamps over the trace's `resolution` if
+/// one is set. `sha256` is the file's hash.
 ///
-/// Returns `None` if there are too many rows to keep in memory. Each trial then reads the file
-/// again.
+/// Returns `None` if the rows exceed the in-memory limit, in which case every trial rereads the
+/// file. With a nonzero `resolution`, exceeding the limit is an error.
 fn finish_rows(
     mut replayed: CompactRows,
     count: u64,
@@ -420,11 +421,11 @@ fn finish_rows(
     Ok(Some(rows))
 }
 
-/// Spreads the rows of a trace that sets no `resolution` although all of its times are whole
-/// minutes or whole seconds. Returns that resolution, in seconds.
+/// Detects timestamps rounded to whole minutes or seconds and spreads tied rows over that interval.
+/// Returns the detected resolution in seconds. Does nothing if the trace sets `resolution`.
 ///
-/// Otherwise reads would begin at the very moment of a write. Replicas would seem staler than they
-/// are if writes commit at once, and fresher if writes take time.
+/// Rounding makes reads start at the same instant as writes. That overstates staleness when writes
+/// commit instantly and understates it when they don't.
 fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest) -> Option<u64> {
     if request.reader.resolution().is_some() {
         return None;

@@ -1,4 +1,5 @@
-//! Resolves a `[client.NAME]` table into a population: its traffic, sessions and keys.
+//! Resolves `[client.NAME]` tables into client groups, including their traffic, sessions, and key
+//! distributions.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -24,10 +25,10 @@ use crate::spec::clients::{ClientKeysSpec, ClientSpec, SessionsSpec};
 use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
 
-/// Maximum number of users of a population at one location.
+/// Maximum number of users per location in a client group.
 const MAX_USERS: u32 = 10_000_000;
 
-/// Resolves all `[client.NAME]` tables, with their flows.
+/// Resolves every `[client.NAME]` table, including any flow it defines.
 pub(super) fn resolve_clients<'f>(
     file: &'f ScenarioFile,
     locations: &mut LocationTable,
@@ -73,11 +74,11 @@ pub(super) fn resolve_clients<'f>(
     clients
 }
 
-/// Resolves a `[client.NAME]` table, whose arrivals do what `first` says. Returns `None` if its
-/// namespace is missing or unknown.
+/// Resolves one `[client.NAME]` table. `first_step` describes the operation each arrival starts
+/// with, and equals `spec` for clients without `steps`. Returns `None` if the namespace is missing
+/// or unknown.
 ///
-/// `read_keys` and `write_keys` stay `None` here, because they depend on the resolved namespace.
-/// [`set_client_keys`] fills them in later.
+/// Leaves `read_keys` and `write_keys` for [`set_client_keys`] to set once namespaces are resolved.
 fn resolve_client_group(
     name: &Spanned<String>,
     spec: &ClientSpec,
@@ -151,8 +152,8 @@ fn resolve_client_group(
     })
 }
 
-/// Makes each flow the session of a new user, if its reads depend on what that user remembers.
-/// Other flows need no sessions, which would make them slower to simulate.
+/// Returns session settings that give each flow run a fresh user, if the flow uses a session token
+/// or `primary_after_write`. Returns `None` otherwise, since sessions slow down the simulation.
 fn implicit_flow_sessions(spec: &ClientSpec, file: &ScenarioFile) -> Option<UserSessions> {
     spec.steps.as_ref()?;
 
@@ -168,7 +169,7 @@ fn implicit_flow_sessions(spec: &ClientSpec, file: &ScenarioFile) -> Option<User
     })
 }
 
-/// Resolves the sessions of the clients whose locations are `at`.
+/// Resolves a client group's `sessions` table, distributing its users across the locations in `at`.
 fn resolve_sessions(
     spec: &SessionsSpec,
     at: &[LocationIx],
@@ -197,7 +198,8 @@ fn resolve_sessions(
     }
 }
 
-/// The number of users whose home is at each location.
+/// Divides `users` among their home locations. Fails if a location would get zero or more than
+/// `MAX_USERS`.
 fn split_users(users: u32, split: &Split) -> Result<Vec<u32>, InputError> {
     let Some(counts) = split.nonzero_counts(users) else {
         let message = format!("`users` is {users}, but each location needs at least one user");
@@ -211,10 +213,10 @@ fn split_users(users: u32, split: &Split) -> Result<Vec<u32>, InputError> {
     Ok(counts)
 }
 
-/// Resolves `keys` and `write_keys` of all clients. This is a separate step, because it needs the
-/// number of keys of each namespace.
+/// Resolves each client group's `keys` and `write_keys`. Runs after namespace resolution because it
+/// needs the key counts.
 ///
-/// A namespace with an error is missing from `namespaces`. Its clients are skipped.
+/// Skips groups whose namespace failed to resolve and is therefore absent from `namespaces`.
 pub(super) fn set_client_keys(
     file: &ScenarioFile,
     namespaces: &[Namespace],
@@ -276,8 +278,9 @@ pub(super) fn set_client_keys(
     }
 }
 
-/// If some clients give the keys of a namespace homes, lets the popularity of all others apply
-/// within each home, too. Otherwise all their hot keys would be at home in the first location.
+/// Propagates key home locations from a client group with `at_home` to other groups that use the
+/// same keys, so their popularity skew also applies per home. Otherwise, all their hot keys would
+/// belong to the first location.
 pub(super) fn propagate_homes(
     file: &ScenarioFile,
     namespaces: &[Namespace],
@@ -327,7 +330,7 @@ pub(super) fn propagate_homes(
     }
 }
 
-/// Lets the later steps of a flow choose keys as its first step does, whose item they use.
+/// Copies the first step's key distribution to the later steps in `flow` that use the same item.
 pub(super) fn set_step_keys(
     flow: &Flow,
     namespaces: &[Namespace],
@@ -344,7 +347,8 @@ pub(super) fn set_step_keys(
     let popularity = namespaces[first.namespace].catalog.popularity();
     for step in flow.steps[1..].iter().filter(|step| step.item_draw == 0) {
         let default_popularity = namespaces[step.namespace].catalog.popularity();
-        // With another number of keys for each item, the namespace gives the better estimate.
+        // If the number of keys per item differs, the namespace's popularity is the better
+        // estimate.
         if default_popularity.count() != popularity.count() {
             continue;
         }
@@ -363,9 +367,8 @@ pub(super) fn set_step_keys(
     }
 }
 
-/// Resolves the value of `keys` or `write_keys`. `inherited` gives the number of keys, and also the
-/// popularity unless `keys` sets one. `stream_name` selects the random stream that shuffles the
-/// keys.
+/// Resolves a `keys` or `write_keys` setting. `inherited` supplies the key count and default
+/// popularity. `stream_name` identifies the RNG stream used for shuffling.
 fn resolve_keys(
     keys: ClientKeysSpec,
     stream_name: &'static str,
@@ -409,7 +412,8 @@ fn resolve_keys(
     })
 }
 
-/// The operations per second at each location, without flash crowds and peaks.
+/// Returns each location's baseline rate in operations per second, excluding flash crowds and
+/// peaks.
 pub(super) fn regular_rates(clients: &ClientGroup) -> Vec<(LocationIx, f64)> {
     clients
         .streams

@@ -1,4 +1,4 @@
-//! Resolves the `[fault.NAME]` tables.
+//! Validates `[fault.NAME]` tables and resolves their targets and schedules.
 
 use indexmap::IndexSet;
 
@@ -20,28 +20,28 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::locations::LocationNames;
 use crate::text::{Diagnostic, SourceRange};
 
-/// How long other locations take to detect a fault, unless the scenario sets `detection_time`.
+/// Default `detection_time`: the delay before other locations notice a fault.
 const DEFAULT_DETECTION_TIME: Duration = Duration::from_secs(1);
 
-/// Maximum factor by which a slow link or site multiplies its delays.
+/// Maximum delay multiplier for a `link-slow` or `site-slow` fault.
 const MAX_SLOWDOWN_FACTOR: f64 = 1e6;
 
-/// Maximum drift of a clock in either direction, in parts per million. A clock with the most
-/// negative drift stands still.
+/// Maximum absolute clock drift in parts per million. At the negative limit, the clock stops.
 const MAX_DRIFT_PPM: f64 = 1e6;
 
-/// The faults of a case, with their names resolved.
+/// A case's faults after name resolution but before expansion.
 ///
-/// [`into_faults`](Self::into_faults) expands the drafts: it turns a fault with `each` into one
-/// fault for each location, and each end of a link into one flag for each location. The expanded
-/// faults can be large, so they are built only if the case has no errors.
+/// [`into_faults`](Self::into_faults) splits `each` faults by location and converts link endpoints
+/// to per-location masks. The result can be large, so expansion waits until resolution has
+/// succeeded.
 pub(super) struct UnresolvedFaults {
     pending: Vec<PendingFault>,
-    /// The locations that `any_of` names. The draft of its fault has only the first one.
+    /// The candidate locations for the `any_of` fault. Its entry in `pending` targets only the
+    /// first.
     pub(super) any_of: Vec<LocationIx>,
 }
 
-/// One `[fault.NAME]` table, with its names resolved.
+/// A resolved `[fault.NAME]` table awaiting expansion.
 struct PendingFault {
     name: String,
     kind: FaultKind,
@@ -52,7 +52,7 @@ struct PendingFault {
     detection_time: Duration,
 }
 
-/// What a fault does, before the ends of links are expanded.
+/// A fault effect whose link endpoints haven't been expanded to per-location masks.
 #[derive(Clone)]
 enum PendingEffect {
     Link {
@@ -61,24 +61,23 @@ enum PendingEffect {
         one_way: bool,
         impairment: LinkImpairment,
     },
-    /// The links between these locations and all others are down.
+    /// Cuts these locations off from all others.
     Partition(Vec<LocationIx>),
-    /// An effect that needs no expansion, because it does not depend on the number of locations.
+    /// An effect that is independent of the location count and so needs no expansion.
     Resolved(FaultEffect),
 }
 
-/// One end of a link that a fault affects.
+/// The locations at one end of a faulty link.
 #[derive(Clone)]
 enum LinkEndpoint {
-    /// The scenario omits this end, so it includes all locations.
+    /// Matches every location. Used when the scenario omits the endpoint.
     Anywhere,
     At(Vec<LocationIx>),
 }
 
 impl UnresolvedFaults {
-    /// Resolves all `[fault.NAME]` tables. A fault can only affect locations that are already in
-    /// `locations`, so the table must contain all locations of the case. `replicas` lists those of
-    /// each namespace's replicas.
+    /// Resolves every `[fault.NAME]` table. `locations` must be complete, since faults can only
+    /// target existing entries. `replicas` holds replica locations, indexed by namespace.
     pub(super) fn resolve(
         file: &ScenarioFile,
         replicas: &[&[LocationIx]],
@@ -132,7 +131,8 @@ impl UnresolvedFaults {
         UnresolvedFaults { pending, any_of }
     }
 
-    /// The faults that may affect a namespace. Those of other namespaces' replicas cannot.
+    /// Returns the faults that may affect `namespace`: all but replica faults limited to other
+    /// namespaces.
     fn affecting(&self, namespace: NamespaceIx) -> impl Iterator<Item = &PendingFault> {
         self.pending
             .iter()
@@ -148,7 +148,7 @@ impl UnresolvedFaults {
         self.affecting(namespace).next().is_some()
     }
 
-    /// Whether any of the faults can leave operations on a namespace unanswered.
+    /// Returns whether any fault can leave a request to `namespace` without a response.
     pub(super) fn can_withhold_responses(&self, namespace: NamespaceIx) -> bool {
         self.affecting(namespace).any(|fault| match &fault.effect {
             PendingEffect::Link { impairment, .. } => {
@@ -159,7 +159,7 @@ impl UnresolvedFaults {
         })
     }
 
-    /// Expands the drafts into the faults of a case that has `location_count` locations.
+    /// Builds the final fault list for a case with `location_count` locations.
     pub(super) fn into_faults(self, location_count: usize) -> Vec<Fault> {
         let mut faults = Vec::new();
         for fault in &self.pending {
@@ -191,8 +191,8 @@ impl PendingFault {
 }
 
 impl PendingEffect {
-    /// The locations that fail independently if the fault has `each`. The list is empty for kinds
-    /// of faults that do not support `each`.
+    /// Returns the locations that would fail independently under `each`, or an empty slice if the
+    /// fault kind doesn't support `each`.
     fn independent_locations(&self) -> &[LocationIx] {
         match self {
             PendingEffect::Partition(at)
@@ -206,7 +206,8 @@ impl PendingEffect {
         }
     }
 
-    /// The same effect, restricted to one of its independent locations.
+    /// Returns a copy of this effect that targets only `location`, one of its
+    /// `independent_locations`.
     fn only_at(&self, location: LocationIx) -> PendingEffect {
         let mut effect = self.clone();
         if let PendingEffect::Partition(at)
@@ -255,7 +256,7 @@ impl PendingEffect {
 }
 
 impl LinkEndpoint {
-    /// For each location of the case, whether it belongs to this end.
+    /// Returns a mask, indexed by location, that is true for this endpoint's members.
     fn to_mask(&self, location_count: usize) -> Vec<bool> {
         let LinkEndpoint::At(members) = self else {
             return vec![true; location_count];
@@ -269,13 +270,13 @@ impl LinkEndpoint {
     }
 }
 
-/// Resolves the names in the effect of a fault.
+/// Resolves the location and namespace names that a fault targets.
 struct EffectResolver<'a, 'spec> {
     file: &'a ScenarioFile,
-    /// The locations of the replicas of each namespace.
+    /// Replica locations, indexed by namespace.
     replicas: &'a [&'a [LocationIx]],
     locations: &'a mut LocationTable<'spec>,
-    /// The number of locations with clients, caches or replicas. They come first in the table.
+    /// The number of leading entries in `locations` that host clients, caches, or replicas.
     used_count: usize,
     errors: &'a mut Vec<Diagnostic>,
 }
@@ -342,10 +343,10 @@ impl EffectResolver<'_, '_> {
         }
     }
 
-    /// Resolves `names`, and returns only the locations that the case uses.
+    /// Resolves `names`, dropping locations that the case doesn't use.
     ///
-    /// It is an error only if none of them is used. A scenario can compare systems that run in
-    /// different locations, and one fault may name the locations of all these systems.
+    /// Unused locations are an error only if no others remain. This lets a scenario apply one fault
+    /// to several systems deployed in different locations.
     fn resolve_locations(&mut self, names: &Spanned<LocationNames>) -> Vec<LocationIx> {
         let targets = self.locations.resolve(names, self.errors);
         let (used, unused): (Vec<LocationIx>, Vec<LocationIx>) = targets
@@ -353,12 +354,12 @@ impl EffectResolver<'_, '_> {
             .partition(|location| location.index() < self.used_count);
 
         if !used.is_empty() {
-            // Resolving has added the unused locations to the table.
+            // Roll back the unused locations that `resolve` just added.
             self.locations.truncate(self.used_count);
             return used;
         }
 
-        // The errors discard the case, so the unused locations can stay in the table.
+        // No rollback is needed, since these errors abort the case.
         for location in unused {
             let name = self.locations.name(location);
             let message = format!("`{name}` has no clients, caches or replicas that could fail");
@@ -368,7 +369,8 @@ impl EffectResolver<'_, '_> {
         Vec::new()
     }
 
-    /// Selects the replicas that are at one of the locations, and belong to one of the namespaces.
+    /// Resolves a `replica-down` fault to the replicas that match both its location and namespace
+    /// filters.
     fn resolve_replicas(&mut self, spec: &ReplicaDownSpec) -> FaultEffect {
         let prior_error_count = self.errors.len();
         let names = spec.at.as_ref().or(spec.any_of.as_ref());
@@ -430,7 +432,7 @@ fn nanos_or_zero(duration: Option<Duration>) -> f64 {
     duration.unwrap_or(Duration::ZERO).as_nanos() as f64
 }
 
-/// Checks the parameters of a kind of fault, apart from the names in them.
+/// Validates kind-specific fault parameters. `EffectResolver` checks names separately.
 fn check_parameters(kind_spec: &FaultKindSpec) -> Result<(), InputError> {
     match kind_spec {
         FaultKindSpec::LinkSlow(link) => check_slowdown("link", link.added, link.factor),
@@ -470,10 +472,9 @@ fn check_parameters(kind_spec: &FaultKindSpec) -> Result<(), InputError> {
     }
 }
 
-/// Checks the parameters of a slow link or a slow site. `target` is the word for it in messages.
+/// Validates a `link-slow` or `site-slow` fault. `target` is the noun to use in error messages.
 ///
-/// `factor = 1` and `added = "0s"` have no effect, but are allowed: a sweep needs them as its
-/// baseline.
+/// Accepts the no-ops `factor = 1` and `added = "0s"` so that a sweep can include a baseline.
 fn check_slowdown(
     target: &str,
     added: Option<Duration>,
@@ -507,7 +508,7 @@ fn check_clock(clock: &ClockFaultSpec) -> Result<(), InputError> {
     Ok(())
 }
 
-/// Resolves when a fault occurs: always, at a fixed time, or at random times.
+/// Resolves a fault's schedule: always active, one-shot, or randomly recurring.
 fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedule, Diagnostic> {
     if let Some(lasting) = &spec.lasting
         && lasting.get_ref().as_constant() == Some(Duration::ZERO)
@@ -516,7 +517,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedu
         return Err(Diagnostic::unlabeled(message, lasting.span()));
     }
     if let Some(rate) = &spec.rate {
-        // The number of occurrences is checked once the duration is known.
+        // If the duration isn't known yet, defer the occurrence limit check to the next pass.
         let end = file
             .duration
             .as_ref()
@@ -598,7 +599,7 @@ fn check_rate(rate: &Spanned<Rate>, duration: Time) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// How long other locations take to detect the fault.
+/// Returns the delay before other locations notice the fault.
 fn detection_time(spec: &FaultSpec) -> Duration {
     spec.detection_time
         .value()
@@ -606,7 +607,7 @@ fn detection_time(spec: &FaultSpec) -> Duration {
         .unwrap_or(DEFAULT_DETECTION_TIME)
 }
 
-/// Reports options that need the start or the end of a fault, if it lacks them.
+/// Rejects options that need a start or end time when the fault is always active.
 fn check_missing_times(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     if !spec.is_steady_state() {
         return;
@@ -640,7 +641,7 @@ fn check_missing_times(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Reports options that would have no effect.
+/// Rejects `detection_time` and `each` where they would have no effect.
 fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     let kind_spec = spec.what.get_ref();
     let kind = kind_spec.name();
@@ -675,8 +676,8 @@ fn check_unused_options(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Reports `clients = "next-nearest"` if the fault ends before the clients detect it, because they
-/// then never switch to another location.
+/// Rejects `clients = "next-nearest"` if the fault ends too soon for clients to detect it and fail
+/// over.
 fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     let FaultKindSpec::SiteDown(SiteDownSpec {
         clients: SiteClients::NextNearest,
@@ -685,7 +686,7 @@ fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     else {
         return;
     };
-    // A random or unlimited duration may be long enough.
+    // A random or unbounded duration may outlast the detection time.
     let Some(lasting) = spec.lasting.value().and_then(Dist::as_constant) else {
         return;
     };

@@ -1,4 +1,4 @@
-//! Resolves the `steps` of clients into flows with a population for each step.
+//! Resolves client `steps` into flows, with one client group per step.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,17 +20,19 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::steps::{Requires, StepSpec};
 use crate::text::Diagnostic;
 
-/// The clients of a case while their flows are resolved.
+/// A case's client groups and flows during resolution.
 pub(super) struct UnresolvedClients<'f> {
-    /// First one for each `[client.NAME]` table, then those of the later steps of flows.
+    /// One group per `[client.NAME]` table, followed by one per flow step after the first.
     pub(super) client_groups: Vec<ClientGroup>,
-    /// The table of each of these populations, with the options that apply to its step.
+    /// The spec for each entry in `client_groups`. A flow step's spec has the options for that
+    /// step.
     pub(super) specs: Vec<Cow<'f, ClientSpec>>,
     pub(super) flows: Vec<Flow>,
 }
 
 impl UnresolvedClients<'_> {
-    /// Adds the flows of all clients. Each `[client.NAME]` table must have its population.
+    /// Adds a flow for each client with `steps`. Every `[client.NAME]` table must already have a
+    /// client group.
     pub(super) fn add_flows(
         &mut self,
         file: &ScenarioFile,
@@ -50,7 +52,7 @@ impl UnresolvedClients<'_> {
             pending_flows.extend(flow.map(|flow| (spec, flow)));
         }
 
-        // What a read requires depends on the keys that other flows change together.
+        // A read's version requirement depends on which keys other flows write together.
         let all_flows: Vec<Flow> = pending_flows.iter().map(|(_, flow)| flow.clone()).collect();
         for (spec, mut flow) in pending_flows {
             for (index, step) in spec.steps.value().into_iter().flatten().enumerate() {
@@ -63,7 +65,7 @@ impl UnresolvedClients<'_> {
         }
     }
 
-    /// Adds a flow, and a population for each of its later steps.
+    /// Registers `flow` and creates a client group for each step after the first.
     fn add_flow(&mut self, mut flow: Flow, spec: &ClientSpec, file: &ScenarioFile) {
         let flow_index = FlowIx::from_position(self.flows.len());
         let step_at = |index| StepRef {
@@ -83,7 +85,7 @@ impl UnresolvedClients<'_> {
             self.specs.push(Cow::Owned(spec.for_step(index)));
         }
 
-        // Each key of a request counts as an operation.
+        // A multi-key request counts as one operation per key.
         let client_group = &mut self.client_groups[first];
         client_group.step = Some(step_at(0));
         for stream in &mut client_group.streams {
@@ -93,8 +95,8 @@ impl UnresolvedClients<'_> {
     }
 }
 
-/// For each namespace to which clients write: the names of the keys that each item has in it.
-/// `None` is the key of steps without a name.
+/// Maps each origin namespace to its per-item key names. `None` is the default key, used by steps
+/// that omit `key`.
 type KeyNames<'f> = BTreeMap<NamespaceIx, BTreeSet<Option<&'f String>>>;
 
 fn key_names(file: &ScenarioFile) -> KeyNames<'_> {
@@ -113,7 +115,8 @@ fn key_names(file: &ScenarioFile) -> KeyNames<'_> {
     names
 }
 
-/// The namespace in which the versions of this one arise. A cycle of sources is reported elsewhere.
+/// Returns the namespace where writes to `namespace` originate. Falls back to `namespace` itself on
+/// a `source` cycle, which `resolve_change_stream` reports.
 pub(super) fn origin(file: &ScenarioFile, namespace: NamespaceIx) -> NamespaceIx {
     original_source(file, namespace).unwrap_or(namespace)
 }
@@ -126,8 +129,9 @@ struct FlowResolver<'a, 'l> {
 }
 
 impl FlowResolver<'_, '_> {
-    /// The flow of some clients; `None` if their operations are single, or after an error. All its
-    /// steps still have the clients' own population, which is at `index`.
+    /// Builds a flow from the `steps` in `spec`, or returns `None` if there are none or one fails
+    /// to resolve. Every step points to client group `index` until `add_flow` reassigns the later
+    /// ones.
     fn resolve(
         &mut self,
         spec: &ClientSpec,
@@ -135,7 +139,7 @@ impl FlowResolver<'_, '_> {
         clients: &ClientGroup,
     ) -> Option<Flow> {
         let specs = spec.steps.value()?;
-        // Collected in two stages, so that every step reports its errors.
+        // Collecting straight into an `Option` would short-circuit and hide errors in later steps.
         let steps: Vec<Option<FlowStep>> = specs
             .iter()
             .map(|step| self.resolve_step(step.get_ref(), specs, index))
@@ -192,7 +196,8 @@ impl FlowResolver<'_, '_> {
     }
 }
 
-/// Sets each step's [`FlowStep::item_draw`], once the sizes of the namespaces are known.
+/// Assigns each step's [`FlowStep::item_draw`]. Steps share a draw if their namespaces have the
+/// same item count.
 pub(super) fn assign_item_draws(flow: &mut Flow, namespaces: &[Namespace]) {
     let mut sizes = IndexSet::new();
     for step in &mut flow.steps {
@@ -202,7 +207,7 @@ pub(super) fn assign_item_draws(flow: &mut Flow, namespaces: &[Namespace]) {
     }
 }
 
-/// Returns true if a step must build on what earlier steps wrote or saw.
+/// Returns whether `step` must observe the versions that earlier steps wrote or read.
 fn needs_version_check(step: &FlowStep, file: &ScenarioFile) -> bool {
     match step.kind {
         OpKind::Read => true,
@@ -211,7 +216,8 @@ fn needs_version_check(step: &FlowStep, file: &ScenarioFile) -> bool {
     }
 }
 
-/// What the step at `index` must find. `changes` are all flows of the case.
+/// Determines which version, if any, step `index` must observe. `all_flows` is used to find keys
+/// that are written together.
 fn resolve_requirement(
     flow: &Flow,
     index: usize,
@@ -225,7 +231,8 @@ fn resolve_requirement(
         return None;
     }
 
-    // An update can't require the version of a change that it may be about to write itself.
+    // Only reads get cross-key requirements. An update might be about to write the required version
+    // itself.
     let is_linked = |earlier: &FlowStep| {
         step.kind == OpKind::Read
             && all_flows
@@ -233,7 +240,8 @@ fn resolve_requirement(
                 .any(|writer| writer.changes_both(earlier.key, step.key))
     };
     let earlier_steps = &flow.steps[..index];
-    // A read in between must not relieve the step of the flow's own write, or of some of its keys.
+    // Prefer writes, then the step that covers the most keys, so an intervening read can't weaken
+    // read-your-writes.
     let same_key_step = (0..index)
         .filter(|&earlier| earlier_steps[earlier].key == step.key)
         .max_by_key(|&earlier| {
@@ -265,7 +273,8 @@ fn resolve_requirement(
     })
 }
 
-/// The population of a step that follows the first one, as if no flow broke and none retried.
+/// Derives a later step's client group from the first step's. The rates assume that no flow fails
+/// or retries.
 fn later_client_group(first: &ClientGroup, step: &FlowStep) -> ClientGroup {
     let mix = Mix::only(step.kind);
 
@@ -293,8 +302,8 @@ fn later_client_group(first: &ClientGroup, step: &FlowStep) -> ClientGroup {
     }
 }
 
-/// Streams that share the operations of `streams` evenly among other locations. Each follows the
-/// course of the busiest one in time.
+/// Redistributes the total rate of `streams` evenly across `locations`. Each new stream inherits
+/// the busiest stream's rate curve.
 fn spread_over(streams: &[TrafficStream], locations: &[LocationIx]) -> Vec<TrafficStream> {
     let busiest = streams
         .iter()

@@ -1,4 +1,4 @@
-//! Where the keys of a namespace are created, for policies that store each key near its users.
+//! Determines where keys are created, for policies that place each key near its users.
 
 use edgelag_model::replication::KeyOrigins;
 use edgelag_model::workload::{HomeKeys, Keys, PopularitySpec};
@@ -6,8 +6,8 @@ use edgelag_model::workload::{HomeKeys, Keys, PopularitySpec};
 use crate::check::clients::ResolvedClients;
 use crate::resolve::clients::regular_rates;
 
-/// Keys are created at their homes, as the first clients with `at_home` define them. Otherwise all
-/// clients create keys.
+/// Returns where a namespace's keys are created: at the home locations defined by the first client
+/// group with `at_home`, or else at any client location, weighted by request rate.
 pub(super) fn key_origins(all_clients: &[ResolvedClients], keys: &Keys) -> KeyOrigins {
     if let Some(homes) = all_clients
         .iter()
@@ -26,7 +26,8 @@ pub(super) fn key_origins(all_clients: &[ResolvedClients], keys: &Keys) -> KeyOr
     KeyOrigins::Anywhere(rates)
 }
 
-/// The homes that these clients give to the keys. They do not depend on the popularity.
+/// Returns the key-to-home assignment for `clients`, if they set `at_home`. Popularity doesn't
+/// affect the assignment.
 fn home_keys(clients: &ResolvedClients, keys: &Keys) -> Option<HomeKeys> {
     let key_specs = [&clients.spec.keys, &clients.spec.write_keys];
     let at_home = key_specs
@@ -34,7 +35,7 @@ fn home_keys(clients: &ResolvedClients, keys: &Keys) -> Option<HomeKeys> {
         .flatten()
         .find_map(|spec| spec.get_ref().at_home)?;
 
-    // An error is reported when the keys of the clients are resolved.
+    // Ignore errors here; `set_client_keys` reports them.
     let rates = regular_rates(clients.client_group);
     HomeKeys::new(
         at_home,

@@ -1,4 +1,5 @@
-//! Resolves the names of locations, of their nodes and of their groups.
+//! Maps the location, node, and group names in a scenario (`FRA`, `Frankfurt.2`, `Europe`) to
+//! location indices.
 
 use std::collections::BTreeSet;
 
@@ -15,66 +16,65 @@ use crate::spec::locations::{
 };
 use crate::text::{Diagnostic, SimilarNames, SourceRange, check_name, nearest};
 
-/// The names of the groups of locations, apart from territories such as `"Europe"`.
+/// Reserved group names, not including territories such as `"Europe"`.
 const GROUP_NAMES: [&str; 2] = ["edges", "replicas"];
 
-/// Only the first unknown names, up to this number, get a "did you mean" suggestion. A suggestion
-/// compares the name with all known names, which is slow, and the user sees far fewer errors
-/// anyway.
+/// Maximum number of unknown names that get a "did you mean" suggestion. Each suggestion needs a
+/// slow scan of all known names, and far fewer errors than this are displayed.
 const MAX_SUGGESTIONS: usize = 100;
 
-/// Messages show at most this many characters of an unknown name.
+/// Maximum number of characters to quote from an unknown name in an error message.
 const MAX_SHOWN_LENGTH: usize = 80;
 
-/// A name for several locations.
+/// A named set of locations.
 #[derive(Clone, Copy)]
 enum LocationGroup {
     Edges,
     Replicas,
-    /// All locations that the case uses. Only what adds no locations can name it.
+    /// Every location in the case. Only valid in `Select` mode, where names must not add locations.
     All,
     Territory(&'static Territory),
 }
 
-/// What names are resolved for.
+/// Controls whether names introduce locations or select existing ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ResolveMode {
-    /// Placing clients, replicas and caches. A territory means its weighted cities.
+    /// Places clients, replicas, and caches. A territory expands to its weighted cities.
     Place,
-    /// Selecting what sites, links and faults apply to. A territory means the used locations in it,
-    /// and a location includes its nodes.
+    /// Selects targets for `[site.NAME]` tables, links, and faults. A territory matches the case's
+    /// locations inside it, and a location also matches its nodes.
     Select,
 }
 
-/// The locations that a case uses. Resolving a name for the first time adds its location.
+/// Interns a case's locations, assigning each an index on first use.
 ///
-/// Sites and faults must not add locations. Their resolvers therefore note the [`count`]
-/// first, and [`truncate`] the table to that count once they have resolved their names without an
-/// error.
+/// Faults and `[site.NAME]` tables must not introduce locations, so their resolvers save the
+/// [`count`] up front and roll back with [`truncate`] after a successful lookup.
 ///
 /// [`count`]: LocationTable::count
 /// [`truncate`]: LocationTable::truncate
 pub(super) struct LocationTable<'a> {
     spec: &'a LocationsSpec,
-    /// The locations under `[locations.own]`, used or not.
+    /// All locations defined in `[locations.own]`, including unused ones.
     custom: IndexMap<String, Location>,
-    /// The locations and nodes of the case, in the order in which the scenario first names them.
+    /// The case's locations and nodes, in order of first use.
     used: Vec<Location>,
-    /// The names of `used`, in the same order.
+    /// A name index parallel to `used`.
     used_names: IndexSet<String>,
-    /// The group `replicas`: the locations of the replicas of all namespaces.
+    /// The `replicas` group: every location that hosts a replica for any namespace.
     replicas: IndexSet<LocationIx>,
-    /// The locations and territories that clients name, each with the span of its first use. They
-    /// form the group `edges` if the scenario does not define that group.
+    /// The default `edges` group: every location and territory that clients refer to, mapped to the
+    /// span of its first use.
     default_edges: IndexMap<String, SourceRange>,
     mode: ResolveMode,
     is_resolving_edges: bool,
-    /// The error for each unknown name. Later uses of the name repeat it, so it is shown once.
+    /// The first error for each unknown name. Later uses return an identical error, which gets
+    /// deduplicated.
     unknown_names: IndexMap<String, Diagnostic>,
 }
 
 impl<'a> LocationTable<'a> {
-    /// An empty table. Checks the locations under `[locations.own]`.
+    /// Creates an empty table and validates the `[locations.own]` entries.
     pub(super) fn new(spec: &'a LocationsSpec, errors: &mut Vec<Diagnostic>) -> LocationTable<'a> {
         let mut custom = IndexMap::new();
         let mut earlier_names = SimilarNames::default();
@@ -101,7 +101,7 @@ impl<'a> LocationTable<'a> {
         }
     }
 
-    /// The locations that have been resolved so far, indexed by [`LocationIx`].
+    /// Returns the locations resolved so far, indexed by [`LocationIx`].
     pub(super) fn used(&self) -> &[Location] {
         &self.used
     }
@@ -114,13 +114,13 @@ impl<'a> LocationTable<'a> {
         &self.used[location].name
     }
 
-    /// Removes the locations that were added since the table had this `count`.
+    /// Rolls the table back to its first `count` locations.
     pub(super) fn truncate(&mut self, count: usize) {
         self.used.truncate(count);
         self.used_names.truncate(count);
     }
 
-    /// Adds the locations that clients name to the default of the group `edges`.
+    /// Adds the client locations in `at` to the default `edges` group.
     pub(super) fn add_default_edges(&mut self, at: &Spanned<ClientLocationsSpec>) {
         for name in at.get_ref().names(at.span()) {
             if !GROUP_NAMES.contains(&name.get_ref().as_str()) {
@@ -131,11 +131,11 @@ impl<'a> LocationTable<'a> {
         }
     }
 
-    /// Places `count` replicas in a location, and returns where each of them is: in the location
-    /// itself if there is only one, otherwise on its first `count` nodes.
+    /// Places `count` replicas at `location` and returns their hosts. A single replica runs at the
+    /// location itself; multiple replicas run on its nodes 1 through `count`.
     ///
     /// # Errors
-    /// There are too many locations, or an own location has the name of a node.
+    /// Fails if the location limit is exceeded or a node name collides with a custom location.
     pub(super) fn add_replicas(
         &mut self,
         location: LocationIx,
@@ -160,7 +160,8 @@ impl<'a> LocationTable<'a> {
         Ok(nodes)
     }
 
-    /// From now on, names select from what the case uses; see [`ResolveMode::Select`].
+    /// Switches to [`ResolveMode::Select`], so later names select among the locations already in
+    /// use.
     pub(super) fn select_from_used(&mut self) {
         self.mode = ResolveMode::Select;
     }
@@ -173,8 +174,8 @@ impl<'a> LocationTable<'a> {
         self.find_territory(name).is_some()
     }
 
-    /// The name that identifies a location in results, such as `FRA` for `Frankfurt`. A name that
-    /// is not the name of exactly one built-in location is returned unchanged.
+    /// Returns the name used in results, such as `FRA` for `Frankfurt`. Returns `name` unchanged
+    /// unless it refers to exactly one built-in location.
     pub(super) fn canonical_name<'n>(&self, name: &'n str) -> &'n str {
         match topology::locations_named(name)[..] {
             [built_in] if !self.custom.contains_key(name) => built_in.name,
@@ -182,11 +183,11 @@ impl<'a> LocationTable<'a> {
         }
     }
 
-    /// Resolves the name of a single location, and adds the location to the table if it is new.
+    /// Resolves `name` to a single location, interning it if needed.
     ///
     /// # Errors
-    /// The name is unknown or ambiguous, it names a group or a node, or there are too many
-    /// locations.
+    /// Fails if `name` is unknown, ambiguous, a group, or a node, or if the location limit is
+    /// exceeded.
     pub(super) fn resolve_single(
         &mut self,
         name: &str,
@@ -195,7 +196,8 @@ impl<'a> LocationTable<'a> {
         self.resolve_location(name, span, &[])
     }
 
-    /// Like [`LocationTable::resolve_single`], but also accepts a node such as `Frankfurt.2`.
+    /// Resolves `name` like [`LocationTable::resolve_single`], but also accepts an existing node
+    /// such as `Frankfurt.2`.
     pub(super) fn resolve_location_or_node(
         &mut self,
         name: &str,
@@ -212,7 +214,8 @@ impl<'a> LocationTable<'a> {
         }
     }
 
-    /// Resolves a name that stands for either a single location or a group of locations.
+    /// Expands a location or group name to its members. In `Select` mode, the result includes their
+    /// nodes.
     pub(super) fn resolve_name_or_group(
         &mut self,
         name: &Spanned<String>,
@@ -241,8 +244,8 @@ impl<'a> LocationTable<'a> {
         }
     }
 
-    /// Resolves a location or group, with the share of each member. The cities of a territory are
-    /// weighted by population; the members of other groups have equal shares.
+    /// Expands a location or group name to members with weights that sum to 1. Territories weight
+    /// their cities by population; other groups are uniform.
     pub(super) fn resolve_weighted(
         &mut self,
         name: &Spanned<String>,
@@ -260,11 +263,10 @@ impl<'a> LocationTable<'a> {
         members.into_iter().zip(weights).collect()
     }
 
-    /// Resolves a list of locations and groups. The result has each location once, in the order of
-    /// the list.
+    /// Expands a list of location and group names, preserving order and removing duplicates.
     ///
-    /// `["FRA", "edges"]` is valid although the group contains `FRA`, but `["FRA", "FRA"]` is an
-    /// error.
+    /// Overlap with a group is fine (`["FRA", "edges"]`), but an explicit duplicate
+    /// (`["FRA", "FRA"]`) is an error.
     pub(super) fn resolve_list(
         &mut self,
         names: &Spanned<Vec<Spanned<String>>>,
@@ -291,7 +293,7 @@ impl<'a> LocationTable<'a> {
         locations.into_iter().collect()
     }
 
-    /// Resolves a value that is a single location, a group, or a list of locations and groups.
+    /// Resolves a setting that accepts a location, a group, or a list of either.
     pub(super) fn resolve(
         &mut self,
         names: &Spanned<LocationNames>,
@@ -301,8 +303,8 @@ impl<'a> LocationTable<'a> {
         self.resolve_list(&Spanned::new(names.span(), list), errors)
     }
 
-    /// Like [`LocationTable::resolve`], for locations that are all equally likely. A territory is
-    /// an error, because its weights would be lost.
+    /// Resolves `names` like [`LocationTable::resolve`], for callers that weight locations
+    /// uniformly. Rejects territories instead of silently dropping their weights.
     pub(super) fn resolve_unweighted(
         &mut self,
         names: &Spanned<LocationNames>,
@@ -325,7 +327,7 @@ impl<'a> LocationTable<'a> {
         self.resolve(names, errors)
     }
 
-    /// The group with this name, if any. Own locations take precedence over territories.
+    /// Looks up a group by name. Custom locations shadow territories.
     fn find_group(&self, name: &str) -> Option<LocationGroup> {
         match name {
             "edges" => Some(LocationGroup::Edges),
@@ -347,7 +349,8 @@ impl<'a> LocationTable<'a> {
         (0..self.count()).map(LocationIx::from_position)
     }
 
-    /// The index of a location or node, which is added if it is new.
+    /// Returns the index for a location or node, inserting it if needed. Fails if that would exceed
+    /// the location limit.
     fn intern(&mut self, location: Location, span: &SourceRange) -> Result<LocationIx, Diagnostic> {
         if let Some(position) = self.used_names.get_index_of(&location.name) {
             return Ok(LocationIx::from_position(position));
@@ -363,7 +366,7 @@ impl<'a> LocationTable<'a> {
         Ok(index)
     }
 
-    /// Resolves a name that is not a group, where a group would be valid, too.
+    /// Resolves a non-group name in a setting that also accepts groups.
     fn resolve_member(&mut self, name: &Spanned<String>) -> Result<LocationIx, Diagnostic> {
         if self.mode == ResolveMode::Select {
             return self.resolve_location_or_node(name.get_ref(), name.span());
@@ -372,7 +375,8 @@ impl<'a> LocationTable<'a> {
         self.resolve_location(name.get_ref(), name.span(), &territories)
     }
 
-    /// Resolves a single location. The error for an unknown name can also suggest `other_names`.
+    /// Resolves and interns a single location. `other_names` are extra "did you mean" candidates in
+    /// case `name` is unknown.
     fn resolve_location(
         &mut self,
         name: &str,
@@ -393,7 +397,8 @@ impl<'a> LocationTable<'a> {
         Err(self.unknown_names[name].clone())
     }
 
-    /// Splits the name of a node of a known location.
+    /// Parses a node name such as `Frankfurt.2` into its location and number. Returns `None` unless
+    /// the location is known and `name` isn't itself a custom location.
     fn split_node<'n>(&self, name: &'n str) -> Option<(&'n str, u32)> {
         let (location, number) = split_node_name(name)?;
         let is_location =
@@ -401,7 +406,7 @@ impl<'a> LocationTable<'a> {
         (is_location && !self.custom.contains_key(name)).then_some((location, number))
     }
 
-    /// The locations, followed by their nodes.
+    /// Returns `locations` with their nodes appended.
     fn with_nodes(&self, locations: Vec<LocationIx>) -> Vec<LocationIx> {
         let mut members: IndexSet<LocationIx> = locations.into_iter().collect();
         for node in self.indices() {
@@ -415,7 +420,7 @@ impl<'a> LocationTable<'a> {
         members.into_iter().collect()
     }
 
-    /// Resolves each name as a single location. All errors point at `span`.
+    /// Resolves each name to a single location, reporting errors at `span`.
     fn resolve_each(
         &mut self,
         names: impl IntoIterator<Item = impl AsRef<str>>,
@@ -432,8 +437,7 @@ impl<'a> LocationTable<'a> {
         locations
     }
 
-    /// Resolves the members of the group `edges`. `span` is where the scenario refers to the
-    /// group.
+    /// Expands the `edges` group, which the scenario references at `span`.
     fn resolve_edges(
         &mut self,
         span: &SourceRange,
@@ -482,7 +486,8 @@ impl<'a> LocationTable<'a> {
             );
         }
 
-        // Even for a fault, a territory of clients means only the cities that they are in.
+        // A client territory must expand to just the clients' cities, even when selecting fault
+        // targets.
         let mode = std::mem::replace(&mut self.mode, ResolveMode::Place);
         let mut locations = IndexSet::new();
         for (name, span) in self.default_edges.clone() {
@@ -492,7 +497,7 @@ impl<'a> LocationTable<'a> {
         locations.into_iter().collect()
     }
 
-    /// Resolves the main location of each of the `count` largest metropolitan areas.
+    /// Resolves the `count` largest metropolitan areas to their main locations.
     fn resolve_largest_cities(
         &mut self,
         count: usize,
@@ -525,7 +530,7 @@ impl<'a> LocationTable<'a> {
         let inside = self.indices().filter(|&at| is_inside(&self.used[at]));
         let inside: Vec<LocationIx> = inside.collect();
 
-        // An unknown location may have been meant to lie there.
+        // Avoid a cascading error: a misspelled location may belong to this territory.
         if inside.is_empty() && self.unknown_names.is_empty() {
             errors.push(Diagnostic::new_with_help(
                 format!("the scenario has no location in {}", territory.name()),
@@ -536,7 +541,7 @@ impl<'a> LocationTable<'a> {
         inside
     }
 
-    /// The error for a name that does not mean exactly one location.
+    /// Builds a diagnostic explaining why `name` doesn't identify a single location.
     fn not_a_location_error(
         &self,
         name: &str,
@@ -581,8 +586,7 @@ impl<'a> LocationTable<'a> {
         "pick one from `edgelag list locations`, or define it under [locations.own]".to_owned()
     }
 
-    /// The names that can be suggested for a misspelled name. If several are equally similar, the
-    /// earliest in this list is suggested.
+    /// Returns the "did you mean" candidates. Earlier entries win ties.
     fn suggestions<'s>(&'s self, other_names: &[&'s str]) -> Vec<&'s str> {
         let mut names: Vec<&str> = self.custom.keys().map(String::as_str).collect();
         for location in &self.used {
@@ -622,7 +626,8 @@ impl<'a> LocationTable<'a> {
     }
 }
 
-/// The city with the largest share of a territory, or its code if several cities have that name.
+/// Returns the name of the highest-weighted city in `territory`, or its code if the name is
+/// ambiguous.
 fn busiest_city(territory: &Territory) -> &'static str {
     let cities = territory.cities().iter();
     let busiest = cities.max_by(|a, b| a.fraction.total_cmp(&b.fraction));
@@ -635,13 +640,13 @@ fn busiest_city(territory: &Territory) -> &'static str {
     }
 }
 
-/// Cuts a name from the scenario to a length that fits into a message.
+/// Truncates a user-supplied name for display in an error message.
 pub(super) fn shorten_name(name: &str) -> String {
     name.chars().take(MAX_SHOWN_LENGTH).collect()
 }
 
-/// Lists the locations that have no coordinates, for a message: `` `A`, `B` ``. Returns `None` if
-/// all locations have coordinates.
+/// Formats the locations that lack coordinates as `` `A`, `B` ``, or returns `None` if there are
+/// none.
 pub(super) fn names_without_coordinates<'l>(
     locations: impl Iterator<Item = &'l Location>,
 ) -> Option<String> {
@@ -656,8 +661,8 @@ pub(super) fn names_without_coordinates<'l>(
     }
 }
 
-/// Checks an entry of `[locations.own]` and converts it into a location. `similar_name` is the name
-/// of an earlier entry that differs from `name` only in upper and lower case, if there is one.
+/// Validates a `[locations.own]` entry and builds its location. `similar_name` is an earlier entry,
+/// if any, that matches `name` case-insensitively.
 fn resolve_custom_location(
     name: &str,
     definition: CustomLocation,

@@ -1,5 +1,8 @@
-//! Resolves `write_on_miss`. The writes are a population of their own, so that loads, costs and
-//! checks treat them like any other traffic.
+//! Resolves `write_on_miss`, the cache-aside pattern in which a client writes a key after failing
+//! to find it.
+//!
+//! These writes get their own client group, so load estimates, costs, and checks need no special
+//! case for them.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -15,7 +18,8 @@ use crate::spec::file::ScenarioFile;
 use crate::text::Diagnostic;
 
 impl UnresolvedClients<'_> {
-    /// Adds the writers of all clients with `write_on_miss`, as if every read missed.
+    /// Adds a writer group for each client that sets `write_on_miss`. Write rates assume a 100%
+    /// miss ratio until `estimate_misses` runs.
     pub(super) fn add_miss_writers(&mut self, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
         for (position, spec) in file.client.values().enumerate() {
             let Some(expires) = &spec.write_on_miss else {
@@ -71,7 +75,8 @@ impl UnresolvedClients<'_> {
     }
 }
 
-/// Reduces the rates of the writers to an estimate of the misses, once the keys are known.
+/// Scales each miss writer's rate by the estimated miss ratio. Call this after the keys are
+/// resolved.
 pub(super) fn estimate_misses(namespaces: &[Namespace], client_groups: &mut [ClientGroup]) {
     let mut reads = vec![0.0; namespaces.len()];
     for readers in client_groups
@@ -92,7 +97,8 @@ pub(super) fn estimate_misses(namespaces: &[Namespace], client_groups: &mut [Cli
         };
         let miss_ratio = ttl_miss_ratio(popularity, reads[writers.namespace], expires.median());
 
-        // No key is written much more than once per expiry, however hot it is.
+        // Writes are modeled as uniform: even a hot key is rewritten only about once per
+        // expiration.
         let uniform = ClientGroupKeys::uniform(popularity.count());
         let writers = &mut client_groups[position];
         writers.write_keys = Some(Arc::new(uniform));

@@ -1,12 +1,12 @@
-//! Resolves all names of a scenario file and checks its values.
+//! Turns a parsed scenario file into a runnable case by resolving names and validating values.
 //!
-//! Resolving has four stages. Each stage collects all errors that it can find. A stage begins only
-//! if the earlier stages found no error, so it can rely on their results:
+//! Resolution runs in four stages. Each stage reports as many errors as it can. Any error skips the
+//! later stages, so they can assume valid input.
 //!
-//! 1. Everything that names locations, because that determines which locations the case has.
-//! 2. The namespaces, whose policies and caches need the network between these locations.
-//! 3. The checks that need the whole case.
-//! 4. The thresholds and the objective, which name parts of the case.
+//! 1. Resolve all location references. This fixes the case's set of locations.
+//! 2. Resolve namespaces. Their policies and caches depend on the network from stage 1.
+//! 3. Validate the case as a whole.
+//! 4. Resolve the thresholds and the objective, which refer to parts of the case.
 
 mod capacity;
 mod change_streams;
@@ -72,14 +72,15 @@ use crate::resolve::traces::CaseTraces;
 use crate::spec::file::{ScenarioFile, StartSpec};
 use crate::text::{Diagnostic, Diagnostics, Document, Files};
 
-/// The inputs that all cases of a scenario share. The caches avoid building the same network and
-/// reading the same trace again for each case of a sweep.
+/// Inputs shared by all cases in a scenario. Networks and traces are cached so that a sweep doesn't
+/// rebuild or reread them for every case.
 pub(crate) struct CommonInputs<'a> {
     pub(crate) files: &'a Files<'a>,
     policies: &'a CustomPolicies,
     networks: NetworkCache,
     traces: TraceCache,
-    /// The least times to choose, so that cases with a timeline cover the same time.
+    /// Lower bounds on the default warm-up and duration, so that all case timelines cover the same
+    /// period.
     pub(crate) shared_times: TrialTimes,
 }
 
@@ -95,10 +96,10 @@ impl<'a> CommonInputs<'a> {
     }
 }
 
-/// Resolves a scenario file, which was parsed from `document`, into a case with this `label`.
+/// Resolves `file`, the parsed form of `document`, into a case named `label`.
 ///
 /// # Errors
-/// All errors of the first stage that finds any.
+/// Returns every error from the first stage that fails.
 pub(crate) fn resolve(
     file: &ScenarioFile,
     document: &Document,
@@ -133,10 +134,10 @@ pub(crate) fn resolve(
     Ok(case)
 }
 
-/// The names of the locations and nodes that `any_of` stands for in the fault that has it.
+/// Expands the scenario's `any_of` fault into the names of its candidate locations and nodes.
 ///
 /// # Errors
-/// Those of the first stage.
+/// Returns any errors from the first resolution stage.
 pub(crate) fn any_of_locations(
     file: &ScenarioFile,
     document: &Document,
@@ -150,8 +151,8 @@ pub(crate) fn any_of_locations(
     Ok(partial.faults.any_of.iter().map(name).collect())
 }
 
-/// Fills in the warm-up, the duration, and the incident starts that the file leaves out. They follow
-/// from the case, so that is resolved once without them.
+/// Returns `file` with defaults for any omitted warm-up, duration, and incident start times. The
+/// defaults depend on the case, so computing them takes a preliminary resolution pass.
 fn with_default_times<'f>(
     file: &'f ScenarioFile,
     document: &Document,
@@ -178,14 +179,15 @@ fn with_default_times<'f>(
             default_duration.max(min_times.duration),
         )
     });
-    // A longer warm-up would leave too little of the trace. `check_warmup` reports that.
+    // Leave at least half of the trace to measure. `check_warmup` fails if the capped warm-up is
+    // too short.
     file.warmup
         .get_or_insert(min_warmup.min(duration.get_ref().half()));
     file.duration = Some(duration);
     Ok(Cow::Owned(file))
 }
 
-/// Rejects a trace that would be measured while the caches are still filling.
+/// Checks that a trace's warm-up is long enough to fill the caches before measurement starts.
 fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result<(), Diagnostic> {
     let needed = required_warmup(case);
     let warmup = case.warmup.since(Time::ZERO);
@@ -206,14 +208,14 @@ fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result
     Err(Diagnostic::new_with_help(message, span, help))
 }
 
-/// A case whose locations are all known, but whose namespaces are not resolved yet.
+/// A partially resolved case: its locations are final, but its namespaces are still unresolved.
 struct PartialCase<'f> {
     file: &'f ScenarioFile,
     document: &'f Document,
     locations: LocationTable<'f>,
-    /// The locations that each namespace names, indexed by namespace.
+    /// The locations each namespace refers to, indexed by namespace.
     namespace_locations: Vec<NamespaceLocations>,
-    /// The keys that the traces of each namespace name, indexed by namespace.
+    /// The keys that appear in traces, indexed by namespace.
     trace_keys: Vec<Arc<TraceKeys>>,
     clients: UnresolvedClients<'f>,
     peaks: Vec<Peak>,
@@ -223,10 +225,10 @@ struct PartialCase<'f> {
 }
 
 impl<'f> PartialCase<'f> {
-    /// Runs the first stage: resolves everything that names locations.
+    /// Resolves every part of `file` that refers to locations (stage 1).
     ///
-    /// A location gets its index when it is first named. Reordering the steps would therefore
-    /// renumber the locations and change the results.
+    /// Step order matters: locations are numbered on first use, and renumbering them changes
+    /// simulation results.
     fn resolve(
         file: &'f ScenarioFile,
         document: &'f Document,
@@ -291,8 +293,8 @@ impl<'f> PartialCase<'f> {
         })
     }
 
-    /// Runs the second stage: resolves the namespaces and the keys of clients. The
-    /// returned case has no thresholds yet.
+    /// Resolves namespaces and client key distributions (stage 2). The caller adds thresholds
+    /// later.
     fn into_case(self, label: &str, policies: &CustomPolicies) -> Result<Case, Diagnostics> {
         let file = self.file;
         let mut errors = Vec::new();
@@ -334,8 +336,8 @@ impl<'f> PartialCase<'f> {
             set_step_keys(flow, &namespaces, &mut client_groups);
         }
         estimate_misses(&namespaces, &mut client_groups);
-        // The populations of changes copy the written keys of the clients. These keys were unknown
-        // in the first stage, so the populations are built again.
+        // Change stream groups copy their writers' key distributions, which weren't available in
+        // stage 1.
         rebuild_change_client_groups(file, specs.len(), &mut client_groups);
         link_namespaces(&mut namespaces, &client_groups);
 
@@ -370,7 +372,7 @@ impl<'f> PartialCase<'f> {
     }
 }
 
-/// The indices of the populations of each of `count` namespaces.
+/// Buckets client group indices by namespace. `count` is the number of namespaces.
 fn group_by_namespace(client_groups: &[ClientGroup], count: usize) -> Vec<Vec<ClientGroupIx>> {
     let mut groups = vec![Vec::new(); count];
     for (position, client_group) in client_groups.iter().enumerate() {
@@ -379,7 +381,8 @@ fn group_by_namespace(client_groups: &[ClientGroup], count: usize) -> Vec<Vec<Cl
     groups
 }
 
-/// Gives each namespace its populations and receivers, so that nothing has to search for them.
+/// Stores back-references from each namespace to its client groups and change stream receivers, to
+/// avoid linear searches later.
 fn link_namespaces(namespaces: &mut [Namespace], client_groups: &[ClientGroup]) {
     let groups = group_by_namespace(client_groups, namespaces.len());
     for (position, group) in groups.into_iter().enumerate() {

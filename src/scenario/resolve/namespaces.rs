@@ -1,4 +1,4 @@
-//! Resolves a namespace: its locations, replication policy, caches and keys.
+//! Resolves a namespace's locations, replication policy, caches, and keys.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -35,21 +35,22 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, Document, SourceRange, quoted};
 
-/// Default timeout of requests to replicas that may not answer. The defaults of etcd and many other
-/// clients are between 1 and 10 s.
+/// Default timeout for replica requests that could otherwise hang. Many clients, including etcd's,
+/// default to between 1 and 10 s.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The locations that a namespace names, before the network between them is built.
+/// A namespace's locations, collected before the network is built.
 pub(super) struct NamespaceLocations {
     pub(super) replicas: Vec<LocationIx>,
-    /// The locations of the upper caches. The list is empty if the namespace has no upper tier.
+    /// Upper cache locations. Empty if there is no upper tier.
     upper: Vec<LocationIx>,
-    /// The locations that send probes; `None` if the scenario leaves the choice to the default.
+    /// Locations that send visibility probes, or `None` to use the default.
     probes: Option<Vec<LocationIx>>,
 }
 
 impl NamespaceLocations {
-    /// Adds the locations of a namespace to the table. Also checks its caches.
+    /// Registers the namespace's locations in `locations`, and validates its cache and server
+    /// settings.
     pub(super) fn resolve(
         spec: &NamespaceSpec,
         locations: &mut LocationTable,
@@ -57,8 +58,8 @@ impl NamespaceLocations {
     ) -> NamespaceLocations {
         let replicas = resolve_replicas(&spec.replicas, locations, errors);
 
-        // A policy can name a location, such as a fixed coordinator. The policy is resolved only
-        // after the network is built, so that location must be added to the table now.
+        // The policy isn't resolved until the network is built, which is too late to add locations.
+        // If it refers to one, such as a fixed coordinator, register it now.
         if let Some(replication) = &spec.replication
             && let Some(name) = replication.get_ref().named_location()
             && let Err(error) = locations.resolve_location_or_node(name, replication.span())
@@ -92,28 +93,28 @@ impl NamespaceLocations {
         }
     }
 
-    /// The number of replicas and upper caches. For each location, the case stores them in order of
-    /// distance, so this number determines how much memory the case needs.
+    /// Counts the replicas and upper caches. Every location ranks them by distance, so this count
+    /// drives the case's memory use.
     pub(super) fn serving_count(&self) -> usize {
         self.replicas.len() + self.upper.len()
     }
 }
 
-/// One namespace of a scenario, and the resolved parts of the case that it depends on.
+/// The inputs needed to resolve one namespace.
 pub(super) struct NamespaceContext<'a> {
     pub(super) file: &'a ScenarioFile,
     pub(super) document: &'a Document,
     pub(super) index: NamespaceIx,
     pub(super) locations: &'a [Location],
     pub(super) network: &'a Network,
-    /// The populations of all namespaces. First come those of clients and their steps. The
-    /// populations that represent streams of changes follow.
+    /// Client groups across all namespaces. Groups for clients and flow steps come first, followed
+    /// by groups for change streams.
     pub(super) client_groups: &'a [ClientGroup],
-    /// Those of them that use this namespace.
+    /// Indices of the client groups that use this namespace.
     pub(super) client_group_indices: &'a [ClientGroupIx],
-    /// The tables of the populations of clients and steps.
+    /// Specs for clients and flow steps, indexed like `client_groups`.
     pub(super) client_specs: &'a [Cow<'a, ClientSpec>],
-    /// The keys that the traces of this namespace name.
+    /// Keys that appear in this namespace's traces.
     pub(super) trace_keys: &'a TraceKeys,
     pub(super) sites: &'a Sites,
     pub(super) faults: &'a UnresolvedFaults,
@@ -121,7 +122,7 @@ pub(super) struct NamespaceContext<'a> {
 }
 
 impl<'a> NamespaceContext<'a> {
-    /// Resolves and checks the namespace. Returns `None` if its replication policy has an error.
+    /// Resolves and validates the namespace. Returns `None` if the replication policy is invalid.
     pub(super) fn resolve(
         &self,
         locations: NamespaceLocations,
@@ -172,7 +173,7 @@ impl<'a> NamespaceContext<'a> {
 
         Some(Namespace {
             name: self.name().to_owned(),
-            // `set_start` sets the final value once the case is complete.
+            // Placeholder until `set_start` runs on the finished case.
             starts_at: Time::ZERO,
             cooldown: Duration::ZERO,
             exhausted: ExhaustedLimits::default(),
@@ -184,10 +185,10 @@ impl<'a> NamespaceContext<'a> {
             upper,
             list_ttl: spec.cache.lists.unwrap_or(list_ttl),
             change_stream,
-            // `set_stations` and `Case::divide_capacities` set these once the case is complete.
+            // Filled in by `set_stations` and `Case::divide_capacities` on the finished case.
             stations: Vec::new(),
             limited_tiers: Vec::new(),
-            // `link_namespaces` sets these once all namespaces and populations exist.
+            // Filled in by `link_namespaces`, which needs every namespace and client group.
             receivers: Vec::new(),
             standby: Vec::new(),
             client_groups: Vec::new(),
@@ -224,7 +225,7 @@ impl<'a> NamespaceContext<'a> {
         self.file.namespace_at(self.index)
     }
 
-    /// The `[client.NAME]` tables that use this namespace.
+    /// Returns the `[client.NAME]` tables that use this namespace, paired with their client groups.
     fn clients(&self) -> Vec<ResolvedClients<'a>> {
         self.client_group_indices
             .iter()
@@ -237,8 +238,8 @@ impl<'a> NamespaceContext<'a> {
             .collect()
     }
 
-    /// The populations of this namespace: its clients, and the populations that represent the
-    /// changes that it receives.
+    /// Iterates over this namespace's client groups, including those that model incoming change
+    /// streams.
     fn namespace_client_groups(&self) -> impl Iterator<Item = &'a ClientGroup> {
         self.client_group_indices
             .iter()
@@ -249,8 +250,8 @@ impl<'a> NamespaceContext<'a> {
         (0..self.locations.len()).map(LocationIx::from_position)
     }
 
-    /// The positions of all entries of `candidates`, starting with the location that is nearest to
-    /// `from`. Equally near ones are in the order of their names.
+    /// Returns indices into `candidates`, sorted by increasing distance from `from`. Ties are
+    /// broken by name.
     fn indices_by_distance(&self, from: LocationIx, candidates: &[LocationIx]) -> Vec<usize> {
         let mut positions: Vec<usize> = (0..candidates.len()).collect();
         positions.sort_by_key(|&position| {
@@ -260,10 +261,10 @@ impl<'a> NamespaceContext<'a> {
         positions
     }
 
-    /// A key that sorts by round-trip time. On a tie, the nodes of `from`'s own location come
-    /// first.
+    /// Returns a sort key that orders destinations by RTT, breaking ties in favor of nodes in the
+    /// same location as `from`.
     fn distance(&self, from: LocationIx, to: LocationIx) -> (Option<Duration>, bool) {
-        // Drivers balance requests over all zones of their region.
+        // Client drivers load-balance across a region's zones, so all local nodes rank equally.
         if self.locations[to].parent == Some(from) {
             return (Some(Duration::ZERO), false);
         }
@@ -290,8 +291,8 @@ impl<'a> NamespaceContext<'a> {
         .with_nodes(|at| enclosing_location(self.locations, at))
     }
 
-    /// Builds the upper tier, whose caches are at the locations `at`. Each location uses the
-    /// nearest upper cache. Returns `None` if the namespace has no upper tier.
+    /// Builds the upper tier from the cache locations in `at`, assigning every location to its
+    /// nearest cache. Returns `None` if no upper tier is configured.
     fn build_upper_tier(&self, at: Vec<LocationIx>) -> Option<UpperTier> {
         let rules = resolve_tier(self.spec().cache.upper.value()?, None);
         let serving = self
@@ -339,8 +340,9 @@ impl<'a> NamespaceContext<'a> {
         }
     }
 
-    /// Where the scenario sets a parameter such as `r` in `replication.quorum = { r = 2 }`, or
-    /// the key `entry` within it.
+    /// Finds the source span of a policy parameter, such as `r` in
+    /// `replication.quorum = { r = 2 }`. If `entry` is given, finds that key in the parameter's
+    /// table instead.
     fn policy_parameter_span(&self, parameter: &str, entry: Option<&str>) -> Option<SourceRange> {
         let path = format!("namespace.{}.replication", quoted(self.name()));
         let policy = self.document.get(&path)?.as_table()?.iter().next()?;
@@ -353,8 +355,7 @@ impl<'a> NamespaceContext<'a> {
         Some(entry.key_span.clone())
     }
 
-    /// Resolves the keys of the namespace. If the scenario sets no count, the count is the number
-    /// of keys that the traces name.
+    /// Resolves the namespace's keys. The key count defaults to the number of keys in its traces.
     fn resolve_keys(&self, errors: &mut Vec<Diagnostic>) -> Keys {
         let spec = &self.spec().keys;
         let mut keys = spec.get_ref().clone();
@@ -371,10 +372,11 @@ impl<'a> NamespaceContext<'a> {
         self.faults.may_affect(self.index)
     }
 
-    /// Whether a request to the replicas can stay unanswered, even without `[fault.NAME]` tables.
+    /// Returns true if a replica request might never get a response, even with no faults
+    /// configured.
     fn replicas_may_not_respond(&self, placement: &Placement, policy: &Policy) -> bool {
-        // A session token can make a read wait until a replica has a certain delete. If all
-        // replicas have already forgotten that delete, the read waits forever.
+        // A read with a session token can block until a replica has seen a given delete. Once every
+        // replica has dropped the tombstone, that read blocks forever.
         let has_tokens = self
             .namespace_client_groups()
             .any(|clients| clients.token.is_some());
@@ -385,8 +387,8 @@ impl<'a> NamespaceContext<'a> {
             || may_wait_for_delete
     }
 
-    /// The timeout of requests to the replicas. If the scenario sets none, the namespace gets the
-    /// default timeout only if a request could otherwise wait forever.
+    /// Returns the timeout for replica requests. If none is configured, the default applies only
+    /// when a request could otherwise hang.
     fn timeout(&self, placement: &Placement, policy: &Policy) -> Option<Duration> {
         if let Some(&timeout) = self.spec().timeout.value() {
             return Some(timeout);
@@ -396,7 +398,8 @@ impl<'a> NamespaceContext<'a> {
         is_needed.then_some(DEFAULT_TIMEOUT)
     }
 
-    /// Whether an operation may end without a response, for any reason.
+    /// Returns true if an operation can fail for any reason, such as a timeout, fault, or full
+    /// queue.
     fn may_fail(&self, placement: &Placement, policy: &Policy, upper: Option<&UpperTier>) -> bool {
         let spec = self.spec();
         let upper_may_reject = upper.is_some_and(|upper| self.sites.any_bounded_queue(&upper.at));
@@ -419,8 +422,8 @@ impl<'a> NamespaceContext<'a> {
     }
 }
 
-/// A list is kept until an edge cache would fetch a value again. Nothing purges a list, so it does
-/// not inherit a TTL without an end.
+/// Returns the default TTL for cached lists, which is the edge tier's mean time to refetch a value.
+/// Lists are never purged, so an infinite TTL becomes zero.
 fn default_list_ttl(edge: &TierSpec) -> Duration {
     let ttl = edge.lifetimes().mean_until_renewal();
     if ttl == Duration::MAX {
@@ -430,8 +433,10 @@ fn default_list_ttl(edge: &TierSpec) -> Duration {
     }
 }
 
-/// The rules of a tier. A cap, or a TTL below the minimum of a service, may be shorter than its
-/// `refresh_ahead`; the refresh is then due as soon as an entry is stored.
+/// Returns a tier's effective settings, applying any TTL cap from the tier `behind` it.
+///
+/// A cap, or a TTL below the service's minimum, can be shorter than `refresh_ahead`. In that case,
+/// entries are due for a refresh as soon as they're stored.
 fn resolve_tier(spec: &TierSpec, behind: Option<&TierSpec>) -> TierSpec {
     let mut rules = spec.clone();
     if let Some(behind) = behind {
@@ -446,7 +451,7 @@ fn resolve_tier(spec: &TierSpec, behind: Option<&TierSpec>) -> TierSpec {
 mod tests {
     use crate::load::load;
 
-    /// The messages of the errors in a namespace with this policy and number of replicas.
+    /// Loads a namespace with the given policy and replica count, and returns its error messages.
     fn errors(replication: &str, replica_count: usize) -> Vec<String> {
         let names: Vec<String> = (0..replica_count).map(|i| format!("site{i}")).collect();
         let locations = names.join(" = {}, ") + " = {}";

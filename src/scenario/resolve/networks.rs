@@ -1,4 +1,4 @@
-//! Resolves the network of a scenario.
+//! Builds the latency model between locations from a scenario's `[network]` table.
 
 use std::sync::Arc;
 
@@ -18,47 +18,47 @@ use crate::spec::network::{NetworkSpec, RttSpec};
 use crate::spec::{NO_SPAN, OptionalValue};
 use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 
-/// Round-trip time within one availability zone: 0.1 ms, from public measurements of 2026; see the
-/// guide, page Network.
+/// RTT within an availability zone (0.1 ms), based on public measurements from 2026. See the
+/// guide's Network page.
 const INTRA_ZONE_RTT: Duration = Duration::from_nanos(100_000);
 
-/// Round-trip time between two nodes of a location: the median between the availability zones of a
-/// region, from the same measurements.
+/// RTT between two nodes in one location. This is the median RTT between a region's availability
+/// zones, from the same source as `INTRA_ZONE_RTT`.
 const INTER_ZONE_RTT: Duration = Duration::from_nanos(1_550_000);
 
-/// The network of a scenario that sets neither `rtt` nor `legs`.
+/// Network model used when neither `rtt` nor `legs` is set.
 const DEFAULT_GEOGRAPHY: GeoSpec = GeoSpec {
     profile: Profile::Backbone,
 };
 
-/// Maximum number of ordered pairs of locations whose round-trip time is a distribution. A to B and
-/// B to A count as two pairs.
+/// Maximum number of location pairs with a variable RTT. Each direction counts separately.
 const MAX_VARYING_PAIRS: usize = 9_000;
 
-// Each of these pairs becomes a route, as do each `network.link` and `network.legs`. A route has a
-// delay for each leg, and the network identifies each of these delays by a `u16`. The routes to
-// nodes need four delays for each location that has two or more nodes.
+// The network indexes delays with a `u16`, so the worst case must fit. Each variable-RTT pair, each
+// `network.link`, and `network.legs` becomes a route with one delay per leg. Node routes add four
+// delays per multi-node location.
 const _: () =
     assert!((MAX_VARYING_PAIRS + LINKS + 1) * Leg::ALL.len() + 2 * LOCATIONS <= u16::MAX as usize);
 
-/// Keeps the last network, because in most sweeps the next case has the same one, and a network
-/// holds a delay for each pair of locations.
+/// Caches the most recently built network. A network's size is quadratic in the location count, and
+/// consecutive cases in a sweep can usually share one.
 #[derive(Default)]
 pub(super) struct NetworkCache {
     last: Option<CachedNetwork>,
 }
 
-/// A network, and everything that it was built from.
+/// A network and the inputs that form its cache key.
 struct CachedNetwork {
-    /// The table `[network]`.
+    /// The parsed `[network]` table.
     node: Option<Node>,
     locations: Vec<Location>,
-    /// The table alone does not determine these: a link can name a group such as `replicas`.
+    /// Resolved link endpoints. A link can refer to a group such as `replicas`, so these can change
+    /// even when the table doesn't.
     route_ends: Vec<RouteEnds>,
     network: Arc<Network>,
 }
 
-/// The locations between which a [`LinkRule`] applies.
+/// The source and destination locations that a [`LinkRule`] matches.
 #[derive(PartialEq)]
 struct RouteEnds {
     from: Option<Vec<LocationIx>>,
@@ -75,11 +75,10 @@ impl RouteEnds {
 }
 
 impl NetworkCache {
-    /// Builds the network between all `locations`, or reuses the network of the previous case.
-    /// Returns `None` after an error.
+    /// Builds the network connecting `locations`, reusing the previous case's network if its inputs
+    /// are unchanged. Reports an error and returns `None` if the build fails.
     ///
-    /// A `network.link` may name a location that nothing else uses. That location is added to
-    /// `locations`.
+    /// Also adds to `locations` any location that appears only in a `network.link`.
     pub(super) fn resolve(
         &mut self,
         file: &ScenarioFile,
@@ -127,13 +126,12 @@ impl NetworkCache {
     }
 }
 
-/// Where the scenario sets `network.rtt`.
 fn rtt_span(spec: &NetworkSpec) -> SourceRange {
     spec.rtt.as_ref().map_or(NO_SPAN, Spanned::span)
 }
 
-/// Converts `network.legs` and each `network.link` into a route, in this order. If several routes
-/// match a pair of locations, the last route applies.
+/// Builds a route for `network.legs`, followed by one per `network.link`. Order matters because the
+/// last matching route wins.
 fn resolve_routes(
     spec: &NetworkSpec,
     locations: &mut LocationTable,
@@ -141,7 +139,7 @@ fn resolve_routes(
 ) -> Vec<LinkRule> {
     let mut routes = Vec::new();
     if let Some(legs) = &spec.legs {
-        // A route without ends matches all pairs of locations.
+        // `None` is a wildcard, so this route matches every pair.
         routes.push(LinkRule {
             from: None,
             to: None,
@@ -188,9 +186,11 @@ fn resolve_routes(
     routes
 }
 
-/// Returns routes on which requests between a location and its first node take no time.
+/// Returns routes that make requests and responses between a location and its first node
+/// instantaneous.
 ///
-/// Clients run in that node's zone, and reach it as quickly as they would a lone replica.
+/// Clients run in the first node's zone, so they should reach it as fast as they'd reach a
+/// location's only replica.
 fn routes_to_nodes(locations: &[Location]) -> Vec<LinkRule> {
     let instant = |from, to| LinkRule {
         from: Some(from),
@@ -212,7 +212,7 @@ fn routes_to_nodes(locations: &[Location]) -> Vec<LinkRule> {
     routes
 }
 
-/// Builds the kind of network that `network.rtt` selects. The caller reports each problem at that
+/// Builds the network model selected by `network.rtt`. The caller attributes all errors to that
 /// key.
 struct NetworkBuilder<'a> {
     spec: &'a NetworkSpec,
@@ -224,7 +224,7 @@ struct NetworkBuilder<'a> {
 impl NetworkBuilder<'_> {
     fn build(self, files: &Files) -> Result<Network, InputError> {
         match self.spec.rtt.value() {
-            // `network.legs` sets the delays itself, so nothing is added for the distance.
+            // `network.legs` specifies delays explicitly, so distance adds no latency.
             None if self.spec.legs.is_some() => Ok(self.build_constant(Duration::ZERO)),
             None => self.build_geographic(DEFAULT_GEOGRAPHY),
             Some(RttSpec::Constant(rtt)) => Ok(self.build_constant(*rtt)),
@@ -239,7 +239,7 @@ impl NetworkBuilder<'_> {
     fn build_constant(self, rtt: Duration) -> Network {
         let between = |a, b| match relation(self.locations, a, b) {
             Relation::SameZone => Duration::ZERO,
-            // Nodes are never farther apart than locations.
+            // Nodes in one location must not be farther apart than two separate locations.
             Relation::Siblings => rtt.min(INTER_ZONE_RTT),
             Relation::Remote => rtt,
         };
@@ -279,13 +279,12 @@ impl NetworkBuilder<'_> {
         Ok(network.with_profile(geography.profile))
     }
 
-    /// Builds a network from a table of round-trip times. `source` is the name of the table in
-    /// messages.
+    /// Builds a network from an RTT table. `source` identifies the table in error messages.
     fn build_from_table(self, table: RoundTrips, source: &str) -> Result<Network, InputError> {
         let table = &table.renamed(|name| self.names.canonical_name(name));
         self.check_all_pairs(table, source)?;
 
-        // The scenario's own routes come last, so they override the table.
+        // Later routes win, so append the scenario's routes to let them override the table.
         let mut routes = self.build_varying_routes(table, source)?;
         routes.extend(self.routes);
 
@@ -308,7 +307,7 @@ impl NetworkBuilder<'_> {
         self.locations.iter().filter(|location| !location.is_node())
     }
 
-    /// Checks that the table has each pair of different locations.
+    /// Checks that `table` has an RTT for every pair of distinct locations.
     fn check_all_pairs(&self, table: &RoundTrips, source: &str) -> Result<(), InputError> {
         let mut missing = Vec::new();
         for (position, later) in self.top_level_locations().enumerate() {
@@ -327,8 +326,8 @@ impl NetworkBuilder<'_> {
         Err(InputError::new(message).help(help))
     }
 
-    /// Builds a route for each pair of locations whose round-trip time is a distribution. The delay
-    /// of each leg is that distribution, halved.
+    /// Builds a route for each location pair with a variable RTT. Every leg draws its delay from
+    /// the RTT distribution scaled by one half.
     fn build_varying_routes(
         &self,
         table: &RoundTrips,
@@ -364,19 +363,19 @@ impl NetworkBuilder<'_> {
     }
 }
 
-/// How two locations or nodes are related.
+/// The topological relationship between two locations or nodes.
 #[derive(Clone, Copy)]
 enum Relation {
-    /// They are the same, or one is the first node of the other.
+    /// The same endpoint, or a location and its first node.
     SameZone,
-    /// They are in different zones of one location.
+    /// Different zones in the same location.
     Siblings,
-    /// They are, or belong to, different locations.
+    /// Different locations, or nodes in different locations.
     Remote,
 }
 
 impl Relation {
-    /// The default round-trip time within a location; `None` between locations.
+    /// Returns the default intra-location RTT, or `None` for `Remote`.
     fn local_round_trip(self) -> Option<Duration> {
         match self {
             Relation::SameZone => Some(INTRA_ZONE_RTT),
@@ -386,7 +385,8 @@ impl Relation {
     }
 }
 
-/// Returns true for a location's first node, and for the location itself, where clients run.
+/// Returns true if `location` is in the zone where clients run, meaning it's a top-level location
+/// or a first node.
 fn is_in_first_zone(location: &Location) -> bool {
     !location.is_node() || split_node_name(&location.name).is_some_and(|(_, number)| number == 1)
 }
@@ -401,7 +401,7 @@ fn relation(locations: &[Location], a: LocationIx, b: LocationIx) -> Relation {
     }
 }
 
-/// The table's round-trip time for two locations or nodes. A node has the entries of its location.
+/// Looks up the RTT between two locations or nodes. Nodes inherit their location's entries.
 fn lookup_rtt<'t>(
     table: &'t RoundTrips,
     locations: &[Location],
@@ -412,16 +412,16 @@ fn lookup_rtt<'t>(
     table.between(name(from), name(to))
 }
 
-/// The jitter of one message: half of the jitter of a round trip.
+/// Returns the default one-way jitter.
 ///
-/// Public measurements of 2026 show a log-normal jitter with a median of 0.2 ms and sigma 0.9 on
-/// the round trip. That each direction contributes half is an assumption.
+/// In public measurements from 2026, round-trip jitter is log-normal with a median of 0.2 ms and a
+/// sigma of 0.9. We assume that it splits evenly between the two directions.
 fn default_jitter() -> Dist<Duration> {
     let median = Duration::from_nanos(100_000);
     Dist::new(DistSpec::Lognormal { median, sigma: 0.9 }).expect("the parameters are in range")
 }
 
-/// The location as the end of a path through the graph of hubs; `None` if it has no coordinates.
+/// Converts `location` to an endpoint in the hub graph. Returns `None` if it has no coordinates.
 fn path_end(location: &Location) -> Option<PathEnd> {
     let coordinates = location.coordinates?;
     Some(match location.region {
@@ -463,7 +463,7 @@ mod tests {
         namespace.kv.replication.multi-primary = {}
     "#;
 
-    /// The network of each case of the scenario with one more line, as text.
+    /// Appends `line` to the scenario and returns each case's network in `Debug` format.
     fn networks(line: &str) -> Vec<String> {
         let text = format!("{SCENARIO}{line}");
         let no_files = |_: &str| Err("no such file".to_owned());

@@ -1,4 +1,4 @@
-//! Resolves the tables `[peak.NAME]`, and adds their operations to the traffic of all clients.
+//! Turns `[peak.NAME]` tables into extra client traffic.
 
 use std::sync::Arc;
 
@@ -13,14 +13,14 @@ use crate::spec::clients::{ClientSpec, PeakSpec};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
 
-/// A peak, and where the scenario names it.
+/// A peak with the source span of its name.
 struct SpannedPeak {
     peak: Peak,
     span: SourceRange,
 }
 
-/// Returns the peaks in order of time, and gives the populations a stream for each peak and
-/// location.
+/// Resolves the peaks and returns them sorted by start time. Also adds each peak's per-location
+/// streams to `client_groups`.
 pub(super) fn resolve_peaks(
     file: &ScenarioFile,
     client_groups: &mut [ClientGroup],
@@ -70,7 +70,7 @@ fn resolve_peak(name: &str, spec: &PeakSpec, file: &ScenarioFile) -> Result<Peak
     Peak::new(name, start, lasting, ramp, factor)
 }
 
-/// Reports peaks that start before the previous one has ended. `peaks` are in order of time.
+/// Reports each peak that overlaps the previous one. `peaks` must be sorted by start time.
 fn check_overlaps(peaks: &[SpannedPeak], errors: &mut Vec<Diagnostic>) {
     for [earlier, later] in peaks.array_windows() {
         if later.peak.from < earlier.peak.until {
@@ -85,7 +85,8 @@ fn check_overlaps(peaks: &[SpannedPeak], errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Checks that the peaks apply to some clients, but not to too many.
+/// Checks that at least one client has a rate to scale, and that the peaks stay within the stream
+/// limit.
 fn check_clients(
     file: &ScenarioFile,
     client_groups: &[ClientGroup],
@@ -113,7 +114,7 @@ fn check_clients(
     Ok(())
 }
 
-/// Adds a stream with the operations of the peak for each regular stream of a population.
+/// Adds a stream of extra traffic for each regular stream that `peak` affects.
 fn add_streams(client_group: &mut ClientGroup, peak: &Arc<Peak>, duration: Time) {
     let mut added = Vec::new();
     for regular in &client_group.streams {
@@ -122,7 +123,7 @@ fn add_streams(client_group: &mut ClientGroup, peak: &Arc<Peak>, duration: Time)
         {
             let mut stream = TrafficStream::new(regular.location, process, regular.mix, duration);
             stream.peak = Some(peak.name.clone());
-            // An arrival can request several keys, each of which counts.
+            // One arrival can request several keys, and `per_second` counts each key.
             let arrivals = regular.process.mean_rate(duration);
             if arrivals > 0.0 {
                 stream.per_second *= regular.per_second / arrivals;

@@ -1,4 +1,4 @@
-//! Translates a scenario file into the planner's options, and its refusals into diagnostics.
+//! Adapts a scenario file to the run planner, and converts planning errors to diagnostics.
 
 use edgelag_base::Spanned;
 use edgelag_base::dist::Dist;
@@ -11,12 +11,14 @@ use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document};
 
-/// With fewer operations, the margins and the hottest keys alone would exceed the sample.
+/// Smallest allowed `sample`. Below this, the sampling margins and hottest keys alone would exceed
+/// the operation budget.
 const MIN_OPERATIONS: u64 = 1_000;
 
 pub(crate) const OVER_BUDGET: &str = "this traffic takes too long to simulate to a steady state";
 
-/// Plans the run of a valid case. `is_self_sized` says whether edgelag chose the duration.
+/// Builds the run plan for a validated case. `is_self_sized` is true if edgelag, rather than the
+/// user, chose the duration.
 pub(super) fn plan_run(
     case: &Case,
     file: &ScenarioFile,
@@ -64,7 +66,8 @@ fn sampling(file: &ScenarioFile, document: &Document) -> Result<Sampling, Diagno
     Ok(Sampling::Operations(operations))
 }
 
-/// Lists the peaks and the faults, except random ones. Of a series of bursts, only the last counts.
+/// Returns the start and length of each peak, flash crowd, and nonrandom fault. A burst series
+/// contributes only its last burst.
 pub(super) fn incident_times(file: &ScenarioFile) -> Vec<IncidentTimes> {
     let mut incidents = Vec::new();
     let mut add = |start, length| incidents.push(IncidentTimes { start, length });

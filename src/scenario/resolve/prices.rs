@@ -1,4 +1,4 @@
-//! Resolves the prices of a namespace: a published price list, custom prices, or both.
+//! Resolves a namespace's pricing from a published price list, custom prices, or both.
 
 use edgelag_base::Spanned;
 use edgelag_base::geography::great_circle_km;
@@ -7,7 +7,8 @@ use edgelag_model::topology::{self, Location};
 
 use crate::text::{Diagnostic, suggestion};
 
-/// The prices of a namespace with these replicas; `None` after an error.
+/// Resolves pricing for a namespace hosted at `replicas`. Reports an error and returns `None` if
+/// the price list is unknown or no prices are set.
 pub(super) fn resolve_price(
     spec: &Spanned<PriceSpec>,
     replicas: &[&Location],
@@ -58,8 +59,8 @@ fn find_price_list(name: &Spanned<String>) -> Result<&'static PriceList, Diagnos
     ))
 }
 
-/// The factor of each replica: that of the nearest region of the list, or 1 if its location has no
-/// coordinates. Empty if the list has no regions.
+/// Returns each replica's price multiplier, taken from the nearest region in `list`. A replica
+/// without coordinates gets 1. The result is empty if `list` has no regional pricing.
 fn replica_factors(list: &PriceList, replicas: &[&Location]) -> Vec<f64> {
     let mut regions = Vec::new();
     for (name, factor) in list.region_factors() {
@@ -84,7 +85,7 @@ fn replica_factors(list: &PriceList, replicas: &[&Location]) -> Vec<f64> {
         .collect()
 }
 
-/// Reports the keys of a price that do not apply to its item.
+/// Reports pricing options that have no effect on their cost item.
 fn check_unused_keys(price: &Price, spec: &Spanned<PriceSpec>, errors: &mut Vec<Diagnostic>) {
     for (item, tariff) in &price.items {
         let has_units = matches!(

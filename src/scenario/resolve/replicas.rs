@@ -1,4 +1,4 @@
-//! Resolves the `replicas` of a namespace into locations and nodes.
+//! Expands a namespace's `replicas` into locations and nodes.
 
 use indexmap::IndexMap;
 
@@ -8,11 +8,10 @@ use crate::resolve::locations::{LocationTable, shorten_name};
 use crate::spec::locations::{ReplicaCount, ReplicasSpec};
 use crate::text::Diagnostic;
 
-/// Returns the location or node of each replica. The nodes of a location are adjacent, and the
-/// locations are in the order in which the file first names them.
+/// Returns each replica's location or node, grouped by location in order of first appearance.
 ///
-/// The counts of a repeated location add up. A group adds replicas only to the locations that are
-/// not named on their own, so `["IAD", "edges"]` has one replica in `IAD` even if that is an edge.
+/// Repeated entries for a location are summed. An explicit entry overrides a group, so
+/// `["IAD", "edges"]` puts one replica in `IAD` even if `IAD` is an edge.
 pub(super) fn resolve_replicas(
     spec: &Spanned<ReplicasSpec>,
     locations: &mut LocationTable,
@@ -53,10 +52,10 @@ pub(super) fn resolve_replicas(
     replicas
 }
 
-/// The number of replicas in one location.
+/// The replica count for one location.
 #[derive(Default)]
 struct Count {
-    /// The sum of the entries that name the location itself.
+    /// Total from entries that list the location explicitly. Overrides `from_group`.
     explicit: Option<u32>,
     from_group: u32,
 }

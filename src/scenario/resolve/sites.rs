@@ -1,4 +1,4 @@
-//! Resolves the `[site.NAME]` tables: servers, links and cache capacity of locations.
+//! Resolves `[site.NAME]` tables, which set per-location servers, bandwidth, and cache capacity.
 
 use indexmap::IndexMap;
 
@@ -13,21 +13,21 @@ use crate::spec::OptionalValue;
 use crate::spec::sites::SiteSpec;
 use crate::text::Diagnostic;
 
-/// What the `[site.NAME]` tables of a scenario say about each location.
+/// Per-location settings merged from all `[site.NAME]` tables.
 pub(super) struct Sites {
-    /// The servers of each location.
+    /// Server settings, indexed by location.
     pub(super) servers: Vec<ServerSettings>,
-    /// The bandwidth of each location. The list is empty if none is limited.
+    /// Bandwidth limits, indexed by location. Empty if no location has one.
     pub(super) bandwidths: Vec<Option<Bandwidth>>,
-    /// The capacity of the caches at each location. The list is empty if no capacity is limited.
+    /// Cache capacity limits, indexed by location. Empty if no location has one.
     pub(super) capacities: Vec<Option<Capacity>>,
-    /// For each table, the locations that the table names and the case uses.
+    /// The locations each table applies to, excluding any that the case doesn't use.
     pub(super) locations_by_table: Vec<Vec<LocationIx>>,
 }
 
 impl Sites {
-    /// Applies the tables in order. A location gets each key from the last table that sets it. A
-    /// table adds no locations to the case.
+    /// Merges the site tables in order, with later tables overriding earlier ones key by key. Never
+    /// adds locations to the case.
     pub(super) fn resolve(
         specs: &IndexMap<Spanned<String>, SiteSpec>,
         locations: &mut LocationTable,
@@ -69,7 +69,7 @@ impl Sites {
         }
     }
 
-    /// Whether any of the locations rejects requests when its queue is full.
+    /// Returns true if any of `locations` has a queue limit and can therefore reject requests.
     pub(super) fn any_bounded_queue(&self, locations: &[LocationIx]) -> bool {
         locations
             .iter()
@@ -78,8 +78,8 @@ impl Sites {
     }
 }
 
-/// Returns an empty list if no location has a value. A [`Case`] uses an empty list to mean that no
-/// location has the feature.
+/// Collapses an all-`None` list to an empty one, which is how a [`Case`] represents an unused
+/// feature.
 fn empty_if_all_none<T>(by_location: Vec<Option<T>>) -> Vec<Option<T>> {
     if by_location.iter().all(Option::is_none) {
         Vec::new()
@@ -88,17 +88,16 @@ fn empty_if_all_none<T>(by_location: Vec<Option<T>>) -> Vec<Option<T>> {
     }
 }
 
-/// Whether the `at` of a table contains a group of locations, such as `edges`.
+/// Returns true if the table's `at` includes a location group, such as `edges`.
 fn has_location_group(spec: &SiteSpec, locations: &LocationTable) -> bool {
     let names = spec.at.get_ref().list(spec.at.span());
     names.iter().any(|name| locations.is_group(name.get_ref()))
 }
 
-/// Resolves the locations of a table, and returns only the locations that the rest of the case
-/// uses.
+/// Resolves a site table's `at`, dropping locations that the case doesn't otherwise use.
 ///
-/// An unused location is an error, unless the table names a group and has at least one used
-/// location.
+/// Reports an unused location as an error, unless `at` includes a group and matches at least one
+/// location in use.
 fn resolve_used_locations(
     spec: &SiteSpec,
     locations: &mut LocationTable,
@@ -106,15 +105,15 @@ fn resolve_used_locations(
 ) -> Vec<LocationIx> {
     let errors_before = errors.len();
 
-    // Resolving appends each location that the case does not use yet to `locations`. So the unused
-    // ones are those from index `used_count` on, and `truncate` below removes them again.
+    // `resolve` appends new locations to the table, so any index at or above `used_count` is
+    // unused. The `truncate` call below rolls back those additions.
     let used_count = locations.count();
     let (used, unused): (Vec<LocationIx>, Vec<LocationIx>) = locations
         .resolve(&spec.at, errors)
         .into_iter()
         .partition(|location| location.index() < used_count);
 
-    // If resolving has already reported an error for these names, a second one would be noise.
+    // Avoid a cascading error if name resolution already failed.
     if let Some(&first_unused) = unused.first()
         && errors.len() == errors_before
         && (used.is_empty() || !has_location_group(spec, locations))
@@ -130,7 +129,7 @@ fn resolve_used_locations(
     used
 }
 
-/// Checks the values of a table that do not depend on its locations.
+/// Validates a site table's location-independent settings.
 fn check_site(name: &Spanned<String>, spec: &SiteSpec, errors: &mut Vec<Diagnostic>) {
     check_concurrency(spec.concurrency.as_ref(), errors);
     if let Some(service) = &spec.service {

@@ -1,18 +1,19 @@
-//! Splits the rates and counts of a client over its locations.
+//! Distributes a client's rates and counts across its locations.
 
 use crate::spec::clients::ClientSpec;
 use crate::text::Diagnostic;
 
-/// How the rates and counts of a client apply to its locations. All lists have the order of `at`.
+/// A rule for distributing a client's rates and counts across locations. Per-location lists follow
+/// the order of `at`.
 pub(super) enum Split {
-    /// They apply at each of this many locations.
+    /// Every location gets the full value. Holds the location count.
     PerLocation(usize),
-    /// They are totals, of which the locations get these shares. The shares add up to 1.
+    /// Every location gets a fraction of the total. The fractions sum to 1.
     Fractions(Vec<f64>),
 }
 
 impl Split {
-    /// `shares` are those of the weights in `at`, if it has any.
+    /// Creates the split for a client. `fractions` holds the normalized weights from `at`, if any.
     pub(super) fn new(
         spec: &ClientSpec,
         location_count: usize,
@@ -36,7 +37,7 @@ impl Split {
         Split::PerLocation(location_count)
     }
 
-    /// The factor by which a rate is multiplied at each location.
+    /// Returns each location's rate multiplier.
     pub(super) fn rate_factors(&self) -> Vec<f64> {
         match self {
             Split::PerLocation(locations) => vec![1.0; *locations],
@@ -44,7 +45,8 @@ impl Split {
         }
     }
 
-    /// The part of a count that each location gets. The parts of a total add up to it.
+    /// Distributes `count` across the locations. With `Fractions`, the results sum to exactly
+    /// `count`.
     pub(super) fn counts(&self, count: u32) -> Vec<u32> {
         match self {
             Split::PerLocation(locations) => vec![count; *locations],
@@ -52,13 +54,14 @@ impl Split {
         }
     }
 
-    /// As [`Split::counts`], but each location gets at least 1. `None` if the count is too small.
+    /// Distributes `count` like [`Split::counts`], but gives every location at least 1. Returns
+    /// `None` if `count` is too small for that.
     pub(super) fn nonzero_counts(&self, count: u32) -> Option<Vec<u32>> {
         let rest = self.counts(count.checked_sub(self.min_nonzero_count())?);
         Some(rest.into_iter().map(|part| part + 1).collect())
     }
 
-    /// The smallest count of which each location can get at least 1.
+    /// Returns the smallest count that `nonzero_counts` accepts.
     pub(super) fn min_nonzero_count(&self) -> u32 {
         match self {
             Split::PerLocation(_) => 1,
@@ -67,7 +70,8 @@ impl Split {
     }
 }
 
-/// Divides `total` in proportion to `shares`, by the largest remainder method. Ties go to the first.
+/// Splits `total` in proportion to `fractions` using the largest remainder method. Ties go to the
+/// lowest index.
 fn apportion(total: u32, fractions: &[f64]) -> Vec<u32> {
     let quota = |index: usize| f64::from(total) * fractions[index];
     let mut parts: Vec<u32> = (0..fractions.len())

@@ -1,4 +1,8 @@
-//! Resolves `concurrency`, `service` and `queue` of namespaces, cache tiers and sites into stations.
+//! Builds stations (queues with servers) from the `concurrency`, `service`, and `queue` settings on
+//! namespaces, cache tiers, and sites.
+//!
+//! A site that sets both `concurrency` and `service` gets one station per location, shared across
+//! namespaces. Otherwise, its settings act as overrides for each namespace's dedicated stations.
 
 use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
 use edgelag_model::case::{Case, StationTable};
@@ -14,13 +18,13 @@ use crate::text::{Diagnostic, SourceRange};
 
 const MAX_CONCURRENCY: u32 = 1_000_000;
 
-/// The product with [`MAX_CONCURRENCY`] must fit in a `u32`.
+/// Chosen so that multiplying by [`MAX_CONCURRENCY`] can't overflow a `u32`.
 const MAX_MACHINES: u32 = 4_000;
 
-/// Bounds the memory for the queues of all replicas together.
+/// Caps total queue memory across all replicas.
 const MAX_TOTAL_MACHINES: u64 = 1_000_000;
 
-/// The values of `concurrency`, `service` and `queue`, as far as they are set.
+/// The `concurrency`, `service`, and `queue` settings, any of which may be unset.
 #[derive(Clone, Default)]
 pub(super) struct ServerSettings {
     pub(super) concurrency: Option<u32>,
@@ -29,7 +33,7 @@ pub(super) struct ServerSettings {
 }
 
 impl ServerSettings {
-    /// These settings, with the values of `fallback` for those that are not set.
+    /// Returns a copy with unset values filled in from `fallback`.
     pub(super) fn or(&self, fallback: &ServerSettings) -> ServerSettings {
         ServerSettings {
             concurrency: self.concurrency.or(fallback.concurrency),
@@ -38,12 +42,13 @@ impl ServerSettings {
         }
     }
 
-    /// Whether a site with these settings has servers of its own, which namespaces share.
+    /// Returns true if these site settings define a server pool shared across namespaces.
     fn is_shared(&self) -> bool {
         self.concurrency.is_some() && !self.service.is_empty()
     }
 
-    /// The settings of a namespace's own servers at a location whose sites set `site`.
+    /// Applies the overrides in `site` to a namespace's dedicated servers, omitting any work that
+    /// the site's shared pool handles.
     fn at_site(&self, role: ServerRole, site: &ServerSettings) -> ServerSettings {
         let service = ServiceTimes::from_fn(|kind| match site.service.get(kind) {
             _ if !role.kinds().contains(&kind) => None,
@@ -71,21 +76,20 @@ impl ServerSettings {
                 let mean_nanos = self.service.get(kind)?.mean();
                 Some(mean_nanos / 1e9)
             }),
-            // Without a limit on the servers, nothing waits.
+            // Requests never queue when concurrency is unlimited.
             queue: self.concurrency.and(self.queue),
         }
     }
 }
 
-/// The server keys of a namespace's replicas or of one of its tiers, as written.
+/// Raw server settings for a namespace's replicas or for one cache tier, with source spans.
 #[derive(Default)]
 struct ServerKeys<'a> {
     concurrency: Option<&'a Spanned<u32>>,
     queue: Option<&'a Spanned<u32>>,
-    /// Where `service` is set.
     service_span: Option<SourceRange>,
     service: ServiceTimes,
-    /// The times that differ at the primary.
+    /// Service time overrides for the primary.
     primary: ServiceTimes,
 }
 
@@ -143,7 +147,7 @@ impl<'a> ServerKeys<'a> {
     }
 }
 
-/// Creates the stations of a case, and tells each namespace which of them do its work.
+/// Builds the case's stations, along with the tables that route each namespace's work to them.
 pub(super) fn set_stations(case: &mut Case, file: &ScenarioFile, sites: &[ServerSettings]) {
     let mut builder = StationBuilder {
         sites,
@@ -186,16 +190,16 @@ pub(super) fn set_stations(case: &mut Case, file: &ScenarioFile, sites: &[Server
 }
 
 struct StationBuilder<'a> {
-    /// What the sites set at each location.
+    /// Site settings, indexed by location.
     sites: &'a [ServerSettings],
     stations: Vec<StationSpec>,
-    /// The shared station of each location, once a namespace uses it.
+    /// Each location's shared station, created on first use.
     shared: Vec<Option<StationIx>>,
 }
 
 impl StationBuilder<'_> {
-    /// Adds what a replica or a cache needs at a location. Returns the station for each kind of its
-    /// work that takes time.
+    /// Creates any stations that a replica or cache needs at location `at`. Returns the station
+    /// assigned to each kind of work that has a service time.
     fn add(
         &mut self,
         namespace: NamespaceIx,
@@ -203,7 +207,8 @@ impl StationBuilder<'_> {
         at: LocationIx,
         settings: &ServerSettings,
     ) -> Vec<(ServiceKind, StationIx)> {
-        // Links and faults can add locations after the sites are resolved, but those host nothing.
+        // This index is in bounds. Links and faults can add locations after site resolution, but
+        // those locations never host a replica or cache.
         let site = &self.sites[at];
         let dedicated_settings = settings.at_site(role, site);
         let mut dedicated_station = None;
@@ -232,7 +237,7 @@ impl StationBuilder<'_> {
     }
 }
 
-/// Checks the values of the server keys of a namespace and its tiers.
+/// Validates `machines`, `concurrency`, and `service` for a namespace and its cache tiers.
 pub(super) fn check_server_values(spec: &NamespaceSpec, errors: &mut Vec<Diagnostic>) {
     errors.extend(machine_count_error(spec));
     for role in ServerRole::ALL {
@@ -261,7 +266,8 @@ fn machine_count_error(spec: &NamespaceSpec) -> Option<Diagnostic> {
     })
 }
 
-/// Rejects `machines` unless every replica has queues of its own to split.
+/// Rejects `machines` above 1 if a replica lacks dedicated stations to shard, or if the case
+/// exceeds the total machine limit.
 pub(super) fn check_machines(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     let total: u64 = case
         .stations
@@ -320,7 +326,7 @@ pub(super) fn check_concurrency(concurrency: Option<&Spanned<u32>>, errors: &mut
     }
 }
 
-/// Reports a `service` table without any time.
+/// Reports a `service` table that sets no service times.
 pub(super) fn check_service(has_time: bool, span: SourceRange, errors: &mut Vec<Diagnostic>) {
     if !has_time {
         let help = "set a time, such as service = \"4ms\"";
@@ -332,7 +338,7 @@ pub(super) fn check_service(has_time: bool, span: SourceRange, errors: &mut Vec<
     }
 }
 
-/// Reports each `concurrency`, `queue` and `service` that has no effect on the stations of the case.
+/// Reports `concurrency`, `queue`, and `service` settings that don't affect any station.
 pub(super) fn check_stations(
     case: &Case,
     file: &ScenarioFile,
@@ -359,7 +365,7 @@ pub(super) fn check_stations(
     for index in file.namespace_indices() {
         for role in ServerRole::ALL {
             let keys = ServerKeys::new(file.namespace_at(index), role);
-            // Keys that fit together are valid even if sites override them everywhere.
+            // Accept self-consistent settings even if sites override them at every location.
             let configured_effect = match (&keys.service_span, keys.concurrency) {
                 (Some(_), Some(_)) => Effect::Queues,
                 (Some(_), None) => Effect::Delays,
@@ -388,7 +394,7 @@ pub(super) fn check_stations(
     }
 }
 
-/// What happens to requests at the stations that a table applies to.
+/// A station's effect on requests, ordered from weakest to strongest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Effect {
     None,
@@ -397,7 +403,7 @@ enum Effect {
 }
 
 impl Effect {
-    /// The error for `concurrency` or `queue`, if it needs a key that is missing.
+    /// Returns an error if `concurrency` or `queue` is set without a setting it depends on.
     fn error(
         self,
         concurrency: Option<&Spanned<u32>>,
@@ -425,7 +431,7 @@ impl Effect {
     }
 }
 
-/// The errors for the service times of a site whose kinds of work never occur at its locations.
+/// Returns an error for each service time that `site` sets for work its locations never perform.
 fn unused_service_errors(site: &SiteSpec, occurs: impl Fn(ServiceKind) -> bool) -> Vec<Diagnostic> {
     let Some(service) = &site.service else {
         return Vec::new();

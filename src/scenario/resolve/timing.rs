@@ -1,4 +1,4 @@
-//! When a fault, a peak or a flash crowd starts.
+//! Chooses start times for faults, peaks, and flash crowds.
 
 use edgelag_base::{Duration, InputError, Spanned, Time};
 use edgelag_model::case::Case;
@@ -6,10 +6,10 @@ use edgelag_plan::worst_midpoint;
 
 use crate::spec::file::ScenarioFile;
 
-/// The time from the beginning of a trial until an incident that lasts for `length` starts.
+/// Returns an incident's start time as an offset into the trial.
 ///
-/// Without a `start`, the incident lies in the middle of the measured time. The system has then
-/// settled, and there is as much time for a baseline as for the recovery.
+/// If `start` is `None`, the incident is centered in the measurement period. That lets the system
+/// reach steady state first and leaves equal time for the baseline and the recovery.
 pub(super) fn resolve_start(
     start: Option<Duration>,
     length: Duration,
@@ -39,8 +39,8 @@ pub(super) fn resolve_start(
     Ok(file.warmup.unwrap_or_default() + duration.since(earliest_end).half())
 }
 
-/// Starts the incidents that have a length but no `start` at the worst time of a daily curve.
-/// They share a midpoint, as they do without a curve.
+/// Schedules incidents that have a length but no `start` at the worst point in the daily traffic
+/// curve. They're all centered on the same instant, just as they are without a curve.
 pub(super) fn schedule_at_worst_time(file: &mut ScenarioFile, case: &Case) {
     let mut names = Vec::new();
     let mut longest = Duration::ZERO;
@@ -60,7 +60,7 @@ pub(super) fn schedule_at_worst_time(file: &mut ScenarioFile, case: &Case) {
     }
 }
 
-/// Calls `choose` with the name and length of each incident that needs a start.
+/// Sets each unscheduled incident's start to `choose(name, length)`.
 fn fill_missing_starts(
     file: &mut ScenarioFile,
     mut choose: impl FnMut(&str, Duration) -> Option<Duration>,

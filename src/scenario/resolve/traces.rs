@@ -1,7 +1,6 @@
-//! The traces that the clients of a case replay, and the keys that they name.
+//! Loads the traces that a case replays and assigns IDs to their keys.
 //!
-//! Each trace is read and checked completely when the scenario is loaded, so that a trial cannot
-//! fail on a bad row.
+//! Traces are fully validated at load time, so a malformed row can't fail a trial midway.
 
 use std::sync::Arc;
 
@@ -18,19 +17,18 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, Files, quoted};
 
-/// Reads the traces of one case. All traces of a namespace share one numbering of keys, so the same
-/// key has the same number in each of them.
+/// The trace loader for one case. Key IDs are consistent across all traces in a namespace.
 pub(super) struct CaseTraces<'a> {
     file: &'a ScenarioFile,
     files: &'a Files<'a>,
     cache: &'a mut TraceCache,
-    /// The keys that the traces have named so far, indexed by namespace. A namespace with a source
-    /// uses the entry of its [`key_owner`](Self::key_owner), and its own entry stays empty.
+    /// Keys seen so far, indexed by namespace. A namespace fed by a change stream leaves its slot
+    /// empty and uses the one for its [`key_owner`](Self::key_owner).
     keys: Vec<Arc<TraceKeys>>,
 }
 
 impl<'a> CaseTraces<'a> {
-    /// Starts reading the traces of a case. `cache` holds the traces of the previous case.
+    /// Creates a loader that can reuse the previous case's traces from `cache`.
     pub(super) fn new(
         file: &'a ScenarioFile,
         files: &'a Files<'a>,
@@ -53,8 +51,8 @@ impl<'a> CaseTraces<'a> {
         }
     }
 
-    /// Reads and checks a whole trace. `locations` gives the name and the index of each location of
-    /// the clients that replay it.
+    /// Reads and validates an entire trace. `locations` yields the name and index of each client
+    /// location that replays it.
     pub(super) fn read_and_check<'n>(
         &mut self,
         spec: &Spanned<TraceSpec>,
@@ -76,10 +74,10 @@ impl<'a> CaseTraces<'a> {
             .map_err(|error| error.into_diagnostic(spec.span()))
     }
 
-    /// Completes the traces once all of them are read. Checks that `keys.count` of each namespace
-    /// covers the keys that its traces name, and stores these keys in each trace.
+    /// Attaches the final key set to each trace, and checks that each namespace's `keys.count` is
+    /// large enough. Call this after reading all traces.
     ///
-    /// Returns the keys, indexed by namespace.
+    /// Returns the key sets, indexed by namespace.
     pub(super) fn finish(
         self,
         client_groups: &mut [ClientGroup],
@@ -103,8 +101,8 @@ impl<'a> CaseTraces<'a> {
         keys_by_namespace
     }
 
-    /// The namespace that numbers the keys of `namespace`: its original source if it receives a
-    /// stream of changes, and otherwise the namespace itself.
+    /// Returns the namespace that assigns key IDs for `namespace`. This is the original source of
+    /// its change stream, or `namespace` itself if it has no source.
     fn key_owner(&self, namespace: NamespaceIx) -> NamespaceIx {
         original_source(self.file, namespace).unwrap_or(namespace)
     }
@@ -122,7 +120,7 @@ impl<'a> CaseTraces<'a> {
         };
 
         if !keys.has_explicit_count() && !self.file.client.values().any(is_trace) {
-            // The default of `keys` has no span in the source.
+            // An empty span means that `keys` was omitted.
             let error = if spec.keys.span().is_empty() {
                 Diagnostic::unlabeled("missing key `keys`", name.span())
             } else {
@@ -146,7 +144,7 @@ impl<'a> CaseTraces<'a> {
     }
 }
 
-/// Lets cases share the keys and the rows of their traces if they are equal, to save memory.
+/// Deduplicates identical trace keys and rows across cases to save memory.
 pub(crate) fn deduplicate(cases: &mut [Case]) {
     let mut distinct_keys = Vec::new();
     let mut distinct_rows = Vec::new();
@@ -162,8 +160,7 @@ pub(crate) fn deduplicate(cases: &mut [Case]) {
     }
 }
 
-/// Makes `value` point to an equal value in `distinct`. If there is no equal value, adds `value` to
-/// `distinct`.
+/// Replaces `value` with an equal `Arc` from `pool`, or adds it to `pool` if there is none.
 fn intern<T: Eq>(value: &mut Arc<T>, pool: &mut Vec<Arc<T>>) {
     match pool.iter().find(|entry| *entry == value) {
         Some(entry) => *value = Arc::clone(entry),

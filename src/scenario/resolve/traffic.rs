@@ -1,5 +1,5 @@
-//! Resolves the traffic of a population into streams of arrivals: one for each location, and one
-//! more for each location and flash crowd.
+//! Turns a client group's traffic settings into arrival streams. Each location gets a base stream,
+//! plus one per flash crowd.
 
 use std::iter::zip;
 
@@ -24,32 +24,32 @@ use crate::spec::locations::ClientLocationsSpec;
 use crate::spec::{NO_SPAN, OptionalValue};
 use crate::text::{Diagnostic, SourceRange, check_name};
 
-/// Maximum number of closed-loop clients at one location.
+/// Maximum number of closed-loop clients per location.
 const MAX_CLOSED_LOOP_CLIENTS: u32 = 100_000;
 
-/// Maximum factor by which a flash crowd multiplies the rate of reads.
+/// Maximum read rate multiplier for a flash crowd.
 const MAX_FLASH_FACTOR: f64 = 1e9;
 
-/// The resolved traffic of a population. The default value has no arrivals. It replaces traffic
-/// that has an error, so that the remaining checks can run.
+/// A client group's resolved traffic. The default has no arrivals and serves as a placeholder for
+/// invalid traffic, so validation can continue.
 #[derive(Default)]
 pub(super) struct ClientTraffic {
     pub(super) streams: Vec<TrafficStream>,
-    /// The mix of operations over all locations, excluding flash crowds.
+    /// Operation mix across all locations, excluding flash crowds.
     pub(super) mix: Mix,
     pub(super) trace: Option<Trace>,
 }
 
-/// A `[client.NAME]` table, and what its traffic depends on.
+/// The inputs needed to resolve traffic for one `[client.NAME]` table.
 pub(super) struct TrafficContext<'a> {
     pub(super) file: &'a ScenarioFile,
     pub(super) spec: &'a ClientSpec,
-    /// The locations of these clients.
+    /// The client group's locations.
     pub(super) at: &'a [LocationIx],
     pub(super) split: &'a Split,
     pub(super) locations: &'a LocationTable<'a>,
     pub(super) namespace: NamespaceIx,
-    /// The keys of the namespace, as written.
+    /// The namespace's keys as configured, before traces are applied.
     pub(super) keys: &'a Keys,
     pub(super) duration: Time,
 }
@@ -71,7 +71,7 @@ impl TrafficContext<'_> {
         traffic
     }
 
-    /// The traffic without flash crowds.
+    /// Resolves all traffic except flash crowds.
     fn resolve_regular_traffic(
         &self,
         traces: &mut CaseTraces,
@@ -122,8 +122,8 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// YCSB workload D reads the newest keys. Reports this mix unless the popularity is `latest`,
-    /// the only popularity under which new keys become popular.
+    /// Rejects YCSB workload D unless key popularity is `latest`. The workload reads the newest
+    /// keys, and no other distribution makes new keys popular.
     fn check_popularity(&self, mix: &Mix, errors: &mut Vec<Diagnostic>) {
         let client_popularity = self.spec.keys.value().and_then(|keys| keys.popularity);
         let popularity = client_popularity.unwrap_or_else(|| self.keys.popularity().spec());
@@ -138,8 +138,8 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Traffic from `reads`, `writes` and the other total rates: Poisson arrivals at their sum,
-    /// with the rates as the weights of the mix. Errors point at the `first` of them.
+    /// Combines `reads`, `writes`, and the other total rates into Poisson arrivals at the summed
+    /// rate, weighting the operation mix by rate. Errors point to `first`.
     fn resolve_total_rates(
         &self,
         first: &TotalRate,
@@ -168,7 +168,7 @@ impl TrafficContext<'_> {
             errors.push(Diagnostic::unlabeled(message, first.span.clone()));
             return ClientTraffic::default();
         };
-        // If all rates are 0, nothing arrives, and any mix will do.
+        // If every rate is zero, there are no arrivals, so the mix doesn't matter.
         let mix = Mix::try_from(weights).unwrap_or_default();
         let arrivals = Spanned::new(first.span.clone(), ArrivalsSpec::Poisson(sum));
         let mut traffic = self.resolve_arrivals(&arrivals, mix, errors);
@@ -176,7 +176,7 @@ impl TrafficContext<'_> {
         traffic
     }
 
-    /// Adds a stream for each location and each schedule, such as `reads = "every 30s"`.
+    /// Adds one stream per location for each schedule, such as `reads = "every 30s"`.
     fn add_schedules(&self, traffic: &mut ClientTraffic, errors: &mut Vec<Diagnostic>) {
         for rate in self.spec.total_rates() {
             let Some(interval) = rate.interval() else {
@@ -207,7 +207,8 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Rejects the options that choose keys or times, since a schedule fixes both.
+    /// Returns an error if the client sets an option that controls key selection or timing. A
+    /// schedule already determines both.
     fn schedule_conflict(&self, schedule: &TotalRate) -> Option<Diagnostic> {
         let spec = self.spec;
         let is_heartbeat = schedule.kind == OpKind::Write;
@@ -231,7 +232,7 @@ impl TrafficContext<'_> {
         ))
     }
 
-    /// Reports the keys that describe the traffic in another form than a total rate does.
+    /// Reports `arrivals`, `mix`, and `trace`, none of which can be combined with a total rate.
     fn check_conflicts_with_total_rate(&self, rate: &TotalRate, errors: &mut Vec<Diagnostic>) {
         let other_forms = [
             ("arrivals", self.spec.arrivals.as_ref().map(Spanned::span)),
@@ -249,7 +250,7 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Builds one stream for each location.
+    /// Builds one arrival stream per location.
     fn resolve_arrivals(
         &self,
         arrivals: &Spanned<ArrivalsSpec>,
@@ -279,7 +280,7 @@ impl TrafficContext<'_> {
                 self.rates(spec.rate)
                     .map(|rate| match pulses.clone() {
                         Some(pulses) => ArrivalProcess::Pulses { pulses, rate },
-                        // The bursts have an error, so this process is never simulated.
+                        // The bursts are invalid, so this placeholder never runs.
                         None => ArrivalProcess::Steady(0.0),
                     })
                     .collect()
@@ -316,29 +317,29 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// For each location, the factor by which a rate of these clients is multiplied there.
+    /// Returns each location's rate multiplier, including the scenario's `traffic` factor.
     fn rate_factors(&self) -> impl Iterator<Item = f64> {
         let traffic = self.file.traffic_factor();
         let factors = self.split.rate_factors().into_iter();
         factors.map(move |factor| factor * traffic)
     }
 
-    /// For each location, its part of a rate of these clients, per second.
+    /// Returns each location's portion of `rate`, in arrivals per second.
     fn rates(&self, rate: Rate) -> impl Iterator<Item = f64> {
-        // An infinite rate would turn into NaN, and pass the limit on operations.
+        // Keep the rate finite. Infinity would later become NaN and slip past the operation limit.
         self.rate_factors()
             .map(move |factor| (rate.as_per_second() * factor).min(f64::MAX))
     }
 
-    /// The closed loop of each location.
+    /// Builds a closed-loop arrival process for each location.
     fn closed_loops(
         &self,
         clients: u32,
         think: Duration,
     ) -> Result<Vec<ArrivalProcess>, InputError> {
-        /// Products such as 1.1 × 50 are whole numbers only up to rounding errors.
+        /// Relative tolerance for floating-point error, so that 1.1 × 50 counts as an integer.
         const TOLERANCE: f64 = 1e-9;
-        /// Simulated time must advance even if responses take none.
+        /// Keeps simulated time advancing even when responses are instantaneous.
         const MIN_THINK: Duration = Duration::from_nanos(1_000);
 
         let scaled = f64::from(clients) * self.file.traffic_factor();
@@ -347,7 +348,8 @@ impl TrafficContext<'_> {
             return Err(InputError::new(message).help("choose values that give a whole number"));
         }
 
-        // The cast saturates, and its maximum exceeds the limit for any number of locations.
+        // The saturating cast is safe, because `u32::MAX` fails the check below for any location
+        // count.
         let counts = self.split.counts(scaled.round() as u32);
         if counts.iter().any(|&count| count > MAX_CLOSED_LOOP_CLIENTS) {
             return Err(InputError::new(format!(
@@ -360,8 +362,8 @@ impl TrafficContext<'_> {
         Ok(counts.into_iter().map(closed_loop).collect())
     }
 
-    /// For each location, how its rate follows the local time of day. An entry is `None` if the
-    /// rate is constant.
+    /// Returns each location's diurnal rate curve in local time, or `None` where the rate is
+    /// constant.
     fn resolve_daily_variations(
         &self,
         arrivals: &ArrivalsSpec,
@@ -395,14 +397,15 @@ impl TrafficContext<'_> {
                 "set { latitude = …, longitude = … } under [locations.own], or remove `day`",
             ));
         }
-        // A missing longitude was reported above, so its replacement is never simulated.
+        // Missing coordinates were reported above, so the 0.0 fallback never reaches a simulation.
         locations
             .map(|location| location.coordinates.map_or(0.0, Coordinates::longitude_deg))
             .map(|longitude| day.get_ref().at_longitude(longitude))
             .collect()
     }
 
-    /// The times of bursts; `None` after an error.
+    /// Converts a burst spec to pulses. Reports an error and returns `None` if the pulses are
+    /// invalid.
     fn resolve_bursts(
         &self,
         spec: &BurstsSpec,
@@ -428,7 +431,8 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Traffic from a trace. Rows that name no location are distributed by the `weights`.
+    /// Builds traffic that replays a trace. Rows without a location are distributed according to
+    /// the location weights.
     fn resolve_trace(
         &self,
         spec: &Spanned<TraceSpec>,
@@ -483,7 +487,7 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Reports the options of the clients that cannot be combined with any trace.
+    /// Reports options that are incompatible with trace replay.
     fn check_conflicts_with_trace(&self, errors: &mut Vec<Diagnostic>) {
         if let Some(traffic) = &self.file.traffic
             && traffic.get_ref().as_f64() != 1.0
@@ -521,7 +525,7 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Reports the options of the clients that cannot be combined with a column of this trace.
+    /// Reports client options that conflict with this trace's location or `ttl` column.
     fn check_conflicts_with_columns(
         &self,
         checked_trace: &CheckedTrace,
@@ -547,8 +551,7 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Builds the streams of a flash crowd: one additional stream for each stream of the `regular`
-    /// traffic.
+    /// Builds a flash crowd's streams, one per stream in `regular`.
     fn resolve_flash_crowd(
         &self,
         name: &Spanned<String>,
@@ -643,7 +646,7 @@ impl TrafficContext<'_> {
     }
 }
 
-/// Periodic arrivals that are `factor` times as frequent as one per `period`.
+/// Returns a process with one arrival every `period / factor`, or no arrivals if `factor` is zero.
 fn periodic_arrivals(period: Duration, factor: f64) -> ArrivalProcess {
     if factor == 0.0 {
         return ArrivalProcess::Steady(0.0);

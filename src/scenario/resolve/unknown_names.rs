@@ -1,8 +1,8 @@
-//! Finds unknown names in a scenario that cannot be deserialized.
+//! Reports unknown names even when a scenario fails to deserialize.
 //!
-//! Names are normally checked after deserialization, so the user would see these errors only in a
-//! second attempt. This module therefore works on the untyped document, and skips each value that
-//! has an unexpected type.
+//! Name resolution normally runs after deserialization, so a type error would hide a misspelled
+//! location until the next run. This best-effort pass walks the untyped document instead, skipping
+//! values of the wrong type.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ use crate::resolve::thresholds::{ThresholdContext, parse_thresholds};
 use crate::spec::locations::LocationsSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, Entry, Node};
 
-/// Adds the errors in names of locations, namespaces and metrics to other errors of the scenario.
+/// Extends `errors` with any unknown locations, unknown namespaces, and invalid thresholds.
 pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Diagnostics {
     let namespaces: Vec<&str> = document
         .entries("namespace")
@@ -28,7 +28,7 @@ pub(crate) fn with_unknown_names(errors: Diagnostics, document: &Document) -> Di
     Diagnostics::check(errors).expect_err("there was at least one error")
 }
 
-/// The values of a key in all tables of a kind, such as `at` of all clients.
+/// Collects `key` from every `[kind.NAME]` table, such as each client's `at`.
 fn table_values<'d>(document: &'d Document, kind: &str, key: &str) -> Vec<&'d Node> {
     document
         .entries(kind)
@@ -36,7 +36,7 @@ fn table_values<'d>(document: &'d Document, kind: &str, key: &str) -> Vec<&'d No
         .collect()
 }
 
-/// The values of a key in all steps of all clients.
+/// Collects `key` from every step of every client.
 fn step_values<'d>(document: &'d Document, key: &str) -> Vec<&'d Node> {
     table_values(document, "client", "steps")
         .into_iter()
@@ -46,7 +46,7 @@ fn step_values<'d>(document: &'d Document, key: &str) -> Vec<&'d Node> {
         .collect()
 }
 
-/// The values with which clients and their steps name a namespace.
+/// Collects the namespace references in clients and their steps.
 pub(crate) fn namespace_references(document: &Document) -> Vec<&Node> {
     let mut values = table_values(document, "client", "namespace");
     for operation in ["read", "write", "update", "delete"] {
@@ -60,10 +60,10 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
     let spec = match document.get("locations").map(Node::deserialize) {
         None => LocationsSpec::default(),
         Some(Ok(spec)) => spec,
-        // `[locations]` is invalid, so any name could be the name of an own location.
+        // Without a valid `[locations]` table, a typo looks the same as a custom location.
         Some(Err(_)) => return,
     };
-    // Only unknown names are reported here, not errors in the definitions of own locations.
+    // This pass only checks names, so discard errors in custom location definitions.
     let mut ignored_errors = Vec::new();
     let mut locations = LocationTable::new(&spec, &mut ignored_errors);
 
@@ -84,7 +84,7 @@ fn check_locations(document: &Document, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// The names in a value that is a name, a list of names, or a table with a number for each name.
+/// Extracts location names from a string, an array, or the keys of a name-to-number table.
 fn location_names(value: &Node) -> Vec<Spanned<String>> {
     if let Some(table) = value.as_table() {
         let is_numeric = |entry: &Entry| entry.node.deserialize::<f64>().is_ok();
@@ -105,8 +105,7 @@ fn location_names(value: &Node) -> Vec<Spanned<String>> {
 }
 
 fn check_namespaces(document: &Document, namespaces: &[&str], errors: &mut Vec<Diagnostic>) {
-    // A scenario without namespaces gets one error for the missing table, rather than one error for
-    // each reference.
+    // The missing `namespace` table is already an error. Don't flag every reference as well.
     if namespaces.is_empty() {
         return;
     }

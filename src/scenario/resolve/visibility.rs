@@ -1,4 +1,9 @@
-//! Resolves how the visibility of writes is measured, with its defaults.
+//! Plans how to measure a namespace's write visibility.
+//!
+//! Observing every write at every location would be too slow, so by default each trial samples
+//! writes to fit a budget. An *observation* is one probe, or one write tracked at one location.
+//! With 10,000 writes, 20 reader locations, and a budget of 20,000 observations, a trial tracks 10%
+//! of its writes.
 
 use std::collections::BTreeSet;
 
@@ -11,47 +16,47 @@ use edgelag_model::workload::OpKind;
 use crate::spec::namespaces::VisibilitySpec;
 use crate::text::Diagnostic;
 
-/// Default number of observations of followed writes for each operation of a trial. An observation
-/// is one write at one location.
+/// Default write-tracking budget, in observations per client operation.
 const TRACKING_BUDGET_PER_OPERATION: f64 = 0.2;
 
-/// Default number of probes for each operation of a trial. A probe costs as much as a read.
+/// Default probe budget per client operation. Each probe is as expensive as a read.
 const PROBES_PER_OPERATION: f64 = 0.05;
 
-/// Lower limit of the default number of observations in a trial. Short trials can afford more
-/// observations for each operation.
+/// Floor on the per-trial observation budget. Short trials can afford the higher relative overhead.
 const MIN_OBSERVATIONS: f64 = 4_000.0;
 
-/// Upper limit of the default number of observations in a trial. More would add little precision.
+/// Cap on the per-trial observation budget. Precision barely improves beyond it.
 const MAX_OBSERVATIONS: f64 = 20_000.0;
 
-/// Default maximum number of locations that probe.
+/// Cap on the number of probe locations when the scenario doesn't list any.
 const MAX_PROBE_LOCATIONS: usize = 12;
 
-/// Maximum number of isolated writes in a trial.
+/// Largest accepted `isolated_writes` count, per trial.
 const MAX_ISOLATED_WRITES: u64 = 10_000_000_000;
 
-/// The shortest default delay of a probe, apart from 0: 1 ms.
+/// Shortest nonzero probe delay in the default 1-2-5 series (1 ms).
 const FIRST_DELAY_NANOS: u64 = 1_000_000;
 
-/// The default delays of probes reach at least 10 s.
+/// Floor on the longest default probe delay (10 s).
 const MIN_LAST_DELAY_NANOS: u64 = 10_000_000_000;
 
-/// What the visibility of a namespace's writes depends on.
+/// The inputs needed to plan one namespace's visibility measurements.
 pub(super) struct VisibilityContext<'a> {
     pub(super) client_groups: Vec<&'a ClientGroup>,
-    /// The rules of all tiers of caches.
+    /// The namespace's cache tiers.
     pub(super) tiers: Vec<&'a TierSpec>,
     pub(super) policy: &'a Policy,
-    /// Whether an operation may end without a response.
+    /// Whether a request might never get a response.
     pub(super) may_fail: bool,
     pub(super) warmup: Time,
     pub(super) duration: Time,
 }
 
 impl VisibilityContext<'_> {
-    /// Builds the plan from `spec` and the defaults. `probe_locations` is the resolved `spec.from`;
-    /// if it is `None`, some of the locations that read send the probes.
+    /// Builds the visibility plan, filling in defaults for anything that `spec` omits.
+    ///
+    /// `probe_locations` is `spec.from` after name resolution. It defaults to a subset of the
+    /// reader locations.
     pub(super) fn resolve(
         &self,
         spec: &VisibilitySpec,
@@ -69,7 +74,8 @@ impl VisibilityContext<'_> {
         delays.sort_unstable();
         delays.dedup();
 
-        // Where writes are tracked, no metric or chart needs probes.
+        // Write tracking covers every metric and chart, so probes are opt-in whenever it is
+        // available.
         let probes_requested = spec.delays.is_some() || spec.from.is_some();
         let probed_fraction = spec.writes.unwrap_or_else(|| {
             if probes_requested || !self.can_track_writes() {
@@ -108,8 +114,8 @@ impl VisibilityContext<'_> {
         }
     }
 
-    /// The locations at which clients read, in ascending order. If no client reads, the
-    /// locations of all clients are used instead.
+    /// Returns the sorted locations where clients read or update, or all client locations if there
+    /// are no readers.
     fn reader_locations(&self) -> Vec<LocationIx> {
         let mut locations = BTreeSet::new();
         for group in &self.client_groups {
@@ -146,32 +152,32 @@ impl VisibilityContext<'_> {
         (refills as f64 / ORDINARY_REFILLS).clamp(1.0, MAX_COST) as usize
     }
 
-    /// How long an overwritten value is usually still served from caches.
+    /// Estimates how long the cache tiers, combined, keep serving an overwritten value.
     fn stale_lifetime(&self) -> Duration {
         let mut lifetime = Duration::ZERO;
         for tier in &self.tiers {
             lifetime += tier_stale_lifetime(tier);
         }
 
-        // If nothing ends it, the second half of the trial shows as much as can be seen.
+        // Stale entries never expire, so settle for what a trial can observe: half the measurement
+        // window.
         if lifetime == Duration::MAX {
             return self.duration.since(self.warmup).half();
         }
         lifetime
     }
 
-    /// Whether the time at which a write becomes visible can be derived from the state of the
-    /// replicas.
+    /// Returns whether replica state alone reveals when a write becomes visible.
     ///
-    /// This fails in two cases. If the policy does not send each write to all replicas, the write
-    /// never reaches some of them. If replicas answer reads with another version than they hold,
-    /// their state does not show what a read would return.
+    /// The policy must send every write to every replica, or some replicas would never see it.
+    /// Replicas must also serve the version they hold, or their state wouldn't predict read
+    /// results.
     fn can_track_writes(&self) -> bool {
         let policy = &self.policy;
         policy.reaches_all() && policy.read_path() != ReadPath::OtherVersion
     }
 
-    /// The share of the writes that can be observed within the default number of observations.
+    /// Returns the largest fraction of writes that fits the default observation budget.
     fn affordable_fraction(
         &self,
         budget_per_operation: f64,
@@ -199,7 +205,7 @@ impl VisibilityContext<'_> {
             .sum()
     }
 
-    /// Reports each reason why this namespace cannot simulate isolated writes.
+    /// Validates `isolated_writes`, reporting every unmet precondition.
     fn check_isolated_writes(&self, count: &Spanned<u64>, errors: &mut Vec<Diagnostic>) {
         let mut report = |message: &str, help: &str| {
             errors.push(Diagnostic::new_with_help(message, count.span(), help));
@@ -249,8 +255,10 @@ impl VisibilityContext<'_> {
     }
 }
 
-/// How long one tier usually serves an overwritten value. A purge removes it long before its TTL
-/// ends, mostly within the interval of batches and twice its mean delay.
+/// Estimates how long `tier` keeps serving an overwritten value.
+///
+/// A purge typically evicts the value well before its TTL: within one batch interval plus twice the
+/// mean purge delay.
 fn tier_stale_lifetime(tier: &TierSpec) -> Duration {
     let max_lifetime = tier.lifetimes().max_until_renewal();
     match &tier.purge {
@@ -260,7 +268,7 @@ fn tier_stale_lifetime(tier: &TierSpec) -> Duration {
     }
 }
 
-/// At most `max_count` of the locations, at equal steps through the list.
+/// Picks up to `max_count` evenly spaced elements from `locations`.
 fn pick_evenly(locations: &[LocationIx], max_count: usize) -> Vec<LocationIx> {
     let count = locations.len().min(max_count);
     (0..count)
@@ -268,12 +276,12 @@ fn pick_evenly(locations: &[LocationIx], max_count: usize) -> Vec<LocationIx> {
         .collect()
 }
 
-/// The default delays of probes, for caches that serve overwritten values for `lifetime`. The list
-/// is unsorted and can contain duplicates.
+/// Returns the default probe delays for caches that stay stale for `lifetime`. The caller must sort
+/// and deduplicate them.
 fn default_delays(lifetime: Duration) -> Vec<Duration> {
     let mut delays = vec![Duration::ZERO];
 
-    // 1 ms, 2 ms, 5 ms, 10 ms, 20 ms and so on, until a delay reaches `last`.
+    // Start with a 1-2-5 series (1 ms, 2 ms, 5 ms, 10 ms, ...) that extends to at least `last`.
     let last = Duration::from_nanos((2 * lifetime.as_nanos()).max(MIN_LAST_DELAY_NANOS));
     'decades: for decade in 0..15 {
         for step in [1, 2, 5] {
@@ -285,8 +293,8 @@ fn default_delays(lifetime: Duration) -> Vec<Duration> {
         }
     }
 
-    // Visibility changes most within the lifetime, so add steps of a tenth of the lifetime, up to
-    // just after its end.
+    // The visibility curve is steepest while entries expire, so also probe at 10%, 20%, ..., 110%
+    // of the lifetime.
     for tenths in 1..=11 {
         delays.push(Duration::from_nanos(lifetime.as_nanos() / 10 * tenths));
     }

@@ -1,4 +1,4 @@
-//! Resolves where clients are, and how their traffic is distributed over those locations.
+//! Resolves a client group's `at` setting into locations and traffic weights.
 
 use indexmap::IndexMap;
 
@@ -8,14 +8,13 @@ use crate::resolve::locations::{LocationTable, shorten_name};
 use crate::spec::locations::ClientLocationsSpec;
 use crate::text::Diagnostic;
 
-/// Maximum weight of a location.
 const MAX_LOCATION_WEIGHT: f64 = 1e12;
 
-/// The resolved `at` of a client.
+/// A client group's locations and the traffic split between them.
 pub(super) struct ClientLocations {
     pub(super) at: Vec<LocationIx>,
-    /// The share of the traffic at each location; `None` if `at` has no weights, neither written
-    /// ones nor those of a territory.
+    /// Traffic fraction per location, parallel to `at`. `None` if the setting is invalid, or has
+    /// neither explicit weights nor a territory (such as a country) that implies them.
     pub(super) fractions: Option<Vec<f64>>,
 }
 
@@ -57,8 +56,9 @@ impl ClientLocations {
     }
 }
 
-/// The weight of each location of a table such as `{ US = 3, FRA = 1 }`. A group divides its weight
-/// among its members, and the weights of overlapping groups add up.
+/// Expands a table such as `{ US = 3, FRA = 1 }` into per-location weights.
+///
+/// Each group's weight is split across its members. A location in several groups gets the sum.
 fn resolve_weights(
     spec: &IndexMap<Spanned<String>, f64>,
     locations: &mut LocationTable,
@@ -81,8 +81,9 @@ fn resolve_weights(
     weights
 }
 
-/// The weight of each location of a list such as `["US", "FRA"]`. Each territory and each other
-/// location counts the same.
+/// Expands a list such as `["US", "FRA"]` into per-location weights.
+///
+/// A territory's cities split a total weight of 1. Every other location gets a weight of 1.
 fn resolve_equal_weights(
     names: &[Spanned<String>],
     locations: &mut LocationTable,

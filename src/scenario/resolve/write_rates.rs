@@ -1,4 +1,4 @@
-//! Tells a replication policy how often each location writes, for `pull_on_write`.
+//! Supplies the per-location write rates that a replication policy needs for `pull_on_write`.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,8 @@ use edgelag_model::case::ClientGroup;
 use edgelag_model::replication::WriteRates;
 use edgelag_model::workload::ArrivalProcess;
 
-/// The writes at each location, apart from traces and closed loops, whose rates aren't known ahead.
+/// Write arrival processes, by location. Excludes traces and closed-loop clients, whose rates
+/// aren't known in advance.
 #[derive(Debug, Default)]
 pub(super) struct ClientWrites(BTreeMap<LocationIx, Vec<ArrivalProcess>>);
 

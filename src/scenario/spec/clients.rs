@@ -1,5 +1,4 @@
-//! Client populations as written in a scenario: `[client.NAME]`, and the peaks of their traffic:
-//! `[peak.NAME]`.
+//! Schema for client groups (`[client.NAME]`) and traffic peaks (`[peak.NAME]`).
 
 use std::iter::zip;
 
@@ -20,104 +19,106 @@ use crate::spec::steps::{StepOperation, StepSpec};
 use crate::spec::{NO_SPAN, OptionalValue};
 use crate::text::SourceRange;
 
-/// A population of clients with the same behavior.
+/// A group of clients that run the same workload.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClientSpec {
-    /// Their locations: one, a list with equal shares of the traffic, or weights such as `{ US =
-    /// 50, Europe = 35, Tokyo = 15 }`. A country, a continent or `"world"` expands to some of its
-    /// cities, weighted by population. `"edges"` and `"replicas"` are groups, too.
+    /// Client locations: a single location, a list that splits traffic evenly, or weights such as
+    /// `{ US = 50, Europe = 35, Tokyo = 15 }`. A country, a continent, or `"world"` expands to a
+    /// selection of its cities, weighted by population. You can also use the groups `"edges"` and
+    /// `"replicas"`.
     pub(crate) at: Spanned<ClientLocationsSpec>,
-    /// The namespace that they use. Required if there are several, unless they have `steps`.
+    /// The namespace that these clients use. Required if the scenario has several, unless you set
+    /// `steps`.
     pub(crate) namespace: Option<Spanned<String>>,
-    /// Total rate of reads, such as `"3000/s"`. All total rates are split evenly over the
-    /// locations, or by weight, and arrive as a Poisson process. Set either total rates, or
-    /// `arrivals` and `mix`. To switch from an inherited form, set both keys of the new one.
-    /// For polling, `"every 30s"` reads each key at each location on that schedule.
+    /// Total read rate, such as `"3000/s"`. Operations arrive as a Poisson process, split across
+    /// locations evenly or by weight. Use either total rates like this one, or `arrivals` with
+    /// `mix`. To switch forms in an inherited client, set both keys of the new form. To model
+    /// polling, use a schedule such as `"every 30s"`, which reads every key from every location.
     #[schemars(extend("x-replaces" = ["arrivals", "trace"]))]
     pub(crate) reads: Option<Spanned<RateOrSchedule>>,
-    /// Total rate of writes, or a schedule for heartbeats, as for `reads`; 0 by default.
+    /// Total write rate, or a heartbeat schedule, in the same format as `reads`; 0 by default.
     #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) writes: Option<Spanned<RateOrSchedule>>,
-    /// Total rate of read-modify-write updates, as for `reads`; 0 by default.
+    /// Total rate of read-modify-write updates, split across locations like `reads`; 0 by default.
     #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) updates: Option<Spanned<Rate>>,
-    /// Total rate of deletes, as for `reads`; 0 by default.
+    /// Total delete rate, split across locations like `reads`; 0 by default.
     #[schemars(extend("x-replaces" = ["mix"]))]
     pub(crate) deletes: Option<Spanned<Rate>>,
     /// The arrival process across all locations, as an alternative to rates such as `reads`.
     #[schemars(extend("x-replaces" = ["reads", "trace"]))]
     pub(crate) arrivals: Option<Spanned<ArrivalsSpec>>,
-    /// A recorded trace to replay, instead of total rates, `arrivals`, `mix` and `day`. If this
-    /// scenario extends another scenario, the trace also replaces those that are set there.
+    /// A recorded trace to replay. It replaces total rates, `arrivals`, `mix`, and `day`, including
+    /// any inherited from a base scenario.
     #[schemars(extend("x-replaces" = ["reads", "writes", "updates", "deletes", "arrivals", "per_location", "mix", "day", "keys", "write_keys"]))]
     pub(crate) trace: Option<Spanned<TraceSpec>>,
-    /// Whether every rate and count of these clients applies at each of their locations. By default
-    /// they are totals, which are split over the locations.
+    /// Whether this group's rates and counts apply per location. By default, they are totals split
+    /// across all its locations.
     #[schemars(with = "bool")]
     #[serde(default)]
     pub(crate) per_location: Option<Spanned<bool>>,
-    /// Daily rate pattern in the local solar time of each location; constant by default.
+    /// Daily traffic curve, in each location's local solar time; constant by default.
     pub(crate) day: Option<Spanned<DaySpec>>,
-    /// Flash crowds, by name: additional reads of one key for a limited time.
+    /// Flash crowds, by name. Each adds a burst of reads to one hot key.
     #[serde(default)]
     pub(crate) flash: IndexMap<Spanned<String>, Spanned<FlashSpec>>,
-    /// Mix of the operations in `arrivals`, by weight; only reads by default.
+    /// Relative weight of each operation type in `arrivals`; only reads by default.
     #[schemars(extend("x-whole" = true, "x-replaces" = ["reads", "writes", "updates", "deletes"]))]
     pub(crate) mix: Option<Spanned<Mix>>,
-    /// A flow: each arrival runs these steps in order, on the same key. A namespace of
-    /// another size gets its own random key. Replaces `namespace` and `mix`.
-    /// Without `sessions`, each flow has a new user.
+    /// A flow, or scripted user journey. Each arrival runs these steps in order on one key, except
+    /// that a namespace with a different key count gets its own random key. Replaces `namespace`
+    /// and `mix`. Without `sessions`, every flow runs as a new user.
     #[schemars(extend("x-replaces" = ["reads", "writes", "updates", "deletes", "namespace", "mix", "trace", "flash"]))]
     pub(crate) steps: Option<Spanned<Vec<Spanned<StepSpec>>>>,
-    /// How these clients choose keys. By default they use the popularity that the namespace sets.
+    /// Key access pattern for these clients. By default, they follow the namespace's key
+    /// popularity.
     pub(crate) keys: Option<Spanned<ClientKeysSpec>>,
-    /// How these clients choose the keys that they write, update and delete; by default the same as
-    /// `keys`. With `shuffled = true`, the most written keys differ from the most read keys.
+    /// Key access pattern for writes, updates, and deletes; by default the same as `keys`. Set
+    /// `shuffled = true` to give reads and writes different hot keys.
     pub(crate) write_keys: Option<Spanned<ClientKeysSpec>>,
-    /// Time between the get and the put of an update, such as the time a user spends editing a
-    /// form; 0 by default. It is not part of the latency. `timeout` then applies to the get and to
-    /// the put separately.
+    /// Think time between an update's get and put, such as a user editing a form; 0 by default.
+    /// Think time doesn't count toward latency. When it is set, the get and the put each have their
+    /// own `timeout`.
     pub(crate) think: Option<Spanned<Dist<Duration>>>,
-    /// Lifetime of the values that these clients write, like `expirationTtl` in Workers KV. It
-    /// starts when the coordinator accepts the write. Expired values are "not found". By default,
-    /// values do not expire.
+    /// TTL for values that these clients write, like `expirationTtl` in Workers KV, measured from
+    /// when the coordinator accepts the write. Reading an expired value returns "not found". By
+    /// default, values never expire.
     pub(crate) expires: Option<Spanned<Dist<Duration>>>,
-    /// Uses the store as a cache: whenever a read finds no value, the client writes one that
-    /// expires after this time, such as `"60s"`. The read doesn't wait for the write. Needs
-    /// `reads`; off by default.
+    /// Enables the cache-aside pattern: when a read finds no value, the client writes one with this
+    /// TTL, such as `"60s"`. The write doesn't block the read. Requires `reads`; off by default.
     pub(crate) write_on_miss: Option<Spanned<Dist<Duration>>>,
     /// One-way delay between a client and its location; 0 by default.
     pub(crate) access: Option<Dist<Duration>>,
-    /// User sessions, for session guarantees, and how users move. By default operations are
-    /// independent.
+    /// User sessions, which model session guarantees and users moving between locations. By
+    /// default, operations are independent.
     pub(crate) sessions: Option<SessionsSpec>,
-    /// For this long after a user's write is acknowledged, that user's reads bypass the caches and
-    /// go to the primary or leader, as in Rails. Requires `sessions` or `steps`. Off by default, or
-    /// with `"0s"`.
+    /// How long a user's reads bypass caches and go to the primary or leader after that user's
+    /// write is acknowledged, as in Rails. Requires `sessions` or `steps`. Off by default, or with
+    /// `"0s"`.
     pub(crate) primary_after_write: Option<Spanned<Duration>>,
-    /// Retries of operations that were rejected or timed out; none by default.
+    /// Retry policy for rejected or timed-out operations; none by default.
     pub(crate) retries: Option<Spanned<Retries>>,
-    /// Client timeout. The operation then fails or is retried, but its request continues. None by
-    /// default.
+    /// Client-side timeout. When it expires, the client retries or gives up, but doesn't cancel the
+    /// in-flight request. None by default.
     pub(crate) timeout: Option<Spanned<Duration>>,
-    /// Hedging: resends slow reads. Off by default.
+    /// Request hedging, which sends a duplicate request when a read is slow. Off by default.
     pub(crate) hedge: Option<Spanned<Hedge>>,
 }
 
 impl ClientSpec {
-    /// Whether each client starts its next operation only after the previous response.
+    /// Returns whether each client waits for a response before starting its next operation.
     pub(crate) fn is_closed_loop(&self) -> bool {
         matches!(self.arrivals.value(), Some(ArrivalsSpec::Closed { .. }))
     }
 
-    /// Whether rates and counts apply at each location, instead of being totals.
+    /// Returns whether rates and counts are per location rather than totals.
     pub(crate) fn is_per_location(&self) -> bool {
         self.per_location.value() == Some(&true)
     }
 
-    /// The table as clients without steps would write it, if they did only the step at `index`. So
-    /// each step passes the same checks as other clients.
+    /// Returns the spec for a client group that performs only the flow's `index`th operation. This
+    /// lets steps reuse ordinary client validation.
     pub(crate) fn for_step(&self, index: usize) -> ClientSpec {
         let operations = self.step_operations();
         let mut spec = ClientSpec {
@@ -134,7 +135,7 @@ impl ClientSpec {
             spec.mix = Some(Spanned::new(namespace.span(), Mix::only(kind)));
         }
 
-        // An option that no step can use stays with the first one, whose checks report it.
+        // If an option fits no step, leave it on the first step so that validation reports it.
         let applies_to = |kinds: &[OpKind]| {
             let can_use = |operation: &StepOperation| kinds.contains(&operation.kind);
             operations.get(index).is_some_and(can_use)
@@ -185,10 +186,10 @@ impl ClientSpec {
     }
 }
 
-/// The keys of the total rates, in the order of [`OpKind::ALL`].
+/// The scenario key for each operation's total rate, in [`OpKind::ALL`] order.
 pub(crate) const TOTAL_RATE_KEYS: [&str; 4] = ["reads", "writes", "updates", "deletes"];
 
-/// The rate of one kind of operations, over all locations of a population.
+/// A client group's overall rate or schedule for one operation type.
 pub(crate) struct TotalRate {
     pub(crate) kind: OpKind,
     pub(crate) value: RateOrSchedule,
@@ -204,85 +205,84 @@ impl TotalRate {
         }
     }
 
-    /// Its key in `[client.NAME]`.
+    /// Returns the `[client.NAME]` key that sets this rate, such as `reads`.
     pub(crate) fn key(&self) -> &'static str {
         TOTAL_RATE_KEYS[self.kind as usize]
     }
 }
 
-/// A traffic peak, which temporarily multiplies the rates of all clients. It does not affect closed
-/// loops, schedules, traces or flash crowds. Peaks must not overlap.
+/// A traffic peak, which temporarily multiplies every client group's rates. Closed-loop clients,
+/// schedules, traces, and flash crowds are unaffected. Peaks must not overlap.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PeakSpec {
-    /// Start time within a trial. By default, it is the worst time of a daily curve, or else
-    /// centered in the measured time.
+    /// Start time within a trial. By default, the peak hits at the worst time on the daily traffic
+    /// curve. Without a curve, it is centered in the measurement window.
     pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
     pub(crate) lasting: Duration,
-    /// Duration of each linear ramp, up at the start and down at the end; 0s by default.
+    /// Duration of each linear ramp (ramp-up and ramp-down); 0s by default.
     #[serde(default)]
     pub(crate) ramp: Duration,
-    /// Traffic between the ramps, as a multiple of the usual traffic; 1 to 1,000,000.
+    /// Traffic multiplier once the peak has ramped up; 1 to 1,000,000.
     pub(crate) factor: f64,
 }
 
-/// A flash crowd: reads one key for a limited time, in addition to all other traffic.
+/// A flash crowd: a burst of reads for one hot key, on top of all other traffic.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FlashSpec {
-    /// Index of the key that the crowd reads. Keys are numbered from 0, the most popular one.
+    /// Index of the hot key. Key 0 is the most popular.
     pub(crate) key: u32,
-    /// Start time within a trial. By default, it is the worst time of a daily curve, or else
-    /// centered in the measured time.
+    /// Start time within a trial. By default, the crowd arrives at the worst time on the daily
+    /// traffic curve. Without a curve, it is centered in the measurement window.
     pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
     pub(crate) lasting: Duration,
-    /// Duration of each linear ramp, up at the start and down at the end; 0s by default.
+    /// Duration of each linear ramp (ramp-up and ramp-down); 0s by default.
     #[serde(default)]
     pub(crate) ramp: Duration,
     /// Peak read rate as a multiple of the clients' mean read rate; 1 or more. Set either `factor`
     /// or `extra`.
     pub(crate) factor: Option<f64>,
-    /// Additional reads per second at the peak, in total. Set either `factor` or `extra`.
+    /// Total read rate that the crowd adds at its peak. Set either `factor` or `extra`.
     pub(crate) extra: Option<Rate>,
 }
 
-/// How one population chooses its keys. The namespace still sets the number of keys and their
-/// sizes.
+/// A client group's key access pattern. The key count and sizes still come from the namespace.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClientKeysSpec {
-    /// How these operations are distributed over the keys; as in the namespace by default.
+    /// Key popularity distribution for these operations; the namespace's by default.
     pub(crate) popularity: Option<PopularitySpec>,
-    /// Whether to shuffle which keys are popular. Each trial draws a new order. If false, the first
-    /// keys are the most popular, as in the namespace. False by default.
+    /// Whether to reshuffle the popularity ranking in each trial. Otherwise, the lowest-numbered
+    /// keys are the hottest, as in the namespace. False by default.
     #[serde(default)]
     pub(crate) shuffled: bool,
-    /// For per-user data, such as preferences: the fraction of each location's operations that use
-    /// its own keys. The rest use any key. Locations own keys in proportion to their traffic, and
-    /// `popularity` then applies within each location's keys, for all clients. By default, all
-    /// locations use the same keys.
+    /// Key locality, for per-user data such as preferences: the fraction of operations that target
+    /// keys owned by the client's location. The rest can target any key. Each location owns keys in
+    /// proportion to its traffic, and `popularity` then applies within each location's keys, for
+    /// all clients. By default, all locations share the same keys.
     pub(crate) at_home: Option<Probability>,
 }
 
-/// User sessions. Each read is checked against what its user has read and written before (session
-/// guarantees).
+/// User sessions. edgelag checks session guarantees by comparing each read with the same user's
+/// earlier reads and writes.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SessionsSpec {
-    /// Total number of users, 1 to 10,000,000 for each location. Each location is home to one user,
-    /// and the others are split like the traffic. An operation belongs to a random user of its
-    /// location.
+    /// Total number of users, which must work out to 1 to 10,000,000 per location. Every location
+    /// gets one user, and the rest are distributed in proportion to traffic. Each operation is
+    /// assigned to a random user from its location.
     pub(crate) users: Spanned<u32>,
-    /// Probability that an operation enters at a different, randomly chosen location of these
-    /// clients; 0 by default.
+    /// Probability that an operation is routed to another of the group's locations, chosen at
+    /// random; 0 by default.
     #[serde(default = "no_route_changes")]
     pub(crate) route_change: Spanned<Probability>,
-    /// Whether the user stays at the new location until the next change. If false, only that one
-    /// operation enters there. True by default.
+    /// Whether a rerouted user stays at the new location until the next route change. If false, the
+    /// change affects only one operation. True by default.
     #[serde(default = "defaults::yes")]
     pub(crate) sticky: bool,
 }

@@ -1,4 +1,4 @@
-//! Faults as written in a scenario: `[fault.NAME]`.
+//! Schema for fault injection (`[fault.NAME]`).
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -9,37 +9,38 @@ use edgelag_model::faults::{DiskState, FaultKind, SiteClients};
 
 use crate::spec::locations::LocationNames;
 
-/// A fault. It occurs once (`start`, `for`), or repeatedly at random times (`rate`). Without any of
-/// these keys it is the steady state: it began before all traffic, was detected long ago, and never
-/// ends.
+/// An injected fault. Use `start` and `for` to schedule it once, or `rate` to repeat it at random.
+/// With none of these keys, the fault is part of the steady state: it predates all traffic, has
+/// already been detected, and never ends.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FaultSpec {
     /// The type of fault.
     pub(crate) what: Spanned<FaultKindSpec>,
-    /// Start time, from the beginning of a trial. With only `for`, the fault strikes at the worst
-    /// time of a daily curve, or else is centered in the measured time.
+    /// Start time within a trial. If you set only `for`, the fault hits at the worst time on the
+    /// daily traffic curve. Without a curve, it is centered in the measurement window.
     pub(crate) start: Option<Spanned<Duration>>,
-    /// Rate of random occurrences while the fault is not active, such as `"2/h"`, instead of
-    /// `start`. The times between them are exponential and resampled in each trial.
+    /// Failure rate for a recurring fault, such as `"2/h"`, as an alternative to `start`. The time
+    /// from each recovery to the next failure is exponentially distributed and redrawn in every
+    /// trial.
     pub(crate) rate: Option<Spanned<Rate>>,
-    /// Duration of the fault; until the end of the trial by default. With `rate`, it is required
-    /// and can be a distribution.
+    /// How long the fault lasts; until the end of the trial by default. If you set `rate`, this key
+    /// is required and accepts a distribution.
     #[serde(rename = "for")]
     pub(crate) lasting: Option<Spanned<Dist<Duration>>>,
-    /// Each location fails independently instead of all together; only with `rate`. False by
+    /// Whether the locations fail independently rather than together. Requires `rate`. False by
     /// default.
     #[schemars(with = "bool")]
     #[serde(default)]
     pub(crate) each: Option<Spanned<bool>>,
-    /// Time until other locations detect the fault and route around it, if the policy allows; 1s by
-    /// default. Clients switch to a new leader no sooner than this. After a partition heals, the
-    /// old primary's side takes this long to learn that it was replaced.
+    /// How long other locations take to detect the fault and, if the policy allows, route around
+    /// it; 1s by default. Clients can't fail over to a new leader any sooner. After a partition
+    /// heals, the old primary's side also takes this long to learn about the failover.
     pub(crate) detection_time: Option<Spanned<Duration>>,
 }
 
 impl FaultSpec {
-    /// Whether the fault has no timing, and so is always active.
+    /// Returns whether the fault is always active because it sets no `start`, `rate`, or `for`.
     pub(crate) fn is_steady_state(&self) -> bool {
         self.start.is_none() && self.rate.is_none() && self.lasting.is_none()
     }
@@ -49,26 +50,25 @@ impl FaultSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum FaultKindSpec {
-    /// No messages pass between two endpoints.
+    /// Drops all messages between two endpoints.
     LinkDown(EndpointsSpec),
-    /// Messages between two endpoints take longer.
+    /// Delays messages between two endpoints.
     LinkSlow(SlowLinkSpec),
-    /// A fraction of the messages between two endpoints is lost.
+    /// Drops a fraction of the messages between two endpoints.
     LinkLossy(LossyLinkSpec),
-    /// Network partition: no messages pass between these locations and all others. Messages among
-    /// them still pass.
+    /// Cuts these locations off from the rest of the network. They can still reach each other.
     Partition(LocationListSpec),
-    /// These locations are down, with their caches, replicas and client endpoints. Caches restart
-    /// empty.
+    /// Takes down entire locations, including their caches, replicas, and client endpoints. Caches
+    /// restart cold.
     SiteDown(SiteDownSpec),
-    /// These locations are slow: their servers, the messages that they send, or both.
+    /// Slows down the servers at these locations, their outgoing messages, or both.
     SiteSlow(SlowSiteSpec),
-    /// Clocks at these locations are skewed during the fault.
+    /// Skews the clocks at these locations while the fault lasts.
     Clock(ClockFaultSpec),
-    /// Replicas are down. The caches and clients at their locations keep running.
+    /// Takes down replicas. Colocated caches and clients keep running.
     ReplicaDown(ReplicaDownSpec),
-    /// The replicas are up, but return errors for reads and writes. Requests are not routed around
-    /// them.
+    /// Makes replicas return errors for reads and writes. The replicas stay up, so requests don't
+    /// fail over.
     StoreErrors(StoreErrorsSpec),
     /// Pauses the change streams (`source`) into these namespaces. The backlog is delivered when
     /// the fault ends.
@@ -76,7 +76,7 @@ pub(crate) enum FaultKindSpec {
 }
 
 impl FaultKindSpec {
-    /// The key that selects this kind in a scenario. Results and messages use it, too.
+    /// Returns the fault type's name as it appears in scenarios, results, and messages.
     pub(crate) fn name(&self) -> &'static str {
         self.kind().name()
     }
@@ -96,7 +96,7 @@ impl FaultKindSpec {
         }
     }
 
-    /// The locations to try in turn, if any.
+    /// Returns the `any_of` candidates, which are taken down one at a time to find the worst case.
     pub(crate) fn any_of(&self) -> Option<&Spanned<LocationNames>> {
         match self {
             FaultKindSpec::SiteDown(SiteDownSpec { any_of, .. })
@@ -105,8 +105,7 @@ impl FaultKindSpec {
         }
     }
 
-    /// Whether requests can switch to another location once this kind of fault is detected
-    /// (`detection_time`).
+    /// Returns whether requests can fail over to another location after `detection_time`.
     pub(crate) fn causes_failover(&self) -> bool {
         matches!(
             self,
@@ -117,7 +116,8 @@ impl FaultKindSpec {
         )
     }
 
-    /// Whether it has a list of locations that can fail independently (`each`).
+    /// Returns whether this fault type accepts `each`, which makes its locations fail
+    /// independently.
     pub(crate) fn supports_each(&self) -> bool {
         matches!(
             self,
@@ -130,8 +130,8 @@ impl FaultKindSpec {
     }
 }
 
-/// Two endpoints, each a location, a list, or a group: `"edges"`, `"replicas"` or a region such as
-/// `"europe"`.
+/// The two ends of a link. Each is a location, a list, or a group (`"edges"`, `"replicas"`, or a
+/// region such as `"europe"`).
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EndpointsSpec {
@@ -139,12 +139,13 @@ pub(crate) struct EndpointsSpec {
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// The other endpoint; any location by default.
     pub(crate) to: Option<Spanned<LocationNames>>,
-    /// Affect only messages from `from` to `to`. By default both directions are affected.
+    /// Whether the fault affects only messages sent by `from` to `to`. By default, it affects both
+    /// directions.
     #[serde(default)]
     pub(crate) one_way: bool,
 }
 
-/// A link with additional delay.
+/// A link with increased latency.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SlowLinkSpec {
@@ -152,16 +153,17 @@ pub(crate) struct SlowLinkSpec {
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// The other endpoint; any location by default.
     pub(crate) to: Option<Spanned<LocationNames>>,
-    /// Affect only messages from `from` to `to`. By default both directions are affected.
+    /// Whether the fault affects only messages sent by `from` to `to`. By default, it affects both
+    /// directions.
     #[serde(default)]
     pub(crate) one_way: bool,
     /// Delay added to each message.
     pub(crate) added: Option<Duration>,
-    /// Delay multiplier, 1 to 1,000,000; `added` is added afterward.
+    /// Delay multiplier, 1 to 1,000,000, applied before `added`.
     pub(crate) factor: Option<f64>,
 }
 
-/// A link that loses messages.
+/// A link that drops messages.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LossyLinkSpec {
@@ -169,10 +171,11 @@ pub(crate) struct LossyLinkSpec {
     pub(crate) from: Option<Spanned<LocationNames>>,
     /// The other endpoint; any location by default.
     pub(crate) to: Option<Spanned<LocationNames>>,
-    /// Affect only messages from `from` to `to`. By default both directions are affected.
+    /// Whether the fault affects only messages sent by `from` to `to`. By default, it affects both
+    /// directions.
     #[serde(default)]
     pub(crate) one_way: bool,
-    /// Fraction of messages that are lost.
+    /// Fraction of messages to drop.
     pub(crate) share: Probability,
 }
 
@@ -180,60 +183,62 @@ pub(crate) struct LossyLinkSpec {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LocationListSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
-    /// `"europe"`.
+    /// The affected locations: a single location, a list, or a group (`"edges"`, `"replicas"`, or a
+    /// region such as `"europe"`).
     pub(crate) at: Spanned<LocationNames>,
 }
 
-/// Locations that are down.
+/// An outage at one or more locations.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteDownSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
-    /// `"europe"`.
+    /// The locations to take down: a single location, a list, or a group (`"edges"`, `"replicas"`,
+    /// or a region such as `"europe"`).
     #[schemars(extend("x-replaces" = ["any_of"]))]
     pub(crate) at: Option<Spanned<LocationNames>>,
-    /// Instead of `at`: tries each entry of a list, or each member of a group such as `"replicas"`,
-    /// in turn. The worst result counts.
+    /// Candidates to take down one at a time, as an alternative to `at`: a list, or a group such as
+    /// `"replicas"`. edgelag reports the worst result.
     #[schemars(extend("x-replaces" = ["at"]))]
     pub(crate) any_of: Option<Spanned<LocationNames>>,
-    /// What happens to the data of replicas there.
+    /// Whether replica data at these locations survives the outage.
     #[serde(default)]
     pub(crate) disk: DiskState,
-    /// What happens to requests of clients there.
+    /// How client requests from these locations are handled during the outage.
     #[serde(default)]
     pub(crate) clients: SiteClients,
-    /// Only the caches and client endpoints are down; replicas keep working. False by default.
+    /// Whether to take down only caches and client endpoints, leaving replicas running. False by
+    /// default.
     #[serde(default)]
     pub(crate) caches_only: bool,
 }
 
-/// Locations that are slow.
+/// A slowdown at one or more locations.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SlowSiteSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
-    /// `"europe"`.
+    /// The locations to slow down: a single location, a list, or a group (`"edges"`, `"replicas"`,
+    /// or a region such as `"europe"`).
     pub(crate) at: Spanned<LocationNames>,
     /// Delay added to all outgoing messages, including responses to clients.
     pub(crate) added: Option<Duration>,
-    /// Service time multiplier, 1 to 1,000,000, for requests that servers start during the fault.
+    /// Service time multiplier, 1 to 1,000,000. Applies to requests that enter service during the
+    /// fault.
     pub(crate) factor: Option<f64>,
 }
 
-/// Clock errors. They add to the errors that `conflicts` sets for all clocks.
+/// Clock skew and drift, on top of the baseline clock error set in `conflicts`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ClockFaultSpec {
-    /// The locations: one, a list, or a group: `"edges"`, `"replicas"` or a region such as
-    /// `"europe"`.
+    /// The locations with faulty clocks: a single location, a list, or a group (`"edges"`,
+    /// `"replicas"`, or a region such as `"europe"`).
     pub(crate) at: Spanned<LocationNames>,
-    /// Step forward: the clocks jump ahead by this amount.
+    /// Steps the clocks forward by this amount.
     pub(crate) ahead: Option<Duration>,
-    /// Step back: the clocks jump back by this amount.
+    /// Steps the clocks backward by this amount.
     pub(crate) behind: Option<Duration>,
-    /// Drift in parts per million, −1,000,000 to 1,000,000. With a negative drift, the clocks run
-    /// slow.
+    /// Clock drift in parts per million, −1,000,000 to 1,000,000. Negative values make the clocks
+    /// run slow.
     pub(crate) drift_ppm: Option<f64>,
 }
 
@@ -245,21 +250,21 @@ pub(crate) struct PausedChangesSpec {
     pub(crate) namespaces: Vec<Spanned<String>>,
 }
 
-/// Replicas that are down. They do not store writes, serve reads or coordinate requests.
+/// A replica outage. The affected replicas can't store writes, serve reads, or coordinate requests.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReplicaDownSpec {
-    /// The locations of the replicas: one, a list, or a group such as `"europe"`. All replicas by
-    /// default.
+    /// Where to take replicas down: a single location, a list, or a group such as `"europe"`. All
+    /// replicas by default.
     #[schemars(extend("x-replaces" = ["any_of"]))]
     pub(crate) at: Option<Spanned<LocationNames>>,
-    /// Instead of `at`: tries each entry of a list, or each member of a group such as `"replicas"`,
-    /// in turn. The worst result counts.
+    /// Candidates to take down one at a time, as an alternative to `at`: a list, or a group such as
+    /// `"replicas"`. edgelag reports the worst result.
     #[schemars(extend("x-replaces" = ["at"]))]
     pub(crate) any_of: Option<Spanned<LocationNames>>,
     /// The namespaces whose replicas are down; all by default.
     pub(crate) namespaces: Option<Vec<Spanned<String>>>,
-    /// What happens to the data of the replicas; kept by default.
+    /// Whether replica data survives the outage; kept by default.
     #[serde(default)]
     pub(crate) disk: DiskState,
 }
@@ -270,7 +275,7 @@ pub(crate) struct ReplicaDownSpec {
 pub(crate) struct StoreErrorsSpec {
     /// The namespaces whose replicas return errors.
     pub(crate) namespaces: Vec<Spanned<String>>,
-    /// Fraction of requests that fail, each independently; all by default.
+    /// Fraction of requests that fail; all by default. Failures are independent.
     #[serde(default = "defaults::all")]
     pub(crate) share: Probability,
 }

@@ -1,7 +1,7 @@
-//! Locations as written in a scenario: the table `[locations]`, and the values that name locations.
+//! Schema for the `[locations]` table and for settings that refer to locations.
 //!
-//! Values that can have several types have their own visitors: with `#[serde(untagged)]`, the names
-//! would lose their spans, and errors would not say what is expected.
+//! Settings that accept several TOML types use handwritten visitors, because `#[serde(untagged)]`
+//! drops spans and doesn't report which types it expected.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -16,20 +16,21 @@ use edgelag_base::Spanned;
 
 use crate::text::SourceRange;
 
-/// The group `edges`, and locations that are not built in.
+/// Defines the `edges` group and any custom locations.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LocationsSpec {
-    /// Locations of the group `edges`, used as `at = "edges"`. `"all"` selects all built-in edge
-    /// cities, and `{ top = 40 }` selects the 40 largest cities. By default the locations that
-    /// clients name.
+    /// Members of the `edges` group, which you can reference with `at = "edges"`. Use `"all"` for
+    /// every built-in edge city, or `{ top = 40 }` for the 40 largest. By default, the group
+    /// contains the locations listed by clients.
     pub(crate) edges: Option<Spanned<EdgesSpec>>,
     /// Custom locations, by name.
     #[serde(default)]
     pub(crate) own: IndexMap<Spanned<String>, CustomLocation>,
 }
 
-/// A custom location. A geographic network and daily rate patterns need its coordinates.
+/// A custom location. Coordinates are required if you use a geographic network or a daily traffic
+/// curve.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CustomLocation {
@@ -39,32 +40,32 @@ pub(crate) struct CustomLocation {
     pub(crate) longitude: Option<f64>,
 }
 
-/// Locations of the group `edges`.
+/// Members of the `edges` group.
 #[derive(Clone, Debug)]
 pub(crate) enum EdgesSpec {
     /// One location, a list, or `"all"`.
     Named(LocationNames),
-    /// The largest cities.
+    /// The N largest cities, as in `{ top = 40 }`.
     Largest(LargestSpec),
 }
 
-/// The largest cities.
+/// Selects the most populous cities.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LargestSpec {
-    /// Number of cities. The cities with the largest metropolitan population are selected, with one
-    /// location for each city.
+    /// Number of cities to select, ranked by metro population. Each city contributes one location.
     pub(crate) top: usize,
 }
 
-/// All combinations of some locations. Each is a case, as in a sweep.
+/// Sweeps over combinations of candidate locations, with one case per combination.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CombinationsSpec {
-    /// Number of locations that each case takes from `from`.
+    /// Number of candidates to pick for each case.
     pub(crate) choose: Spanned<usize>,
-    /// The locations to choose from: a list, a cloud provider (`"aws"`, `"azure"`, `"gcp"` or
-    /// `"ibm"`) for all its regions, or a country, a continent or `"world"` for its cities.
+    /// Candidate locations. Accepts a list, a cloud provider (`"aws"`, `"azure"`, `"gcp"`, or
+    /// `"ibm"`), a country, a continent, or `"world"`. A provider expands to all its regions, and a
+    /// geographic area to its cities.
     pub(crate) from: Spanned<LocationNames>,
     /// Locations to include in every case, such as the primary's; none by default.
     #[serde(default)]
@@ -114,15 +115,15 @@ impl JsonSchema for EdgesSpec {
 /// One location or group, or a list of them.
 #[derive(Clone, Debug)]
 pub(crate) enum LocationNames {
-    /// One location, or the name of a group.
+    /// A single location or group name.
     One(String),
-    /// Several locations or groups.
+    /// A list of location or group names.
     Several(Vec<Spanned<String>>),
 }
 
 impl LocationNames {
-    /// The names as a list. `span` is the span of the whole value, and becomes the span of a single
-    /// name.
+    /// Normalizes the value to a list. A single name has no span of its own, so it gets `span`,
+    /// which should cover the whole value.
     pub(crate) fn list(&self, span: SourceRange) -> Vec<Spanned<String>> {
         match self {
             LocationNames::One(name) => vec![Spanned::new(span, name.clone())],
@@ -172,16 +173,17 @@ impl JsonSchema for LocationNames {
     }
 }
 
-/// The `at` of clients.
+/// A client group's `at` setting, before name resolution.
 #[derive(Clone, Debug)]
 pub(crate) enum ClientLocationsSpec {
     Names(LocationNames),
-    /// The weight of each location or group.
+    /// Relative traffic weight per location or group.
     Weights(IndexMap<Spanned<String>, f64>),
 }
 
 impl ClientLocationsSpec {
-    /// The names of the locations and groups. `span` is the span of the whole value.
+    /// Returns the location and group names. A single name gets `span`, which should cover the
+    /// whole value.
     pub(crate) fn names(&self, span: SourceRange) -> Vec<Spanned<String>> {
         match self {
             ClientLocationsSpec::Names(names) => names.list(span),
@@ -234,14 +236,14 @@ impl JsonSchema for ClientLocationsSpec {
     }
 }
 
-/// The `replicas` of a namespace, in the order of the file. The loader has already turned
-/// combinations into a sweep of lists.
+/// A namespace's `replicas` setting, in source order. The `choose` form never reaches this type,
+/// because the loader expands it into a sweep over plain lists.
 #[derive(Clone, Debug)]
 pub(crate) struct ReplicasSpec {
     pub(crate) entries: Vec<ReplicaCount>,
 }
 
-/// An entry of `replicas`. In a list, the count is 1.
+/// One `replicas` entry. The list form implies a count of 1.
 #[derive(Clone, Debug)]
 pub(crate) struct ReplicaCount {
     /// A location, or a group such as `edges`.

@@ -1,8 +1,7 @@
-//! The structure of a scenario file as written, before names are resolved.
+//! Serde types that mirror a scenario file before name resolution.
 //!
-//! The doc comments of these types are the users' reference: the JSON Schema and the reference
-//! pages of the guide are generated from them. Values are [`Spanned`] if an error may point at
-//! them.
+//! Doc comments here are user-facing, because they generate the JSON Schema and the guide's
+//! reference pages. Wrap a value in [`Spanned`] if a diagnostic needs to point at it.
 
 pub(crate) mod clients;
 pub(crate) mod faults;
@@ -17,13 +16,12 @@ use edgelag_base::Spanned;
 
 use crate::text::SourceRange;
 
-/// The span of something that the scenario does not contain, such as a default value or a missing
-/// table.
+/// Placeholder span for anything with no source text, such as a default value or a missing table.
 pub(crate) const NO_SPAN: SourceRange = 0..0;
 
-/// An optional key of a table.
+/// Extension trait for reading `Option<Spanned<T>>` fields.
 pub(crate) trait OptionalValue<T> {
-    /// The value without its span; `None` if the scenario omits the key.
+    /// Returns the inner value, or `None` if the scenario omits the key.
     fn value(&self) -> Option<&T>;
 }
 

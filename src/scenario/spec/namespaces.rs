@@ -1,4 +1,4 @@
-//! Namespaces as written in a scenario: `[namespace.NAME]`.
+//! Schema for namespaces (`[namespace.NAME]`).
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -17,46 +17,46 @@ use edgelag_model::workload::Keys;
 use crate::spec::locations::{LocationNames, ReplicasSpec};
 use crate::spec::{NO_SPAN, OptionalValue};
 
-/// A set of keys with the same placement, replication and caching.
+/// A set of keys that share placement, replication, and cache settings.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct NamespaceSpec {
-    /// The store that holds the keys: a preset such as `"workers-kv"` (see `edgelag list presets`),
-    /// or a `.toml` file in the format of a preset. It supplies replicas, replication, caches,
-    /// service times, limits and prices. The other keys of the namespace override it.
+    /// The system to model: a preset such as `"workers-kv"` (see `edgelag list presets`), or your
+    /// own `.toml` preset file. The preset provides replicas, replication, caches, service times,
+    /// limits, and prices. Any other setting in the namespace takes precedence.
     pub(crate) system: Option<Spanned<String>>,
-    /// The keys; `keys = 40` is short for `keys.count = 40`. Can be omitted if clients replay
-    /// traces, which name the keys.
+    /// The keyspace; `keys = 40` is short for `keys.count = 40`. Optional if clients replay traces,
+    /// because the traces define the keys.
     #[serde(default = "keys_of_traces")]
     #[schemars(with = "Option<Keys>")]
     pub(crate) keys: Spanned<Keys>,
-    /// Locations of the replicas: a list, or counts such as `{ Frankfurt = 3, Amsterdam = 2 }`.
-    /// Several replicas in one location are its nodes, `Frankfurt.1` and so on, which are a
-    /// zone-to-zone round trip (1.55 ms) apart. `"edges"` places a replica at each edge. With
-    /// `{ choose = 3, from = […] }`, each combination is a case. With a `system`, a list moves its
-    /// nodes and roles as `--regions` does.
+    /// Replica placement: a list of locations, or counts such as
+    /// `{ Frankfurt = 3, Amsterdam = 2 }`. Colocated replicas become separate nodes (`Frankfurt.1`
+    /// and so on), with a cross-zone round trip of 1.55 ms. `"edges"` places a replica at every
+    /// edge. `{ choose = 3, from = […] }` creates one case per combination. If you set `system`, a
+    /// list relocates the preset's nodes and roles, like `--regions`.
     pub(crate) replicas: Spanned<ReplicasSpec>,
-    /// Replication policy: how writes reach the replicas, and which replicas serve reads. Required
-    /// with several replicas; `single` by default with one.
+    /// Replication policy, which determines how writes propagate and which replicas serve reads.
+    /// Required for multiple replicas; otherwise `single` by default.
     pub(crate) replication: Option<Spanned<ReplicationSpec>>,
-    /// Service time of reads and writes at a replica, such as `"4ms"`, or a table with a time for
-    /// each. None by default.
+    /// Replica service time: one value for both reads and writes, such as `"4ms"`, or a table that
+    /// sets them separately. None by default.
     pub(crate) service: Option<Spanned<ServiceSpec<ReplicaService>>>,
-    /// Machines per replica, 1 to 4,000; default 1. Keys are hashed over them, and each machine has
-    /// its own queue. A 12-node cluster with three copies is 3 replicas of 4 machines. Requires
-    /// `concurrency`.
+    /// Machines per replica, 1 to 4,000; default 1. Keys are hash-partitioned across the machines,
+    /// each with its own queue. Model a 12-node cluster with replication factor 3 as 3 replicas of
+    /// 4 machines. Requires `concurrency`.
     pub(crate) machines: Option<Spanned<u32>>,
-    /// Whether the system can split its keys over `machines`; default true. Presets such as
+    /// Whether the system can shard keys across `machines`; default true. Presets such as
     /// PostgreSQL and etcd set it to false.
     pub(crate) shardable: Option<bool>,
-    /// Requests that one machine serves at once (threads, cores, or connections), 1 to 1,000,000.
-    /// Requires `service`. Unlimited by default, so that nothing queues.
+    /// Maximum concurrent requests per machine (threads, cores, or connections), 1 to 1,000,000.
+    /// Requires `service`. Unlimited by default, so requests never queue.
     pub(crate) concurrency: Option<Spanned<u32>>,
-    /// Maximum number of queued requests at each machine. Further requests are rejected. Requires
-    /// `concurrency`. Unlimited by default.
+    /// Maximum queue length per machine. A full queue rejects new requests. Requires `concurrency`.
+    /// Unlimited by default.
     pub(crate) queue: Option<Spanned<u32>>,
-    /// Another namespace that feeds this one through a change stream. This namespace is then
-    /// read-only for clients.
+    /// An upstream namespace that feeds this one through a change stream. Setting it makes this
+    /// namespace read-only for clients.
     pub(crate) source: Option<Spanned<SourceSpec>>,
     /// Caches in front of the replicas; none by default.
     #[serde(default)]
@@ -64,12 +64,13 @@ pub(crate) struct NamespaceSpec {
     /// How write visibility is measured.
     #[serde(default)]
     pub(crate) visibility: VisibilitySpec,
-    /// Timeout for requests to the replicas, the upper tier, or another location. The default is 5s
-    /// if a request can go unanswered (bounded queues, faults that drop messages or stop locations
-    /// or replicas, or tokens with `tombstones`), and none otherwise.
+    /// Timeout for requests to replicas, the upper tier, or another location. The default is 5s if
+    /// a request might never get a response, and none otherwise. Responses can go missing with
+    /// bounded queues, tokens with `tombstones`, and faults that drop messages or take down
+    /// locations or replicas.
     pub(crate) timeout: Option<Spanned<Duration>>,
-    /// A shorter timeout for writes to the replicas, as in Cassandra; default `timeout`. The
-    /// shorter of the two applies.
+    /// A separate timeout for replica writes, as in Cassandra; default `timeout`. Writes use
+    /// whichever is shorter.
     pub(crate) write_timeout: Option<Spanned<Duration>>,
     /// Session token, which keeps users from reading anything older than what they have already
     /// read or written. All clients with `sessions` or `steps` carry it. None by default.
@@ -77,24 +78,24 @@ pub(crate) struct NamespaceSpec {
     /// Time until a managed service restarts a failed replica on another machine, with all its
     /// data; default never. This cuts `replica-down` faults short, but not the loss of a location.
     pub(crate) restart_after: Option<Duration>,
-    /// Default `access` time of clients, such as the hop to a Redis server; none by default. It
-    /// doesn't apply behind a cache.
+    /// Default `access` delay for clients, such as the hop to a Redis server; none by default.
+    /// Ignored if the namespace has a cache.
     pub(crate) access: Option<Dist<Duration>>,
-    /// How replicas that were down catch up.
+    /// How replicas catch up after an outage.
     pub(crate) catch_up: Option<Spanned<CatchUp>>,
-    /// Limit on accepted requests; none by default.
+    /// Request quota; none by default.
     pub(crate) quota: Option<Spanned<QuotaSpec>>,
-    /// Published limits of the system; none by default. edgelag warns if the scenario exceeds them.
+    /// The system's documented limits; none by default. edgelag warns if the scenario exceeds them.
     pub(crate) limits: Option<SystemLimits>,
-    /// How conflicting writes of a key are resolved; the last one to arrive wins by default.
+    /// Conflict resolution for writes to the same key; the last write to arrive wins by default.
     pub(crate) conflicts: Option<Spanned<ConflictsSpec>>,
     /// How read-modify-write updates are executed.
     pub(crate) updates: Option<Spanned<UpdatesSpec>>,
-    /// Prices. If they are set, the metric `cost` reports the monthly cost.
+    /// Pricing, which enables the monthly `cost` metric.
     pub(crate) price: Option<Spanned<PriceSpec>>,
 }
 
-/// Keys without a count, which the traces of the namespace then determine.
+/// Returns the default keyspace, leaving the key count to be inferred from traces.
 fn keys_of_traces() -> Spanned<Keys> {
     Spanned::new(NO_SPAN, Keys::default())
 }
@@ -108,18 +109,18 @@ impl NamespaceSpec {
         }
     }
 
-    /// `conflicts`, or its default.
+    /// Returns the configured conflict resolution rule, or the default rule.
     pub(crate) fn conflict_rule(&self) -> ConflictsSpec {
         self.conflicts.value().copied().unwrap_or_default()
     }
 
-    /// Whether replicas merge concurrent writes, so that writes have no single order.
+    /// Returns whether replicas merge concurrent writes, in which case writes have no total order.
     pub(crate) fn merges_writes(&self) -> bool {
         self.conflict_rule().merges()
     }
 }
 
-/// Service times of a replica. Work without a service time takes no time and does not queue.
+/// Replica service times. An operation with no service time completes instantly and never queues.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ReplicaService {
@@ -133,18 +134,18 @@ pub(crate) struct ReplicaService {
     primary: PrimaryService,
 }
 
-/// Service times of the primary.
+/// Service time overrides for the primary.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct PrimaryService {
-    /// Time to read a value; by default as at the other replicas.
+    /// Time to read a value; by default the same as on other replicas.
     read: Option<Dist<Duration>>,
-    /// Time to store a write; by default as at the other replicas.
+    /// Time to store a write; by default the same as on other replicas.
     write: Option<Dist<Duration>>,
 }
 
 impl ReplicaService {
-    /// The times that differ at the primary.
+    /// Returns the primary's service time overrides.
     pub(crate) fn primary_times(&self) -> ServiceTimes {
         ServiceTimes::from_fn(|kind| match kind {
             ServiceKind::ReplicaRead => self.primary.read.as_ref(),
@@ -166,16 +167,16 @@ impl ServiceTable for ReplicaService {
     }
 }
 
-/// A change stream, which copies each write that commits in a source namespace to this one. By
-/// default, changes to a key stay in order. A read here is stale if it misses a write that has
-/// committed in the source.
+/// A change stream (change data capture), which copies committed writes from a source namespace
+/// into this one. By default, it preserves per-key order. Reads count as stale if they miss a write
+/// that the source has committed.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SourceSpec {
-    /// The name of the source namespace. It must have as many keys as this namespace.
+    /// The source namespace's name. Both namespaces must have the same key count.
     pub(crate) namespace: Spanned<String>,
-    /// Delay from a commit in the source until the change is sent to this namespace; 0s by default.
-    /// The distribution is independent of the write rate.
+    /// Delay between committing a change at the source and sending it to this namespace; 0s by
+    /// default. The lag doesn't depend on the write rate.
     pub(crate) lag: Option<Dist<Duration>>,
     /// Batching interval for changes. By default, each change is sent immediately.
     #[serde(default)]
@@ -183,8 +184,8 @@ pub(crate) struct SourceSpec {
     /// Whether changes to a key can arrive out of order. By default, they can't.
     #[serde(default)]
     pub(crate) unordered: bool,
-    /// A change that arrives late replaces a newer value. By default, the receiving store compares
-    /// versions and ignores it.
+    /// Whether a late change overwrites a newer value. By default, the destination compares
+    /// versions and discards the late change.
     #[serde(default)]
     pub(crate) overwrites: bool,
 }
@@ -197,18 +198,18 @@ pub(crate) struct CacheSpec {
     /// In-process caches, such as Caffeine or a near cache. Hits are instant, use no server, and
     /// are not billed.
     pub(crate) local: Option<Spanned<TierSpec>>,
-    /// Edge caches, at each location where clients read.
+    /// Edge caches, placed at every location where clients read.
     pub(crate) edge: Option<Spanned<TierSpec>>,
     /// Upper tier: caches at a few locations, behind the local or edge caches.
     pub(crate) upper: Option<Spanned<TierSpec>>,
-    /// How long a location caches the result of a list in `edgelag serve`; by default for the `ttl`
-    /// of its edge cache, as in Workers KV, or for its `refresh_every` if that is shorter. With
-    /// `0s`, each list queries the replicas; that is the default if there is neither.
+    /// How long each location caches list results in `edgelag serve`. `0s` sends every list request
+    /// to the replicas. The default is the edge cache's `ttl` (as in Workers KV) or
+    /// `refresh_every`, whichever is shorter, or `0s` if neither is set.
     pub(crate) lists: Option<Duration>,
 }
 
 impl CacheSpec {
-    /// The tiers that exist, in the order in which a read passes them.
+    /// Yields the configured tiers in lookup order.
     pub(crate) fn tiers(&self) -> impl Iterator<Item = (Tier, &Spanned<TierSpec>)> {
         let tables = Tier::ALL
             .into_iter()
@@ -221,15 +222,16 @@ impl CacheSpec {
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct VisibilitySpec {
-    /// Delays after a commit at which probes read the write; by default from 0 to twice the TTLs.
-    /// Probes are sent if `delays`, `from` or `writes` is set, or if writes cannot be tracked.
+    /// How long after a commit to send each probe read; by default from 0 to twice the TTLs.
+    /// edgelag sends probes only if you set `delays`, `from`, or `writes`, or if it cannot track
+    /// writes.
     pub(crate) delays: Option<Spanned<Vec<Duration>>>,
     /// Locations that send probes; by default up to 12 of the locations where clients read.
     pub(crate) from: Option<Spanned<LocationNames>>,
-    /// Fraction of writes that are probed and tracked. The default keeps the overhead low.
+    /// Fraction of writes to probe and track. The default keeps the overhead low.
     pub(crate) writes: Option<Probability>,
-    /// Number of isolated writes per trial; 0 by default. An isolated write is simulated without
-    /// other traffic, with one read from a probing location. If set, `t_visibility` is estimated
-    /// from the isolated writes alone.
+    /// Number of isolated writes per trial; 0 by default. Each is simulated with no other traffic
+    /// and paired with one read from a probe location. If you set this, `t_visibility` is estimated
+    /// from isolated writes only.
     pub(crate) isolated_writes: Option<Spanned<u64>>,
 }

@@ -1,4 +1,5 @@
-//! `[site.NAME]` tables: servers, links and cache capacity of locations, as written.
+//! Schema for `[site.NAME]` tables, which configure servers, bandwidth, and cache capacity per
+//! location.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -10,32 +11,32 @@ use edgelag_model::station::{ServiceKind, ServiceSpec, ServiceTable};
 
 use crate::spec::locations::LocationNames;
 
-/// Settings by location. Each key overrides the same key of the namespaces and of earlier tables at
-/// these locations. Where sites set both `concurrency` and `service`, all namespaces share those
-/// servers.
+/// Per-location settings. At the selected locations, each key takes precedence over namespace
+/// settings and earlier site tables. If sites set both `concurrency` and `service` for a location,
+/// all namespaces share one server pool there.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteSpec {
-    /// The locations: one, a list, or a group: `"all"`, `"edges"`, `"replicas"` or a region such
-    /// as `"europe"`.
+    /// Locations to configure: a name, a list, or a group (`"all"`, `"edges"`, `"replicas"`, or a
+    /// region such as `"europe"`).
     pub(crate) at: Spanned<LocationNames>,
-    /// Number of concurrent requests, 1 to 1,000,000. With `service`, these servers do that work
-    /// for all namespaces. Without it, this overrides `concurrency` of each replica here.
+    /// Number of concurrent requests, 1 to 1,000,000. With `service`, this sizes the server pool
+    /// that all namespaces share. Otherwise, it overrides each local replica's `concurrency`.
     pub(crate) concurrency: Option<Spanned<u32>>,
-    /// Service time of all kinds of work, or a table with times for some kinds. Other kinds keep
-    /// the times and the servers of their namespace.
+    /// One service time for all request types, or a table of times by type. Types missing from the
+    /// table use their namespace's service times and servers.
     pub(crate) service: Option<Spanned<ServiceSpec<SiteService>>>,
-    /// Maximum number of requests queued for the shared servers, or else for each replica here.
-    /// Further requests are rejected.
+    /// Maximum queue length for the shared server pool, or for each local replica if there is no
+    /// pool. A full queue rejects new requests.
     pub(crate) queue: Option<Spanned<u32>>,
     /// Egress bandwidth for values sent to clients, such as `"1Gbit/s"`; unlimited by default.
     pub(crate) bandwidth: Option<Spanned<Bandwidth>>,
-    /// Capacity of the edge cache and of the upper cache at each location, divided equally among
-    /// sub-caches. All namespaces cached there share it.
+    /// Size of each location's edge cache and upper cache, split evenly across sub-caches. All
+    /// namespaces that use a cache share its capacity.
     pub(crate) capacity: Option<Spanned<Capacity>>,
 }
 
-/// Service times by kind of work.
+/// Service times by request type.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SiteService {

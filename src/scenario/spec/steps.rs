@@ -1,4 +1,4 @@
-//! The steps of a flow as written in a scenario: `steps` of `[client.NAME]`.
+//! Schema for the flow `steps` in a `[client.NAME]` table.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -12,64 +12,66 @@ use edgelag_model::workload::OpKind;
 use crate::spec::locations::LocationNames;
 use crate::text::SourceRange;
 
-/// One step of a flow. It has exactly one of `read`, `write`, `update` and `delete`.
+/// One step in a flow. Set exactly one of `read`, `write`, `update`, or `delete`.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct StepSpec {
     /// Reads the flow's key from this namespace.
     pub(crate) read: Option<Spanned<String>>,
-    /// Writes the flow's key to this namespace. Keys that one flow writes are one change: their
-    /// versions belong together.
+    /// Writes the flow's key to this namespace. All writes in a flow form one logical change, so
+    /// their versions count as matching.
     pub(crate) write: Option<Spanned<String>>,
-    /// Reads the flow's key from this namespace, changes it, and writes it back. The flow fails if
-    /// that overwrites an earlier step's change.
+    /// Performs a read-modify-write on the flow's key in this namespace. The flow fails if the
+    /// write overwrites an earlier step's change (a lost update).
     pub(crate) update: Option<Spanned<String>>,
     /// Deletes the flow's key from this namespace.
     pub(crate) delete: Option<Spanned<String>>,
-    /// Where the step runs; by default, at the user's location. Given a list or a group, each flow
-    /// picks one location at random. Not allowed in the first step.
+    /// Location where the step runs; the user's location by default. With a list or a group, each
+    /// flow picks one location at random. Not allowed in the first step.
     pub(crate) at: Option<Spanned<LocationNames>>,
-    /// A name, such as `"phone"`. Steps with the same name share a token, a pin, and knowledge of
-    /// their writes. Unnamed steps share them only if they run at the same location.
+    /// Session name, such as `"phone"`. Steps in the same session share a token, a pin, and a
+    /// record of their writes. Steps without a name share a session only if they run at the same
+    /// location.
     pub(crate) session: Option<Spanned<String>>,
     /// Delay after the previous step; 0 by default. Not allowed in the first step.
     pub(crate) after: Option<Spanned<Dist<Duration>>>,
-    /// Number of distinct keys to request in parallel, 1 to 100; 1 by default. The first is the
-    /// flow's key, and the others are random. The step ends with the last response.
+    /// Number of distinct keys to request in parallel, 1 to 100; 1 by default. The step requests
+    /// the flow's key plus random other keys, and waits for every response.
     pub(crate) keys: Option<Spanned<u16>>,
-    /// A name of your choice, such as `"index"`, if one namespace holds several keys that belong
-    /// together. Steps with different names use different keys.
+    /// Label that distinguishes related keys within one namespace, such as `"index"`. Steps with
+    /// different labels use different keys.
     pub(crate) key: Option<Spanned<String>>,
-    /// How to retry the step after an error or an outdated version. By default, the flow fails.
+    /// Retry policy for errors and stale versions. By default, the flow fails without retrying.
     pub(crate) retries: Option<Spanned<Retries>>,
-    /// Where a read makes one last attempt, bypassing all caches, if its `retries` still return an
-    /// outdated version (or no value, if it requires no version). None by default.
+    /// Target of a final read that bypasses all caches. The step falls back to it if its `retries`
+    /// still return a stale version (or no value, when no version is required). None by default.
     pub(crate) fallback: Option<Spanned<StrongRead>>,
-    /// Which version a read must find, compared with what an earlier step wrote or saw. The default
-    /// is `same` after a read of another key, and with `keep`; otherwise it is `at-least`.
+    /// Version the read must return, relative to the one an earlier step wrote or read. The default
+    /// is `same` if `keep` is set or the step follows a read of another key, and `at-least`
+    /// otherwise.
     pub(crate) requires: Option<Spanned<Requires>>,
-    /// How long the required version stays readable after it is replaced, like the previous
-    /// deployment's files; 0 by default.
+    /// How long the required version remains readable after being replaced, as when a deployment
+    /// retains the previous release's files; 0 by default.
     pub(crate) keep: Option<Spanned<Duration>>,
-    /// Whether the read requests a specific version, like `app.3f9c.js` or a signing key ID. A
-    /// cache with an older version then refetches. If the store lacks the version, the "not found"
-    /// is cached as usual; see `negative`. False by default.
+    /// Whether the read requests a specific version, such as `app.3f9c.js` or a signing key ID,
+    /// which forces a cache holding an older version to refetch. If the store doesn't have that
+    /// version, the "not found" response is cached as usual; see `negative`. False by default.
     pub(crate) by_version: Option<Spanned<bool>>,
 }
 
-/// Which versions let a flow continue.
+/// Version requirement that a read must meet for the flow to continue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Requires {
-    /// Only the version of the earlier step, or the one that belongs to the same change.
+    /// Exactly the earlier step's version, or the matching version from the same change.
     Same,
-    /// That version or a newer one.
+    /// The earlier step's version or any newer one.
     AtLeast,
     /// Any version.
     Nothing,
 }
 
-/// What a step does, and in which namespace.
+/// A step's operation kind and target namespace.
 #[derive(Clone, Copy)]
 pub(crate) struct StepOperation<'a> {
     pub(crate) kind: OpKind,
@@ -77,7 +79,7 @@ pub(crate) struct StepOperation<'a> {
 }
 
 impl StepSpec {
-    /// The operations that are set. A valid step has exactly one.
+    /// Returns every operation the step specifies. A valid step has exactly one.
     pub(crate) fn operations(&self) -> impl Iterator<Item = StepOperation<'_>> {
         let keys = [
             (OpKind::Read, &self.read),
@@ -91,7 +93,7 @@ impl StepSpec {
         })
     }
 
-    /// The keys about the required version that are set, with their spans.
+    /// Returns the name and span of each version requirement key that the step sets.
     pub(crate) fn requirement_keys(&self) -> impl Iterator<Item = (&'static str, SourceRange)> {
         let keys = [
             ("requires", self.requires.as_ref().map(Spanned::span)),

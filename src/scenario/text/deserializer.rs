@@ -1,7 +1,7 @@
-//! A serde deserializer for the tree, whose errors have spans.
+//! A serde deserializer over the document tree that attaches source spans to errors.
 //!
-//! serde creates an error without a span. While the error is returned up the tree, the innermost
-//! node sets its span, and each enclosing table or array adds a step to its path.
+//! serde errors start out with no position. As an error propagates toward the root, the innermost
+//! node supplies the span, and each enclosing table or array adds a path step.
 
 use serde::de::value::StrDeserializer;
 use serde::de::{
@@ -18,15 +18,15 @@ use super::read_error::{ReadError, ReadErrorKind};
 use super::skipped::SkipSet;
 use super::tree::{Entry, Node, Table, Value};
 
-/// Parses a quantity with its unit, such as `30s`, outside of a document.
+/// Parses a standalone quantity with a unit, such as `30s`.
 ///
 /// # Errors
-/// The text is not a valid `T`.
+/// Fails if `text` is not a valid `T`.
 pub fn parse_quantity<T: DeserializeOwned>(text: &str) -> Result<T, InputError> {
     T::deserialize(StrDeserializer::new(text)).map_err(ReadError::into_input_error)
 }
 
-/// Deserializes a node, without the parts below it that are already reported as errors.
+/// A deserializer for one node that skips descendants with previously reported errors.
 #[derive(Clone, Copy)]
 pub(super) struct NodeDeserializer<'a> {
     node: &'a Node,
@@ -38,7 +38,8 @@ impl<'a> NodeDeserializer<'a> {
         Self { node, skipped }
     }
 
-    /// The entries of this node's table that are not skipped, each with its index.
+    /// Returns the unskipped entries with their original indices. `table` must be this node's
+    /// value.
     fn remaining_entries(self, table: &'a Table) -> impl Iterator<Item = (usize, &'a Entry)> {
         table
             .iter()
@@ -54,8 +55,8 @@ impl<'a> NodeDeserializer<'a> {
         }
     }
 
-    /// Reads a table that selects one of the `known` alternatives of an enum. Fails unless the
-    /// table has exactly one entry.
+    /// Interprets `table` as an externally tagged enum with the given `variants`. Fails unless the
+    /// table has exactly one unskipped entry.
     fn enum_access(
         self,
         table: &'a Table,
@@ -68,7 +69,7 @@ impl<'a> NodeDeserializer<'a> {
         };
 
         if let Some((second_index, second)) = entries.next() {
-            // If either key is not an alternative at all, "unknown key" is the more useful error.
+            // Prefer an "unknown key" error if either key isn't a variant name.
             check_key(entry, index, variants)?;
             check_key(second, second_index, variants)?;
 
@@ -85,7 +86,8 @@ impl<'a> NodeDeserializer<'a> {
     }
 }
 
-/// Checks that the entry at `index` of its table has a known key.
+/// Rejects `entry` unless its key is in `known_keys`. The error path records `index`, the entry's
+/// position in its table.
 fn check_key(
     entry: &Entry,
     index: usize,
@@ -133,7 +135,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         result.map_err(|error| error.with_default_span(&self.node.span))
     }
 
-    /// TOML has no null: a value that is written is `Some`.
+    /// Always visits `Some`, since TOML has no null.
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
         visitor.visit_some(self)
     }
@@ -152,7 +154,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         fields: &'static [&'static str],
         visitor: V,
     ) -> Result<V::Value, ReadError> {
-        // `Spanned<T>` asks for its span by pretending to be a struct with a special name.
+        // `Spanned<T>` requests its span by posing as a struct with a magic name.
         if is_spanned(name) {
             return visitor.visit_map(SpannedDeserializer::new(self, self.node.span.clone()));
         }
@@ -165,7 +167,7 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
             return Err(error.with_default_span(&self.node.span));
         };
 
-        // Unknown keys are errors in every struct, even without `deny_unknown_fields`.
+        // Reject unknown keys whether or not the struct has `deny_unknown_fields`.
         for (index, entry) in self.remaining_entries(table) {
             check_key(entry, index, fields)?;
         }
@@ -192,8 +194,8 @@ impl<'de> Deserializer<'de> for NodeDeserializer<'_> {
         result.map_err(|error| error.with_default_span(&self.node.span))
     }
 
-    /// Accepts a date as a string, too: TOML parses an unquoted `2025-06-12` as a date, even where
-    /// the user means a text.
+    /// Coerces dates to strings, since TOML parses an unquoted `2025-06-12` as a date even when the
+    /// user meant a string.
     fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
         match &self.node.value {
             Value::Datetime(date) => visitor.visit_string(date.to_string()),
@@ -219,11 +221,11 @@ impl IntoDeserializer<'_, ReadError> for NodeDeserializer<'_> {
     }
 }
 
-/// Gives serde the elements of an array that are not skipped.
+/// A serde cursor over an array's unskipped elements.
 struct ArrayAccess<'a> {
     items: &'a [Node],
     skipped: &'a SkipSet,
-    /// The index of the first element that has not been read.
+    /// Index of the next unread element.
     next: usize,
 }
 
@@ -249,11 +251,11 @@ impl<'de> SeqAccess<'de> for ArrayAccess<'_> {
     }
 }
 
-/// Gives serde the entries of a table that are neither skipped nor switched off.
+/// A serde cursor over a table's entries, excluding those that are skipped or set to `"off"`.
 struct TableAccess<'a> {
     table: &'a Table,
     skipped: &'a SkipSet,
-    /// The index of the first entry whose value has not been read.
+    /// Index of the next entry. It stays on an entry until serde has read the value.
     next: usize,
 }
 
@@ -306,7 +308,7 @@ impl<'de> MapAccess<'de> for TableAccess<'_> {
     }
 }
 
-/// Deserializes the key of an entry: as a string, a spanned string, or the name of an alternative.
+/// A deserializer that reads a table key as a string, a spanned string, or an enum variant name.
 struct KeyDeserializer<'a> {
     entry: &'a Entry,
 }
@@ -355,7 +357,7 @@ impl<'de> Deserializer<'de> for KeyDeserializer<'_> {
     }
 }
 
-/// An alternative of an enum that is written without a value, such as `"lru"`.
+/// An enum variant written as a plain string, such as `"lru"`.
 struct BareVariant<'a> {
     name: &'a str,
 }
@@ -379,7 +381,8 @@ impl<'de> EnumAccess<'de> for BareVariant<'_> {
     }
 }
 
-/// Reads the value that the choice lacks, which succeeds only if that value is optional.
+/// Deserializes the variant's omitted payload: an `Option` becomes `None`, and any other type
+/// fails.
 impl<'de> Deserializer<'de> for BareVariant<'_> {
     type Error = ReadError;
 
@@ -425,13 +428,12 @@ impl<'de> VariantAccess<'de> for BareVariant<'_> {
     }
 }
 
-/// An alternative of an enum that is written as a table with one entry, such as `{ zipf = 0.99 }`.
+/// An enum variant written as a single-entry table, such as `{ zipf = 0.99 }`.
 struct TableVariant<'a> {
     entry: &'a Entry,
-    /// The position of the entry in its table. It is not always 0, because skipped entries may come
-    /// before it.
+    /// The entry's index in its table. Nonzero if skipped entries precede it.
     index: usize,
-    /// What to skip of the entry's value.
+    /// Skip set for the variant's payload.
     skipped: &'a SkipSet,
 }
 
@@ -440,7 +442,7 @@ impl<'a> TableVariant<'a> {
         NodeDeserializer::new(&self.entry.node, self.skipped)
     }
 
-    /// Adds the span and the path of this alternative to an error in its value.
+    /// Attaches this variant's span and path step to a payload error.
     fn add_context(&self, error: ReadError) -> ReadError {
         error
             .with_default_span(&self.entry.node.span)
@@ -463,7 +465,7 @@ impl<'de> EnumAccess<'de> for TableVariant<'_> {
 impl<'de> VariantAccess<'de> for TableVariant<'_> {
     type Error = ReadError;
 
-    /// `{ lru = {} }` is another way to write `"lru"`.
+    /// Accepts an empty table as the payload, so `{ lru = {} }` is equivalent to `"lru"`.
     fn unit_variant(self) -> Result<(), ReadError> {
         if self.entry.node.as_table().is_some_and(Table::is_empty) {
             return Ok(());

@@ -1,41 +1,42 @@
-//! Errors in a scenario, with their spans and help.
+//! Scenario diagnostics with source spans, help text, and "did you mean" suggestions.
 
 use std::ops::Range;
 
 use edgelag_base::InputError;
 
-/// A range of offsets in a [`SourceMap`](super::SourceMap).
+/// A byte range in a [`SourceMap`](super::SourceMap).
 pub type SourceRange = Range<usize>;
 
-/// The empty span at the start of the first text. Errors about a text as a whole point here, and
-/// so do values that are not written anywhere.
+/// An empty span at the start of the first source. It serves as a placeholder for whole-file errors
+/// and for values with no source position.
 pub(crate) const TEXT_START: SourceRange = 0..0;
 
-/// Moves a span by `offset`, after its text has moved in the source map.
+/// Shifts `span` forward by `offset` bytes to match its source's new position in the source map.
 pub(super) fn shift(span: &mut SourceRange, offset: usize) {
     span.start += offset;
     span.end += offset;
 }
 
-/// A message about part of a scenario. It's an error, unless a [`Notice`](super::Notice) holds it.
+/// A message attached to a source span. It represents an error unless wrapped in a
+/// [`Notice`](super::Notice).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
-    /// What is wrong, in one line.
+    /// One-line summary of the problem.
     pub message: String,
-    /// Where the error is.
+    /// The span that caused the error.
     pub primary: Label,
-    /// Other spans that explain the error.
+    /// Related spans that provide context.
     pub(crate) secondary: Vec<Label>,
-    /// How to fix the error. Each item is shown as a line of its own.
+    /// Suggested fixes, rendered one per line.
     pub help: Vec<String>,
 }
 
-/// A span that a diagnostic underlines.
+/// An underlined span in a diagnostic, with an optional caption.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Label {
-    /// The underlined part of the source.
+    /// Source range to underline.
     pub span: SourceRange,
-    /// A few words beside the underline.
+    /// Short caption printed next to the underline.
     pub text: Option<String>,
 }
 
@@ -53,7 +54,7 @@ fn non_empty(text: String) -> Option<String> {
 }
 
 impl Diagnostic {
-    /// An error with `label` beside its span. An empty label is omitted.
+    /// Creates a diagnostic that underlines `span` and captions it with `label`, if nonempty.
     pub(crate) fn new(
         message: impl Into<String>,
         span: SourceRange,
@@ -62,7 +63,7 @@ impl Diagnostic {
         Self::unlabeled(message, span).with_label(label)
     }
 
-    /// An error that only underlines its span.
+    /// Creates a diagnostic that underlines `span` without a caption.
     pub(crate) fn unlabeled(message: impl Into<String>, span: SourceRange) -> Self {
         Self {
             message: message.into(),
@@ -72,7 +73,7 @@ impl Diagnostic {
         }
     }
 
-    /// An error that underlines its span and has a line of help.
+    /// Creates an unlabeled diagnostic with one help line.
     pub(crate) fn new_with_help(
         message: impl Into<String>,
         span: SourceRange,
@@ -81,28 +82,28 @@ impl Diagnostic {
         Self::unlabeled(message, span).with_help(help)
     }
 
-    /// The error for a problem with the value at `span`.
+    /// Creates a diagnostic at `span` from `error`'s message and help.
     pub(crate) fn from_input_error(error: InputError, span: SourceRange) -> Self {
         let mut diagnostic = Self::unlabeled(error.message, span);
         diagnostic.help.extend(error.help);
         diagnostic
     }
 
-    /// Sets the words beside the primary span.
+    /// Sets the primary span's caption.
     #[must_use]
     pub(crate) fn with_label(mut self, label: impl Into<String>) -> Self {
         self.primary = Label::new(self.primary.span, label);
         self
     }
 
-    /// Adds another span that explains the error.
+    /// Adds a related span for context.
     #[must_use]
     pub(crate) fn with_secondary(mut self, span: SourceRange, label: impl Into<String>) -> Self {
         self.secondary.push(Label::new(span, label));
         self
     }
 
-    /// Adds a line of help. An empty line is omitted.
+    /// Appends a help line, unless `help` is empty.
     #[must_use]
     pub(crate) fn with_help(mut self, help: impl Into<String>) -> Self {
         if let Some(help) = non_empty(help.into()) {
@@ -111,7 +112,7 @@ impl Diagnostic {
         self
     }
 
-    /// Moves all spans by `offset`.
+    /// Shifts every span forward by `offset` bytes.
     pub(super) fn shifted(mut self, offset: usize) -> Self {
         shift(&mut self.primary.span, offset);
         for label in &mut self.secondary {
@@ -121,18 +122,17 @@ impl Diagnostic {
     }
 }
 
-/// One or more errors, sorted by span.
+/// A nonempty list of errors in source order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostics {
     list: Vec<Diagnostic>,
 }
 
 impl Diagnostics {
-    /// Turns a list of errors, which may be empty, into a result.
+    /// Checks that `list` contains no errors.
     ///
     /// # Errors
-    /// The list is not empty. The result has its errors sorted by span, without adjacent
-    /// duplicates.
+    /// Returns any errors in source order, with consecutive duplicates removed.
     pub(crate) fn check(list: impl IntoIterator<Item = Diagnostic>) -> Result<(), Diagnostics> {
         let list: Vec<Diagnostic> = list.into_iter().collect();
         if list.is_empty() {
@@ -144,19 +144,19 @@ impl Diagnostics {
         Err(errors)
     }
 
-    /// Sorts a list of errors, which must not be empty, by span. Errors at the same span stay in
-    /// the order in which they were found.
+    /// Sorts a nonempty `list` into source order. The sort is stable, so errors at the same
+    /// position keep their discovery order.
     pub(super) fn from_unsorted(mut list: Vec<Diagnostic>) -> Self {
         list.sort_by_key(|diagnostic| diagnostic.primary.span.start);
         Self { list }
     }
 
-    /// The errors, sorted by span; at least one.
+    /// Iterates over the errors in source order. Always yields at least one.
     pub fn iter(&self) -> std::slice::Iter<'_, Diagnostic> {
         self.list.iter()
     }
 
-    /// Adds the same line of help to each error.
+    /// Appends `help` to every error and removes consecutive duplicates.
     pub(crate) fn with_help(mut self, help: &str) -> Self {
         for error in &mut self.list {
             error.help.push(help.to_owned());
@@ -165,7 +165,7 @@ impl Diagnostics {
         self
     }
 
-    /// Moves all spans by `offset`.
+    /// Shifts every span forward by `offset` bytes.
     pub(super) fn shifted(self, offset: usize) -> Self {
         let shifted = self.into_iter().map(|error| error.shifted(offset));
         Self {
@@ -200,11 +200,12 @@ impl<'a> IntoIterator for &'a Diagnostics {
     }
 }
 
-/// The maximum length, in bytes, of a name for which a suggestion is searched. The time to compare
-/// two names grows with the product of their lengths.
+/// Names longer than this many bytes get no suggestion, because computing edit distance takes O(n ×
+/// m) time.
 const MAX_COMPARED_LENGTH: usize = 200;
 
-/// Common words for capacity, with the keys that they can mean. The first known key wins.
+/// Maps common capacity terms to the scenario key the user likely meant. If a term has several
+/// entries, the first key that is valid in context wins.
 const SYNONYMS: [(&str, &str); 6] = [
     ("servers", "machines"),
     ("nodes", "machines"),
@@ -214,8 +215,8 @@ const SYNONYMS: [(&str, &str); 6] = [
     ("connections", "concurrency"),
 ];
 
-/// The candidate most similar to a misspelt `name`, if any is similar enough. Of equally similar
-/// candidates, the first one wins.
+/// Returns the candidate closest to a misspelled `name`, or `None` if none is close enough. Ties go
+/// to the earliest candidate.
 pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a str> {
     if name.len() > MAX_COMPARED_LENGTH {
         return None;
@@ -238,16 +239,15 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
         .map(|(candidate, _)| candidate)
 }
 
-/// The edit distance from `name`, which must be in lower case, to `candidate`.
+/// Returns the edit distance between `name` and `candidate`, or `None` if it is too large for a
+/// typo. `name` must be lowercase.
 ///
-/// Returns `None` if the distance is too large for a misspelling. A misspelling may have one error
-/// for every three characters, but always one and never more than three.
+/// The limit is one edit per three characters, clamped to `1..=3`.
 fn typo_distance(name: &str, candidate: &str) -> Option<usize> {
     let length = name.chars().count();
     let max_distance = (length / 3).clamp(1, 3);
 
-    // Comparing the lengths is cheap and rules out most candidates. Counting stops as soon as the
-    // candidate is known to be too long.
+    // A cheap length check eliminates most candidates. `take` avoids scanning all of a long one.
     let candidate_length = candidate.chars().take(length + max_distance + 1).count();
     if candidate_length.abs_diff(length) > max_distance {
         return None;
@@ -261,8 +261,8 @@ fn typo_distance(name: &str, candidate: &str) -> Option<usize> {
     Some(distance)
 }
 
-/// The help for an unknown name. It suggests the most similar known name, or lists all known names
-/// if none is similar. `plural` is the noun for that list, such as "keys".
+/// Builds help text for an unknown name: a "did you mean" hint if there is a close match, or else a
+/// list of all `candidates`. `plural` labels that list, as in "available keys".
 pub fn suggestion<C: AsRef<str>>(name: &str, candidates: &[C], plural: &str) -> String {
     if let Some(similar) = nearest(name, candidates) {
         return format!("did you mean `{similar}`?");

@@ -1,4 +1,5 @@
-//! A scenario document: its texts, and the tree that results from layering them.
+//! Keeps a scenario's merged TOML tree together with its sources, so errors can quote the original
+//! line.
 
 use std::ops::Range;
 
@@ -15,7 +16,7 @@ use super::source::{LoadError, SourceMap, check_text, decode};
 use super::syntax::{parse_document, parse_value};
 use super::tree::{Entry, Node, Table, Value};
 
-/// One or more texts, and the tree that results from layering them.
+/// A TOML tree and the sources it was merged from.
 #[derive(Clone, Debug)]
 pub struct Document {
     sources: SourceMap,
@@ -24,18 +25,18 @@ pub struct Document {
 }
 
 impl Document {
-    /// Parses the bytes of a file. Messages call it `name`.
+    /// Decodes and parses a file's contents. `name` identifies the file in diagnostics.
     ///
     /// # Errors
-    /// The bytes are not UTF-8; otherwise as for [`Document::parse`].
+    /// Fails if `bytes` is not valid UTF-8 or if [`Document::parse`] fails.
     pub(crate) fn from_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
         Self::parse(name, decode(name, bytes)?)
     }
 
-    /// Parses a text. Messages call it `name`.
+    /// Parses `text` as TOML. `name` identifies the source in diagnostics.
     ///
     /// # Errors
-    /// The text is too long, contains control characters, is not TOML, or has no keys.
+    /// Fails if `text` is too long, contains control characters, is invalid TOML, or has no keys.
     pub fn parse(name: &str, text: &str) -> Result<Self, LoadError> {
         let root = parse_document(text).map_err(|errors| LoadError::in_text(name, text, errors))?;
         if root.as_table().is_some_and(Table::is_empty) {
@@ -50,15 +51,14 @@ impl Document {
         })
     }
 
-    /// Parses a file that was named by another scenario, not by the user.
+    /// Parses a file referenced by another scenario, redacting its source in case it is private.
     ///
-    /// That scenario may come from a stranger and name any file of the user, so error messages must
-    /// not reveal what the file contains. A file with `namespace` or `replicas` is evidently a
-    /// scenario or a system, and is shown as usual. The lines of any other file are shown as
-    /// spaces.
+    /// An untrusted scenario can reference any of the user's files, so error snippets must not leak
+    /// their contents. Redaction blanks everything but comment lines. A file with a `namespace` or
+    /// `replicas` key is clearly a scenario or system definition and is left intact.
     ///
     /// # Errors
-    /// As for [`Document::from_bytes`].
+    /// Fails under the same conditions as [`Document::from_bytes`].
     pub(crate) fn from_private_bytes(name: &str, bytes: &[u8]) -> Result<Self, LoadError> {
         match Self::from_bytes(name, bytes) {
             Ok(document)
@@ -80,12 +80,12 @@ impl Document {
         }
     }
 
-    /// The texts that all spans of this document refer to.
+    /// Returns the source map that resolves this document's spans.
     pub(crate) fn sources(&self) -> &SourceMap {
         &self.sources
     }
 
-    /// Joins errors in this document with its texts, so that they can be shown.
+    /// Bundles `diagnostics` with this document's sources so they can be rendered.
     pub(crate) fn load_error(&self, diagnostics: impl Into<Diagnostics>) -> LoadError {
         let errors = diagnostics
             .into()
@@ -97,8 +97,8 @@ impl Document {
         }
     }
 
-    /// Moves an error out of a preset's text, to the closest setting that the user wrote. Presets
-    /// are valid on their own, so one of the user's settings must conflict with it.
+    /// Redirects an error inside a preset to the nearest user-written setting. Presets are valid on
+    /// their own, so the cause must be a conflicting override.
     fn point_at_override(&self, mut error: Diagnostic) -> Diagnostic {
         if !self.is_in_preset(&error.primary.span) {
             return error;
@@ -122,7 +122,7 @@ impl Document {
         ))
     }
 
-    /// Returns the span of the last store setting below `node` that doesn't come from a preset.
+    /// Returns the span of the last user-written store setting under `node`, ignoring `keys`.
     fn last_user_value<'n>(&self, node: &'n Node) -> Option<&'n SourceRange> {
         let Some(table) = node.as_table() else {
             return (!self.is_in_preset(&node.span)).then_some(&node.span);
@@ -134,33 +134,35 @@ impl Document {
             .max_by_key(|span| span.start)
     }
 
-    /// Whether a span is in the text of a preset.
+    /// Returns `true` if `span` points into a preset.
     pub(crate) fn is_in_preset(&self, span: &SourceRange) -> bool {
         let source = self.sources.locate(span);
         source.is_some_and(|source| source.name.starts_with("preset:"))
     }
 
-    /// Whether one of the texts is that of a preset.
+    /// Returns `true` if any source is a preset.
     pub(crate) fn has_preset(&self) -> bool {
         self.sources
             .named_texts()
             .any(|(name, _)| name.starts_with("preset:"))
     }
 
-    /// The question in the comment at the top of the scenario, or else of a file that it extends.
+    /// Returns the question from the scenario's header comment, falling back to the files it
+    /// extends.
     pub fn question(&self) -> Option<String> {
         self.sources.texts().find_map(question)
     }
 
-    /// Adds the texts of another document, and returns its tree with spans in this one.
+    /// Appends `other`'s sources and returns its tree, with spans rebased onto this document's
+    /// source map.
     pub(crate) fn include(&mut self, other: Document) -> Node {
         let mut root = other.root;
         root.shift(self.sources.append(other.sources));
         root
     }
 
-    /// Parses `path=value` from the command line, which becomes a source called `origin`. The value
-    /// is TOML if possible, otherwise a bare string.
+    /// Parses a command-line `path=value` assignment and registers it as a source named `origin`.
+    /// The value may be TOML or an unquoted string.
     pub(crate) fn parse_assignment(
         &mut self,
         origin: &str,
@@ -176,8 +178,9 @@ impl Document {
         Ok((segments, parse_assigned_value(value, value_start)?))
     }
 
-    /// Parses values from the command line that are separated by commas. Each is read as in
-    /// [`Document::parse_assignment`]. `prefix` and `list` become a source called `origin`.
+    /// Parses a comma-separated command-line `list`, using the value syntax of
+    /// [`Document::parse_assignment`]. Registers `prefix` followed by `list` as a source named
+    /// `origin`.
     pub(crate) fn parse_list(
         &mut self,
         origin: &str,
@@ -202,11 +205,11 @@ impl Document {
         })
     }
 
-    /// Replaces the value at a path, whatever it is. Errors in the path, and the keys that it
-    /// creates, get the span `path_span`.
+    /// Sets the value at `path`, overwriting any existing value. Path errors and newly created keys
+    /// point to `path_span`.
     ///
     /// # Errors
-    /// The path is invalid, or leads through something other than a table or an existing element.
+    /// Fails if `path` is malformed or traverses a scalar or a missing array element.
     pub(crate) fn set_value(
         &mut self,
         path: &str,
@@ -217,11 +220,10 @@ impl Document {
         Ok(path::put(&mut self.root, &segments, value)?)
     }
 
-    /// Narrows the span of a string to a part of that string.
+    /// Maps the byte range `part` within a string value to its source span.
     ///
-    /// `span` is where the string is written, with its quotes. `text` is its value, and `part` is
-    /// a range in `text`. If the string contains escapes, offsets in `text` do not match the
-    /// source, and the whole `span` is returned.
+    /// `text` is the parsed string, and `span` covers its literal, including quotes. Falls back to
+    /// the full `span` if escape sequences keep the offsets from lining up.
     pub(crate) fn span_within_string(
         &self,
         span: &SourceRange,
@@ -240,39 +242,40 @@ impl Document {
         text_start + part.start..text_start + part.end
     }
 
-    /// Removes and returns all entries. The texts stay.
+    /// Takes the root table and leaves an empty one in its place. The source map is unchanged.
     pub(crate) fn take_root(&mut self) -> Node {
         let empty = Node::table(Table::default(), self.root.span.clone());
         std::mem::replace(&mut self.root, empty)
     }
 
-    /// The table of the top-level keys, which must remain a table.
+    /// Returns the root node for editing. The caller must ensure that it remains a table.
     pub(crate) fn root_mut(&mut self) -> &mut Node {
         &mut self.root
     }
 
-    /// The table of the top-level keys.
+    /// Returns the root node, which is always a table.
     pub(crate) fn root(&self) -> &Node {
         &self.root
     }
 
-    /// The node at a dotted path; `None` also if the path is invalid.
+    /// Looks up a node by dotted path. Returns `None` if the node is missing or the path is
+    /// malformed.
     pub fn get(&self, path: &str) -> Option<&Node> {
         let segments = parse_path(path, 0).ok()?;
         path::get(&self.root, &segments)
     }
 
-    /// The table at a dotted path.
+    /// Looks up a table by dotted path.
     pub(crate) fn table(&self, path: &str) -> Option<&Table> {
         self.get(path)?.as_table()
     }
 
-    /// The entries of the table at a dotted path; none if there is no such table.
+    /// Iterates over the table at a dotted path. Yields nothing if there is no such table.
     pub(crate) fn entries(&self, path: &str) -> impl Iterator<Item = &Entry> + use<'_> {
         self.table(path).into_iter().flatten()
     }
 
-    /// The span of the value at a dotted path, or the start of the text if there is no value.
+    /// Returns the span of the value at a dotted path, or `TEXT_START` if the value is missing.
     pub(crate) fn span_at(&self, path: &str) -> SourceRange {
         self.get(path).map_or(TEXT_START, |node| node.span.clone())
     }
@@ -283,11 +286,11 @@ impl Document {
         path::take(&mut self.root, &segments)
     }
 
-    /// Deserializes the whole document.
+    /// Deserializes the entire document.
     ///
     /// # Errors
-    /// Reports as many errors at once as possible. Unknown keys are errors in every struct. If a
-    /// `TryFrom` fails with a [`Problem`](edgelag_base::Problem), its help is kept.
+    /// Fails if the document is not a valid `T`, reporting as many errors as possible. Every struct
+    /// rejects unknown keys. An `InputError` from a `TryFrom` conversion keeps its help text.
     pub(crate) fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
         self.root.deserialize()
     }
@@ -295,7 +298,7 @@ impl Document {
     /// Deserializes the value at a dotted path.
     ///
     /// # Errors
-    /// There is no value at `path`; otherwise as for [`Document::deserialize`].
+    /// Fails if `path` has no value, or under the same conditions as [`Document::deserialize`].
     pub(crate) fn deserialize_at<T: DeserializeOwned>(&self, path: &str) -> Result<T, Diagnostics> {
         let Some(node) = self.get(path) else {
             let message = format!("missing key `{path}`");
@@ -305,15 +308,15 @@ impl Document {
         recovery::deserialize(node, Some(path))
     }
 
-    /// The whole document as one TOML text.
+    /// Serializes the merged document as TOML, preserving the order of sweep axes.
     pub(crate) fn to_toml(&self) -> String {
         let sweep = match self.table(ORDERED_TABLE) {
             Some(sweep) if !is_in_toml_order(sweep) => sweep,
             _ => return node_to_toml(&self.root),
         };
 
-        // The `toml` crate writes plain values before tables, which would reorder the axes of this
-        // sweep. So the sweep is written separately, one line for each axis.
+        // The `toml` crate emits plain values before tables, which would reorder these axes. Emit
+        // the sweep by hand instead, one axis per line.
         let mut rest = self.root.clone();
         if let Value::Table(table) = &mut rest.value {
             table.take(ORDERED_TABLE);
@@ -328,8 +331,8 @@ impl Document {
     }
 }
 
-/// Replaces each line of the texts by as many spaces, so that spans stay valid. Comment lines are
-/// kept, because they may hold the question of the scenario.
+/// Overwrites source lines with spaces, preserving byte offsets so spans stay valid. Keeps comment
+/// lines, which may contain the scenario's question.
 fn redact(name: &str, sources: &SourceMap) -> SourceMap {
     let mut lines = Vec::new();
     for line in sources.texts().flat_map(|text| text.split('\n')) {
@@ -342,17 +345,17 @@ fn redact(name: &str, sources: &SourceMap) -> SourceMap {
     SourceMap::single(name, &lines.join("\n"))
 }
 
-/// The only table in which the order of the keys matters: it is the order of the axes.
+/// The only table where key order matters, since it determines the sweep's axis order.
 const ORDERED_TABLE: &str = "sweep";
 
-/// Whether the `toml` crate keeps the order of the entries when it writes this table. It does if,
-/// at every level, all plain values come before all entries that get a header.
+/// Returns `true` if the `toml` crate would serialize `table` without reordering it. That requires
+/// plain values to precede entries with headers at every nesting level.
 fn is_in_toml_order(table: &Table) -> bool {
     let mut inner_tables = table.iter().filter_map(|entry| entry.node.as_table());
     table.iter().is_sorted_by_key(gets_header) && inner_tables.all(is_in_toml_order)
 }
 
-/// Whether the `toml` crate may write an entry below a header such as `[a]` or `[[a]]`.
+/// Returns `true` if the `toml` crate may emit `entry` under an `[a]` or `[[a]]` header.
 fn gets_header(entry: &Entry) -> bool {
     match &entry.node.value {
         Value::Table(_) => true,
@@ -365,9 +368,9 @@ fn node_to_toml(table: &Node) -> String {
     toml::to_string(table).expect("every tree parsed from TOML can be written as TOML")
 }
 
-/// An entry as `key = value`, with nested tables inline.
+/// Formats `entry` as `key = value`, using inline syntax for nested tables.
 fn entry_to_line(entry: &Entry) -> String {
-    // The `toml` crate cannot write a single entry. So write `{ key = value }`, and strip the
+    // The `toml` crate can't serialize a lone entry, so serialize `{ key = value }` and strip the
     // braces.
     let table = Node::table(Table::from_iter([entry.clone()]), TEXT_START);
     let mut text = String::new();
@@ -381,7 +384,7 @@ fn entry_to_line(entry: &Entry) -> String {
     without_braces.unwrap_or(&text).trim().to_owned()
 }
 
-/// Returns the nested entries from `node` down to the one whose key or value is at `span`.
+/// Returns the chain of entries from `node` down to the key or value at `span`, outermost first.
 fn entries_leading_to<'n>(node: &'n Node, span: &SourceRange) -> Vec<&'n Entry> {
     let mut entries = node.as_table().into_iter().flatten();
     let Some(entry) =
@@ -398,15 +401,15 @@ pub(crate) fn split_assignment(assignment: &str) -> Option<(&str, &str)> {
     Some((&assignment[..equals], &assignment[equals + 1..]))
 }
 
-/// The result of [`Document::parse_list`].
+/// A command-line value list with its spans, as returned by [`Document::parse_list`].
 pub(crate) struct ParsedList {
     pub(crate) prefix_span: SourceRange,
     pub(crate) span: SourceRange,
-    /// At least one.
+    /// Never empty.
     pub(crate) items: Vec<Node>,
 }
 
-/// Splits a list at the commas that are outside of quotes, brackets and braces.
+/// Splits `list` on top-level commas, ignoring those inside quotes, brackets, or braces.
 fn split_items(list: &str) -> Vec<&str> {
     let mut items = Vec::new();
     let mut item_start = 0;
@@ -426,10 +429,11 @@ fn split_items(list: &str) -> Vec<&str> {
     items
 }
 
-/// Parses the value of an assignment, whose text begins at `offset` in the source map.
+/// Parses the right-hand side of a command-line assignment. `text` starts at `offset` in the source
+/// map.
 ///
-/// On the command line, values such as `30s` and `FRA` need no quotes. Values that start like TOML
-/// must be valid TOML.
+/// Invalid TOML falls back to a string, so `30s` and `FRA` need no quotes. Input that looks like an
+/// array, table, quoted string, or number gets no such fallback.
 fn parse_assigned_value(text: &str, offset: usize) -> Result<Node, Diagnostics> {
     let value = text.trim();
     let span = path::trimmed_span(text, offset);
@@ -455,7 +459,7 @@ fn looks_like_toml(value: &str) -> bool {
     value.starts_with(['[', '{', '"', '\'']) || looks_like_number(value)
 }
 
-/// Whether a value looks like a TOML number. It may still be out of range.
+/// Returns `true` if `value` resembles a TOML number, even an out-of-range one.
 fn looks_like_number(value: &str) -> bool {
     let digits = value.trim_start_matches(['+', '-']);
     digits.starts_with(|first| matches!(first, '1'..='9')) && digits.parse::<f64>().is_ok()

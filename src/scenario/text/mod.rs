@@ -1,6 +1,8 @@
-//! Parses scenario text into typed values, with diagnostics that refer to the text.
+//! Parses scenario TOML into typed values while tracking source positions for error messages.
 //!
-//! Nothing here reads a file, a clock or the environment.
+//! A scenario is merged from files, presets, and command-line overrides, and an error must point to
+//! the right line in any of them. Every value therefore carries a *span*: a byte range in the
+//! [`Document`]'s [`SourceMap`] that survives merging.
 //!
 //! ```text
 //! bytes ── source ──► text ── syntax ──► tree ── deserializer ──► your types
@@ -9,8 +11,7 @@
 //!                  SourceMap ◄────────────────── Diagnostics
 //! ```
 //!
-//! A *span* is a range of offsets in the [`SourceMap`] of a [`Document`]. Spans stay valid when
-//! documents are layered, so every error can show the line that caused it.
+//! This module never accesses the file system, the clock, or the environment.
 
 mod deserializer;
 mod diagnostic;

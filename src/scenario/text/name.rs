@@ -1,4 +1,4 @@
-//! Valid names in a scenario, and escaping of text from outside.
+//! Validates user-chosen names and escapes untrusted text for terminal output.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -6,14 +6,13 @@ use std::collections::btree_map::Entry;
 use edgelag_base::InputError;
 pub use edgelag_base::words::quoted;
 
-/// Maximum length of a name, in characters.
 const MAX_NAME_CHARS: usize = 64;
 
-/// Checks a name that appears in tables, charts and pages. It may contain any visible characters:
-/// it is escaped on output, and no file is named after it.
+/// Validates a name for display in tables, charts, and pages. Any visible character is safe,
+/// because names are escaped on output and never used as file names.
 ///
 /// # Errors
-/// The name is empty, too long, a path or `*`, or could look like another name.
+/// Fails if `name` is empty, too long, a path, `*`, or visually confusable with another name.
 pub fn check_name(name: &str) -> Result<(), InputError> {
     if name.is_empty() {
         return Err(InputError::new("a name cannot be empty"));
@@ -56,7 +55,7 @@ pub fn check_name(name: &str) -> Result<(), InputError> {
     Ok(())
 }
 
-/// Whether the name is an absolute path, or a relative one through `.` or `..`.
+/// Returns `true` if `name` starts with a path separator or has a `.` or `..` component.
 fn is_path(name: &str) -> bool {
     const SEPARATORS: [char; 2] = ['/', '\\'];
     name.starts_with(SEPARATORS)
@@ -65,14 +64,14 @@ fn is_path(name: &str) -> bool {
             .any(|part| matches!(part, "." | ".."))
 }
 
-/// Finds names that differ only in capitalization.
+/// A set of names that detects case-insensitive collisions.
 #[derive(Default)]
 pub(crate) struct SimilarNames<'a> {
     by_lowercase: BTreeMap<String, &'a str>,
 }
 
 impl<'a> SimilarNames<'a> {
-    /// Adds a name. Returns an earlier name that differs from it at most in case.
+    /// Inserts `name`, or returns the existing name that matches it case-insensitively.
     pub(crate) fn insert(&mut self, name: &'a str) -> Option<&'a str> {
         match self.by_lowercase.entry(name.to_lowercase()) {
             Entry::Occupied(earlier) => Some(earlier.get()),
@@ -84,7 +83,7 @@ impl<'a> SimilarNames<'a> {
     }
 }
 
-/// What to call a character that a name cannot contain; `None` if it is allowed.
+/// Returns a category for error messages if `character` is forbidden in names.
 fn forbidden_category(character: char) -> Option<&'static str> {
     if character.is_control() {
         return Some("control character");
@@ -92,15 +91,14 @@ fn forbidden_category(character: char) -> Option<&'static str> {
     if is_invisible(character) {
         return Some("invisible character");
     }
-    // The same letter can be written with and without a combining accent, so two different names
-    // would look alike.
+    // Precomposed and decomposed accents render identically, so distinct names could look the same.
     if matches!(character, '\u{300}'..='\u{36f}') {
         return Some("combining character");
     }
     None
 }
 
-/// Whether a character has no width, or changes the writing direction.
+/// Returns `true` for zero-width and bidirectional control characters.
 fn is_invisible(character: char) -> bool {
     matches!(character,
         '\u{ad}' | '\u{34f}' | '\u{61c}' | '\u{115f}' | '\u{1160}' | '\u{17b4}' | '\u{17b5}'
@@ -109,13 +107,13 @@ fn is_invisible(character: char) -> bool {
         | '\u{e0000}'..='\u{e007f}')
 }
 
-/// Whether a terminal would interpret the character or not show it. Such a character can make two
-/// different texts look the same.
+/// Returns `true` for control and invisible characters, which can make different strings look
+/// identical in a terminal.
 pub fn is_hidden(character: char) -> bool {
     character.is_control() || is_invisible(character)
 }
 
-/// Escapes characters that a terminal would interpret or not show, including line ends.
+/// Replaces control and invisible characters, including newlines, with Unicode escapes.
 pub fn escape(text: &str) -> String {
     let mut escaped = String::new();
     for character in text.chars() {
@@ -124,7 +122,7 @@ pub fn escape(text: &str) -> String {
     escaped
 }
 
-/// Appends a character, or its escape such as `\u{1b}` if it [`is_hidden`].
+/// Appends `character` to `text`, using an escape such as `\u{1b}` if [`is_hidden`] matches it.
 pub(super) fn push_escaped(text: &mut String, character: char) {
     if is_hidden(character) {
         text.extend(character.escape_unicode());

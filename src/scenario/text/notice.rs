@@ -1,8 +1,8 @@
-//! Diagnostics that don't keep a scenario from running.
+//! Nonfatal diagnostics: warnings and notes.
 
 use super::{Diagnostic, Document, SourceMap, TEXT_START};
 
-/// How much attention a [`Notice`] deserves.
+/// The severity level of a [`Notice`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Severity {
     /// The scenario probably doesn't model what its author meant.
@@ -11,19 +11,20 @@ pub enum Severity {
     Note,
 }
 
-/// A warning or note with the source text it points into, like a [`LoadError`](super::LoadError).
+/// A warning or note bundled with its sources. This is the nonfatal counterpart of
+/// [`LoadError`](super::LoadError).
 #[derive(Clone, Debug)]
 pub struct Notice {
-    /// Whether it's a warning or a note.
+    /// Determines whether the notice renders as a warning or a note.
     pub severity: Severity,
     pub(super) diagnostic: Diagnostic,
-    /// Empty if there is no line to show.
+    /// Empty if the notice has no source snippet.
     pub(super) sources: SourceMap,
 }
 
 impl Notice {
-    /// Creates a warning that points at the dotted `key`. If a default or a preset supplied that
-    /// key, it points at the nearest enclosing table that the user wrote.
+    /// Creates a warning at the dotted path `key`. If the key comes from a default or a preset, the
+    /// warning points to the nearest user-written parent table, if any.
     pub(crate) fn warning(message: String, key: &str, document: &Document) -> Notice {
         let tables = key.rmatch_indices('.').map(|(end, _)| &key[..end]);
         let user_span = std::iter::once(key)
@@ -49,7 +50,7 @@ impl Notice {
         }
     }
 
-    /// Returns the one-line message, without its severity and source.
+    /// Returns the one-line message without the severity prefix or source snippet.
     pub fn message(&self) -> &str {
         &self.diagnostic.message
     }

@@ -1,5 +1,5 @@
-//! Dotted paths into the tree, such as `namespace."my keys".cache.edge.ttl` and
-//! `client.visitors.steps.2.keep`. The elements of an array count from 1.
+//! Parses and resolves dotted key paths, such as `namespace."my keys".cache.edge.ttl` and
+//! `client.visitors.steps.2.keep`. Array indices are 1-based.
 
 use itertools::Itertools;
 
@@ -8,28 +8,28 @@ use super::name::quoted;
 use super::syntax::parse_value;
 use super::tree::{Entry, Node, Table, Value, element_index};
 
-/// The maximum number of keys in a path. No scenario needs as many, and the limit keeps recursive
-/// walks of the tree from overflowing the stack.
+/// Maximum number of path segments. The limit exceeds what any scenario needs and prevents stack
+/// overflows in recursive tree traversals.
 const MAX_DEPTH: usize = 40;
 
-/// A key of a path, or the number of an array element.
+/// One path component: a table key or a 1-based array index.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Segment {
-    /// The key or number, without quotes and escapes.
+    /// The segment text, unquoted and unescaped.
     pub(crate) key: String,
     pub(crate) span: SourceRange,
 }
 
-/// The keys that lead to a value.
+/// A parsed dotted path, outermost segment first.
 pub(crate) type KeyPath = Vec<Segment>;
 
-/// A path as users write it: `namespace."my keys".cache`.
+/// Formats `path` in dotted notation, quoting keys as needed: `namespace."my keys".cache`.
 pub(crate) fn dotted(path: &[Segment]) -> String {
     path.iter().map(|segment| quoted(&segment.key)).join(".")
 }
 
 impl Segment {
-    /// The index of the array element that this segment names.
+    /// Converts this segment to a 0-based array index, if it is a valid element number.
     fn index(&self) -> Option<usize> {
         element_index(&self.key)
     }
@@ -43,7 +43,7 @@ impl Segment {
     }
 }
 
-/// Splits a path at its dots. The text begins at `offset` in the source map.
+/// Parses a dotted path into segments. `text` starts at `offset` in the source map.
 pub(crate) fn parse_path(text: &str, offset: usize) -> Result<Vec<Segment>, Diagnostic> {
     let mut segments = Vec::new();
     let mut start = 0;
@@ -65,8 +65,8 @@ pub(crate) fn parse_path(text: &str, offset: usize) -> Result<Vec<Segment>, Diag
     }
 }
 
-/// Splits a path that is a value or a quoted key of a document, such as a swept key. All keys, and
-/// any error, get the `span` of the whole path.
+/// Parses a path embedded in a TOML string or quoted key, such as a sweep axis. Every segment and
+/// any error point to `span`, which covers the whole path.
 pub(crate) fn parse_quoted_path(
     text: &str,
     span: &SourceRange,
@@ -121,20 +121,20 @@ fn is_bare_key_char(character: char) -> bool {
     character.is_alphanumeric() || matches!(character, '-' | '_')
 }
 
-/// The span of `text.trim()`, if `text` begins at `offset`.
+/// Returns the span of `text.trim()`, given that `text` starts at `offset`.
 pub(super) fn trimmed_span(text: &str, offset: usize) -> SourceRange {
     let leading_space = text.len() - text.trim_start().len();
     let start = offset + leading_space;
     start..start + text.trim().len()
 }
 
-/// The position of the first `target` outside quotes.
+/// Returns the byte offset of the first unquoted `target`.
 pub(super) fn find_unquoted(text: &str, target: char) -> Option<usize> {
     let (position, _) = unquoted_characters(text).find(|&(_, character)| character == target)?;
     Some(position)
 }
 
-/// The characters outside quotes, with their positions.
+/// Iterates over the characters outside quoted strings, with their byte offsets.
 pub(super) fn unquoted_characters(text: &str) -> impl Iterator<Item = (usize, char)> {
     let mut open_quote = None;
     let mut characters = text.char_indices();
@@ -143,7 +143,7 @@ pub(super) fn unquoted_characters(text: &str) -> impl Iterator<Item = (usize, ch
             match open_quote {
                 None if matches!(character, '"' | '\'') => open_quote = Some(character),
                 None => return Some((position, character)),
-                // As in TOML, a backslash escapes the next character only between double quotes.
+                // TOML recognizes backslash escapes only in double-quoted strings.
                 Some('"') if character == '\\' => _ = characters.next(),
                 Some(quote) if character == quote => open_quote = None,
                 Some(_) => {}
@@ -153,7 +153,6 @@ pub(super) fn unquoted_characters(text: &str) -> impl Iterator<Item = (usize, ch
     })
 }
 
-/// The node at `path`.
 pub(super) fn get<'a>(root: &'a Node, path: &[Segment]) -> Option<&'a Node> {
     path.iter()
         .try_fold(root, |node, segment| node.child(&segment.key))
@@ -184,7 +183,7 @@ pub(super) fn take(root: &mut Node, path: &[Segment]) -> Option<Node> {
     }
 }
 
-/// Replaces the value at `path`, and creates missing tables on the way.
+/// Sets the value at `path`, creating any missing parent tables.
 pub(super) fn put(root: &mut Node, path: &[Segment], value: Node) -> Result<(), Diagnostic> {
     let Some((last, parents)) = path.split_last() else {
         return Ok(());
@@ -198,7 +197,7 @@ pub(super) fn put(root: &mut Node, path: &[Segment], value: Node) -> Result<(), 
     }
 
     if let Value::Table(table) = &mut node.value {
-        // The key is replaced, too, so that errors point to the assignment.
+        // Replace the whole entry so that errors about the key also point to the assignment.
         table.insert(last.to_entry(value));
     } else {
         *get_or_create_child(node, key, last)? = value;
@@ -206,8 +205,8 @@ pub(super) fn put(root: &mut Node, path: &[Segment], value: Node) -> Result<(), 
     Ok(())
 }
 
-/// Returns the child of `node` that `segment` names. If `node` is a table without that key, the
-/// child is created as an empty table. `key` is the key of `node`, for messages.
+/// Returns `node`'s child at `segment`, inserting an empty table if `node` is a table without that
+/// key. `key` identifies `node` in error messages.
 fn get_or_create_child<'a>(
     node: &'a mut Node,
     key: &str,
@@ -239,7 +238,7 @@ fn get_or_create_child<'a>(
     }
 }
 
-/// The error for a `key` that names no element of the array `array_key`, which has this length.
+/// Builds the error for an invalid index `key` into `array_key`, an array with `length` elements.
 pub(crate) fn missing_element(
     array_key: &str,
     key: &str,

@@ -1,9 +1,9 @@
-//! The question of a scenario, from the comment at its top.
+//! Extracts the question a scenario investigates from its header comment.
 
 const LABEL: &str = "Question:";
 
-/// Extracts the question from the comment at the top of a scenario, as one line. The question is
-/// the paragraph after `# Question:`, or else the first sentence of the comment.
+/// Returns the header comment's `# Question:` paragraph as a single line. Falls back to the
+/// comment's first sentence if the label is missing.
 pub(super) fn question(text: &str) -> Option<String> {
     let comment = header_comment(text);
     let question = question_paragraph(&comment).unwrap_or_else(|| first_sentence(&comment));
@@ -13,8 +13,7 @@ pub(super) fn question(text: &str) -> Option<String> {
     Some(question)
 }
 
-/// The lines of the comment at the top, without their `#`. The line that names the schema for
-/// editors is left out.
+/// Returns the leading comment lines with `#` stripped, skipping the `#:schema` editor directive.
 fn header_comment(text: &str) -> Vec<&str> {
     text.lines()
         .map_while(|line| line.strip_prefix('#'))
@@ -23,7 +22,7 @@ fn header_comment(text: &str) -> Vec<&str> {
         .collect()
 }
 
-/// The text from [`LABEL`] to the next empty line or label.
+/// Returns the text after [`LABEL`], up to the next blank line or label.
 fn question_paragraph(comment: &[&str]) -> Option<String> {
     let mut lines = comment.iter();
     let first = lines.find_map(|line| line.strip_prefix(LABEL))?;
@@ -38,13 +37,13 @@ fn question_paragraph(comment: &[&str]) -> Option<String> {
     Some(join_lines(&paragraph))
 }
 
-/// Whether a line starts another paragraph, such as `Expectation:`.
+/// Returns `true` if `line` starts with a paragraph label such as `Expectation:`.
 fn starts_with_label(line: &str) -> bool {
     let first_word = line.split_whitespace().next().unwrap_or_default();
     first_word.starts_with(char::is_uppercase) && first_word.ends_with(':')
 }
 
-/// The first sentence of the first paragraph.
+/// Returns the comment's first sentence, stopping early at a paragraph break.
 fn first_sentence(comment: &[&str]) -> String {
     let first = comment
         .split(|line| line.is_empty())
@@ -58,7 +57,7 @@ fn first_sentence(comment: &[&str]) -> String {
     text
 }
 
-/// The words of the lines, separated by single spaces.
+/// Joins `lines` into one string, collapsing whitespace to single spaces.
 fn join_lines(lines: &[&str]) -> String {
     let words: Vec<&str> = lines
         .iter()

@@ -1,4 +1,4 @@
-//! The error type of the deserializer: it stores an error as data until its span is known.
+//! Structured deserialization errors, which defer formatting until their span and path are known.
 
 use std::fmt;
 
@@ -8,22 +8,22 @@ use edgelag_base::InputError;
 
 use super::diagnostic::{Diagnostic, SourceRange, TEXT_START, nearest, suggestion};
 
-/// An error, with the path to the node that caused it.
+/// A deserialization error and the path to the offending node.
 ///
-/// The generated code of every deserialized type moves this error in many places. To keep that code
-/// small, the error is a single pointer, and the methods that extend it are `#[cold]`.
+/// Derived `Deserialize` impls move this error on every failure path. Boxing the details and
+/// marking the context methods `#[cold]` limits code bloat.
 #[derive(Debug)]
 pub(super) struct ReadError(Box<ReadErrorDetails>);
 
 #[derive(Debug)]
 struct ReadErrorDetails {
     kind: ReadErrorKind,
-    /// `None` until the error has passed a deserializer that knows its span.
+    /// `None` until the error propagates through a deserializer that has a span.
     span: Option<SourceRange>,
-    /// Whether the error is in the key, not in its value.
+    /// Whether the error refers to an entry's key rather than its value.
     is_in_key: bool,
-    /// The path from the root to the wrong node, in reverse: each level appends its step while the
-    /// error is returned up the tree.
+    /// Path to the offending node, innermost step first. Each ancestor pushes a step as the error
+    /// propagates.
     reversed_path: Vec<PathStep>,
 }
 
@@ -38,31 +38,31 @@ pub(super) enum ReadErrorKind {
         known: &'static [&'static str],
     },
     MissingKey(&'static str),
-    /// A value of the wrong type, or out of range.
+    /// The value has the wrong type or is out of range.
     Mismatch {
         expected: String,
         found: String,
     },
-    /// A table with the given `keys` was expected, but the value has another type.
+    /// The target struct needs a table with these `keys`, but the value has another type.
     NotATable {
         keys: &'static [&'static str],
         found: &'static str,
     },
-    /// More than one alternative of an enum.
+    /// The table selects more than one enum variant.
     MultipleVariants {
         first: SourceRange,
     },
-    /// Any other error, usually from the checks of the deserialized type.
+    /// A custom error, usually from the target type's own validation.
     Other(InputError),
 }
 
-/// One step down the tree.
+/// A step from a node to one of its children.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PathStep {
-    /// The position of the entry in its table, or of the element in its array.
+    /// The child's index in its parent table or array.
     pub(super) index: usize,
-    /// Whether the step leads from an enum to its selected alternative, such as `zipf` in `{ zipf =
-    /// 0.99 }`. Skipping only that entry would leave an invalid, empty enum.
+    /// Whether the child is an enum variant, such as `zipf` in `{ zipf = 0.99 }`. Error recovery
+    /// can't skip the variant alone, because an empty table is not a valid enum.
     pub(super) is_variant: bool,
 }
 
@@ -87,21 +87,21 @@ impl ReadError {
         &self.0.kind
     }
 
-    /// Sets the span, unless a more precise one is already set.
+    /// Sets the span unless an inner node already supplied a more precise one.
     #[cold]
     pub(super) fn with_default_span(mut self, span: &SourceRange) -> Self {
         self.0.span.get_or_insert_with(|| span.clone());
         self
     }
 
-    /// Marks the key at `span` as wrong.
+    /// Attributes the error to the key at `span` rather than its value.
     #[cold]
     pub(super) fn in_key(mut self, span: &SourceRange) -> Self {
         self.0.is_in_key = true;
         self.with_default_span(span)
     }
 
-    /// Records that the error comes from the entry or element at `index`.
+    /// Prepends the table entry or array element at `index` to the error's path.
     #[cold]
     pub(super) fn in_child(mut self, index: usize) -> Self {
         self.0.reversed_path.push(PathStep {
@@ -111,8 +111,7 @@ impl ReadError {
         self
     }
 
-    /// Records that the error comes from the entry at `index`, which is the selected alternative of
-    /// an enum.
+    /// Prepends the table entry at `index` to the error's path, marking it as an enum variant.
     #[cold]
     pub(super) fn in_variant(mut self, index: usize) -> Self {
         self.0.reversed_path.push(PathStep {
@@ -122,12 +121,12 @@ impl ReadError {
         self
     }
 
-    /// The steps from the root to the wrong node.
+    /// Returns the path from the root to the offending node.
     pub(super) fn path(&self) -> Vec<PathStep> {
         self.0.reversed_path.iter().rev().copied().collect()
     }
 
-    /// The known key that an unknown key probably stands for.
+    /// Returns the key the user probably meant, if this error is about a misspelled key.
     pub(super) fn intended_key(&self) -> Option<&'static str> {
         match self.kind() {
             ReadErrorKind::UnknownKey { name, known } => nearest(name, known),
@@ -135,7 +134,7 @@ impl ReadError {
         }
     }
 
-    /// Converts the error for use without a document, where spans and paths have no meaning.
+    /// Discards the span and path, for input that didn't come from a document.
     pub(super) fn into_input_error(self) -> InputError {
         match self.0.kind {
             ReadErrorKind::Other(error) => error,
@@ -143,8 +142,8 @@ impl ReadError {
         }
     }
 
-    /// Converts the error to a diagnostic. `node` and `parent` are the names that its labels use
-    /// for the wrong node and for the table or array around that node.
+    /// Builds a user-facing diagnostic. `node` and `parent` are display names for the offending
+    /// node and its enclosing table or array.
     pub(super) fn to_diagnostic(&self, node: &str, parent: &str) -> Diagnostic {
         let span = self.0.span.clone().unwrap_or(TEXT_START);
         let subject = if self.0.is_in_key {
@@ -207,7 +206,7 @@ fn missing_key_error(key: &str, node: &str, span: SourceRange) -> Diagnostic {
     diagnostic.with_help(help)
 }
 
-/// Whether messages have this name for a table `[namespace.NAME]`.
+/// Returns `true` if the display name `node` refers to a `[namespace.NAME]` table.
 fn is_namespace(node: &str) -> bool {
     node.strip_prefix("`namespace.")
         .is_some_and(|name| !name.contains('.'))
@@ -227,8 +226,8 @@ impl From<InputError> for ReadError {
 }
 
 impl Error for ReadError {
-    /// When a type rejects its value with a [`InputError`], serde hands over only the displayed text.
-    /// This function splits that text into message and help again.
+    /// Parses `message` back into a message and help text. serde passes along only the `Display`
+    /// output when a type fails validation with an [`InputError`].
     fn custom<T: fmt::Display>(message: T) -> Self {
         InputError::from_displayed(&message.to_string()).into()
     }
@@ -270,7 +269,7 @@ impl Error for ReadError {
     }
 }
 
-/// The TOML type of a value, with its article.
+/// Describes a value's TOML type, such as "an integer".
 fn describe_type(found: Unexpected<'_>) -> String {
     match found {
         Unexpected::Bool(_) => "a boolean".to_owned(),
@@ -283,7 +282,7 @@ fn describe_type(found: Unexpected<'_>) -> String {
     }
 }
 
-/// Shows the value if it is a number or a string. Otherwise names only its type.
+/// Formats a number or string for an error message. Describes other values by type only.
 fn describe_value(found: Unexpected<'_>) -> String {
     match found {
         Unexpected::Signed(number) => number.to_string(),
@@ -294,7 +293,7 @@ fn describe_value(found: Unexpected<'_>) -> String {
     }
 }
 
-/// Translates what serde expects from the terms of Rust into those of TOML.
+/// Rewrites serde's "expected" text in TOML terms. For example, "a map" becomes "a table".
 fn in_toml_terms(expected: &str) -> String {
     if let Some(length) = expected.strip_prefix("a tuple of size ") {
         return format!("an array of length {length}");
@@ -314,8 +313,8 @@ fn in_toml_terms(expected: &str) -> String {
     translated.to_owned()
 }
 
-/// Describes the range of a Rust integer type, such as "an integer from 0 to 255" for `u8`. `None`
-/// for other types, and for `i64`, which holds every integer of TOML.
+/// Describes a Rust integer type's range, such as "an integer from 0 to 255" for `u8`. Returns
+/// `None` for other types and for `i64`, which fits every TOML integer.
 fn integer_range(rust_type: &str) -> Option<String> {
     let (min, max): (i64, i64) = match rust_type {
         "u8" => (0, u8::MAX.into()),

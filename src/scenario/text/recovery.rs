@@ -1,5 +1,8 @@
-//! Reports several errors at once, although serde stops at the first error. After each error, the
-//! wrong part of the tree is marked as skipped, and the tree is deserialized again.
+//! Error recovery, so users can fix several mistakes per run even though serde stops at the first.
+//!
+//! After each error, the offending node joins a skip set and deserialization restarts. For example,
+//! two misspelled optional keys take three passes: one per error, and a final pass that finds
+//! nothing new.
 
 use serde::de::DeserializeOwned;
 
@@ -10,25 +13,25 @@ use super::read_error::{PathStep, ReadError, ReadErrorKind};
 use super::skipped::SkipSet;
 use super::tree::{Node, Value, element_key};
 
-/// Maximum number of errors.
+/// Maximum number of errors to collect before giving up.
 const MAX_ERRORS: usize = 50;
-/// Maximum number of values that are read again, over all passes.
+/// Budget for node visits across all passes. Large trees report fewer errors as a result.
 const NODE_VISIT_BUDGET: usize = 200_000;
 
 impl Node {
-    /// Deserializes this part of a document.
+    /// Deserializes the subtree rooted at this node.
     ///
     /// # Errors
-    /// As for `Document::deserialize`.
+    /// Fails under the same conditions as `Document::deserialize`.
     pub fn deserialize<T: DeserializeOwned>(&self) -> Result<T, Diagnostics> {
         deserialize(self, None)
     }
 }
 
-/// Deserializes a `T`, or returns all errors found.
+/// Deserializes `root`, collecting as many errors as the limits allow.
 ///
-/// `root_path` is the dotted path of `root` in its document, for messages. If it is `None`,
-/// messages call `root` "the scenario".
+/// Diagnostics refer to `root` by its dotted path, `root_path`, or as "the scenario" if that is
+/// `None`.
 pub(super) fn deserialize<T: DeserializeOwned>(
     root: &Node,
     root_path: Option<&str>,
@@ -49,7 +52,7 @@ pub(super) fn deserialize<T: DeserializeOwned>(
             diagnostics.push(build_diagnostic(&error, root, root_path));
         }
 
-        // Without anything new to skip, the next pass would find the same error.
+        // Stop if the skip set can't grow, since the next pass would hit the same error.
         let path = path_to_skip(&error);
         if path.is_empty() || !skipped.insert(&path, error.intended_key()) {
             break;
@@ -58,8 +61,8 @@ pub(super) fn deserialize<T: DeserializeOwned>(
     Err(Diagnostics::from_unsorted(diagnostics))
 }
 
-/// The path of the node to skip after an error. If the error is in the alternative of an enum, the
-/// whole enum is skipped, because an enum without an alternative would be invalid again.
+/// Returns the path of the node to skip after `error`. An invalid variant selects its whole enum,
+/// since skipping only the variant would leave an invalid empty table.
 fn path_to_skip(error: &ReadError) -> Vec<PathStep> {
     let mut path = error.path();
     while path.last().is_some_and(|step| step.is_variant) {
@@ -68,7 +71,7 @@ fn path_to_skip(error: &ReadError) -> Vec<PathStep> {
     path
 }
 
-/// Whether the error arises only because a part with an earlier error was skipped.
+/// Returns `true` if `error` appears to be a side effect of skipping a node in an earlier pass.
 fn is_cascading_error(error: &ReadError, root: &Node, skipped: &SkipSet) -> bool {
     let path = error.path();
     let skipped = skipped.descendant(&path);
@@ -77,13 +80,13 @@ fn is_cascading_error(error: &ReadError, root: &Node, skipped: &SkipSet) -> bool
     }
 
     match (error.kind(), &node_at(root, &path).value) {
-        // A missing key is no new error if that key, or a misspelling of it, was skipped.
+        // Suppress "missing key" if an earlier pass skipped that key or a misspelling of it.
         (ReadErrorKind::MissingKey(key), Value::Table(table)) => {
             skipped.skipped_children().any(|child| {
                 child.intended_key == Some(key) || table.entry_at(child.index).key == *key
             })
         }
-        // Skipping cannot make a name unknown.
+        // Skipping a node never produces an unknown key or variant.
         (ReadErrorKind::UnknownKey { .. } | ReadErrorKind::UnknownVariant { .. }, _) => false,
         _ => true,
     }
@@ -97,7 +100,7 @@ fn build_diagnostic(error: &ReadError, root: &Node, root_path: Option<&str>) -> 
         &display_name(root, root_path, parent_path),
     );
 
-    // A key that is written in the text can only be reported as missing if its value is "off".
+    // If a "missing" key exists in the tree, the user must have set it to "off".
     if let ReadErrorKind::MissingKey(key) = error.kind()
         && let Some(off) = node_at(root, &path).get(key)
     {
@@ -119,7 +122,7 @@ fn node_at<'a>(root: &'a Node, path: &[PathStep]) -> &'a Node {
     node
 }
 
-/// What messages call the node at `path`: its dotted path, in the notation of `--set`.
+/// Formats `path` for diagnostics, using the same dotted notation as `--set`.
 fn display_name(root: &Node, root_path: Option<&str>, path: &[PathStep]) -> String {
     let mut keys = Vec::new();
     if let Some(root_path) = root_path {

@@ -1,4 +1,4 @@
-//! Formats diagnostics in the style of rustc.
+//! Renders rustc-style diagnostics with annotated source snippets.
 
 use std::fmt;
 use std::ops::Range;
@@ -12,21 +12,20 @@ use super::name::{escape, push_escaped};
 use super::source::{LoadError, SourceMap, SourceSpan, line_number};
 use super::{Notice, Severity};
 
-/// Maximum length of a message, label or help line, in characters.
+/// Error messages, labels, and help lines are truncated to this many characters.
 const MAX_TEXT_CHARS: usize = 300;
 
-/// Maximum number of errors that are shown.
 const MAX_RENDERED_ERRORS: usize = 20;
 
 impl LoadError {
-    /// Formats the errors in color, with source lines cut to the width of the terminal, if it is
-    /// known. [`Display`](fmt::Display) formats them without colors.
+    /// Renders the errors in color, truncating source lines to the terminal `width` if given. Use
+    /// [`Display`](fmt::Display) for plain text.
     pub fn render_for_terminal(&self, width: Option<usize>) -> String {
         self.render(&terminal_renderer(width))
     }
 
-    /// Formats up to [`MAX_RENDERED_ERRORS`] errors with their source lines, separated by empty lines. A
-    /// last line says how many errors were left out.
+    /// Renders up to [`MAX_RENDERED_ERRORS`] errors with source snippets, separated by blank lines,
+    /// and then a count of any omitted errors.
     fn render(&self, renderer: &Renderer) -> String {
         let mut paragraphs = Vec::new();
         for diagnostic in self.diagnostics.iter().take(MAX_RENDERED_ERRORS) {
@@ -57,7 +56,7 @@ impl fmt::Display for LoadError {
 impl std::error::Error for LoadError {}
 
 impl Notice {
-    /// Formats the notice like [`LoadError::render_for_terminal`].
+    /// Renders the notice in the same style as [`LoadError::render_for_terminal`].
     pub fn render_for_terminal(&self, width: Option<usize>) -> String {
         let level = match self.severity {
             Severity::Warning => Level::WARNING,
@@ -90,7 +89,7 @@ fn render_diagnostic(
 
     for excerpt in excerpts(diagnostic, sources) {
         group = if excerpt.text.is_empty() {
-            // There is no line to show, so only the file is named.
+            // An empty source has no snippet, so print just the file name.
             group.element(Origin::path(escape(excerpt.name)))
         } else {
             group.element(excerpt.to_snippet())
@@ -103,23 +102,22 @@ fn render_diagnostic(
     renderer.render(&[group]) + "\n"
 }
 
-/// What a diagnostic marks in one text.
+/// A diagnostic's underlines within a single source.
 struct Excerpt<'a> {
     name: &'a str,
-    /// The whole text.
+    /// The full source text, including lines without underlines.
     text: &'a str,
     underlines: Vec<Underline<'a>>,
 }
 
 struct Underline<'a> {
-    /// Offsets in the text of the excerpt, within one line.
+    /// Byte range in `Excerpt::text`. Never crosses a line break.
     range: Range<usize>,
     kind: AnnotationKind,
     label: Option<&'a str>,
 }
 
-/// Groups the labels of a diagnostic by the source text that they point into. The source text of
-/// the primary label comes first.
+/// Groups a diagnostic's labels by source, starting with the primary label's source.
 fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excerpt<'a>> {
     let mut labels: Vec<(&Label, AnnotationKind)> =
         vec![(&diagnostic.primary, AnnotationKind::Primary)];
@@ -138,7 +136,8 @@ fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excer
             label: label.text.as_deref(),
         };
 
-        // Names do not identify texts: every assignment of the command line is called `--set`.
+        // Compare by pointer, since source names aren't unique: every command-line assignment is
+        // named `--set`.
         let same_text = excerpts
             .iter_mut()
             .find(|excerpt| std::ptr::eq(excerpt.text, text));
@@ -161,7 +160,7 @@ impl<'a> Excerpt<'a> {
             .path(escape(self.name))
             .line_start(line_number(self.text, lines.start));
 
-        // Escaping changes lengths, and the snippet needs offsets in the escaped lines.
+        // Escaping shifts byte positions, so translate each offset into the escaped text.
         let escaped_offset = |offset: usize| escape_lines(&self.text[lines.start..offset]).len();
         for Underline { range, kind, label } in &self.underlines {
             let mut annotation = kind.span(escaped_offset(range.start)..escaped_offset(range.end));
@@ -173,7 +172,7 @@ impl<'a> Excerpt<'a> {
         snippet
     }
 
-    /// The whole lines from the first underline to the last.
+    /// Returns the byte range that covers all underlines, expanded to whole lines.
     fn underlined_lines(&self) -> Range<usize> {
         let ranges = self.underlines.iter().map(|underline| &underline.range);
         let first = ranges.clone().map(|range| range.start).min().unwrap_or(0);
@@ -182,17 +181,16 @@ impl<'a> Excerpt<'a> {
     }
 }
 
-/// The part of a range that lies in the line in which it starts.
 fn clamp_to_first_line(text: &str, range: Range<usize>) -> Range<usize> {
     range.start..range.end.clamp(range.start, line_end(text, range.start))
 }
 
-/// The start of the line that contains `offset`.
+/// Returns the start offset of the line containing `offset`.
 fn line_start(text: &str, offset: usize) -> usize {
     text[..offset].rfind('\n').map_or(0, |newline| newline + 1)
 }
 
-/// The end of the line that contains `offset`, before its CR LF or LF.
+/// Returns the end offset of the line containing `offset`, excluding its LF or CRLF.
 fn line_end(text: &str, offset: usize) -> usize {
     match text[offset..].split_once('\n') {
         Some((rest, _)) => offset + rest.strip_suffix('\r').unwrap_or(rest).len(),
@@ -200,7 +198,8 @@ fn line_end(text: &str, offset: usize) -> usize {
     }
 }
 
-/// The text without control characters, shortened if it is too long.
+/// Truncates `text` to `MAX_TEXT_CHARS` characters plus an ellipsis if it is too long, and escapes
+/// hidden characters.
 fn truncate_and_escape(text: &str) -> String {
     match text.char_indices().nth(MAX_TEXT_CHARS) {
         Some((end, _)) => format!("{}…", escape(&text[..end])),
@@ -208,7 +207,7 @@ fn truncate_and_escape(text: &str) -> String {
     }
 }
 
-/// Like [`escape`], but keeps tabs and line ends.
+/// Escapes `text` like [`escape`], but preserves tabs and newlines. Normalizes CRLF to LF.
 fn escape_lines(text: &str) -> String {
     let mut escaped = String::new();
     for character in text.replace("\r\n", "\n").chars() {

@@ -1,30 +1,30 @@
-//! The parts of a tree that are already reported as errors, and that the deserializer skips.
+//! Tracks nodes with reported errors so the next deserialization pass can skip them.
 
 use std::collections::BTreeMap;
 
 use super::read_error::PathStep;
 
-/// Which parts of a node the deserializer skips. This is a tree with the same shape as the
-/// document, but it has only the branches that lead to errors.
+/// A trie of paths for the deserializer to skip. It mirrors the document tree but contains only the
+/// branches that lead to errors.
 #[derive(Debug, Default)]
 pub(super) struct SkipSet {
-    /// Whether the whole node is skipped.
+    /// Whether to skip this node and its entire subtree.
     is_skipped: bool,
-    /// If the key of the node is misspelt, the known key that it probably stands for.
+    /// The likely correction if this node's key is misspelled.
     intended_key: Option<&'static str>,
-    /// What to skip of the node's entries or elements, by their index.
+    /// Skip sets for this node's children, keyed by child index.
     children: BTreeMap<usize, SkipSet>,
 }
 
-/// An entry or element that is skipped completely.
+/// A table entry or array element that the deserializer skips entirely.
 pub(super) struct SkippedChild {
     pub(super) index: usize,
-    /// If its key is misspelt, the known key that it probably stands for.
+    /// The likely correction if the entry's key is misspelled.
     pub(super) intended_key: Option<&'static str>,
 }
 
 impl SkipSet {
-    /// What to skip of the entry or element at `index`.
+    /// Returns the skip set for the child at `index`, which may be empty.
     pub(super) fn child(&self, index: usize) -> &SkipSet {
         static EMPTY: SkipSet = SkipSet {
             is_skipped: false,
@@ -34,7 +34,7 @@ impl SkipSet {
         self.children.get(&index).unwrap_or(&EMPTY)
     }
 
-    /// What to skip of the node at `path`.
+    /// Returns the skip set for the node at `path`, which may be empty.
     pub(super) fn descendant(&self, path: &[PathStep]) -> &SkipSet {
         let mut skipped = self;
         for step in path {
@@ -43,17 +43,17 @@ impl SkipSet {
         skipped
     }
 
-    /// Whether the entry or element at `index` is skipped completely.
+    /// Returns `true` if the child at `index` is skipped entirely.
     pub(super) fn skips_child(&self, index: usize) -> bool {
         self.child(index).is_skipped
     }
 
-    /// Whether anything below the node is skipped, at any depth.
+    /// Returns `true` if at least one descendant is skipped, at any depth.
     pub(super) fn skips_descendants(&self) -> bool {
         !self.children.is_empty()
     }
 
-    /// The entries or elements that are skipped completely.
+    /// Iterates over the direct children that are skipped entirely.
     pub(super) fn skipped_children(&self) -> impl Iterator<Item = SkippedChild> {
         self.children
             .iter()
@@ -64,7 +64,7 @@ impl SkipSet {
             })
     }
 
-    /// Skips the node at `path` from now on. Returns false if it was skipped already.
+    /// Marks the node at `path` as skipped. Returns `false` if it was already marked.
     pub(super) fn insert(&mut self, path: &[PathStep], intended_key: Option<&'static str>) -> bool {
         let mut skipped = self;
         for step in path {

@@ -1,4 +1,7 @@
-//! The texts of a scenario in one offset space, so that a range identifies a span in any of them.
+//! Maps all of a scenario's sources into one offset space, so a span needs no file ID.
+//!
+//! For example, a 100-byte scenario occupies `0..100`, and its preset starts at 101, after a
+//! one-byte gap. The span `105..110` then refers to the preset's bytes `4..9`.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -8,38 +11,38 @@ use edgelag_base::limits::SCENARIO_BYTES;
 
 use super::diagnostic::{Diagnostic, Diagnostics, SourceRange, TEXT_START};
 
-/// Opens a file by its path relative to the scenario; the error is a reason to show to the user.
+/// A callback that loads a file by scenario-relative path, or returns a user-facing error message.
 pub type Files<'a> = dyn Fn(&str) -> Result<SourceFile, String> + 'a;
 
-/// Several named texts in one offset space.
+/// A collection of named sources laid out in a single byte offset space.
 #[derive(Clone, Debug, Default)]
 pub struct SourceMap {
-    /// In ascending order of their start.
+    /// Sorted by start offset.
     sources: Vec<MappedSource>,
 }
 
 #[derive(Clone, Debug)]
 struct MappedSource {
     name: Arc<str>,
-    /// Shared, because each case of a scenario has a copy of its document.
+    /// Reference-counted because every case clones the scenario's document.
     text: Arc<str>,
-    /// The offset of the first byte in the source map.
+    /// This source's start offset in the source map.
     start: usize,
 }
 
-/// A span, with the text that it belongs to.
+/// A span resolved to a specific source.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SourceSpan<'a> {
-    /// The name of the text: a path, `preset:…` or `--set`.
+    /// The source name: a file path, `preset:…`, or `--set`.
     pub name: &'a str,
-    /// The whole text.
+    /// The full source text.
     pub text: &'a str,
-    /// The span in `text`, at character boundaries.
+    /// Byte range within `text`, aligned to character boundaries.
     pub range: Range<usize>,
 }
 
 impl SourceMap {
-    /// Adds a text and returns its start offset.
+    /// Adds a source and returns its start offset.
     pub(crate) fn add(&mut self, name: impl Into<Arc<str>>, text: impl Into<Arc<str>>) -> usize {
         let start = self.next_start();
         self.sources.push(MappedSource {
@@ -50,14 +53,15 @@ impl SourceMap {
         start
     }
 
-    /// A map with a single text, which starts at offset 0.
+    /// Creates a map with one source at offset 0.
     pub(super) fn single(name: &str, text: &str) -> Self {
         let mut sources = Self::default();
         sources.add(name, text);
         sources
     }
 
-    /// Appends all texts of `other`. Returns the offset by which its spans have to be shifted.
+    /// Appends `other`'s sources and returns the offset that the caller must add to `other`'s
+    /// spans.
     pub(crate) fn append(&mut self, other: SourceMap) -> usize {
         let offset = self.next_start();
         for mut source in other.sources {
@@ -67,7 +71,8 @@ impl SourceMap {
         offset
     }
 
-    /// Finds the text of a span. Spans after the end of a text belong to its end.
+    /// Resolves `span` to its source, clamping offsets that run past that source's end. Returns
+    /// `None` if the map is empty.
     pub fn locate(&self, span: &SourceRange) -> Option<SourceSpan<'_>> {
         let started_count = self
             .sources
@@ -84,21 +89,21 @@ impl SourceMap {
         })
     }
 
-    /// The texts in the order in which they were added: a scenario comes before the scenario that
-    /// it extends.
+    /// Iterates over the source texts in insertion order, so a scenario precedes the one it
+    /// extends.
     pub(super) fn texts(&self) -> impl Iterator<Item = &str> {
         self.sources.iter().map(|source| &*source.text)
     }
 
-    /// The name and the content of each text, the top layer first.
+    /// Iterates over `(name, text)` pairs, starting with the top layer.
     pub(super) fn named_texts(&self) -> impl Iterator<Item = (&str, &str)> {
         self.sources
             .iter()
             .map(|source| (&*source.name, &*source.text))
     }
 
-    /// The offset at which the next text starts. One offset stays unused after each text, so that a
-    /// span at the end of a text cannot be mistaken for the start of the next text.
+    /// Returns the next source's start offset. A one-byte gap keeps an end-of-file span from
+    /// resolving to the following source.
     fn next_start(&self) -> usize {
         match self.sources.last() {
             Some(last) => last.start + last.text.len() + 1,
@@ -107,22 +112,22 @@ impl SourceMap {
     }
 }
 
-/// The number of the line that contains the byte at `offset`. The first line is 1.
+/// Returns the 1-based line number for the byte at `offset`.
 pub(crate) fn line_number(text: &str, offset: usize) -> usize {
     text[..offset].matches('\n').count() + 1
 }
 
-/// Errors together with the texts that they refer to, for use without a document.
+/// Scenario errors bundled with their sources, so they can be rendered without a document.
 #[derive(Clone, Debug)]
 pub struct LoadError {
-    /// The texts in which the spans of the errors lie.
+    /// The sources that the diagnostics point into.
     pub sources: SourceMap,
-    /// What is wrong; at least one error.
+    /// The errors to report. Never empty.
     pub diagnostics: Diagnostics,
 }
 
 impl LoadError {
-    /// Errors whose spans are relative to the start of a single text.
+    /// Creates an error for a single source. Spans in `diagnostics` must be relative to `text`.
     pub(crate) fn in_text(name: &str, text: &str, diagnostics: impl Into<Diagnostics>) -> Self {
         Self {
             sources: SourceMap::single(name, text),
@@ -131,13 +136,13 @@ impl LoadError {
     }
 }
 
-/// Decodes the bytes of a file as UTF-8, without the byte order mark. Rejects texts that are too
-/// long or contain control characters other than line ends and tabs.
+/// Decodes a file as UTF-8 and strips any byte order mark. Rejects oversized input and control
+/// characters other than tabs and line endings.
 pub(super) fn decode<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, LoadError> {
     const BYTE_ORDER_MARK: char = '\u{feff}';
 
     if bytes.len() > SCENARIO_BYTES {
-        // The error needs no excerpt, so the oversized text is not kept.
+        // This error has no snippet, so avoid copying the oversized input.
         return Err(LoadError::in_text(name, "", too_long_error(bytes.len())));
     }
 
@@ -154,12 +159,12 @@ fn too_long_error(length: usize) -> Diagnostic {
     Diagnostic::unlabeled(message, TEXT_START)
 }
 
-/// The error for the invalid byte at `offset`.
+/// Builds an error that points to the invalid byte at `offset`.
 fn invalid_utf8_error(name: &str, bytes: &[u8], offset: usize) -> LoadError {
     let byte = bytes[offset];
     let message = format!("byte 0x{byte:02X} at offset {offset} is not valid UTF-8");
 
-    // The text that is shown has a replacement character instead of the byte.
+    // The snippet shows U+FFFD in place of the invalid byte, so the span must cover that character.
     let lossy_text = String::from_utf8_lossy(bytes);
     let span = offset..offset + char::REPLACEMENT_CHARACTER.len_utf8();
 
@@ -167,7 +172,7 @@ fn invalid_utf8_error(name: &str, bytes: &[u8], offset: usize) -> LoadError {
     LoadError::in_text(name, &lossy_text, error)
 }
 
-/// Rejects texts that are too long or contain control characters.
+/// Rejects oversized input, bare carriage returns, and forbidden control characters.
 pub(super) fn check_text(text: &str) -> Result<(), Diagnostic> {
     if text.len() > SCENARIO_BYTES {
         return Err(too_long_error(text.len()));
@@ -189,13 +194,13 @@ pub(super) fn check_text(text: &str) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Whether this is a control character other than a tab or a line end. A terminal might interpret
-/// it when a message quotes the text.
+/// Returns `true` for control characters other than tab, LF, and CR. A terminal could interpret
+/// them when a diagnostic quotes the source.
 pub(super) fn is_forbidden(character: char) -> bool {
     character.is_control() && !matches!(character, '\t' | '\n' | '\r')
 }
 
-/// The error for a character that [`is_forbidden`].
+/// Builds the error for a character rejected by [`is_forbidden`].
 pub(super) fn forbidden_character_error(character: char, span: SourceRange) -> Diagnostic {
     let code = u32::from(character);
     let message = format!("control character U+{code:04X} in the text");

@@ -1,4 +1,4 @@
-//! Converts TOML text to a tree.
+//! Parses TOML into a tree of nodes with source spans.
 
 use toml::Spanned;
 use toml::de::{DeFloat, DeInteger, DeString, DeTable, DeValue};
@@ -8,7 +8,7 @@ use super::source::{check_text, forbidden_character_error, is_forbidden};
 use super::syntax_error::{explain_document, explain_value};
 use super::tree::{Entry, Node, Table, Value};
 
-/// Parses a whole text; spans are relative to its start.
+/// Parses a complete TOML document. Spans are relative to the start of `text`.
 pub(super) fn parse_document(text: &str) -> Result<Node, Diagnostics> {
     check_text(text)?;
     let (parsed, syntax_errors) = DeTable::parse_recoverable(text);
@@ -20,7 +20,7 @@ pub(super) fn parse_document(text: &str) -> Result<Node, Diagnostics> {
     Ok(Node::table(table, TEXT_START))
 }
 
-/// Parses a single value; spans are relative to the start of `text`.
+/// Parses a single TOML value. Spans are relative to the start of `text`.
 pub(super) fn parse_value(text: &str) -> Result<Node, Diagnostics> {
     let (parsed, syntax_errors) = DeValue::parse_recoverable(text);
     Diagnostics::check(explain_value(text, &syntax_errors))?;
@@ -31,8 +31,8 @@ pub(super) fn parse_value(text: &str) -> Result<Node, Diagnostics> {
     Ok(node)
 }
 
-/// Converts the tree of the `toml` parser to [`Node`]s. An invalid value is recorded in `errors`
-/// and the conversion continues, so that all invalid values are reported at once.
+/// Converts the `toml` crate's parse tree into [`Node`]s. The builder continues past invalid values
+/// and accumulates `errors`, so one pass reports them all.
 #[derive(Default)]
 struct TreeBuilder {
     errors: Vec<Diagnostic>,
@@ -72,7 +72,7 @@ impl TreeBuilder {
     }
 
     fn convert_string(&mut self, text: DeString<'_>, span: &SourceRange) -> String {
-        // Escapes such as `\u0000` can produce characters that the text itself may not contain.
+        // Escapes such as `\u0000` can sneak forbidden characters past the check on the raw source.
         if let Some(character) = text.chars().find(|&character| is_forbidden(character)) {
             let error = forbidden_character_error(character, span.clone());
             self.errors.push(error);

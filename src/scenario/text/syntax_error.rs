@@ -1,19 +1,19 @@
-//! Explains errors of the TOML parser to users who rarely write TOML.
+//! Turns TOML parse errors into diagnostics for users who rarely write TOML.
 //!
-//! The parser has no error codes, so its errors are recognized by their messages.
+//! The parser exposes no error codes, so this module matches on message text.
 
 use toml::de::Error;
 
 use super::diagnostic::{Diagnostic, SourceRange, TEXT_START};
 use super::source::line_number;
 
-/// Maximum number of reported syntax errors. Further errors are usually consequences of the first.
+/// Maximum number of syntax errors to report. Later errors usually cascade from the first.
 const MAX_REPORTED_ERRORS: usize = 5;
 
-/// Maximum number of the parser's errors that are looked at. A line can have several.
+/// Maximum number of parse errors to inspect. One line can produce several.
 const MAX_INSPECTED_ERRORS: usize = 10 * MAX_REPORTED_ERRORS;
 
-/// Explains the errors of a whole text, at most one for each line.
+/// Converts a document's parse errors into diagnostics, at most one per line.
 pub(super) fn explain_document(text: &str, errors: &[Error]) -> Vec<Diagnostic> {
     let mut diagnostics = Vec::new();
     for error in one_error_per_line(text, errors)
@@ -40,15 +40,15 @@ pub(super) fn explain_document(text: &str, errors: &[Error]) -> Vec<Diagnostic> 
     diagnostics
 }
 
-/// Explains the first error of a single value.
+/// Returns a diagnostic for the first syntax error in a standalone value.
 pub(super) fn explain_value(text: &str, errors: &[Error]) -> Option<Diagnostic> {
     let errors = one_error_per_line(text, errors);
     Some(errors.first()?.explain(text))
 }
 
-/// The most helpful error of each line.
+/// Selects the highest-priority error on each line.
 fn one_error_per_line<'a>(text: &str, errors: &'a [Error]) -> Vec<SyntaxError<'a>> {
-    // Once the parser has given up on a nested value, its other errors mean nothing.
+    // After the parser hits its recursion limit, all other errors are spurious.
     if let Some(depth_error) = errors.iter().find(|error| is_too_deep(error)) {
         return vec![SyntaxError::new(text, depth_error)];
     }
@@ -72,14 +72,14 @@ fn is_too_deep(error: &Error) -> bool {
     error.message().contains("recursion")
 }
 
-/// An error of the parser, whose message has the form "{problem}, expected {expected}".
+/// A parse error, split according to the message format "{problem}, expected {expected}".
 struct SyntaxError<'a> {
     problem: &'a str,
-    /// The tokens that would be valid, separated by commas.
+    /// Comma-separated list of tokens the parser would have accepted.
     expected: Option<&'a str>,
     is_too_deep: bool,
     span: SourceRange,
-    /// The number of the line in which the span starts.
+    /// Line number where `span` starts.
     line: usize,
 }
 
@@ -91,7 +91,7 @@ impl<'a> SyntaxError<'a> {
             None => (error.message(), None),
         };
 
-        // The span is used to slice the text, which must not panic.
+        // Slicing `text` would panic if the span weren't on character boundaries.
         let span = match error.span() {
             Some(span) if text.is_char_boundary(span.start) && text.is_char_boundary(span.end) => {
                 span
@@ -108,15 +108,16 @@ impl<'a> SyntaxError<'a> {
         }
     }
 
-    /// The quote that would close a string, in backticks.
+    /// Returns the expected closing quote, in backticks, if this error is an unclosed string.
     fn missing_quote(&self) -> Option<&str> {
         self.expected
             .filter(|expected| matches!(*expected, "`\"`" | "`'`"))
     }
 
-    /// Of several errors in one line, the error with the highest priority is shown. Causes rank
-    /// above their consequences: an unclosed string also leaves its array or table unclosed, and an
-    /// invalid key also has no value.
+    /// Ranks this error against others on the same line. The highest rank is reported.
+    ///
+    /// Root causes outrank cascading errors: an unclosed string also causes an unclosed array or
+    /// table, and an invalid key also causes a missing value.
     fn priority(&self) -> u8 {
         if self.missing_quote().is_some() {
             return 2;
@@ -133,7 +134,8 @@ impl<'a> SyntaxError<'a> {
             return Diagnostic::unlabeled("nested too deeply", span);
         }
 
-        // The parser guesses from the first letter what an unquoted word was meant to be.
+        // The parser infers a bare word's type from its first letter, so missing quotes can surface
+        // as any of these errors.
         if matches!(
             self.problem,
             "string values must be quoted" | "invalid boolean" | "invalid float"
@@ -157,14 +159,14 @@ impl<'a> SyntaxError<'a> {
     }
 }
 
-/// The type of `a`, if the problem is that `a.b = …` follows `a = …`.
+/// Extracts the type of `a` from the error caused by writing `a.b = …` after `a = …`.
 fn conflicting_type(problem: &str) -> Option<&str> {
     problem
         .strip_prefix("cannot extend value of type ")?
         .strip_suffix(" with a dotted key")
 }
 
-/// Turns `a, b, c` into `a, b or c`.
+/// Rewrites `a, b, c` as `a, b or c`.
 fn with_final_or(list: &str) -> String {
     match list.rsplit_once(", ") {
         Some((others, last)) => format!("{others} or {last}"),
@@ -172,7 +174,7 @@ fn with_final_or(list: &str) -> String {
     }
 }
 
-/// The error for a value without quotes, such as `60s`, or for a missing value.
+/// Builds the diagnostic for a missing value or an unquoted one, such as `60s`.
 fn unquoted_value_error(text: &str, span: SourceRange) -> Diagnostic {
     const LABEL: &str = "expected a number, `true`, `false` or a quoted string";
     const TYPOGRAPHIC_QUOTES: [char; 5] = ['“', '”', '„', '‘', '’'];
@@ -188,7 +190,7 @@ fn unquoted_value_error(text: &str, span: SourceRange) -> Diagnostic {
     Diagnostic::new(message, word, LABEL).with_help(help)
 }
 
-/// Extends a span in both directions to the next delimiter: the parser may mark only a part of a
+/// Expands `span` to the nearest delimiter on each side, since the parser may flag only part of a
 /// value.
 fn expand_to_word(text: &str, span: &SourceRange) -> SourceRange {
     let before = text[..span.start].trim_end_matches(is_word_char);

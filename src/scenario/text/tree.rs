@@ -1,20 +1,20 @@
-//! The document as a tree. Every key and value has its span in the text.
+//! A TOML syntax tree that tracks the source span of every key and value.
 
 use serde::ser::{Serialize, Serializer};
 use toml::value::Datetime;
 
 use super::diagnostic::{SourceRange, shift};
 
-/// A key with this value counts as missing. A sweep, a variant or `--set` uses it to remove a part
-/// of the scenario.
+/// Sentinel value that unsets a key, so a sweep, a variant, or `--set` can remove part of a
+/// scenario.
 const OFF: &str = "off";
 
-/// A value and its span.
+/// A TOML value with its source span.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Node {
-    /// Where the value is written. The span of a table is its header, or the whole inline table.
+    /// The value's source span. For a table, this covers the header or the entire inline table.
     pub span: SourceRange,
-    /// What is written there.
+    /// The parsed value.
     pub value: Value,
 }
 
@@ -26,22 +26,21 @@ impl Node {
         }
     }
 
-    /// Whether this is the string `"off"`, which makes its key count as missing.
+    /// Returns `true` for the string `"off"`, which unsets a key.
     pub(crate) fn is_off(&self) -> bool {
         self.as_str() == Some(OFF)
     }
 
-    /// Whether this is `{}`.
     pub(crate) fn is_empty_table(&self) -> bool {
         self.as_table().is_some_and(Table::is_empty)
     }
 
-    /// Whether this is a single value: neither an array nor a table.
+    /// Returns `true` for anything other than an array or a table.
     pub(crate) fn is_scalar(&self) -> bool {
         !matches!(self.value, Value::Array(_) | Value::Table(_))
     }
 
-    /// The elements, if this is an array.
+    /// Returns the array elements, or `None` for any other type.
     pub fn as_array(&self) -> Option<&[Node]> {
         match &self.value {
             Value::Array(items) => Some(items),
@@ -49,7 +48,7 @@ impl Node {
         }
     }
 
-    /// The entries, if this is a table.
+    /// Returns the table, or `None` for any other type.
     pub fn as_table(&self) -> Option<&Table> {
         match &self.value {
             Value::Table(table) => Some(table),
@@ -57,7 +56,7 @@ impl Node {
         }
     }
 
-    /// The text, if this is a string.
+    /// Returns the string, or `None` for any other type.
     pub fn as_str(&self) -> Option<&str> {
         match &self.value {
             Value::String(text) => Some(text),
@@ -65,12 +64,12 @@ impl Node {
         }
     }
 
-    /// The value of `key`, if this is a table that has it.
+    /// Looks up `key`. Returns `None` if it's missing or this node isn't a table.
     pub(crate) fn get(&self, key: &str) -> Option<&Node> {
         self.as_table()?.get(key)
     }
 
-    /// The value of a key of this table, or the element of this array that the key numbers.
+    /// Looks up `key` as a table key or a 1-based array index.
     pub(crate) fn child(&self, key: &str) -> Option<&Node> {
         match &self.value {
             Value::Table(table) => table.get(key),
@@ -79,7 +78,7 @@ impl Node {
         }
     }
 
-    /// The value as one line of TOML.
+    /// Formats the value as inline TOML.
     pub fn to_inline(&self) -> String {
         match toml::Value::try_from(self) {
             Ok(value) => value.to_string(),
@@ -87,7 +86,7 @@ impl Node {
         }
     }
 
-    /// The number of nodes in this subtree, including this one.
+    /// Counts this node and all its descendants.
     pub(crate) fn node_count(&self) -> usize {
         let descendants = match &self.value {
             Value::Array(items) => items.iter().map(Node::node_count).sum(),
@@ -97,7 +96,7 @@ impl Node {
         1 + descendants
     }
 
-    /// The spans of this value, and of all keys and values in it.
+    /// Collects this node's span and the spans of all nested keys and values.
     pub(crate) fn spans(&self) -> Vec<&SourceRange> {
         let mut spans = vec![&self.span];
         for item in self.as_array().into_iter().flatten() {
@@ -110,7 +109,7 @@ impl Node {
         spans
     }
 
-    /// Moves all spans in this subtree by `offset`.
+    /// Adds `offset` to every span in this subtree.
     pub(super) fn shift(&mut self, offset: usize) {
         shift(&mut self.span, offset);
         match &mut self.value {
@@ -146,7 +145,7 @@ impl Serialize for Node {
     }
 }
 
-/// A value of one of the types of TOML.
+/// A TOML value.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
     String(String),
@@ -159,7 +158,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// The type with its article, for messages.
+    /// Returns the type name for error messages, with an article (such as "an integer").
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Value::String(_) => "a string",
@@ -173,29 +172,28 @@ impl Value {
     }
 }
 
-/// Entries in text order, with unique keys.
+/// A TOML table. Keys are unique, and entries keep their source order.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Table {
     entries: Vec<Entry>,
 }
 
 impl Table {
-    /// The entries in the order of the text.
+    /// Iterates over the entries in source order.
     pub fn iter(&self) -> std::slice::Iter<'_, Entry> {
         self.entries.iter()
     }
 
-    /// The number of entries.
     pub(crate) fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// Whether there is no entry.
+    /// Returns `true` if the table has no entries.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// The value of a single key; dots in it have no meaning.
+    /// Looks up `key` literally, without treating dots as path separators.
     pub fn get(&self, key: &str) -> Option<&Node> {
         let index = self.position(key)?;
         Some(&self.entries[index].node)
@@ -206,7 +204,7 @@ impl Table {
         Some(&mut self.entries[index].node)
     }
 
-    /// Removes and returns the value of `key`.
+    /// Removes `key` and returns its value.
     pub(crate) fn take(&mut self, key: &str) -> Option<Node> {
         let index = self.position(key)?;
         Some(self.entries.remove(index).node)
@@ -224,12 +222,12 @@ impl Table {
         self.entries.iter().position(|entry| entry.key == key)
     }
 
-    /// Adds an entry whose key is known to be new.
+    /// Appends an entry. The caller must ensure that the key isn't already present.
     pub(crate) fn push(&mut self, entry: Entry) {
         self.entries.push(entry);
     }
 
-    /// Adds an entry, or replaces the one with the same key.
+    /// Inserts an entry, replacing any existing entry with the same key.
     pub(crate) fn insert(&mut self, entry: Entry) {
         match self.position(&entry.key) {
             Some(index) => self.entries[index] = entry,
@@ -264,19 +262,19 @@ impl<'a> IntoIterator for &'a Table {
     }
 }
 
-/// A key of a table with its value.
+/// A key-value pair in a table.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Entry {
-    /// The key, without quotes and escapes.
+    /// The key, unquoted and unescaped.
     pub key: String,
-    /// Where the key is written.
     pub(crate) key_span: SourceRange,
-    /// The value, with its own span.
+    /// The value and its source span.
     pub node: Node,
 }
 
 impl Entry {
-    /// An entry whose key is not written anywhere, and so has the span of its value.
+    /// Creates an entry for a key that doesn't appear in the source. The key reuses the value's
+    /// span.
     pub(crate) fn new(key: impl Into<String>, node: Node) -> Entry {
         Entry {
             key: key.into(),
@@ -286,12 +284,12 @@ impl Entry {
     }
 }
 
-/// The index of the array element that a key names. Keys count from 1.
+/// Parses a 1-based array key into a 0-based index.
 pub(crate) fn element_index(key: &str) -> Option<usize> {
     key.parse::<usize>().ok()?.checked_sub(1)
 }
 
-/// The key that names the array element at `index`.
+/// Formats a 0-based index as a 1-based array key.
 pub(crate) fn element_key(index: usize) -> String {
     (index + 1).to_string()
 }

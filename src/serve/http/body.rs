@@ -1,4 +1,4 @@
-//! Reads the bodies of requests.
+//! Reads request bodies under size, time, and memory limits.
 
 use std::time::Duration;
 
@@ -12,16 +12,15 @@ use tokio::time::timeout;
 use super::rejection::Rejection;
 use crate::store::MemoryLimit;
 
-/// Maximum time for the body of a request.
+/// Time limit for receiving an entire request body.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// The rest of a rejected body is ignored up to this size, so that the client can read the
-/// response.
+/// The server drains a rejected body up to this size, so the client can read the error response.
 const MAX_DRAIN_BYTES: usize = 200 << 20;
 
-/// Reads a body of at most `limit` bytes.
+/// Buffers a request body, rejecting it if it exceeds `limit` bytes.
 ///
-/// Only the bytes that have arrived count against `memory`, and no upload waits for another. So
-/// clients that stall delay nobody.
+/// Only bytes already received count against `memory`, and uploads never wait on each other, so a
+/// stalled client can't cause head-of-line blocking.
 pub(crate) async fn read(
     body: Incoming,
     limit: usize,
@@ -36,7 +35,7 @@ pub(crate) async fn read(
     }
 }
 
-/// Reads and parses a body of at most `limit` bytes of JSON.
+/// Reads and deserializes a JSON body of up to `limit` bytes.
 pub(crate) async fn read_json<T: DeserializeOwned>(
     body: Incoming,
     limit: usize,
@@ -78,11 +77,12 @@ async fn collect(
         )));
     }
     memory_check?;
-    // The store counts the length of a value, so it must not keep spare capacity.
+    // Drop excess capacity, because the store accounts for values by length.
     Ok(bytes.into_boxed_slice().into())
 }
 
-/// The parts of a `multipart/form-data` body with these names; `None` if the form is malformed.
+/// Extracts the named parts from a `multipart/form-data` body. Returns `None` if the body is
+/// malformed.
 pub(crate) fn form_parts<'b, const N: usize>(
     content_type: &str,
     body: &'b [u8],
@@ -95,7 +95,7 @@ pub(crate) fn form_parts<'b, const N: usize>(
     let separator = separator.as_bytes();
 
     let mut parts = [None; N];
-    // The first separator has no line break before it.
+    // The first boundary has no leading CRLF.
     let mut rest = body.strip_prefix(&separator[2..])?;
     while let Some(remaining_parts) = rest.strip_prefix(b"\r\n") {
         let (part, after) = split_once(remaining_parts, separator)?;
@@ -113,7 +113,7 @@ pub(crate) fn form_parts<'b, const N: usize>(
     Some(parts)
 }
 
-/// The bytes before and after the first `separator`.
+/// Splits `bytes` around the first occurrence of `separator`.
 fn split_once<'b>(bytes: &'b [u8], separator: &[u8]) -> Option<(&'b [u8], &'b [u8])> {
     let start = bytes
         .windows(separator.len())
@@ -125,7 +125,7 @@ fn split_once<'b>(bytes: &'b [u8], separator: &[u8]) -> Option<(&'b [u8], &'b [u
 mod tests {
     use super::*;
 
-    /// A form as browsers send it (RFC 7578, section 4).
+    /// The test body uses the format that browsers send (RFC 7578, section 4).
     #[test]
     fn splits_form_at_boundary() {
         let body = b"--xy\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\n\

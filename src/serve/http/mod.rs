@@ -1,4 +1,4 @@
-//! What all paths of the server share: reading requests, finding their session, and responding.
+//! HTTP helpers shared by all routes: request parsing, session lookup, and response building.
 
 pub(crate) mod body;
 pub(crate) mod rejection;

@@ -1,4 +1,4 @@
-//! Requests that are answered with an error.
+//! Maps errors to HTTP status codes and messages.
 
 use hyper::StatusCode;
 
@@ -9,7 +9,7 @@ use crate::analysis::AnalysisError;
 use crate::scenario::UnknownName;
 use crate::store::StoreError;
 
-/// The reason why a request fails.
+/// The HTTP status and error message for a failed request.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Rejection {
     pub(crate) status: StatusCode,
@@ -38,7 +38,7 @@ impl Rejection {
 }
 
 impl From<Failure> for Rejection {
-    /// The status of a simulated failure.
+    /// Maps a simulated failure to an HTTP status.
     fn from(failure: Failure) -> Rejection {
         let (status, message) = match failure {
             Failure::Throttled => (StatusCode::TOO_MANY_REQUESTS, "Too Many Requests"),
@@ -54,7 +54,8 @@ impl From<Failure> for Rejection {
 }
 
 impl From<StoreError> for Rejection {
-    /// Cloudflare has not published its errors for a full namespace, so these are our own.
+    /// Maps a store error to an HTTP status. Cloudflare doesn't document its errors for a full
+    /// namespace, so we define our own.
     fn from(error: StoreError) -> Rejection {
         let status = match error {
             StoreError::BeyondEnd

@@ -1,4 +1,4 @@
-//! Decodes paths, queries and headers of HTTP requests.
+//! Parses request paths, query strings, and headers.
 
 use hyper::header::HeaderName;
 use hyper::{Request, Uri};
@@ -6,7 +6,7 @@ use percent_encoding::percent_decode_str;
 
 use super::rejection::Rejection;
 
-/// The segments of a path, decoded.
+/// Splits the URI path into percent-decoded segments.
 pub(crate) fn path_segments(uri: &Uri) -> Result<Vec<String>, Rejection> {
     uri.path()
         .trim_start_matches('/')
@@ -15,27 +15,28 @@ pub(crate) fn path_segments(uri: &Uri) -> Result<Vec<String>, Rejection> {
         .collect()
 }
 
-/// The value of a header; `None` if it is missing or not UTF-8.
+/// Returns a header's value, or `None` if it's missing or isn't valid UTF-8.
 pub(crate) fn header_text<B>(request: &Request<B>, name: HeaderName) -> Option<&str> {
     let value = request.headers().get(name)?;
     std::str::from_utf8(value.as_bytes()).ok()
 }
 
-/// The parameters after the question mark of a URL.
+/// Decoded query string parameters.
 #[derive(Debug)]
 pub(crate) struct Query(Vec<(String, String)>);
 
 impl Query {
     pub(crate) fn new(uri: &Uri) -> Result<Query, Rejection> {
         let query = uri.query().unwrap_or_default();
-        // The parser of forms never fails: it keeps malformed escapes and replaces invalid UTF-8.
+        // Validate first, because `form_urlencoded` silently passes malformed escapes through and
+        // replaces invalid UTF-8.
         decode(query)?;
 
         let pairs = form_urlencoded::parse(query.as_bytes());
         Ok(Query(pairs.into_owned().collect()))
     }
 
-    /// The value of a parameter; `None` if it is missing or empty.
+    /// Returns a parameter's value, or `None` if it's missing or empty.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         let (_, value) = self.0.iter().find(|(key, _)| key == name)?;
         if value.is_empty() {
@@ -44,7 +45,7 @@ impl Query {
         Some(value)
     }
 
-    /// The value of a parameter that is a whole number.
+    /// Parses an optional parameter as an unsigned integer.
     pub(crate) fn number(&self, name: &str) -> Result<Option<u64>, Rejection> {
         let Some(text) = self.get(name) else {
             return Ok(None);
@@ -58,7 +59,7 @@ impl Query {
     }
 }
 
-/// Decodes percent-encoded text. Unlike a browser, it rejects a `%` that begins no escape.
+/// Percent-decodes `text`, rejecting malformed escapes that a browser would tolerate.
 fn decode(text: &str) -> Result<String, Rejection> {
     let has_invalid_escape = text
         .split('%')
@@ -87,8 +88,8 @@ fn starts_with_hex_pair(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// The encodings of a key with a space, a slash, a question mark and a letter outside ASCII
-    /// (RFC 3986).
+    /// The test key contains a space, a slash, a question mark, and a non-ASCII letter, encoded per
+    /// RFC 3986.
     #[test]
     fn decodes_paths_and_queries() {
         let uri: Uri = "/a%20b%2Fc%3F%C3%BC?prefix=x+y%26z&limit=3&cursor="

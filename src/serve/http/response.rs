@@ -1,4 +1,4 @@
-//! The forms of responses.
+//! Constructors for HTTP responses.
 
 use bytes::Bytes;
 use http_body_util::Full;
@@ -8,21 +8,22 @@ use serde::Serialize;
 
 use super::rejection::Rejection;
 
-/// A response with its whole body.
+/// An HTTP response with a fully buffered body.
 pub(crate) type Response = hyper::Response<Full<Bytes>>;
 
-/// A successful response.
+/// Builds a `200 OK` response.
 pub(crate) fn ok(body: impl Into<Bytes>) -> Response {
     Response::new(Full::new(body.into()))
 }
 
-/// A successful response in JSON.
+/// Builds a `200 OK` response with a JSON body.
 pub(crate) fn json(value: &impl Serialize) -> Response {
     let body = serde_json::to_vec(value).expect("all keys are strings");
     with_content_type("application/json", body)
 }
 
-/// A failure as text. Workers see only the reason phrase, so it contains the message, too.
+/// Builds a plain-text error response. The reason phrase repeats the message, because Workers never
+/// see the body.
 pub(crate) fn error_response(rejection: &Rejection) -> Response {
     let mut response = with_content_type(
         "text/plain; charset=utf-8",

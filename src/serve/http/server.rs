@@ -1,4 +1,4 @@
-//! What all connections share, and how a request names its session and its entry point.
+//! Holds shared server state and resolves each request's session and entry point.
 
 use std::sync::Arc;
 
@@ -18,10 +18,10 @@ const LOCATION: HeaderName = HeaderName::from_static("el-location");
 const SESSION: HeaderName = HeaderName::from_static("el-session");
 const NAMESPACE: HeaderName = HeaderName::from_static("el-namespace");
 
-/// Maximum size of the name of a namespace or a session, in bytes.
+/// Length limit for namespace and session names.
 const MAX_NAME_BYTES: usize = 256;
 
-/// What all connections share.
+/// State shared by all connections.
 pub(crate) struct Server {
     pub(crate) scenario: Arc<ServedScenario>,
     pub(crate) sessions: Sessions,
@@ -45,12 +45,13 @@ impl Server {
         }
     }
 
-    /// The session that a request names.
+    /// Returns a handle to the request's session, starting the session if needed.
     pub(crate) fn store<B>(&self, request: &Request<B>) -> Result<StoreClient, Rejection> {
         Ok(self.sessions.get(&session_name(request)?)?)
     }
 
-    /// Where a request enters: by its headers, or else at the location of its port.
+    /// Resolves a request's location and namespace from its headers. The location defaults to
+    /// `port_location`.
     pub(crate) fn entry_point<B>(
         &self,
         request: &Request<B>,
@@ -73,7 +74,7 @@ impl Server {
         })
     }
 
-    /// The first replica of a namespace.
+    /// Returns an entry point at the namespace's first replica.
     pub(crate) fn central_entry_point(
         &self,
         namespace: Option<&str>,
@@ -83,7 +84,8 @@ impl Server {
     }
 }
 
-/// The name of the session of a request, from a header or a parameter; empty for the main one.
+/// Reads the session name from the `EL-Session` header or the `session` query parameter. An empty
+/// name selects the main session.
 pub(crate) fn session_name<B>(request: &Request<B>) -> Result<String, Rejection> {
     let query = Query::new(request.uri())?;
     let name = header_text(request, SESSION)

@@ -1,4 +1,4 @@
-//! Scenarios that cannot be served.
+//! Rejects scenarios that `serve` doesn't support.
 
 use edgelag_cli::failure::CliError;
 use edgelag_model::case::{Case, ClientGroup};
@@ -6,7 +6,7 @@ use edgelag_scenario::Scenario;
 
 use crate::args::ServeArgs;
 
-/// Rejects a scenario that cannot be served with these arguments.
+/// Checks that `scenario` can be served with `args`.
 pub(super) fn check(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
     let [case] = &scenario.cases[..] else {
         return Err(CliError::user(format!(
@@ -46,7 +46,8 @@ fn check_namespaces(case: &Case) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Describes the first simulated clients that do more than read single keys at random.
+/// Returns an error message for the first unsupported workload: a flow, a multi-key read, or a
+/// trace.
 fn unsupported_traffic(case: &Case) -> Option<String> {
     if let Some(flow) = case.flows.first() {
         let name = &flow.name;
@@ -70,7 +71,8 @@ fn unsupported_traffic(case: &Case) -> Option<String> {
     ))
 }
 
-/// Rejects a session with more reads than the scenario allows. A run would simulate a sample.
+/// Checks the session's expected read count against the scenario's operation limit. Unlike a normal
+/// run, `serve` can't fall back to sampling.
 fn check_reads(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliError> {
     let rate: f64 = scenario.cases[0]
         .client_groups

@@ -1,22 +1,22 @@
-//! Finds locations and namespaces by the names in requests.
+//! Resolves the location and namespace names in a request.
 
 use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::case::Case;
 use edgelag_model::topology;
 
-/// An error names at most this many locations.
+/// Maximum number of locations to list in an error message.
 const MAX_LISTED_LOCATIONS: usize = 30;
 
-/// Where an operation enters.
+/// The namespace and location where an operation enters the store.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct EntryPoint {
     pub(crate) namespace: NamespaceIx,
-    /// The name that the client uses for the namespace. Each such name has keys of its own.
+    /// The client's name for the namespace. Each distinct name gets its own keyspace.
     pub(crate) name: String,
     pub(crate) location: LocationIx,
 }
 
-/// A name that the scenario does not have.
+/// An error for a location or namespace name that isn't in the scenario.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum UnknownName {
     #[error("unknown location {name}; the scenario has {}", known.join(", "))]
@@ -25,7 +25,7 @@ pub(crate) enum UnknownName {
     Namespace { known: Vec<String> },
 }
 
-/// The location with exactly this name.
+/// Looks up a location by its exact name.
 pub(super) fn location_named(case: &Case, name: &str) -> Option<LocationIx> {
     let position = case
         .locations
@@ -34,7 +34,7 @@ pub(super) fn location_named(case: &Case, name: &str) -> Option<LocationIx> {
     position.map(LocationIx::from_position)
 }
 
-/// The location with this name, or that of a city or another airport.
+/// Looks up a location by name or alias, such as a city name or an airport code.
 pub(crate) fn find_location(case: &Case, name: &str) -> Result<LocationIx, UnknownName> {
     let candidate = topology::find_location(&case.locations, name);
     if let Some(location) = candidate.filter(|&index| !case.locations[index].is_node()) {
@@ -53,8 +53,10 @@ pub(crate) fn find_location(case: &Case, name: &str) -> Result<LocationIx, Unkno
     })
 }
 
-/// The first replica of the namespace with this name. If the scenario has only one namespace, any
-/// name stands for a store like it.
+/// Returns an entry point at the named namespace's first replica.
+///
+/// A single-namespace scenario accepts any name and treats it as a separate keyspace with the same
+/// configuration.
 pub(crate) fn central_entry_point(
     case: &Case,
     name: Option<&str>,

@@ -1,5 +1,5 @@
-//! The scenario that is served: the user's scenario, with clients whose operations come from
-//! outside the simulation.
+//! Adapts the user's scenario for serving by adding external client groups, whose operations come
+//! from HTTP requests.
 
 mod check;
 mod entry_points;
@@ -17,22 +17,22 @@ use crate::args::ServeArgs;
 pub(crate) use entry_points::{EntryPoint, UnknownName, central_entry_point, find_location};
 pub(crate) use settings::{EXTERNAL_PREFIX, patched_client_table};
 
-/// The scenario that all sessions of a server simulate.
+/// The scenario that every session simulates.
 pub(crate) struct ServedScenario {
     pub(crate) case: Case,
-    /// The merged text, from which a session can be repeated.
+    /// The merged scenario TOML, used to build session replays.
     pub(crate) merged_toml: String,
     pub(crate) files: Files,
-    /// For each namespace, the clients whose operations come from outside.
+    /// External client groups, indexed by namespace.
     pub(crate) external_groups: Vec<ClientGroupIx>,
-    /// The locations where the user's scenario has clients, in its order.
+    /// Client locations from the user's scenario, in declaration order.
     pub(crate) client_locations: Vec<LocationIx>,
     /// `limits.memory`, in bytes.
     pub(crate) max_memory: usize,
 }
 
 impl ServedScenario {
-    /// Loads the user's scenario and adds the clients.
+    /// Loads and validates the user's scenario, then adds the external client groups.
     pub(crate) fn load(args: &ServeArgs) -> Result<ServedScenario, CliError> {
         let LoadedScenario {
             scenario: original,
@@ -63,7 +63,7 @@ impl ServedScenario {
     }
 }
 
-/// For each namespace, the clients whose operations come from outside.
+/// Returns each namespace's external client group.
 fn external_client_groups(case: &Case) -> Vec<ClientGroupIx> {
     let mut client_groups = Vec::new();
     for namespace in &case.namespaces {
@@ -77,7 +77,7 @@ fn external_client_groups(case: &Case) -> Vec<ClientGroupIx> {
     client_groups
 }
 
-/// The locations of `served` where `original` has clients. The two may number them differently.
+/// Maps the client locations in `original` to their indices in `served`, which may differ.
 fn client_locations(original: &Case, served: &Case) -> Vec<LocationIx> {
     let mut names = IndexSet::new();
     for group in &original.client_groups {
@@ -91,7 +91,8 @@ fn client_locations(original: &Case, served: &Case) -> Vec<LocationIx> {
         .collect()
 }
 
-/// The files that a scenario names. They are read once, so later changes on disk have no effect.
+/// In-memory copies of the files a scenario references. Each is read once, so later edits on disk
+/// have no effect.
 #[derive(Clone, Default)]
 pub(crate) struct Files(Vec<(String, SourceFile)>);
 
@@ -107,7 +108,7 @@ impl Files {
         }
     }
 
-    /// Loads a scenario that names only these files.
+    /// Loads a scenario from `text`, resolving file references only against these files.
     pub(crate) fn load(&self, text: &str, settings: &[String]) -> Result<Scenario, CliError> {
         let settings: Vec<_> = settings
             .iter()

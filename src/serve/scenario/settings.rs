@@ -1,4 +1,4 @@
-//! The settings that turn the user's scenario into the served one.
+//! Builds the setting overrides that adapt the user's scenario for serving.
 
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::ClientGroup;
@@ -6,19 +6,20 @@ use edgelag_scenario::{Scenario, quoted};
 
 use crate::args::ServeArgs;
 
-/// The number of keys in a session without traffic, unless the scenario has more.
+/// Minimum key count per namespace under `--no-traffic`.
 const MIN_KEYS: usize = 100_000;
 
-/// The names of the clients whose operations come from outside begin with this.
+/// Name prefix that identifies external client groups.
 pub(crate) const EXTERNAL_PREFIX: &str = "outside ";
 
-/// The name of the clients of a namespace whose operations come from outside.
 pub(super) fn external_group_name(namespace: &str) -> String {
     format!("{EXTERNAL_PREFIX}{namespace}")
 }
 
-/// At first, no key exists and the caches are empty. Simulated clients only read, so that all
-/// values come from outside.
+/// Returns the overrides needed to serve `scenario`.
+///
+/// Sessions start with no keys and cold caches. Simulated clients become read-only, so every value
+/// comes from an external write.
 pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     let case = &scenario.cases[0];
     let mut settings: Vec<String> = [
@@ -31,10 +32,10 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     .map(str::to_owned)
     .into();
     settings.push(format!("duration={}s", args.duration.as_secs_f64()));
-    // An operation from outside can name any key at any time.
+    // Sampling won't work, because an external operation can touch any key at any time.
     settings.push("sample=off".to_owned());
     if case.objective.is_some() {
-        // Like a threshold, it may name clients that the session does not have.
+        // Like a threshold, the objective may refer to a client group that the session lacks.
         settings.extend(["minimize=off", "maximize=off"].map(str::to_owned));
     }
 
@@ -70,13 +71,14 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     settings
 }
 
-/// The assignments that replace the table of some clients, instead of merging into it.
+/// Returns two overrides that replace a client group's table. The first clears it, since an
+/// assignment alone would merge.
 fn replace_client_group(name: &str, table: &toml::Value) -> [String; 2] {
     let path = format!("client.{}", quoted(name));
     [format!("{path}={{}}"), format!("{path}={table}")]
 }
 
-/// Keys of `[client.NAME]` that concern writes.
+/// Write-related keys in `[client.NAME]`.
 const WRITE_SETTINGS: [&str; 8] = [
     "writes",
     "updates",
@@ -88,7 +90,7 @@ const WRITE_SETTINGS: [&str; 8] = [
     "primary_after_write",
 ];
 
-/// The table of some clients, changed so that they only read.
+/// Returns the group's TOML table with all write settings removed.
 fn read_only_table(scenario: &Scenario, group: &ClientGroup) -> toml::Value {
     let mut table = patched_client_table(scenario, group, &WRITE_SETTINGS, "");
     let has_traffic = ["reads", "arrivals", "trace"]
@@ -100,7 +102,7 @@ fn read_only_table(scenario: &Scenario, group: &ClientGroup) -> toml::Value {
     table
 }
 
-/// The table of some clients without some keys and with other settings.
+/// Returns the group's TOML table with `removed_keys` dropped and `extra_toml` added.
 pub(crate) fn patched_client_table(
     scenario: &Scenario,
     group: &ClientGroup,
@@ -114,8 +116,8 @@ pub(crate) fn patched_client_table(
     table.into()
 }
 
-/// The table of the clients at all locations whose operations come from outside. Their `access`
-/// delay is that of the first simulated clients of the namespace.
+/// Builds the inline table for a namespace's external client group. The group spans all locations
+/// and inherits its `access` delay from the namespace's first simulated group.
 fn external_group_table(scenario: &Scenario, namespace: NamespaceIx) -> String {
     let case = &scenario.cases[0];
     let locations: Vec<&str> = case

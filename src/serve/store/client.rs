@@ -1,4 +1,4 @@
-//! Requests to the thread of a session, and their responses.
+//! The message-passing interface between request handlers and a session's thread.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -15,7 +15,7 @@ use super::values::{Content, NewValue};
 use crate::clock::ClockMode;
 use crate::scenario::EntryPoint;
 
-/// An operation on a key.
+/// A get, put, or delete on a single key.
 #[derive(Clone, Debug)]
 pub(crate) struct Operation {
     pub(crate) key: String,
@@ -29,38 +29,38 @@ pub(crate) enum Action {
     Delete,
 }
 
-/// An operation that has ended.
+/// The result of an operation, successful or not.
 #[derive(Clone, Debug)]
 pub(crate) struct CompletedOp {
     pub(crate) entry: LogEntry,
     pub(crate) failure: Option<Failure>,
-    /// What a get has found.
+    /// The value returned by a get, if any.
     pub(crate) content: Option<Arc<Content>>,
-    /// Whether a cache had the key.
+    /// Whether the operation was a cache hit.
     pub(crate) is_hit: bool,
 }
 
-/// Which keys to list.
+/// Parameters for a paginated key listing.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct ListQuery {
     pub(crate) entry_point: EntryPoint,
-    /// Whether the location may answer with a page that it has kept.
+    /// Whether the location may return a cached page.
     pub(crate) uses_cache: bool,
     pub(crate) prefix: String,
-    /// The last key of the previous page.
+    /// Pagination cursor: the last key on the previous page.
     pub(crate) after: Option<String>,
-    /// Maximum number of keys.
+    /// Maximum number of keys per page.
     pub(crate) limit: usize,
 }
 
-/// A page of a list.
+/// One page of a key listing.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Page {
     pub(crate) keys: Vec<ListedKey>,
     pub(crate) is_last: bool,
 }
 
-/// A key in a list, with the fields of its [`NewValue`].
+/// A listed key, with the expiration and metadata from its [`NewValue`].
 #[derive(Clone, Debug)]
 pub(crate) struct ListedKey {
     pub(crate) name: String,
@@ -68,47 +68,47 @@ pub(crate) struct ListedKey {
     pub(crate) metadata: Option<String>,
 }
 
-/// What a location would return for a key now.
+/// The version of a key that one location would currently return.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct MapEntry {
     pub(super) location: String,
     pub(super) version: u32,
     pub(super) stale: bool,
-    /// What would answer, such as `edge cache` or `replica`.
+    /// The tier that would serve the read, such as `edge cache` or `replica`.
     pub(super) from: &'static str,
 }
 
-/// The simulated time and its pace.
+/// A snapshot of a session's clock.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClockState {
-    /// Seconds.
+    /// Simulated time, in seconds.
     pub(crate) now: f64,
     pub(crate) pace: ClockMode,
 }
 
-/// A stale read, with everything that has happened in its session.
+/// A stale read and the session recording needed to replay it.
 #[derive(Debug)]
 pub(crate) struct StaleRead {
     pub(crate) entry: LogEntry,
     pub(crate) recording: Recording,
 }
 
-/// The channel for a response.
+/// The sending half of a one-shot response channel.
 #[derive(Debug)]
 pub(super) struct Reply<T>(oneshot::Sender<Result<T, StoreError>>);
 
 impl<T> Reply<T> {
-    /// Whether the client has stopped waiting.
+    /// Returns `true` if the client has dropped the receiver.
     pub(super) fn is_canceled(&self) -> bool {
         self.0.is_closed()
     }
 
     pub(super) fn send(self, response: Result<T, StoreError>) {
-        // A disconnected client needs no response.
+        // Sending fails only if the client has disconnected.
         let _ = self.0.send(response);
     }
 
-    /// Sends the result of `work`, which is skipped if the client has left.
+    /// Runs `work` and sends the result, unless the request is already canceled.
     pub(super) fn send_with(self, work: impl FnOnce() -> Result<T, StoreError>) {
         if !self.is_canceled() {
             self.send(work());
@@ -116,7 +116,7 @@ impl<T> Reply<T> {
     }
 }
 
-/// A call of a method of [`StoreClient`].
+/// A message to the session thread. Each variant corresponds to a [`StoreClient`] method.
 #[derive(Debug)]
 pub(super) enum StoreRequest {
     Execute(EntryPoint, Vec<Operation>, Reply<Vec<CompletedOp>>),
@@ -128,18 +128,18 @@ pub(super) enum StoreRequest {
     Map(EntryPoint, String, Reply<Vec<MapEntry>>),
 }
 
-/// The way to a session. Dropping the future of a method abandons its request.
+/// A handle to a session's thread. Dropping a method's future cancels the request.
 #[derive(Clone, Debug)]
 pub(crate) struct StoreClient(Sender<StoreRequest>);
 
 impl StoreClient {
-    /// Creates a client, and the end of its channel at the simulation.
+    /// Creates a client and the receiver that the session thread reads requests from.
     pub(super) fn new() -> (StoreClient, Receiver<StoreRequest>) {
         let (sender, receiver) = channel();
         (StoreClient(sender), receiver)
     }
 
-    /// Begins operations together, and waits until all have ended.
+    /// Runs `operations` concurrently and waits for all of them to complete.
     pub(crate) async fn execute(
         &self,
         entry_point: EntryPoint,
@@ -153,7 +153,7 @@ impl StoreClient {
         self.call(|reply| StoreRequest::List(query, reply)).await
     }
 
-    /// Moves time forward; zero only returns the time.
+    /// Advances simulated time by `duration`. Pass zero to just read the clock.
     pub(crate) async fn advance(&self, duration: Duration) -> Result<ClockState, StoreError> {
         self.call(|reply| StoreRequest::Advance(duration, reply))
             .await
@@ -164,17 +164,17 @@ impl StoreClient {
             .await
     }
 
-    /// The last operations, from the number `since` on.
+    /// Returns the recent log entries whose ID is at least `since`.
     pub(crate) async fn log(&self, since: u64) -> Result<Vec<LogEntry>, StoreError> {
         self.call(|reply| StoreRequest::Log(since, reply)).await
     }
 
-    /// The stale read with this number in the log.
+    /// Fetches a stale read by log entry ID, along with the session recording.
     pub(crate) async fn stale_read(&self, id: u64) -> Result<StaleRead, StoreError> {
         self.call(|reply| StoreRequest::StaleRead(id, reply)).await
     }
 
-    /// What each location would return for a key now.
+    /// Reports which version of `key` each location would currently return.
     pub(crate) async fn map(
         &self,
         entry_point: EntryPoint,

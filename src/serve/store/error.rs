@@ -1,7 +1,7 @@
-//! Requests that the store rejects. A simulated failure is not an error, but the result of an
-//! operation.
+//! Errors for requests that the store rejects. Simulated failures are reported as operation results
+//! instead.
 
-/// Why the store rejects a request. A rejected request has no effect.
+/// The reason the store rejected a request. Rejected requests have no side effects.
 #[derive(Clone, Debug, thiserror::Error)]
 pub(crate) enum StoreError {
     #[error("The session has reached its duration; restart it with a longer --duration")]

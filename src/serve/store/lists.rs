@@ -1,4 +1,4 @@
-//! Lists that locations keep for a while.
+//! A TTL cache for key listings.
 
 use std::collections::BTreeMap;
 
@@ -6,10 +6,10 @@ use edgelag_base::Time;
 
 use super::client::{ListQuery, Page};
 
-/// Maximum number of pages that a session keeps.
+/// Maximum number of cached pages per session.
 const MAX_PAGES: usize = 100;
 
-/// The pages of lists that all locations keep.
+/// Cached listing pages for all locations, keyed by query.
 #[derive(Debug, Default)]
 pub(super) struct ListCache(BTreeMap<ListQuery, CachedPage>);
 
@@ -20,13 +20,13 @@ struct CachedPage {
 }
 
 impl ListCache {
-    /// The page that has been kept for a query, unless it has expired.
+    /// Evicts expired pages, then returns the cached page for `query`, if any.
     pub(super) fn get(&mut self, query: &ListQuery, now: Time) -> Option<Page> {
         self.0.retain(|_, entry| now < entry.expires_at);
         self.0.get(query).map(|entry| entry.page.clone())
     }
 
-    /// Keeps a page, if there is room.
+    /// Caches `page` until `expires_at`. Does nothing if the cache is full.
     pub(super) fn insert(&mut self, query: ListQuery, page: Page, expires_at: Time) {
         if self.0.len() < MAX_PAGES {
             self.0.insert(query, CachedPage { page, expires_at });

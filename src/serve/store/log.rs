@@ -1,4 +1,4 @@
-//! The log: what each operation from outside returned, and whether it was stale.
+//! Logs each external operation's result, including whether a read was stale.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::fs::File;
@@ -12,80 +12,81 @@ use edgelag_base::Time;
 use edgelag_cli::failure::CliError;
 use edgelag_cli::results_dir::OutputFile;
 
-/// An operation that has ended.
+/// The log record for one completed operation.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct LogEntry {
-    /// Its number, from 0, in order of the ends.
+    /// Zero-based sequence number, assigned in completion order.
     pub(crate) id: u64,
-    /// The name of its session; empty for the main one.
+    /// The session name, or an empty string for the main session.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) session: String,
     #[serde(skip)]
     pub(crate) begun: Time,
-    /// Its start in seconds of simulated time.
+    /// Start time, in simulated seconds.
     pub(crate) at: f64,
-    /// `get`, `put` or `delete`.
+    /// One of `get`, `put`, or `delete`.
     pub(crate) operation: &'static str,
     pub(crate) location: String,
     pub(crate) namespace: String,
     pub(crate) key: String,
     pub(crate) latency_ms: f64,
-    /// Why it failed, if it did.
+    /// The failure reason, or `None` on success.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) failure: Option<&'static str>,
-    /// The version that it returned or wrote, from 1; 0 if the key had never been written. A key
-    /// that takes over the number of a former one continues its versions.
+    /// The version read or written. Versions start at 1, and 0 means the key was never written. A
+    /// key with a recycled key ID continues the previous key's version sequence.
     pub(crate) version: u32,
-    /// The staleness check of a successful get.
+    /// The read check result. Only successful gets have one.
     #[serde(flatten)]
     pub(crate) freshness: Option<Freshness>,
 }
 
-/// What a get returned, compared with the writes that had committed when it began.
+/// The result of checking a get against the writes committed before it started.
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct Freshness {
-    /// Whether it returned a value.
+    /// Whether the get returned a value.
     pub(crate) found: bool,
     /// The newest committed version.
     pub(crate) newest: u32,
     pub(crate) stale: bool,
-    /// Number of committed versions that it missed.
+    /// Number of committed versions the get missed.
     pub(crate) behind: u32,
-    /// Seconds since the first of them had committed.
+    /// Seconds since the oldest missed version was committed.
     pub(crate) overdue: f64,
-    /// The cause, if it is stale, such as `edge-cache`.
+    /// The staleness cause, such as `edge-cache`, or `None` for a fresh read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cause: Option<String>,
 }
 
 impl LogEntry {
-    /// The cause, if this is a stale read.
+    /// Returns the staleness cause, or `None` if this entry isn't a stale read.
     pub(crate) fn cause(&self) -> Option<&str> {
         self.freshness.as_ref()?.cause.as_deref()
     }
 }
 
-/// Number of operations that stay in memory.
+/// Maximum number of entries kept in memory per session.
 const MAX_ENTRIES: usize = 10_000;
-/// Stale reads of at most this many keys of a session are reported.
+/// Maximum number of distinct keys per session that trigger `on_stale_read`.
 const MAX_REPORTED_KEYS: usize = 100;
 
-/// The last operations of a session in memory, and all of them in a file on request.
+/// A session's operation log. Recent entries stay in a ring buffer, and an optional file receives
+/// every entry.
 #[derive(Clone)]
 pub(crate) struct Log {
     session: String,
     entries: VecDeque<LogEntry>,
     next_id: u64,
-    /// Shared by all sessions.
+    /// The log file, shared by all sessions.
     file: Option<Arc<File>>,
     on_stale_read: Arc<dyn Fn(&LogEntry) + Send + Sync>,
-    /// The namespaces and keys that `on_stale_read` has seen.
+    /// The `(namespace, key)` pairs already reported to `on_stale_read`.
     reported_keys: BTreeSet<(String, String)>,
 }
 
 impl Log {
-    /// Creates the log of the main session, and its file. `on_stale_read` gets the first stale read
-    /// of each key.
+    /// Creates the main session's log and opens `file`, if given. The log calls `on_stale_read` on
+    /// each key's first stale read, for up to `MAX_REPORTED_KEYS` keys.
     pub(crate) fn create(
         file: Option<&OutputFile>,
         on_stale_read: impl Fn(&LogEntry) + Send + Sync + 'static,
@@ -101,7 +102,7 @@ impl Log {
         })
     }
 
-    /// The same log for another session.
+    /// Clones this log for another session, sharing the file and callback.
     pub(super) fn for_session(&self, session: &str) -> Log {
         Log {
             session: session.to_owned(),
@@ -109,14 +110,14 @@ impl Log {
         }
     }
 
-    /// Adds an operation. Returns it with its number and its session.
+    /// Appends `entry` and returns it with its ID and session name filled in.
     pub(super) fn append(&mut self, mut entry: LogEntry) -> Result<LogEntry, CliError> {
         entry.id = self.next_id;
         entry.session.clone_from(&self.session);
         self.next_id += 1;
 
         if let Some(mut file) = self.file.as_deref() {
-            // One call for each line, so that the lines of sessions do not mix.
+            // Write the whole line in one call so that concurrent sessions don't interleave.
             let line = format!("{}\n", json!(entry));
             file.write_all(line.as_bytes())
                 .map_err(|error| CliError::io("writing the log", &error))?;
@@ -138,13 +139,13 @@ impl Log {
         Ok(entry)
     }
 
-    /// The operation with this number, if it is in memory.
+    /// Returns the entry with this ID, if it's still in memory.
     pub(super) fn find(&self, id: u64) -> Option<&LogEntry> {
         let position = id.checked_sub(self.entries.front()?.id)?;
         self.entries.get(position as usize)
     }
 
-    /// The operations in memory from this number on.
+    /// Returns the in-memory entries whose ID is at least `id`.
     pub(super) fn since(&self, id: u64) -> Vec<LogEntry> {
         let first = self.entries.partition_point(|entry| entry.id < id);
         self.entries.range(first..).cloned().collect()

@@ -1,6 +1,7 @@
-//! The simulated store: sessions with their values, clocks and logs.
+//! The simulated store, made up of sessions that each have their own values, clock, and log.
 //!
-//! It knows no protocol. It takes keys and values of any size, and its errors have no status.
+//! This layer is protocol-agnostic: per-key and per-value size limits and HTTP status codes are
+//! left to the caller.
 
 mod client;
 mod error;

@@ -1,5 +1,7 @@
-//! Everything that happened in a session, and the scenario that repeats it: each client replays a
-//! trace of its operations. The replay gives the same responses, so it can explain them.
+//! Records and replays sessions, so that stale reads can be explained after the fact.
+//!
+//! The recorder writes each client group's operations to a CSV trace. A scenario driven by those
+//! traces reproduces the session's responses.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,37 +17,38 @@ use edgelag_sim::ExternalOperation;
 use super::resources::MemoryLimit;
 use crate::scenario::{EntryPoint, Files, ServedScenario, patched_client_table};
 
-/// Keys of `[client.NAME]` that a trace replaces.
+/// Workload keys in `[client.NAME]` that a trace replaces.
 const TRAFFIC_SETTINGS: [&str; 9] = [
     "reads", "writes", "updates", "deletes", "arrivals", "day", "flash", "mix", "keys",
 ];
-/// Maximum size of the traces of a session in memory, in bytes: about four million operations.
+/// Memory budget for one session's traces, enough for about four million operations.
 const MAX_BYTES: usize = 128 << 20;
-/// The columns of a trace, of which each population has the first few.
+/// CSV column names. Each client group's trace uses a prefix of this list.
 const COLUMNS: [&str; 6] = ["time", "key", "location", "operation", "expires", "ttl"];
 
-/// The beginning of a session, usually all of it.
+/// A session's operation history. The history is complete unless a memory limit stopped the
+/// recorder early.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Recording {
-    /// The operations of each population that has any, by its position.
+    /// CSV traces, keyed by client group index. Groups with no recorded operations are omitted.
     traces: BTreeMap<usize, String>,
-    /// The start of the last operation.
+    /// Start time of the last recorded operation.
     end: Time,
 }
 
-/// The scenario that repeats a session, with the files that it names.
+/// A scenario that reproduces a session, plus the files it references.
 pub(crate) struct Replay {
     pub(crate) scenario: Scenario,
     pub(crate) files: Files,
 }
 
 impl Recording {
-    /// Whether it has the operations that began at this time.
+    /// Returns `true` if the recording includes operations that started at `time`.
     pub(super) fn covers(&self, time: Time) -> bool {
         time <= self.end
     }
 
-    /// The scenario that repeats the recording.
+    /// Converts the recording into a runnable scenario and its trace files.
     pub(crate) fn into_replay(self, served: &ServedScenario) -> Result<Replay, CliError> {
         let text = self.scenario_toml(served)?;
 
@@ -59,16 +62,18 @@ impl Recording {
         })
     }
 
-    /// The scenario whose clients replay their traces.
+    /// Generates scenario TOML in which client groups replay their recorded traces.
     fn scenario_toml(&self, served: &ServedScenario) -> Result<String, CliError> {
         let duration = format!("duration={}s", self.end.as_secs_f64().ceil() + 1.0);
         let scenario = match served.files.load(&served.merged_toml, &[duration]) {
             Ok(shortened) => shortened,
-            // Faults and bursts after the session are errors with a shorter duration.
+            // Fall back to the full duration. The shorter one is invalid if a fault or burst is
+            // scheduled after it.
             Err(_) => served.files.load(&served.merged_toml, &[])?,
         };
 
-        // Keys are numbered in the order of the traces. All keys are first used from outside.
+        // Key IDs are assigned in trace order. Every key is first used by an external client, so
+        // external groups go first.
         let mut client_groups: Vec<_> = served.case.client_groups.iter().enumerate().collect();
         client_groups.sort_by_key(|(_, group)| !group.is_external());
 
@@ -89,7 +94,7 @@ impl Recording {
                     &trace,
                 ))
             } else if is_closed_loop(group) {
-                // The replay repeats closed loops by itself.
+                // Closed-loop clients need no trace, because the replay re-simulates them.
                 closed_loop_table(&scenario, group)
             } else {
                 patched_client_table(
@@ -104,14 +109,14 @@ impl Recording {
 
         let mut document: toml::Table = scenario.merged_toml.parse().map_err(CliError::user)?;
         document.insert("client".to_owned(), tables.into());
-        // The traces already contain the operations that peaks and `traffic` have added.
+        // The traces already include the extra load from `peak` and `traffic`.
         document.remove("peak");
         document.remove("traffic");
         Ok(document.to_string())
     }
 }
 
-/// The table of clients in a closed loop, with the number that `traffic` has made of them.
+/// Returns a closed-loop group's TOML table, with its client count already scaled by `traffic`.
 fn closed_loop_table(scenario: &Scenario, group: &ClientGroup) -> toml::Value {
     let mut table = patched_client_table(scenario, group, &[], "");
     let counts = group
@@ -131,8 +136,8 @@ fn closed_loop_table(scenario: &Scenario, group: &ClientGroup) -> toml::Value {
     table
 }
 
-/// Turns weights in the `at` of a client into a list, because the rows of its trace name their
-/// locations.
+/// Replaces a weighted `at` table with a plain location list, since each trace row specifies its
+/// own location.
 fn without_weights(mut client: toml::Value) -> toml::Value {
     if let Some(at) = client.get_mut("at")
         && let Some(weights) = at.as_table()
@@ -154,15 +159,15 @@ fn trace_name(client_group: usize) -> String {
     format!("operations-{client_group}.csv")
 }
 
-/// Records a session in memory.
+/// Records a session's operations as in-memory CSV traces.
 pub(super) struct Recorder<'s> {
     scenario: &'s ServedScenario,
     recording: Recording,
-    /// The size of all traces.
+    /// Total size of all traces.
     bytes: usize,
-    /// A recording with a gap would give different responses, so it never resumes.
+    /// Once stopped, the recorder never resumes, because a gap would make the replay diverge.
     has_stopped: bool,
-    /// The name of each key in traces.
+    /// Maps each key ID to the name used in traces.
     key_names: BTreeMap<(NamespaceIx, KeyId), String>,
     used_names: BTreeSet<String>,
 }
@@ -183,8 +188,8 @@ impl<'s> Recorder<'s> {
         &self.recording
     }
 
-    /// Gives the number of a key a name in traces, unless it has one. A number keeps it if another
-    /// key gets the number.
+    /// Assigns a trace name to a key ID that doesn't have one yet. A recycled ID keeps its original
+    /// name.
     pub(super) fn name(&mut self, entry_point: &EntryPoint, key: &str, key_id: KeyId) {
         if self
             .key_names
@@ -203,7 +208,8 @@ impl<'s> Recorder<'s> {
         self.key_names.insert((entry_point.namespace, key_id), name);
     }
 
-    /// Adds operations in order of time, with those of simulated clients.
+    /// Appends external and simulated operations, which must be in chronological order. Stops
+    /// recording permanently if the traces are too large or memory is low.
     pub(super) fn record(&mut self, operations: Vec<(Time, ExternalOperation)>) {
         if operations.is_empty() || self.has_stopped {
             return;
@@ -226,12 +232,12 @@ impl<'s> Recorder<'s> {
         }
     }
 
-    /// The number of [`COLUMNS`] in the trace of a population.
+    /// Returns how many [`COLUMNS`] the client group's trace uses.
     fn column_count(&self, client_group: ClientGroupIx) -> usize {
         let case = &self.scenario.case;
         let group = &case.client_groups[client_group];
         if !group.is_external() {
-            // Simulated clients only read.
+            // Simulated clients are read-only, so time, key, and location are enough.
             3
         } else if case.namespaces[group.namespace].has_caches() {
             COLUMNS.len()
@@ -240,7 +246,7 @@ impl<'s> Recorder<'s> {
         }
     }
 
-    /// The line of an operation in the trace of its population.
+    /// Formats an operation as a CSV row.
     fn format_row(&self, at: Time, operation: &ExternalOperation, columns: usize) -> String {
         let namespace = self.scenario.case.client_groups[operation.client_group].namespace;
         let kind = match operation.kind {
@@ -260,7 +266,7 @@ impl<'s> Recorder<'s> {
     }
 }
 
-/// The text without characters that have a meaning in CSV files, and without `/` and `@`.
+/// Percent-encodes `text` so it can't contain CSV metacharacters or the `/` and `@` separators.
 fn escape(text: &str) -> String {
     const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC
         .remove(b'-')
@@ -271,7 +277,7 @@ fn escape(text: &str) -> String {
     utf8_percent_encode(text, ESCAPED).to_string()
 }
 
-/// The cell for a duration; empty without one.
+/// Formats a duration in seconds, or returns an empty CSV field for `None`.
 fn seconds(duration: Option<Duration>) -> String {
     match duration {
         Some(duration) => duration.as_secs_f64().to_string(),

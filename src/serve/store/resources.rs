@@ -1,4 +1,4 @@
-//! What the sessions of a server share, and how much of it they may use together.
+//! Server-wide resource limits, shared by all sessions.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -7,18 +7,20 @@ use edgelag_cli::allocated;
 
 use super::error::StoreError;
 
-/// Maximum size of the values of all sessions, in bytes.
+/// Limit on the total size of stored values across all sessions.
 const MAX_TOTAL_VALUE_BYTES: usize = 1 << 30;
 
-/// The memory that the process may use, in bytes.
+/// The process-wide memory limit, in bytes.
 ///
-/// Keys, logs, lists, uploads and unread responses are each bounded, but sessions and connections
-/// multiply them. The allocator counts them all, so none can be forgotten.
+/// Keys, logs, listings, uploads, and unread responses each have their own bound, but the total
+/// grows with the number of sessions and connections. Measuring usage at the allocator catches all
+/// of them.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MemoryLimit(pub(crate) usize);
 
 impl MemoryLimit {
-    /// Fails while the process uses more. Call it before work that allocates for a client.
+    /// Returns an error if the process is over the limit. Call this before allocating on a client's
+    /// behalf.
     pub(crate) fn check(self) -> Result<(), StoreError> {
         if allocated() > self.0 {
             return Err(StoreError::OutOfMemory { limit: self.0 });
@@ -26,25 +28,25 @@ impl MemoryLimit {
         Ok(())
     }
 
-    /// Whether the process uses less than half of it, so that optional work may allocate.
+    /// Returns `true` if usage is below half the limit, leaving room for optional work.
     pub(super) fn has_headroom(self) -> bool {
         allocated() < self.0 / 2
     }
 
-    /// The room for the values of all sessions.
+    /// Creates the byte quota for stored values across all sessions.
     pub(super) fn value_quota(self) -> Quota {
         Quota::new(MAX_TOTAL_VALUE_BYTES.min(self.0 / 2))
     }
 }
 
-/// An amount that all clones of the quota share.
+/// A resource budget. All clones draw from the same pool.
 #[derive(Clone, Debug)]
 pub(super) struct Quota {
     used: Arc<AtomicUsize>,
     limit: usize,
 }
 
-/// A part of a [`Quota`], which is free again when this is dropped.
+/// An RAII guard that returns its reserved amount to the [`Quota`] on drop.
 #[derive(Debug)]
 pub(super) struct Reservation {
     used: Arc<AtomicUsize>,
@@ -63,7 +65,7 @@ impl Quota {
         self.limit
     }
 
-    /// Returns `None` if less than `amount` is free.
+    /// Reserves `amount` units, or returns `None` if that would exceed the limit.
     pub(super) fn reserve(&self, amount: usize) -> Option<Reservation> {
         let before = self.used.fetch_add(amount, Ordering::Relaxed);
         let reservation = Reservation {

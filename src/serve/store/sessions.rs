@@ -1,5 +1,5 @@
-//! The sessions of a server. Each has a thread, a clock and values of its own, so tests can run in
-//! parallel.
+//! Isolates parallel tests that share one server. Each session gets its own thread, clock, and
+//! stored values.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::{self, JoinHandle};
@@ -18,33 +18,34 @@ use super::simulation::Simulation;
 use crate::clock::ClockMode;
 use crate::scenario::ServedScenario;
 
-/// The name of the main session.
+/// The main session's name.
 const MAIN: &str = "";
-/// Maximum number of named sessions. A further one ends the least recently used.
+/// Maximum number of named sessions. Starting one more evicts the least recently used.
 const MAX_SESSIONS: usize = 256;
-/// A session that has ended keeps its thread until its last request is answered or abandoned.
+/// Maximum number of session threads. This exceeds `MAX_SESSIONS` because a closed session keeps
+/// its thread until its last request completes or is abandoned.
 const MAX_THREADS: usize = 2 * MAX_SESSIONS;
 
 struct Session {
     client: StoreClient,
-    /// Ends when all clones of the client have been dropped.
+    /// The simulation thread, which exits once every clone of `client` is dropped.
     thread: JoinHandle<Result<(), CliError>>,
 }
 
-/// All sessions. The main one has the empty name.
+/// The server's sessions, keyed by name. The main session's name is the empty string.
 pub(crate) struct Sessions {
     scenario: Arc<ServedScenario>,
     clock_mode: ClockMode,
-    /// An empty log.
+    /// An empty log that serves as the template for each session's log.
     log_template: Log,
     value_quota: Quota,
     thread_quota: Quota,
-    /// In the order of their last use.
+    /// Open sessions, least recently used first.
     running: Mutex<IndexMap<String, Session>>,
 }
 
 impl Sessions {
-    /// Starts the main session.
+    /// Creates the session table and starts the main session.
     pub(crate) fn new(
         scenario: Arc<ServedScenario>,
         clock_mode: ClockMode,
@@ -62,7 +63,7 @@ impl Sessions {
         Ok(sessions)
     }
 
-    /// The session with this name, which starts if there is none.
+    /// Returns a client for the named session, starting the session on first use.
     pub(crate) fn get(&self, name: &str) -> Result<StoreClient, StoreError> {
         let mut running = self.lock();
         let session = match running.shift_remove(name) {
@@ -83,19 +84,19 @@ impl Sessions {
         Ok(client)
     }
 
-    /// Ends a session. The next request with its name starts a new one.
+    /// Closes a session, so the next request for `name` starts from a clean state.
     pub(crate) fn reset(&self, name: &str) {
         self.lock().shift_remove(name);
     }
 
-    /// Whether an error has ended the main session.
+    /// Returns `true` if the main session's thread has exited, which only happens on failure.
     pub(crate) fn has_failed(&self) -> bool {
         self.lock()
             .get(MAIN)
             .is_some_and(|main| main.thread.is_finished())
     }
 
-    /// Ends all sessions. Returns the error that has ended the main one, if any.
+    /// Closes all sessions, joins the main session's thread, and propagates its error or panic.
     pub(crate) fn finish(&self) -> Result<(), CliError> {
         let mut running = std::mem::take(&mut *self.lock());
         let Some(Session { client, thread }) = running.swap_remove(MAIN) else {
@@ -131,7 +132,8 @@ impl Sessions {
             });
             drop(reservation);
 
-            // Only the error of the main session ends the command and is printed then.
+            // Only a main session error stops the server and gets printed on exit, so report other
+            // sessions' errors here.
             if !is_main && let Err(error) = &result {
                 error.report();
             }

@@ -1,4 +1,7 @@
-//! Keys and values of a namespace. The simulation knows only their numbers and versions.
+//! Stores a namespace's key names and values, since the simulator only tracks key IDs and versions.
+//!
+//! A stale read can return an overwritten value, so old versions are garbage collected only once no
+//! replica, cache, or in-flight message can still hold them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -13,33 +16,35 @@ use super::error::StoreError;
 use super::resources::{Quota, Reservation};
 use crate::scenario::EntryPoint;
 
-/// Messages are assumed to arrive within this time, or never.
+/// Assumed upper bound on message delay. A message that hasn't arrived by then is presumed lost.
 const MAX_MESSAGE_DELAY: Duration = Duration::from_secs(60);
 
-/// A value to put.
+/// The payload of a put.
 #[derive(Clone, Debug)]
 pub(crate) struct NewValue {
     pub(crate) bytes: Bytes,
-    /// Returned unchanged by gets and lists.
+    /// Opaque metadata that gets and lists return verbatim.
     pub(crate) metadata: Option<String>,
-    /// The simulated time after which it expires.
+    /// Time to live, in simulated time.
     pub(crate) ttl: Option<Duration>,
-    /// The client's own time of expiry, which lists return unchanged.
+    /// The expiration timestamp on the client's clock. Lists return it verbatim.
     pub(crate) expiration: Option<u64>,
 }
 
-/// What a client has put under a key.
+/// A stored value and its metadata.
 #[derive(Debug)]
 pub(crate) struct Content {
     pub(crate) bytes: Bytes,
     pub(crate) metadata: Option<String>,
-    /// Only for lists. The simulation decides what a read finds.
+    /// The expiration timestamp that lists report. Reads ignore it, because the simulator handles
+    /// expiry.
     pub(super) expiration: Option<u64>,
     _reservation: Reservation,
 }
 
 impl Content {
-    /// Takes the room for a value from `quota`, until the content is dropped.
+    /// Creates a stored value, charging its size to `quota` until it is dropped. Fails if the value
+    /// doesn't fit.
     pub(super) fn new(value: &NewValue, quota: &Quota) -> Result<Content, StoreError> {
         let size = value.bytes.len() + value.metadata.as_ref().map_or(0, String::len);
         let Some(reservation) = quota.reserve(size) else {
@@ -57,7 +62,7 @@ impl Content {
     }
 }
 
-/// A key, with the name that its client uses for the namespace.
+/// A key name, qualified by the namespace name that the client used.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) struct KeyName {
     namespace: String,
@@ -73,46 +78,47 @@ impl KeyName {
     }
 }
 
-/// How much a namespace stores.
+/// A namespace's storage usage.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Usage {
     pub(super) keys: usize,
-    /// The size of all values.
+    /// Total value size.
     pub(super) bytes: usize,
 }
 
-/// The keys and values of a namespace.
+/// One namespace's key ID table and multiversion value store.
 #[derive(Debug, Default)]
 pub(super) struct Values {
     ids: BTreeMap<KeyName, KeyId>,
-    /// By number.
+    /// Per-key state, indexed by `KeyId`.
     keys: Vec<KeyState>,
     max_keys: usize,
-    /// Numbers that can be used again.
+    /// IDs that are ready for reuse.
     free: Vec<KeyId>,
-    /// Numbers without a key, which caches may still know as "not found".
+    /// Released IDs, quarantined until the next GC pass because caches may still hold negative
+    /// ("not found") entries for them.
     retired: Vec<KeyId>,
     bytes: usize,
-    /// The longest time for which a value can be on its way or in caches, by their own rules.
+    /// The longest a value can stay in flight or cached, not counting per-read TTL overrides.
     grace_period: Duration,
     last_gc: Time,
 }
 
 #[derive(Debug, Default)]
 struct KeyState {
-    /// The values with the numbers of their versions.
+    /// `(version number, value)` pairs.
     versions: Vec<(u32, Arc<Content>)>,
-    /// The oldest version with a value that a replica had, or could still get, at the time
-    /// `checked`.
+    /// The GC low-water mark: the oldest version whose value a replica held, or could still
+    /// receive, as of `checked_at`.
     oldest_reachable: u32,
     checked_at: Time,
     last_use: Time,
-    /// The longest time in caches that a read has asked for.
+    /// The longest cache TTL that any read has requested.
     max_cache_ttl: Duration,
 }
 
 impl KeyState {
-    /// Drops the values that no replica had at the last check. Returns their size in bytes.
+    /// Drops values below the low-water mark and returns the number of bytes freed.
     fn drop_old_values(&mut self) -> usize {
         let dropped = self
             .versions
@@ -121,8 +127,8 @@ impl KeyState {
     }
 }
 
-/// The number of the oldest version with a value that replicas with these versions have, or can
-/// still get.
+/// Returns the oldest version number whose value some replica holds or could still receive, given
+/// each replica's current version.
 fn oldest_reachable(replica_versions: &[Version]) -> u32 {
     replica_versions
         .iter()
@@ -144,7 +150,8 @@ impl Values {
         }
     }
 
-    /// The number of a key that is used now, after [`Values::check_room`].
+    /// Returns the key's ID, allocating one if needed, and records an access at `now`. Call
+    /// [`Values::check_room`] first.
     pub(super) fn number(
         &mut self,
         name: KeyName,
@@ -160,7 +167,8 @@ impl Values {
         id
     }
 
-    /// The next number, or else a free one.
+    /// Allocates a fresh ID, falling back to the free list once all `max_keys` IDs have been
+    /// issued.
     fn allocate_id(&mut self) -> KeyId {
         if self.keys.len() == self.max_keys {
             return self.free.pop().expect("there is room");
@@ -169,12 +177,13 @@ impl Values {
         KeyId(self.keys.len() as u32 - 1)
     }
 
-    /// The number of a known key.
+    /// Looks up a key's ID without allocating one.
     pub(super) fn find(&self, name: &KeyName) -> Option<KeyId> {
         self.ids.get(name).copied()
     }
 
-    /// All keys that have a number, and all values that a read may still return.
+    /// Returns an upper bound on usage that counts every key with an ID and every value a read
+    /// could still return.
     pub(super) fn retained_usage(&self) -> Usage {
         Usage {
             keys: self.ids.len(),
@@ -182,7 +191,7 @@ impl Values {
         }
     }
 
-    /// Checks that there are numbers for those keys that are new.
+    /// Checks that enough IDs are available for the new keys in `names`.
     pub(super) fn check_room(&self, names: &BTreeSet<KeyName>) -> Result<(), StoreError> {
         let new_keys = names
             .iter()
@@ -197,13 +206,14 @@ impl Values {
         Ok(())
     }
 
-    /// Stores the value of a version.
+    /// Stores `content` as the value of `key` at `version`.
     pub(super) fn store(&mut self, key: KeyId, version: Version, content: Arc<Content>) {
         self.bytes += content.bytes.len();
         self.keys[key].versions.push((version.number(), content));
     }
 
-    /// The value of a version; `None` if it is a delete, was never written, or has expired.
+    /// Returns the value of `key` at `version`, or `None` if that version is a tombstone, was never
+    /// written, or has expired.
     pub(super) fn get(&self, key: KeyId, version: Version) -> Option<&Arc<Content>> {
         if version.is_absent() {
             return None;
@@ -216,9 +226,11 @@ impl Values {
             .map(|(_, content)| content)
     }
 
-    /// If all caches have been renewed since the last release: drops the values that no replica had
-    /// then, and frees the numbers of unused keys without values. Returns these keys. `held` gives
-    /// the versions of a key at all replicas.
+    /// Drops values that were already unreachable on the previous pass, then retires idle keys with
+    /// no values left and returns their IDs.
+    ///
+    /// A pass runs at most once per grace period, so every cache turns over in between.
+    /// `replica_versions` must return a key's current version at each replica.
     pub(super) fn collect_garbage(
         &mut self,
         now: Time,
@@ -232,7 +244,7 @@ impl Values {
         let mut unused_ids = Vec::new();
         self.ids.retain(|_, &mut id| {
             let key = &mut self.keys[id];
-            // Both tiers follow the time that a read asks for.
+            // A per-read TTL applies at both cache tiers, so count it twice.
             if now.since(key.checked_at) < self.grace_period + key.max_cache_ttl + key.max_cache_ttl
             {
                 return true;
@@ -256,7 +268,7 @@ impl Values {
         unused_ids
     }
 
-    /// The keys with a prefix after the key `after`, in order of their names.
+    /// Iterates in name order over the keys that start with `prefix` and sort after `after`.
     pub(super) fn list<'v>(
         &'v self,
         entry_point: &'v EntryPoint,

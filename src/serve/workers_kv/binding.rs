@@ -1,4 +1,5 @@
-//! The protocol between workerd and a KV namespace: one request for each call of a Worker.
+//! Implements workerd's KV binding protocol, in which each KV call from a Worker becomes one HTTP
+//! request.
 
 use hyper::body::Incoming;
 use hyper::header::{HeaderName, HeaderValue};
@@ -18,10 +19,10 @@ use crate::http::server::Server;
 use crate::store::CompletedOp;
 
 const METADATA_HEADER: &str = "cf-kv-metadata";
-/// Maximum size of the body of a bulk get, in bytes; far more than its keys need.
+/// Maximum request body size for a bulk get. The limit is far more than the keys need.
 const MAX_BULK_GET_BYTES: usize = 1 << 20;
 
-/// Handles a request from a Worker.
+/// Routes a Worker's request to the matching KV operation.
 pub(crate) async fn respond(
     server: &Server,
     request: Request<Incoming>,
@@ -94,11 +95,13 @@ async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Reject
     Ok(json(&page))
 }
 
-/// Adds what the simulation knows about an operation.
+/// Adds headers that report the operation's log ID, simulated latency, version, cache status, and
+/// staleness cause.
 fn with_diagnostics(mut response: Response, operation: &CompletedOp) -> Response {
     let entry = &operation.entry;
     if entry.freshness.is_some() {
-        // Workers see no other header than this one, as `cacheStatus` of `getWithMetadata`.
+        // This is the only one of these headers that a Worker can see. `getWithMetadata` exposes it
+        // as `cacheStatus`.
         let mut status = if operation.is_hit { "HIT" } else { "MISS" }.to_owned();
         if let Some(cause) = entry.cause() {
             status += &format!("; stale={cause}");
@@ -119,7 +122,8 @@ fn with_diagnostics(mut response: Response, operation: &CompletedOp) -> Response
     response
 }
 
-/// Leaves out a value that a header cannot carry, such as metadata with a line break.
+/// Sets a header, silently skipping values that HTTP doesn't allow, such as metadata containing a
+/// newline.
 fn set_header(response: &mut Response, name: &'static str, value: &str) {
     if let Ok(value) = HeaderValue::from_bytes(value.as_bytes()) {
         response

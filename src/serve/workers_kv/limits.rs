@@ -1,7 +1,8 @@
-//! The limits of requests. The scenario sets them in `quota` and `limits`. Where `limits` says
-//! nothing, those of Workers KV apply, whose protocol this is
-//! (developers.cloudflare.com/kv/platform/limits and the API reference, stored 2026). The texts of
-//! errors are those that miniflare 4.20260426 has for the platform.
+//! Rejects the requests that the real service would reject.
+//!
+//! The scenario configures request limits in `quota` and `limits`. Anything that `limits` leaves
+//! unset defaults to the Workers KV limit (developers.cloudflare.com/kv/platform/limits and the API
+//! reference, archived 2026). Error messages match miniflare 4.20260426.
 
 use hyper::StatusCode;
 
@@ -10,42 +11,38 @@ use edgelag_model::case::SystemLimits;
 
 use crate::http::rejection::Rejection;
 
-/// Maximum size of a key in bytes.
 const MAX_KEY_BYTES: usize = 512;
-/// Maximum size of a value in bytes.
 pub(super) const MAX_VALUE_BYTES: usize = 25 << 20;
-/// Maximum size of metadata in bytes.
 pub(super) const MAX_METADATA_BYTES: usize = 1_024;
-/// Minimum time until a value expires, unless the scenario sets `limits.min_expiry`.
+/// Minimum expiration TTL, unless the scenario sets `limits.min_expiry`.
 const DEFAULT_MIN_EXPIRY: Duration = Duration::from_secs(60);
 /// Minimum `cacheTtl`, unless the scenario sets `limits.min_ttl`.
 const DEFAULT_MIN_TTL: Duration = Duration::from_secs(30);
-/// Maximum number of keys in one page of a list.
+/// Maximum number of keys per list page.
 pub(super) const MAX_LIST_KEYS: usize = 1_000;
-/// Maximum number of keys that a Worker can read at once.
 pub(super) const MAX_BULK_GET_KEYS: usize = 100;
-/// Maximum number of keys in a bulk request of the REST API.
+/// Maximum number of keys per REST API bulk put or delete.
 pub(super) const MAX_BULK_WRITE_KEYS: usize = 10_000;
-/// Maximum size of a bulk request of the REST API in bytes.
+/// Maximum body size for a REST API bulk request.
 pub(super) const MAX_BULK_BYTES: usize = 100 << 20;
 
-/// When a value expires.
+/// An absolute or relative expiration time.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Expiration {
-    /// Seconds since 1970.
+    /// A Unix timestamp, in seconds.
     At(u64),
-    /// Seconds after the put.
+    /// A TTL in seconds, measured from the put.
     After(u64),
 }
 
 impl Expiration {
-    /// The time to live has precedence.
+    /// Builds an expiration from a put's optional parameters. `ttl` wins if both are set.
     pub(super) fn new(at: Option<u64>, ttl: Option<u64>) -> Option<Expiration> {
         ttl.map(Expiration::After).or(at.map(Expiration::At))
     }
 }
 
-/// The limits of a namespace that its scenario can change.
+/// The per-namespace request limits that a scenario can override.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
     max_value_bytes: u64,
@@ -94,9 +91,10 @@ impl Limits {
         Ok(())
     }
 
-    /// The seconds until a value expires, if the limits allow them. `now` is in seconds since 1970.
+    /// Converts `expiration` to a TTL in seconds, given the Unix time `now`. Rejects an expiration
+    /// that isn't in the future or is sooner than `min_expiry` allows.
     pub(super) fn seconds_until(self, expiration: Expiration, now: u64) -> Result<u64, Rejection> {
-        // The protocol has only whole seconds.
+        // Round up, since the protocol only supports whole seconds.
         let minimum = self.min_expiry.as_nanos().div_ceil(1_000_000_000);
         let message = match expiration {
             Expiration::After(0) => {
@@ -154,7 +152,7 @@ pub(super) fn check_metadata(metadata: &str) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Checks the size of a page of a list, which the client has sent as the parameter `name`.
+/// Validates a list page size. `name` is the query parameter to cite in the error message.
 pub(super) fn check_page_size(name: &str, keys: u64) -> Result<(), Rejection> {
     let bound = if keys == 0 {
         "greater than 0".to_owned()

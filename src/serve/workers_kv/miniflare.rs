@@ -1,5 +1,5 @@
-//! Requests that miniflare forwards from a remote binding. It moves URL and headers of the original
-//! request into headers.
+//! Unwraps requests that miniflare proxies for a remote binding. Miniflare tunnels the original URL
+//! and headers in `MF-URL` and `MF-Header-*` headers.
 
 use hyper::header::HeaderName;
 use hyper::{Request, Uri};
@@ -9,11 +9,11 @@ use crate::http::rejection::Rejection;
 const URL_HEADER: HeaderName = HeaderName::from_static("mf-url");
 const HEADER_PREFIX: &str = "mf-header-";
 
-/// The original request; other requests stay as they are.
+/// Restores a proxied request's original URL and headers. Direct requests pass through unchanged.
 pub(super) fn restore_request<B>(mut request: Request<B>) -> Result<Request<B>, Rejection> {
     let query = request.uri().query().unwrap_or_default();
     if query.starts_with("MF-Binding=") {
-        // miniflare also asks for a connection for remote procedure calls, but works without one.
+        // Miniflare also tries to open an RPC connection, but works fine without one.
         return Err(Rejection::not_found("Not Found"));
     }
 
@@ -40,7 +40,7 @@ pub(super) fn restore_request<B>(mut request: Request<B>) -> Result<Request<B>, 
 mod tests {
     use super::*;
 
-    /// A list request as recorded from miniflare 4: its URL has no path.
+    /// Uses a list request captured from miniflare 4, which sends a URL with no path.
     #[test]
     fn restores_original_request() {
         let request = Request::builder()

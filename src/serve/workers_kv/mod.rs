@@ -1,4 +1,4 @@
-//! The protocols of Workers KV, with its limits and the texts of its errors.
+//! Emulates the Workers KV wire protocols, including their limits and error messages.
 
 pub(crate) mod binding;
 mod limits;

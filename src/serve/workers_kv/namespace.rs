@@ -1,5 +1,5 @@
-//! The calls that bindings and the REST API have in common. They check the limits of Workers KV,
-//! and then ask the store.
+//! KV operations shared by the binding protocol and the REST API. Each operation checks the request
+//! against the Workers KV limits, then forwards it to the store.
 
 use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
@@ -19,7 +19,7 @@ use crate::store::{
     Action, CompletedOp, Content, ListQuery, MemoryLimit, NewValue, Operation, StoreClient,
 };
 
-/// A namespace of a session, as clients at one location see it.
+/// A handle to one namespace in one session, as seen from one client location.
 pub(super) struct KvNamespace {
     store: StoreClient,
     entry_point: EntryPoint,
@@ -27,15 +27,15 @@ pub(super) struct KvNamespace {
     pub(super) memory: MemoryLimit,
 }
 
-/// A value as a client sends it.
+/// A put's payload, before validation.
 pub(super) struct Upload {
     pub(super) bytes: Bytes,
-    /// JSON text.
+    /// Serialized JSON.
     pub(super) metadata: Option<String>,
     pub(super) expiration: Option<Expiration>,
 }
 
-/// The body of a request for several keys.
+/// The request body for a bulk get.
 #[derive(Deserialize)]
 pub(super) struct BulkGet {
     keys: Vec<String>,
@@ -43,40 +43,40 @@ pub(super) struct BulkGet {
     value_type: Option<String>,
     #[serde(rename = "withMetadata", default)]
     with_metadata: bool,
-    /// Seconds, as a number or as text.
+    /// The cache TTL in seconds, as a JSON number or string.
     #[serde(rename = "cacheTtl")]
     cache_ttl: Option<Value>,
 }
 
-/// How a bulk get returns values.
+/// The value format in a bulk get response.
 #[derive(Clone, Copy)]
 enum ValueType {
     Text,
     Json,
 }
 
-/// Who asks for a list.
+/// The origin of a list request.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Caller {
     Worker,
     RestApi,
 }
 
-/// A page of a list.
+/// One page of list results.
 pub(super) struct KeyPage {
     pub(super) keys: Vec<KeyInfo>,
-    /// Leads to the next page, if there is one.
+    /// The pagination cursor for the next page, or `None` on the last page.
     pub(super) cursor: Option<String>,
 }
 
-/// A key in a list.
+/// One entry in a list response.
 #[derive(Serialize)]
 pub(super) struct KeyInfo {
     name: String,
-    /// Seconds since 1970.
+    /// A Unix timestamp, in seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     expiration: Option<u64>,
-    /// Workers get it as JSON text inside a string.
+    /// A JSON-encoded string for Workers, or parsed JSON for the REST API.
     #[serde(skip_serializing_if = "Option::is_none")]
     metadata: Option<Value>,
 }
@@ -94,7 +94,7 @@ impl KvNamespace {
         }
     }
 
-    /// `cache_ttl` is in seconds.
+    /// Reads one key. `cache_ttl` is in seconds.
     pub(super) async fn get(
         &self,
         key: &str,
@@ -111,7 +111,7 @@ impl KvNamespace {
         self.execute_one(checked_delete(key)?).await
     }
 
-    /// The values of several keys; null for those that were not found.
+    /// Reads several keys concurrently. Missing keys map to JSON `null`.
     pub(super) async fn bulk_get(&self, request: BulkGet) -> Result<Map<String, Value>, Rejection> {
         limits::check_bulk_get(request.keys.len())?;
         let value_type = ValueType::parse(request.value_type.as_deref().unwrap_or("text"))?;
@@ -136,7 +136,8 @@ impl KvNamespace {
                 "Total size of request exceeds the limit of 25MB",
             ));
         }
-        // Unlike a single get, the response has a copy of each value until the client has read it.
+        // Unlike a single get, a bulk get copies each value and holds the copies until the client
+        // reads the response.
         self.memory.check()?;
 
         let mut values = Map::new();
@@ -164,8 +165,8 @@ impl KvNamespace {
 
         let list_query = ListQuery {
             entry_point: self.entry_point.clone(),
-            // A change can take up to 60 s to appear in the list of a Worker
-            // (developers.cloudflare.com/kv/api/list-keys, stored 2025).
+            // A Worker's list results can lag writes by up to 60 s
+            // (developers.cloudflare.com/kv/api/list-keys, archived 2025).
             uses_cache: caller == Caller::Worker,
             prefix: query.get("prefix").unwrap_or_default().to_owned(),
             after: query.get("cursor").map(decode_cursor).transpose()?,
@@ -192,7 +193,8 @@ impl KvNamespace {
         Ok(KeyPage { keys, cursor })
     }
 
-    /// Executes operations at the same time. Some may have failed.
+    /// Runs `operations` concurrently. Individual operations may have failed even if this returns
+    /// `Ok`.
     pub(super) async fn execute(
         &self,
         operations: Vec<Operation>,
@@ -233,8 +235,8 @@ impl KvNamespace {
             expiration: None,
         };
         if let Some(expiration) = upload.expiration {
-            // A Worker computes `expiration` from the real time, also if the clock of the session
-            // has been advanced.
+            // Workers compute `expiration` from wall-clock time, even if the session clock has been
+            // advanced.
             let now = unix_seconds();
             let seconds = self.limits.seconds_until(expiration, now)?;
             value.ttl = Some(duration_from_secs(seconds));
@@ -285,7 +287,7 @@ impl ValueType {
     }
 }
 
-/// The expiration in the parameters of a put.
+/// Parses a put's `expiration` and `expiration_ttl` query parameters.
 pub(super) fn parse_expiration(query: &Query) -> Result<Option<Expiration>, Rejection> {
     Ok(Expiration::new(
         query.number("expiration")?,
@@ -293,7 +295,7 @@ pub(super) fn parse_expiration(query: &Query) -> Result<Option<Expiration>, Reje
     ))
 }
 
-/// Metadata as JSON; null if there is none, or it is no JSON.
+/// Parses metadata as JSON, returning `null` if it is missing or malformed.
 pub(super) fn parse_metadata(metadata: Option<&str>) -> Value {
     metadata
         .and_then(|text| serde_json::from_str(text).ok())
@@ -309,7 +311,8 @@ fn decode_cursor(cursor: &str) -> Result<String, Rejection> {
     Err(Rejection::bad_request("Invalid cursor"))
 }
 
-/// Anything but a whole number counts as 0, which is below the usual minimum.
+/// Parses whole seconds from a JSON number or string. Invalid input yields 0, which normally fails
+/// the minimum TTL check.
 fn parse_seconds(value: &Value) -> u64 {
     match value {
         Value::String(text) => text.parse().unwrap_or(0),

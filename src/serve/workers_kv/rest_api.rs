@@ -1,5 +1,5 @@
-//! The paths of Cloudflare's REST API that `wrangler kv` uses. These requests enter at the location
-//! of the first replica.
+//! Implements the subset of Cloudflare's REST API that `wrangler kv` uses. Requests enter the
+//! simulation at the first replica's location.
 
 use std::sync::Arc;
 
@@ -25,12 +25,13 @@ use crate::http::response::{Response, json, ok};
 use crate::http::server::Server;
 use crate::store::{Content, Operation};
 
-/// The code of the API for a missing key.
+/// Cloudflare's error code for a missing key.
 const KEY_NOT_FOUND: u16 = 10_009;
-/// Maximum size of a form in bytes. It has a few lines around value and metadata.
+/// Maximum multipart form size: the value, the metadata, and some slack for boundaries and part
+/// headers.
 const MAX_FORM_BYTES: usize = MAX_VALUE_BYTES + MAX_METADATA_BYTES + 4_096;
 
-/// Handles a REST API request.
+/// Handles a REST API request, rendering any rejection in Cloudflare's JSON error format.
 pub(crate) async fn respond(server: &Server, request: Request<Incoming>) -> Response {
     match route(server, request).await {
         Ok(response) => response,
@@ -96,7 +97,8 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, 
     }
 }
 
-/// A new namespace gets its title as identifier: the scenario defines what it stands for.
+/// Emulates namespace creation by returning the title as the ID. The title must resolve to a
+/// namespace that the scenario defines.
 async fn create_namespace(server: &Server, body: Incoming) -> Result<Response, Rejection> {
     #[derive(Deserialize)]
     struct NewNamespace {
@@ -137,7 +139,8 @@ async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Reject
     Ok(success_with_info(&json!(keys), &info))
 }
 
-/// The value of a put: the whole body, or the parts of a form with metadata.
+/// Reads a put's payload from either a raw body or a multipart form with a `value` part and an
+/// optional `metadata` part.
 async fn read_upload(server: &Server, request: Request<Incoming>) -> Result<Upload, Rejection> {
     let expiration = parse_expiration(&Query::new(request.uri())?)?;
     let content_type = header_text(&request, CONTENT_TYPE)
@@ -158,14 +161,14 @@ async fn read_upload(server: &Server, request: Request<Incoming>) -> Result<Uplo
         return Err(Rejection::bad_request("The form has no part `value`"));
     };
     Ok(Upload {
-        // A slice would keep the whole form in memory.
+        // Copy the value, since a slice would keep the whole form buffer alive.
         bytes: Bytes::copy_from_slice(value),
         metadata: metadata.map(|text| String::from_utf8_lossy(text).into_owned()),
         expiration,
     })
 }
 
-/// A key and its value in a bulk put.
+/// One entry in a bulk put request.
 #[derive(Deserialize)]
 struct KeyValue {
     key: String,
@@ -211,7 +214,7 @@ async fn bulk_delete(namespace: &KvNamespace, body: Incoming) -> Result<Response
     bulk_write(namespace, operations).await
 }
 
-/// Executes puts or deletes at the same time, and names the keys for which they failed.
+/// Runs puts or deletes concurrently and responds with the success count and the keys that failed.
 async fn bulk_write(
     namespace: &KvNamespace,
     operations: Vec<Operation>,
@@ -250,8 +253,8 @@ fn success_with_info(result: &Value, info: &Value) -> Response {
 }
 
 fn failure(rejection: &Rejection) -> Response {
-    // The codes of other failures are not published, except 10000, after which wrangler asks for a
-    // new login.
+    // Fall back to the HTTP status. The only other error code that Cloudflare documents is 10000,
+    // which makes wrangler prompt for a new login.
     let code = match rejection.status {
         StatusCode::NOT_FOUND => KEY_NOT_FOUND,
         other => other.as_u16(),

@@ -1,12 +1,12 @@
-//! A configuration of workerd: one instance of a Worker at each location.
+//! Generates a workerd config that runs one Worker instance per location.
 
 use std::fmt::Write;
 use std::net::SocketAddr;
 
-/// The port of the first Worker; those of other locations follow.
+/// The first location's Worker listens on this port, and the rest use consecutive ports.
 const FIRST_PORT: u16 = 8081;
 
-/// Without a service for it, each use of the Cache API fails. This one stores nothing.
+/// A stub cache service that stores nothing. Without a cache service, every Cache API call fails.
 const NO_CACHE: &str = "const noCache :Workerd.Worker = (
   modules = [(name = \"cache\", esModule = \"export default { fetch: ({ method }) => \
     new Response(null, { status: { PUT: 204, PURGE: 404 }[method] ?? 504, \
@@ -14,13 +14,14 @@ const NO_CACHE: &str = "const noCache :Workerd.Worker = (
   compatibilityDate = \"2025-01-01\");
 ";
 
-/// The configuration for locations, each with the address of its store.
+/// Renders the config from `(location name, store address)` pairs.
 pub(crate) fn render(locations: &[(&str, SocketAddr)]) -> String {
     let mut services = String::new();
     let mut sockets = String::new();
     let mut workers = String::new();
     for (index, (location, address)) in locations.iter().enumerate() {
-        // Identifiers of Cap'n Proto contain only letters and digits.
+        // Cap'n Proto identifiers must be alphanumeric, so use the index instead of the location
+        // name.
         let name = format!("at{index}");
         let port = usize::from(FIRST_PORT) + index;
 

@@ -1,9 +1,12 @@
-//! Finds the component that is to blame when a cache answers with an overwritten value.
+//! Attributes a stale cache response to the component that caused it.
 //!
-//! A cache is to blame for a value that was overwritten while it held it. If it has received a
-//! value that was old already, the blame stays with the cache or the replicas behind it, but only
-//! as long as they hold that value, too. So the cause of a stale read is always a component that
-//! holds the old value when it is read.
+//! A cache takes the blame if the value was overwritten while cached. If the value was already
+//! stale on arrival, the upstream cache or replicas take the blame, but only while they still hold
+//! it. The blamed component therefore always has the old value at read time.
+//!
+//! For example, a write commits at 0 s, an edge cache fetches the old value from a lagging replica
+//! at 1 s, and the replica catches up at 2 s. A hit at 1.5 s blames the replica, but a hit at 3 s
+//! blames the cache.
 
 use edgelag_base::{Duration, KeyId, LocationIx, Time};
 use edgelag_model::cache::{KeptBy, LookupMode, ReadResponse, Tier};
@@ -13,7 +16,7 @@ use crate::event::CacheId;
 use crate::oracle::ResponseSource;
 use crate::requests::Request;
 
-/// An entry with which a cache answers a request.
+/// A cache entry used to serve a request.
 #[derive(Clone, Copy, Debug)]
 struct ServedEntry {
     cache: CacheId,
@@ -23,7 +26,7 @@ struct ServedEntry {
 }
 
 impl CacheHandler<'_, '_> {
-    /// The response that a cache gives from an entry now, with what is to blame if it is stale.
+    /// Builds the response for a cached value served now, attributing blame if the value is stale.
     #[inline(always)]
     pub(crate) fn response_from_entry(
         &mut self,
@@ -32,7 +35,7 @@ impl CacheHandler<'_, '_> {
         value: ReadResponse,
         source: ResponseSource,
     ) -> ReadResponse {
-        // If the only cache always gets fresh values, the source of the response shows the cause.
+        // With a single tier that always fetches fresh values, `source` alone determines the cause.
         if self.tiers.has_single_staleness_source {
             return value;
         }
@@ -61,8 +64,8 @@ impl CacheHandler<'_, '_> {
         response
     }
 
-    /// Whether nothing behind a cache can be to blame for a value that it has stored, because the
-    /// value was still fresh when it left there.
+    /// Returns whether a cached value was still fresh when it left the upstream component, which
+    /// rules out blaming anything upstream.
     pub(crate) fn was_fresh_on_arrival(&mut self, key: KeyId, value: ReadResponse) -> bool {
         if self.tiers.has_single_staleness_source {
             return true;
@@ -75,7 +78,8 @@ impl CacheHandler<'_, '_> {
         !check.is_stale()
     }
 
-    /// The entry that is to blame; `None` for the replicas.
+    /// Finds the cache entry to blame for missing the write committed at `overwritten_at`. Returns
+    /// `None` if the replicas are to blame.
     fn assign_blame(&self, entry: ServedEntry, overwritten_at: Time, now: Time) -> Option<KeptBy> {
         let ServedEntry {
             cache,
@@ -100,8 +104,8 @@ impl CacheHandler<'_, '_> {
         })
     }
 
-    /// Whether the replicas that the caches of a location ask have nothing newer than a value. Of
-    /// several routes, an arbitrary one counts.
+    /// Returns whether the replicas behind `reader`'s caches still have nothing newer than `value`.
+    /// If there are several routes, checks an arbitrary one.
     fn replicas_hold(
         &self,
         reader: LocationIx,
@@ -119,7 +123,7 @@ impl CacheHandler<'_, '_> {
         self.group.sees(key, value.version, replica_version)
     }
 
-    /// The nearest entry behind a cache that would answer it with the same value.
+    /// Finds the nearest upstream cache entry that would serve the same version as `entry`.
     fn same_value_upstream(&self, entry: ServedEntry, now: Time) -> Option<ServedEntry> {
         let mut tier = entry.cache.tier;
         loop {

@@ -1,5 +1,7 @@
-//! Caches of limited capacity: requests and eviction. A capacity belongs to one tier of one
-//! namespace, or to a site, where all namespaces share it. Each namespace stores its own entries.
+//! Capacity accounting and eviction for bounded caches.
+//!
+//! A capacity limit applies either to one namespace's tier or to a location, where all namespaces
+//! compete for the space. Either way, each namespace stores its own entries.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx};
 use edgelag_model::cache::{BoundedCache, CacheInput, EntryChange, LookupMode, Object, Tier};
@@ -14,23 +16,23 @@ use crate::meter::Meter;
 use crate::trace::StepKind;
 use crate::trial::Trial;
 
-/// The sub-caches of each location, by the number of the [`Tier`]. Locations without a limit have
-/// none, and so do those beyond the end of the list.
+/// Bounded caches, indexed by [`Tier`], location, and sub-cache. An unbounded location's slot is
+/// empty or past the end of the vector.
 type ByTier = [Vec<Vec<BoundedCache>>; Tier::ALL.len()];
 
-/// All caches whose capacity is limited.
+/// Eviction state for every cache with a capacity limit.
 pub(super) struct BoundedCaches {
-    /// Those of sites.
+    /// Caches shared by all namespaces at a location.
     shared: ByTier,
-    /// Those of each namespace.
+    /// Dedicated caches, indexed by namespace.
     per_namespace: Vec<ByTier>,
-    /// A reusable buffer for evicted objects.
+    /// A scratch buffer for eviction victims.
     evicted: Vec<Object>,
 }
 
 impl BoundedCaches {
-    /// Creates the caches that serve the locations for which `is_included` is true; `None` if no
-    /// capacity is limited.
+    /// Creates the bounded caches serving the locations that match `is_included`. Returns `None` if
+    /// the case has no capacity limits.
     pub(super) fn new(
         case: &Case,
         is_included: impl Fn(LocationIx) -> bool,
@@ -61,7 +63,7 @@ impl BoundedCaches {
         Some(Box::new(bounded_caches))
     }
 
-    /// Creates the caches of a tier at a location, if they are limited and do not exist yet.
+    /// Creates a tier's sub-caches at `host`, unless they are unbounded or already exist.
     fn add(&mut self, index: NamespaceIx, spec: &Namespace, tier: Tier, host: LocationIx) {
         let Some(LimitedCaches {
             count,
@@ -85,14 +87,14 @@ impl BoundedCaches {
         by_location[host].resize_with(usize::from(count), || BoundedCache::new(capacity));
     }
 
-    /// `None` if the capacity of this cache is not limited.
+    /// Returns a cache's eviction state, or `None` if the cache is unbounded.
     #[inline]
     fn get_mut(&mut self, spec: &Namespace, id: CacheId) -> Option<&mut BoundedCache> {
         self.sub_caches_mut(id.namespace, id.tier, id.host(spec))
             .get_mut(usize::from(id.sub_cache))
     }
 
-    /// The limited caches of a tier at a location.
+    /// Returns a tier's bounded sub-caches at a location, whether shared or dedicated.
     #[inline]
     fn sub_caches_mut(
         &mut self,
@@ -107,7 +109,7 @@ impl BoundedCaches {
             .map_or(&mut [], Vec::as_mut_slice)
     }
 
-    /// Empties the caches of a tier at a location.
+    /// Clears a tier's eviction state at `location`.
     pub(super) fn clear_at(&mut self, namespace: NamespaceIx, tier: Tier, location: LocationIx) {
         for cache in self.sub_caches_mut(namespace, tier, location) {
             cache.clear();
@@ -116,7 +118,7 @@ impl BoundedCaches {
 }
 
 impl CacheHandler<'_, '_> {
-    /// Tells the eviction policy, if there is one, that an entry was used.
+    /// Reports an access to the cache's eviction policy, if it has one.
     #[inline]
     pub(super) fn record_use(&mut self, cache: CacheId, key: KeyId) {
         if let Some(bounded_caches) = &mut self.shared.bounded
@@ -126,7 +128,7 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Accounts for the space that a changed entry takes or frees.
+    /// Updates space accounting after an entry changes, evicting entries as needed.
     pub(super) fn update_capacity(&mut self, cache: CacheId, key: KeyId, change: EntryChange) {
         let Some(bounded_caches) = &mut self.shared.bounded else {
             return;
@@ -140,7 +142,7 @@ impl CacheHandler<'_, '_> {
             match change {
                 EntryChange::Replaced | EntryChange::Expired => {}
                 EntryChange::Removed => bounded.remove(object),
-                // The successor of an expired entry is admitted like a new object.
+                // An entry that replaces an expired one goes through admission again.
                 EntryChange::Inserted => {
                     bounded.remove(object);
                     let size = trial.sizes[cache.namespace].get(key);
@@ -161,7 +163,7 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Removes an entry that has lost its space, and counts the eviction.
+    /// Removes an eviction victim from the cache and records the eviction.
     pub(crate) fn evict(&mut self, cache: CacheId, key: KeyId) {
         self.apply(cache, key, CacheInput::Evicted);
 
@@ -181,7 +183,8 @@ impl CacheHandler<'_, '_> {
     }
 }
 
-/// The ID of a cache in another namespace that has entries in it.
+/// Translates a shared cache's ID into the ID that `namespace` uses for it. `namespace` must have
+/// entries in that cache.
 fn cache_id_in(case: &Case, cache: CacheId, namespace: NamespaceIx) -> CacheId {
     if namespace == cache.namespace {
         return cache;
@@ -196,7 +199,7 @@ fn cache_id_in(case: &Case, cache: CacheId, namespace: NamespaceIx) -> CacheId {
     }
 }
 
-/// The location by which a [`CacheId`] names the caches of a tier at `host`.
+/// Maps a cache's `host` to the served location that identifies it in a [`CacheId`].
 fn served_by(spec: &Namespace, tier: Tier, host: LocationIx) -> LocationIx {
     CacheGroup::at(spec, tier, host)
         .and_then(|caches| served_location(spec, caches))
@@ -208,8 +211,8 @@ impl Caches<'_> {
         self.shared.bounded.is_some()
     }
 
-    /// Loads what lookups of these keys will need into the CPU cache, which bounded caches rarely
-    /// fit into. The loop is short, so that the loads overlap.
+    /// Prefetches lookup data for `keys`, since bounded caches rarely fit in the CPU cache. The
+    /// tight loop lets the loads overlap (memory-level parallelism).
     pub(crate) fn prefetch(&mut self, id: CacheId, keys: impl Iterator<Item = KeyId>) {
         let tiers = &self.tiers[id.namespace];
         if let Some(bounded_caches) = &mut self.shared.bounded
@@ -224,8 +227,8 @@ impl Caches<'_> {
         }
     }
 
-    /// Counts the entries that the caches can still serve, and removes the caches. Called at the
-    /// end of a trial, or after the reads of a group of locations.
+    /// Counts the servable entries in bounded edge and upper caches, then drops the eviction state.
+    /// Call this at the end of a trial or after a location group's reads.
     pub(crate) fn count_contents(&mut self, trial: &Trial, meters: &mut [Meter]) {
         let Some(bounded_caches) = self.shared.bounded.take() else {
             return;
@@ -260,7 +263,7 @@ impl Caches<'_> {
             return;
         }
 
-        // The contents belong to one instant, so time has no weight.
+        // Occupancy is a point-in-time metric, so weight it by key only, not by time window.
         let weight = trial.key_weight(id.namespace, key);
         let host = id.host(&trial.case.namespaces[id.namespace]);
         let counters = meter.counters.total.bounded_cache(id.tier as usize, host);

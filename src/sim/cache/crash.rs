@@ -1,4 +1,4 @@
-//! Caches that go down: they abandon their fetches and restart empty.
+//! Cache crashes. A crashed cache abandons its in-flight fetches and restarts empty.
 
 use edgelag_base::{Failure, LocationIx};
 use edgelag_model::cache::{ReadResponse, Tier};
@@ -11,7 +11,7 @@ use crate::oracle::ResponseSource;
 use crate::server::task::CacheJob;
 
 impl CacheHandler<'_, '_> {
-    /// Takes down the caches of some tiers at a location.
+    /// Crashes the caches at `location` that belong to one of `tiers`.
     pub(crate) fn crash(&mut self, location: LocationIx, tiers: &[Tier]) {
         self.abandon_fetches(location, tiers);
 
@@ -42,7 +42,8 @@ impl CacheHandler<'_, '_> {
             }
         }
 
-        // IDs depend on the execution, but the order decides who may still retry within a budget.
+        // The order decides which clients get to retry before the retry budget runs out. Fetch IDs
+        // vary with the execution mode, so sort by a key that doesn't.
         abandoned.sort_by_key(|&id| {
             (
                 fetches[id].cache.tier as u8,
@@ -63,16 +64,17 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Cleans up after a job whose server went down.
+    /// Aborts a job after its server crashes.
     pub(crate) fn abort_job(&mut self, job: CacheJob) {
         match job {
             CacheJob::Hit(waiter, ..) => self.drop_waiter(waiter),
-            // The fetch is already abandoned, so this only removes it.
+            // The crash already abandoned the fetch, so completing it just frees it.
             CacheJob::Fill(fetch, response) => self.complete_fetch(fetch, response),
         }
     }
 
-    /// A client notices at once that its cache is gone. Another cache has to time out.
+    /// Fails a request whose cache crashed. Reads and probes fail immediately, while a fetch from a
+    /// downstream cache has to time out.
     fn drop_waiter(&mut self, waiter: Waiter) {
         match waiter {
             Waiter::Fetch(downstream) => self.schedule_fetch_timeout(downstream),

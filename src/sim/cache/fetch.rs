@@ -1,7 +1,8 @@
-//! A fetch on its way to the next tier or the replicas, and back.
+//! Routes a cache's fetches upstream, to the next tier or the replicas, and routes the responses
+//! back.
 //!
-//! Local caches and the edge caches behind them share a location, so no message passes between them.
-//! The upper tier is reached over the network.
+//! Local and edge caches are colocated, so a fetch between them sends no message. A fetch to the
+//! upper tier crosses the network.
 
 use std::collections::VecDeque;
 
@@ -19,7 +20,8 @@ use crate::trace::Payload;
 use crate::trial::streams::StreamLabel;
 
 impl CacheHandler<'_, '_> {
-    /// Registers a fetch at its cache, without sending it.
+    /// Creates a fetch and, unless it's for a probe, registers it with `cache`. The caller sends
+    /// it.
     pub(super) fn start_fetch(
         &mut self,
         cache: CacheId,
@@ -48,7 +50,8 @@ impl CacheHandler<'_, '_> {
         id
     }
 
-    /// Sends a fetch to the next tier, or to the replicas if none is available.
+    /// Sends a fetch to the next tier, or straight to the replicas if no upstream tier is
+    /// available.
     pub(super) fn send_fetch(&mut self, id: FetchId) {
         let cache = self.shared.fetches[id].cache;
         match self.tiers.spec.upstream_tier(cache.tier) {
@@ -64,7 +67,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// During a known outage, a cache with an expired entry to serve doesn't wait for the timeout.
+    /// Sends a fetch to the replicas. During a known outage, the fetch fails fast instead of
+    /// waiting for the timeout, provided there is a stale-if-error fallback.
     fn send_to_replicas(&mut self, id: FetchId) {
         let read = self.replica_read(id);
         if self.group.is_known_unavailable(self.context, read.request) && self.has_fallback(id) {
@@ -93,14 +97,16 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Whether the cache of a fetch, or one that caused it, has something to serve if it fails.
+    /// Returns true if the fetching cache, or a downstream cache whose miss triggered the fetch,
+    /// has a stale-if-error fallback.
     fn has_fallback(&self, id: FetchId) -> bool {
         let fetch = &self.shared.fetches[id];
         self.fallback(fetch).is_some()
             || matches!(fetch.initiator(), Some(Waiter::Fetch(downstream)) if self.has_fallback(downstream))
     }
 
-    /// What the cache of a fetch serves if the fetch fails now.
+    /// Returns the stale-if-error response that the fetching cache would serve if `fetch` failed
+    /// now.
     pub(super) fn fallback(&self, fetch: &Fetch) -> Option<ReadResponse> {
         let cache = self.tiers.get(fetch.cache);
         cache
@@ -160,13 +166,13 @@ impl CacheHandler<'_, '_> {
         self.look_up(cache, Waiter::Fetch(id));
     }
 
-    /// Passes the result of a cache's own fetch on to a fetch that has waited for it.
+    /// Forwards the response that `cache` just fetched to a waiting downstream fetch.
     pub(crate) fn relay(&mut self, cache: CacheId, downstream: FetchId, response: ReadResponse) {
         self.propagate_expiry(cache, downstream);
         self.respond_to_fetch(downstream, response);
     }
 
-    /// Tells a fetch when the entry that serves it expires.
+    /// Records the expiry time of `cache`'s entry on the downstream fetch that the entry serves.
     pub(super) fn propagate_expiry(&mut self, cache: CacheId, downstream: FetchId) {
         let downstream = &mut self.shared.fetches[downstream];
         downstream.upstream_expiry = Some(self.tiers.get(cache).expiry(
@@ -176,7 +182,7 @@ impl CacheHandler<'_, '_> {
         ));
     }
 
-    /// Sends a cache's response to the cache in front of it.
+    /// Sends `response` downstream to the cache that issued fetch `id`.
     pub(super) fn respond_to_fetch(&mut self, id: FetchId, response: ReadResponse) {
         let fetch = &self.shared.fetches[id];
         if self.tiers.spec.upstream_tier(fetch.cache.tier) != Some(Tier::Upper) {
@@ -222,7 +228,7 @@ impl CacheHandler<'_, '_> {
         );
     }
 
-    /// Lets a fetch time out, because the next tier will not respond.
+    /// Schedules the timeout for a fetch that will never get a response.
     pub(super) fn schedule_fetch_timeout(&mut self, id: FetchId) {
         let fetch = &self.shared.fetches[id];
         let deadline = fetch.started_at + self.tiers.spec.timeout.unwrap_or_default();

@@ -1,7 +1,8 @@
-//! The end of a fetch: its cache stores the result and passes it to the waiting requests.
+//! Completes fetches: fills the cache and responds to the waiting requests.
 //!
-//! They share the result if the cache can serve it. If not, as with a TTL of zero, each of them
-//! needs a fetch of its own, and the cache sends these one after another.
+//! Coalesced requests share a response only if it's cacheable. Otherwise (with a zero TTL, say),
+//! each waiter needs its own fetch, and the cache sends them serially. This causes head-of-line
+//! blocking: with three waiters and 50 ms fetches, the last one waits 150 ms.
 
 use edgelag_base::{KeyId, Time};
 use edgelag_model::cache::{
@@ -20,7 +21,7 @@ use crate::trial::sample::SampleWeightKey;
 use crate::trial::streams::StreamLabel;
 
 impl CacheHandler<'_, '_> {
-    /// The result of a fetch reaches its cache. Storing it may take a server's time.
+    /// Handles a fetch response arriving at its cache. The fill may have to queue for a server.
     pub(crate) fn receive(&mut self, id: FetchId, response: ReadResponse) {
         let fetch = &self.shared.fetches[id];
         let cache = fetch.cache;
@@ -31,7 +32,8 @@ impl CacheHandler<'_, '_> {
             return;
         }
 
-        // The fetches of two tiers can have the same stream, but need different service times.
+        // Fetches in different tiers can share an RNG stream. Mix in the tier to keep their service
+        // times independent.
         let label = ServiceKind::Fill as u16 + 10 * cache.tier as u16;
         let task = Task {
             work: ServiceKind::Fill,
@@ -68,7 +70,7 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Hands the result of a fetch to its cache.
+    /// Applies a fetch response to the fetching cache and returns the resulting change.
     #[inline]
     fn fill(&mut self, id: FetchId, fetch: &Fetch, response: ReadResponse) -> CacheChange {
         let cache = fetch.cache;
@@ -118,8 +120,8 @@ impl CacheHandler<'_, '_> {
         change
     }
 
-    /// A miss at the current time whose result arrives at `arrives`, for a caller who knows that
-    /// nothing else happens to the key in between. Moves the clock there.
+    /// Simulates a whole miss in one step, starting now and advancing the clock to the fill at
+    /// `arrives_at`. The caller must guarantee that nothing else touches `key` in between.
     #[inline]
     pub(crate) fn fetch_uncontended(
         &mut self,
@@ -144,7 +146,8 @@ impl CacheHandler<'_, '_> {
         self.apply(cache, key, CacheInput::Fetched(fill));
     }
 
-    /// Gives the waiting requests an expired entry if they can use it, and otherwise the failure.
+    /// Responds to a failed fetch's waiters with the stale-if-error entry, if there is one and it
+    /// meets the required version. Otherwise, propagates `failure`.
     #[cold]
     fn fail_fetch(&mut self, fetch: &Fetch, failure: ReadResponse) {
         let mut min_version = fetch.lookup.name.map(|name| name.version);
@@ -180,8 +183,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Passes a result that cannot be shared to the earliest request. The next one gets a new
-    /// fetch.
+    /// Gives an uncacheable response to the oldest waiter only, then starts a new fetch for the
+    /// next in line.
     fn respond_to_first(&mut self, mut fetch: Fetch, response: ReadResponse) {
         let mut queued = std::mem::take(&mut fetch.queued);
         queued.extend(&fetch.joined);
@@ -195,7 +198,7 @@ impl CacheHandler<'_, '_> {
         }
 
         while let Some(waiter) = queued.pop_front() {
-            // An upper cache counts each fetch at the location whose request causes it.
+            // The upper tier attributes each fetch to the requesting location.
             let mut cache = fetch.cache;
             if let Waiter::Fetch(downstream) = waiter {
                 cache.location = self.shared.fetches[downstream].cache.location;
@@ -206,7 +209,7 @@ impl CacheHandler<'_, '_> {
             let priority = priority::unless_probe(priority::READ_REQUEST, lookup.is_probe);
             self.schedule(self.context.now(), priority, CacheEvent::FetchStarts(next));
 
-            // A probe waits for its turn, but holds up nobody.
+            // A probe waits its turn but must not block the requests behind it.
             if !lookup.is_probe {
                 self.shared.fetches[next].queued = queued;
                 return;
@@ -230,8 +233,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Counts a successful refresh of a local cache. Misses count with their reads, and polls when
-    /// they are sent.
+    /// Counts a successful fetch if it was a local cache's background refresh. Misses are counted
+    /// with their reads, and polls at send time.
     #[inline]
     fn count_local_refresh(&mut self, fetch: &Fetch) {
         let Fetch { cache, lookup, .. } = fetch;
@@ -243,7 +246,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Traces a value that a fetch or a write has brought to a cache, which may not have stored it.
+    /// Records a trace step for a value that reached `cache` through a fetch or a write-through,
+    /// whether or not the cache kept it.
     #[inline]
     pub(super) fn trace_fill(
         &mut self,

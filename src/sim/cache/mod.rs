@@ -1,7 +1,8 @@
-//! The caches: moves requests, fetches, writes and purges through the tiers.
+//! Routes requests, fetches, writes, and purges through the cache tiers.
 //!
-//! No cache rule is written here. [`Cache::decide`](edgelag_model::cache::Cache::decide) says what
-//! happens to a request, and every change goes through [`CacheHandler::apply`].
+//! This module is only the plumbing. Caching policy lives in
+//! [`Cache::decide`](edgelag_model::cache::Cache::decide), and every mutation goes through
+//! [`CacheHandler::apply`].
 
 mod blame;
 mod capacity;
@@ -37,24 +38,24 @@ use crate::trial::Trial;
 use capacity::BoundedCaches;
 use tiers::{KeyOrder, Tiers};
 
-/// The state of all caches of a trial.
+/// All cache state for one trial.
 pub(crate) struct Caches<'a> {
-    /// By namespace.
+    /// The cache tiers, indexed by namespace.
     pub(crate) tiers: Vec<Tiers<'a>>,
     pub(crate) shared: SharedCacheState,
 }
 
-/// What the caches of all namespaces share.
+/// Cache state shared across namespaces.
 #[derive(Default)]
 pub(crate) struct SharedCacheState {
     fetches: IdSlab<FetchId, Fetch>,
     probes: IdSlab<ProbeId, Probe>,
-    /// `None` if no capacity is limited.
+    /// Eviction state, or `None` if every cache is unbounded.
     bounded: Option<Box<BoundedCaches>>,
 }
 
 impl<'a> Caches<'a> {
-    /// No location has caches until [`Caches::restart`].
+    /// Creates the state without any caches. Call [`Caches::restart`] to allocate them.
     pub(crate) fn new(case: &'a Case) -> Caches<'a> {
         Caches {
             tiers: case
@@ -65,7 +66,7 @@ impl<'a> Caches<'a> {
         }
     }
 
-    /// Starts over with empty caches at these locations.
+    /// Replaces all caches with empty ones for `locations`.
     pub(crate) fn restart(&mut self, trial: &Trial, locations: &[LocationIx], order: KeyOrder) {
         self.shared.bounded =
             BoundedCaches::new(trial.case, |location| locations.contains(&location));
@@ -84,7 +85,7 @@ impl<'a> Caches<'a> {
     }
 }
 
-/// The caches of one namespace at work, with everything that they may read and change.
+/// Handles cache events for one namespace, borrowing all the state they need.
 pub(crate) struct CacheHandler<'w, 'a> {
     pub(crate) tiers: &'w mut Tiers<'a>,
     pub(crate) shared: &'w mut SharedCacheState,
@@ -111,7 +112,7 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Continues after a server has done its part.
+    /// Resumes a hit or fill once a server has finished processing it.
     #[inline]
     pub(crate) fn finish_job(&mut self, job: CacheJob) {
         match job {
@@ -120,7 +121,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Changes a cache, and passes the change on to its capacity limit, its timer and observers.
+    /// Applies `input` to a cache entry, then notifies observers, updates capacity accounting, and
+    /// schedules any timer.
     #[inline(always)]
     fn apply(&mut self, cache: CacheId, key: KeyId, input: CacheInput<FetchId>) -> CacheChange {
         let change = self
@@ -128,7 +130,7 @@ impl CacheHandler<'_, '_> {
             .get_mut(cache)
             .apply(key, input, self.context.now());
 
-        // The end of a fetch changes decisions even if nothing is stored.
+        // A completed fetch affects later lookups even if it stores nothing.
         if change.entry.is_some() || matches!(input, CacheInput::Fetched(_)) {
             self.effects.emit(Effect::EntryChanged(cache, key));
         }
@@ -149,7 +151,8 @@ impl CacheHandler<'_, '_> {
             .schedule_at(at, priority, Event::Cache(self.tiers.index, event));
     }
 
-    /// Delivers a message after `delay`, or right away if it stays within one location.
+    /// Delivers `event` after `delay`, or synchronously if `delay` is `None` (a same-location
+    /// message).
     fn deliver(&mut self, delay: Option<Duration>, priority: Priority, event: CacheEvent) {
         match delay {
             Some(delay) => self.schedule(self.context.now() + delay, priority, event),
@@ -158,7 +161,7 @@ impl CacheHandler<'_, '_> {
     }
 }
 
-/// What a client or a cache asks of the next tier. A miss passes it on in its fetch.
+/// A request from a client or cache to the next tier. On a miss, the fetch forwards it upstream.
 #[derive(Clone, Copy, Debug)]
 struct Lookup {
     key: KeyId,
@@ -167,7 +170,7 @@ struct Lookup {
     name: Option<VersionName>,
     is_measured: bool,
     is_probe: bool,
-    /// The edge TTL that the client has asked for.
+    /// The edge TTL requested by the client.
     ttl: Option<Duration>,
 }
 
@@ -178,35 +181,35 @@ struct Fetch {
     cache: CacheId,
     lookup: Lookup,
     cause: FetchCause,
-    /// The requests that have joined it, in order of arrival.
+    /// Requests coalesced into this fetch, in arrival order.
     joined: Vec<Waiter>,
-    /// Requests that could not share the result of an earlier fetch, in order of arrival.
+    /// Requests that couldn't reuse an earlier fetch's result, in arrival order.
     queued: VecDeque<Waiter>,
     started_at: Time,
-    /// When the last request arrived that waits for it, not counting probes.
+    /// When the most recent waiter arrived, excluding probes.
     last_request_at: Option<Time>,
-    /// The upper tier's response, while it is on its way.
+    /// The upper tier's response, held here while in transit.
     response: Option<ReadResponse>,
-    /// The expiry of the entry that has served it.
+    /// When the upstream entry that served this fetch expires.
     upstream_expiry: Option<Time>,
-    /// Whether its cache went down, so that nobody wants the result.
+    /// Whether the requesting cache crashed, leaving no one to use the result.
     is_abandoned: bool,
 }
 
-/// Why a cache fetches a key.
+/// The trigger for a fetch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum FetchCause {
     Miss(Waiter),
-    /// A read needs a version that other fetches and caches may lack, so this one asks the
-    /// replicas.
+    /// A read requires a minimum version. Other caches and in-flight fetches may be too old, so the
+    /// fetch goes straight to the replicas.
     MinVersion(OpId),
-    /// A hit renews its entry in the background.
+    /// A hit triggered a background refresh.
     Refresh,
     Timer,
 }
 
 impl Fetch {
-    /// The request that started the fetch and waits for it.
+    /// Returns the request that triggered the fetch, or `None` for a background or abandoned fetch.
     fn initiator(&self) -> Option<Waiter> {
         match self.cause {
             _ if self.is_abandoned => None,
@@ -216,7 +219,7 @@ impl Fetch {
         }
     }
 
-    /// All waiting requests, in the order in which they get the result.
+    /// Iterates over all waiting requests in the order they receive the result.
     fn waiters(&self) -> impl Iterator<Item = Waiter> {
         let joined = self.joined.iter().rev().copied();
         joined

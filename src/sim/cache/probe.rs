@@ -1,4 +1,4 @@
-//! Where a [`Probe`] enters and leaves the path of reads.
+//! Starts and finishes each [`Probe`]. In between, probes take the normal read path.
 
 use edgelag_model::cache::ReadResponse;
 
@@ -9,7 +9,7 @@ use crate::requests::{Probe, Request};
 use crate::trial::arrival::sub_cache;
 
 impl CacheHandler<'_, '_> {
-    /// Starts a probe. Unlike a client, it never fails over to another location.
+    /// Starts a probe. Unlike client reads, probes never fail over to another location.
     pub(crate) fn probe(&mut self, probe: Probe) {
         let Probe {
             namespace,
@@ -44,7 +44,7 @@ impl CacheHandler<'_, '_> {
         }));
     }
 
-    /// Whether a request is a probe, or a fetch on behalf of one.
+    /// Returns true if `waiter` is a probe or a fetch triggered by one.
     #[inline]
     pub(super) fn is_probe(&self, waiter: Waiter) -> bool {
         match waiter {

@@ -1,4 +1,5 @@
-//! Purges: when a write commits, messages invalidate its key, or all keys of its tag, in caches.
+//! Cache invalidation. A committed write sends purge messages for its key, or for every key that
+//! shares its tag.
 
 use edgelag_base::dist::wait_for_batch;
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RngStream, Time};
@@ -20,24 +21,23 @@ use crate::trial::streams::StreamLabel;
 use crate::trial::{OpScope, Trial};
 use crate::write_log::{LoggedEvent, ScheduledEvent};
 
-/// A purge message that is about to be sent.
+/// An outgoing purge for one write and one cache group.
 #[derive(Clone, Copy)]
 struct PurgeMessage<'a> {
     namespace: NamespaceIx,
     caches: CacheGroup,
-    /// The location of the caches.
+    /// The location hosting `caches`.
     to: LocationIx,
     rules: &'a PurgeSpec,
     write: CommittedWrite,
-    /// When it is sent.
     sent_at: Time,
-    /// The parent of its random streams. All purges of a batch have the same.
+    /// The parent RNG stream, shared by all purges in a batch.
     parent_stream: RngStream,
 }
 
 impl<'a> PurgeMessage<'a> {
-    /// The messages of a write to some caches: none if they are not purged, two if purges are
-    /// repeated.
+    /// Returns the purges that `write` sends to `caches`: normally one, two with `repeat_after`,
+    /// and none if purging is off for those caches.
     fn all(
         trial: &Trial,
         group: &ReplicaGroup<'a>,
@@ -60,7 +60,7 @@ impl<'a> PurgeMessage<'a> {
         first.into_iter().chain(repeat)
     }
 
-    /// Makes it a part of the next batch of its sender, if purges are collected.
+    /// Defers the message to its sender's next batch, if batching is enabled.
     fn in_next_batch(mut self, trial: &Trial, namespace_stream: RngStream) -> PurgeMessage<'a> {
         if self.rules.batch == Duration::ZERO {
             return self;
@@ -84,14 +84,14 @@ impl<'a> PurgeMessage<'a> {
         self.caches.tier()
     }
 
-    /// The random stream of this message for a purpose.
+    /// Derives this message's RNG stream for `label`.
     fn rng_stream(&self, trial: &Trial, label: StreamLabel) -> RngStream {
         label
             .nth(self.parent_stream, self.tier() as u16)
             .substream(trial.streams.location(self.to))
     }
 
-    /// Whether the message is lost even without faults.
+    /// Returns true if the configured purge loss drops this message. Ignores faults.
     fn is_lost(&self, trial: &Trial) -> bool {
         let CommittedWrite { key, at, .. } = self.write;
         if let Some(sample) = &trial.sample
@@ -105,14 +105,14 @@ impl<'a> PurgeMessage<'a> {
         self.rules.loss.occurs(draw.bits())
     }
 
-    /// The network delay without faults.
+    /// Returns the network delay, ignoring faults.
     fn network_delay(&self, trial: &Trial) -> Duration {
         let rng_stream = self.rng_stream(trial, StreamLabel::PurgeTransit);
         let hop = trial.hop(Leg::Request, self.write.coordinator, self.to, rng_stream);
         hop.unwrap_or_default()
     }
 
-    /// The arrival time without faults, if the message is not lost.
+    /// Returns the arrival time, ignoring faults and message loss.
     fn arrives_at(&self, trial: &Trial) -> Time {
         let arrives_at = self.sent_at + self.network_delay(trial);
         match &self.rules.delay {
@@ -123,7 +123,8 @@ impl<'a> PurgeMessage<'a> {
         }
     }
 
-    /// The delay that faults add, unless the message is lost, with or without their help.
+    /// Returns the extra delay caused by faults, or `Dropped` if a fault or ordinary purge loss
+    /// drops the message.
     fn fault_delay(&self, context: &Context, namespace: &Namespace) -> Result<Duration, Dropped> {
         let trial = context.trial;
         if self.is_lost(trial) {
@@ -152,14 +153,13 @@ impl<'a> PurgeMessage<'a> {
         }
     }
 
-    /// The event of its arrival.
     fn arrival_event(&self) -> CacheEvent {
         CacheEvent::Purge(self.caches, self.write.key)
     }
 }
 
 impl CacheHandler<'_, '_> {
-    /// Sends the purges of a write that has just committed.
+    /// Sends or schedules the purges for a newly committed write.
     pub(crate) fn send_purges(&mut self, write: CommittedWrite) {
         let is_measured = self
             .context
@@ -179,7 +179,8 @@ impl CacheHandler<'_, '_> {
                         .record(write.at, |counters| counters.edge_purges += weight);
                 }
 
-                // Only faults and traces depend on the time at which a message is handled.
+                // Only faults and tracing need a deferred purge to be processed at its actual send
+                // time. Without them, skip the extra event.
                 let needs_send_event =
                     self.context.faults.is_some() || self.context.tracer.is_some();
                 if needs_send_event && message.sent_at > write.at {
@@ -196,7 +197,7 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Sends a purge that has waited for its batch, or for the time of its repetition.
+    /// Sends a batched or repeated purge that is now due.
     pub(super) fn send_waiting_purge(&mut self, id: WaitingPurgeId) {
         let waiting = self.tiers.waiting_purges.remove(id);
         let Some((to, rules)) = waiting.caches.purge(self.tiers.spec) else {
@@ -215,7 +216,7 @@ impl CacheHandler<'_, '_> {
         self.send_purge(&message);
     }
 
-    /// Sends one message, through the faults that are active now.
+    /// Sends one purge, subject to the currently active faults.
     fn send_purge(&mut self, message: &PurgeMessage) {
         let trial = self.context.trial;
         let write = message.write;
@@ -241,15 +242,16 @@ impl CacheHandler<'_, '_> {
 
         let Ok(fault_delay) = fault_delay else { return };
         self.context.events += 1;
-        // Otherwise, `schedule_past_purges` delivers it when the reads are simulated.
+        // In partitioned execution, `schedule_logged_purges` delivers the purge during the read
+        // pass instead.
         if self.context.scope == OpScope::Everything {
             let at = message.arrives_at(trial) + fault_delay;
             self.schedule(at, priority::PURGE, message.arrival_event());
         }
     }
 
-    /// Adds to `scheduled` the purges that recorded writes send to the caches of a group of
-    /// locations.
+    /// Replays the purges for logged `writes`, appending to `events` an arrival for each one that
+    /// reaches caches serving `locations`.
     pub(crate) fn schedule_logged_purges(
         &self,
         writes: &[CommittedWrite],
@@ -282,7 +284,7 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// The purge for a write of `written` reaches a group of caches.
+    /// Invalidates the entries in `caches` that are covered by a purge for `written_key`.
     pub(super) fn purge(&mut self, caches: CacheGroup, written_key: KeyId) {
         let spec = self.tiers.spec;
         let Some(location) = served_location(spec, caches) else {

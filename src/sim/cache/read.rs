@@ -1,4 +1,5 @@
-//! A request reaches a cache, which serves it, lets it wait or starts a fetch.
+//! The cache read path. Each lookup hits, joins an in-flight fetch (request coalescing), or starts
+//! a new fetch.
 
 use edgelag_base::{Failure, KeyId};
 use edgelag_model::cache::{CacheAction, CacheInput, Hit, LookupMode, ReadResponse, Tier};
@@ -16,7 +17,7 @@ use crate::trial::sample::SampleWeightKey;
 use crate::trial::streams::StreamLabel;
 
 impl CacheHandler<'_, '_> {
-    /// A client's read reaches its first cache.
+    /// Handles a client read arriving at the first cache tier.
     pub(crate) fn read(&mut self, op: OpId) {
         let read = self.operations.get(op);
         let cache = self
@@ -28,8 +29,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Sends a read to the replicas if its cache lacks the version that its session token requires.
-    /// Returns whether it did.
+    /// Sends a read straight to the replicas if `cache` can't satisfy its session token. Returns
+    /// true if the read was diverted.
     fn divert_for_token(&mut self, op: OpId, cache: CacheId) -> bool {
         let Some(min_version) = self.operations.required_version(self.operations.get(op)) else {
             return false;
@@ -38,7 +39,7 @@ impl CacheHandler<'_, '_> {
         let lookup = self.lookup_for(Waiter::Read(op));
         match self.decide(cache, lookup).hit() {
             Some(hit) if hit.response.version >= min_version => return false,
-            // The entry is good enough for other users, so it stays.
+            // Bypass the entry but keep it, since other sessions can still use it.
             Some(_) => self
                 .effects
                 .emit(Effect::ReadReplicas(self.operations.replica_read(op))),
@@ -54,7 +55,7 @@ impl CacheHandler<'_, '_> {
         true
     }
 
-    /// What a request asks for.
+    /// Builds the cache lookup parameters for `waiter`'s request.
     #[inline(always)]
     pub(super) fn lookup_for(&self, waiter: Waiter) -> Lookup {
         match waiter {
@@ -100,7 +101,7 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Does what a cache of any tier decides to do with a request.
+    /// Looks up `waiter`'s key in a cache of any tier and carries out the resulting `CacheAction`.
     #[inline(always)]
     pub(super) fn look_up(&mut self, cache: CacheId, waiter: Waiter) {
         let lookup = self.lookup_for(waiter);
@@ -110,7 +111,7 @@ impl CacheHandler<'_, '_> {
         if !lookup.is_probe {
             self.apply(cache, key, CacheInput::Request);
         }
-        // Clients count their own reads when they end.
+        // Client reads are counted on completion, so only count fetches here.
         if matches!(waiter, Waiter::Fetch(_))
             && lookup.is_measured
             && lookup.mode == LookupMode::Any
@@ -140,7 +141,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Uses an entry for a hit, and returns the response.
+    /// Marks the entry as used, propagates its expiry if `waiter` is a fetch, and builds the hit's
+    /// response.
     #[inline(always)]
     fn take_hit(&mut self, cache: CacheId, key: KeyId, waiter: Waiter, hit: Hit) -> ReadResponse {
         self.record_use(cache, key);
@@ -150,12 +152,13 @@ impl CacheHandler<'_, '_> {
         self.response_from_entry(cache, key, hit.response, hit.into())
     }
 
-    /// Renews the entry that a request has hit, in the background.
+    /// Starts a background refresh of the entry that `waiter` hit.
     fn refresh(&mut self, cache: CacheId, waiter: Waiter, hit: Hit) {
         let mut lookup = self.lookup_for(waiter);
         lookup.rng_stream = StreamLabel::Refresh.stream(lookup.rng_stream);
         lookup.name = None;
-        // Behind the first tier, a fetch is a refresh only if the cache in front refreshes.
+        // Only the first tier switches to refresh mode. Upstream tiers inherit the downstream
+        // fetch's mode.
         if let Waiter::Read(_) = waiter {
             lookup.mode = LookupMode::Refresh {
                 read_at: hit.response.read_at,
@@ -184,7 +187,7 @@ impl CacheHandler<'_, '_> {
             });
     }
 
-    /// Responds to a hit, once a server has had time for it.
+    /// Responds to a cache hit, first queueing for a server if the cache needs one.
     #[inline]
     pub(crate) fn serve_hit(
         &mut self,
@@ -226,14 +229,15 @@ impl CacheHandler<'_, '_> {
         });
     }
 
-    /// Local caches are part of the application, so they use no server.
+    /// Returns true if work on `cache` may need a server. Local caches run in-process, so they
+    /// never do.
     #[inline]
     pub(super) fn needs_server(&self, cache: CacheId) -> bool {
         self.stations.is_enabled() && cache.tier != Tier::Local
     }
 
-    /// Hands a task to the servers of a cache. If their queue is full, the job gets a failure
-    /// instead of `snapshot`.
+    /// Submits `task` to the cache's station. If the queue is full, the job finishes immediately
+    /// with an `Overloaded` failure in place of `response`.
     pub(super) fn submit(
         &mut self,
         cache: CacheId,
@@ -270,7 +274,7 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Counts the request of one cache to the next.
+    /// Counts a lookup from a downstream cache as a hit, a miss, or a coalesced request.
     fn count_lookup(&mut self, cache: CacheId, key: KeyId, action: CacheAction<FetchId>) {
         let outcome = match action {
             CacheAction::Serve(_) | CacheAction::ServeAndRefresh(_) => TierOutcome::Hit,

@@ -1,4 +1,4 @@
-//! The caches of a namespace, by tier, location and sub-cache.
+//! Stores a namespace's caches, indexed by tier, location, and sub-cache.
 
 use std::sync::Arc;
 
@@ -16,37 +16,39 @@ use crate::trial::Trial;
 use crate::trial::streams::StreamLabel;
 use crate::write_log::CacheLog;
 
-/// The cache state of one namespace.
+/// Per-namespace cache state.
 pub(crate) struct Tiers<'a> {
     pub(super) index: NamespaceIx,
     pub(super) spec: &'a Namespace,
-    /// By the number of the [`Tier`].
+    /// Indexed by [`Tier`] discriminant.
     by_tier: [TierCaches; 3],
-    /// For each location, its position among those that are simulated now.
+    /// Maps each location to its index among the currently simulated locations.
     slots: Vec<Option<u16>>,
-    /// The cache TTLs that writes have set for their versions.
+    /// Per-version cache TTLs set by writes.
     write_ttls: FxHashMap<(KeyId, Version), Duration>,
-    /// Whether there is one tier, behind which reads are never stale.
+    /// True if a single tier sits in front of always-fresh replicas, so any stale read must come
+    /// from that tier.
     pub(super) has_single_staleness_source: bool,
-    /// All caches that writes purge, even if their location is not simulated now.
+    /// Every cache group that receives purges, including groups at locations that aren't currently
+    /// simulated.
     pub(super) purge_targets: Vec<CacheGroup>,
     pub(super) waiting_purges: IdSlab<WaitingPurgeId, WaitingPurge>,
-    /// Filled while only writes are simulated.
+    /// Purges and write-throughs recorded during the write pass of partitioned execution.
     pub(crate) log: CacheLog,
-    /// The logged write-throughs, while only reads are simulated.
+    /// The write-throughs to replay during the read pass of partitioned execution.
     pub(super) logged_writes: &'a [WriteThrough],
 }
 
-/// The caches of one tier; none if the namespace lacks the tier.
+/// All caches in one tier. Empty if the namespace doesn't use the tier.
 #[derive(Default)]
 struct TierCaches {
     rules: Option<Arc<TierRules>>,
     per_location: u16,
-    /// The sub-caches of a location are adjacent.
+    /// Each location's sub-caches are stored contiguously.
     caches: Vec<Cache<FetchId>>,
 }
 
-/// The order in which the operations on different keys are simulated.
+/// Whether the simulation interleaves operations across keys or runs one key at a time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum KeyOrder {
     Interleaved,
@@ -82,7 +84,7 @@ impl<'a> Tiers<'a> {
         }
     }
 
-    /// Starts over with empty caches at these locations. They reuse the memory of earlier ones.
+    /// Switches to simulating `locations`, starting from empty caches. Reuses existing allocations.
     pub(super) fn restart(&mut self, trial: &Trial, locations: &[LocationIx], order: KeyOrder) {
         self.slots.fill(None);
         for (slot, &location) in (0..).zip(locations) {
@@ -96,7 +98,7 @@ impl<'a> Tiers<'a> {
         }
     }
 
-    /// Empties the caches of a tier that serve a location, and creates them if necessary.
+    /// Clears the `tier` caches that serve `location`, creating any that don't exist yet.
     pub(super) fn reset(
         &mut self,
         trial: &Trial,
@@ -129,18 +131,18 @@ impl<'a> Tiers<'a> {
         }
     }
 
-    /// Whether a location is simulated now.
+    /// Returns true if `location` is currently being simulated.
     pub(crate) fn simulates(&self, location: LocationIx) -> bool {
         self.slots[location].is_some()
     }
 
-    /// `None` if the namespace lacks the tier.
+    /// Returns the caching rules for `tier`, or `None` if the namespace doesn't use it.
     #[inline]
     pub(super) fn rules(&self, tier: Tier) -> Option<&TierRules> {
         self.by_tier[tier as usize].rules.as_deref()
     }
 
-    /// The cache that a read reaches first, or `None` if the namespace has no caches.
+    /// Returns the first cache on the read path, or `None` if the namespace is uncached.
     #[inline]
     pub(crate) fn first(&self, location: LocationIx, sub_cache: u16) -> Option<CacheId> {
         let tier = self.spec.first_tier();
@@ -153,7 +155,8 @@ impl<'a> Tiers<'a> {
         })
     }
 
-    /// The caches of a tier that serve a location; none if the namespace lacks the tier.
+    /// Iterates over the `tier` caches that serve `location`. Yields nothing if the namespace
+    /// doesn't use the tier.
     #[inline]
     pub(crate) fn serving(
         &self,
@@ -169,9 +172,10 @@ impl<'a> Tiers<'a> {
         })
     }
 
-    /// # Panics
+    /// Returns the cache identified by `id`.
     ///
-    /// If the cache doesn't exist or its location is not simulated.
+    /// # Panics
+    /// Panics if the cache doesn't exist or its location isn't being simulated.
     #[inline]
     pub(crate) fn get(&self, id: CacheId) -> &Cache<FetchId> {
         &self.by_tier[id.tier as usize].caches[self.position(id)]
@@ -193,13 +197,15 @@ impl<'a> Tiers<'a> {
         usize::from(slot) * usize::from(per_location) + usize::from(id.sub_cache)
     }
 
-    /// Records the cache TTL that a write sets for its version.
+    /// Records the cache TTL specified by the write that created `version`.
     pub(crate) fn set_ttl(&mut self, key: KeyId, version: Version, ttl: Duration) {
         self.write_ttls.insert((key, version), ttl);
     }
 
-    /// The TTL that clients have set for a value: the `requested` one of a read, which only the
-    /// edge honors, or else that of its write. Local caches honor neither.
+    /// Returns the client-specified TTL that `tier` applies to a version, if any.
+    ///
+    /// The edge tier prefers `read_ttl` and falls back to the write's TTL. The upper tier honors
+    /// only the write's TTL, and local caches ignore both.
     #[inline]
     pub(super) fn client_ttl(
         &self,
@@ -217,8 +223,8 @@ impl<'a> Tiers<'a> {
     }
 }
 
-/// Any location that a group of caches serves, by which a [`CacheId`] names them. `None` for an
-/// upper cache that serves nobody.
+/// Returns a location served by `caches`, for addressing them with a [`CacheId`]. Returns `None`
+/// for an upper cache that no location uses.
 pub(super) fn served_location(spec: &Namespace, caches: CacheGroup) -> Option<LocationIx> {
     match caches {
         CacheGroup::Local(location) | CacheGroup::Edge(location) => Some(location),
@@ -233,13 +239,13 @@ pub(super) fn served_location(spec: &Namespace, caches: CacheGroup) -> Option<Lo
     }
 }
 
-/// Whether the capacity of a cache is limited.
+/// Returns true if the cache has a capacity limit.
 fn is_bounded(case: &Case, id: CacheId) -> bool {
     let spec = &case.namespaces[id.namespace];
     spec.limited_caches(id.tier, id.host(spec)).is_some()
 }
 
-/// Whether the replicas of a namespace always answer with the latest committed write.
+/// Returns true if replica reads in this namespace always see the latest committed write.
 fn has_fresh_replicas(spec: &Namespace) -> bool {
     spec.policy.reads_are_fresh()
         && !spec.has_faults

@@ -1,7 +1,7 @@
-//! Timers that refresh entries whether or not anybody reads them.
+//! Timer-driven cache refresh (polling), which runs independently of reads.
 //!
-//! Clients stop at the end of the trial. Timers keep running, unmeasured, for the entries that are
-//! stale, so that the last writes become visible like all others.
+//! Client traffic stops when the trial ends, but timers for stale entries keep firing, unmeasured.
+//! This lets the final writes become visible like any others.
 
 use edgelag_base::{KeyId, Time};
 use edgelag_model::cache::{CacheInput, LookupMode};
@@ -14,7 +14,7 @@ use crate::trial::streams::StreamLabel;
 
 impl CacheHandler<'_, '_> {
     pub(super) fn schedule_timer(&mut self, cache: CacheId, key: KeyId, due: Time) {
-        // A lost write never arrives, so there must be an end.
+        // A lost write can leave an entry stale forever, so cap how long timers run.
         let case = self.context.trial.case;
         if due < case.duration + case.simulated_span() {
             self.schedule(due, priority::READ_STARTS, CacheEvent::Timer(cache, key));

@@ -1,5 +1,5 @@
-//! Write-through: an acknowledgment returns through the writer's edge cache and local cache, which
-//! can store the value.
+//! Write-through caching. A write's acknowledgment passes back through the writer's edge and local
+//! caches, and each may store the new value.
 
 use edgelag_base::RngStream;
 use edgelag_model::cache::{CacheInput, EntryChange, ReadResponse, Tier};
@@ -16,7 +16,8 @@ use crate::trial::streams::StreamLabel;
 use crate::write_log::{LoggedEvent, ScheduledEvent};
 
 impl CacheHandler<'_, '_> {
-    /// The result of a write returns to its location.
+    /// Handles a write's response at the writer's location: writes through on success, then
+    /// responds to the client.
     pub(crate) fn acknowledge(&mut self, op: OpId, response: ReadResponse) {
         if response.failure.is_none() {
             let write = self.operations.get(op);
@@ -33,7 +34,8 @@ impl CacheHandler<'_, '_> {
             .emit(Effect::Respond(op, response, ResponseSource::Fetched));
     }
 
-    /// `draw` decides whether the writer's cache of this tier stores the value.
+    /// Writes through to the writer's `tier` cache if the tier's rules call for it, using
+    /// `rng_stream` for the coin flip. The write pass only logs the write-through for replay.
     #[inline]
     fn maybe_write_through(
         &mut self,
@@ -94,7 +96,8 @@ impl CacheHandler<'_, '_> {
 }
 
 impl<'a> Tiers<'a> {
-    /// Adds an event for each logged write-through at the simulated locations.
+    /// Appends a replay event to `events` for each logged write-through at a currently simulated
+    /// location.
     pub(crate) fn schedule_logged_writes(
         &mut self,
         writes: &'a [WriteThrough],

@@ -1,4 +1,7 @@
-//! The arrivals of all populations at all locations, in order of time.
+//! Generates open-loop arrivals in time order across all client groups and locations.
+//!
+//! Each stream generates operations in blocks, and `ArrivalQueue` does a k-way merge over the
+//! streams.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -21,38 +24,38 @@ use crate::trial::streams::StreamLabel;
 use crate::trial::writers::may_predraw_arrival;
 use crate::trial::{CANCEL_CHECK_INTERVAL, OpScope, Trial};
 
-/// Approximate number of operations that are drawn ahead, over all streams. They are still in the
-/// processor's cache when they begin.
+/// Roughly how many operations to buffer across all streams. Small enough that they are still in
+/// the CPU cache when they start.
 const LOOKAHEAD_OPS: usize = 4096;
-/// Minimum number of operations that one stream draws at a time.
+/// Lower bound on a stream's target block size, in operations.
 const MIN_BLOCK_LEN: usize = 8;
-/// Maximum number of operations that one stream draws at a time.
+/// Upper bound on a stream's target block size, in operations.
 const MAX_BLOCK_LEN: usize = 64;
-/// Number of operations that are merged at a time.
+/// Maximum number of operations per merge pass.
 const MERGE_BATCH_LEN: usize = 64;
 
-/// The label of the random stream for arrival times. Operations have their sequence number, from 0,
-/// as label.
+/// The RNG substream label for arrival times. Operations are labeled by sequence number, counting
+/// from 0, so they can't collide with it.
 const ARRIVAL_TIMES_LABEL: u64 = u64::MAX;
 
-/// Merges the arrival streams in order of time.
+/// A time-ordered k-way merge of arrival streams.
 pub(crate) struct ArrivalQueue {
     streams: Vec<ArrivalStream>,
-    /// One entry for each stream that has operations left.
+    /// A min-heap with one entry per unexhausted stream.
     heap: BinaryHeap<Reverse<HeapKey>>,
     filter: OpFilter,
-    /// Number of operations that each stream draws at a time.
+    /// Target number of operations per stream refill.
     block_len: usize,
     batch: Batch,
-    /// The next operations in order. The first `removed` of them have been removed from the queue.
+    /// Merged operations in arrival order. Entries before `cursor` have already been popped.
     merged: Vec<NextArrival>,
     cursor: usize,
-    /// The TTLs that trace rows set for `merged`. The list ends with the last row that sets any.
+    /// TTL overrides from trace rows, parallel to `merged` but without trailing `None`s.
     merged_ttls: Vec<Option<RowTtls>>,
 }
 
 impl ArrivalQueue {
-    /// Creates a queue of the selected operations at all locations.
+    /// Creates a queue of the operations matching `filter`, across all locations.
     pub(crate) fn from_filter(trial: &Trial, filter: OpFilter) -> ArrivalQueue {
         let streams = arrival_streams(
             trial,
@@ -63,7 +66,7 @@ impl ArrivalQueue {
         ArrivalQueue::new(trial, streams, filter)
     }
 
-    /// Creates a queue of the selected operations of some streams.
+    /// Creates a queue of the operations in `streams` that match `filter`.
     pub(crate) fn new(
         trial: &Trial,
         mut streams: Vec<ArrivalStream>,
@@ -94,26 +97,27 @@ impl ArrivalQueue {
         queue
     }
 
-    /// The time and priority of the next operation.
+    /// Returns the next operation's time and priority without removing it.
     #[inline]
     pub(crate) fn peek(&self) -> Option<(Time, Priority)> {
         let arrival = &self.merged.get(self.cursor)?.arrival;
         Some((arrival.at, arrival.priority()))
     }
 
-    /// The TTLs that a trace row sets for the next operation, if any.
+    /// Returns the TTL overrides from the next operation's trace row, if any.
     #[inline]
     pub(super) fn peek_ttls(&self) -> Option<RowTtls> {
         *self.merged_ttls.get(self.cursor)?
     }
 
-    /// The next operations, if none of them has been removed since they were merged.
+    /// Returns the newly merged operations for prefetching, or an empty slice once any of them has
+    /// been popped.
     #[inline]
     pub(crate) fn just_merged(&self) -> &[NextArrival] {
         if self.cursor == 0 { &self.merged } else { &[] }
     }
 
-    /// Removes the next operation, which must exist.
+    /// Removes and returns the next operation. Panics if the queue is empty.
     #[inline]
     pub(crate) fn pop(&mut self, trial: &Trial) -> NextArrival {
         let first = self.merged[self.cursor];
@@ -124,7 +128,7 @@ impl ArrivalQueue {
         first
     }
 
-    /// Replaces `merged` with the next operations of all streams.
+    /// Refills `merged` with the earliest remaining operations across all streams.
     fn merge(&mut self, trial: &Trial) {
         self.merged.clear();
         self.merged_ttls.clear();
@@ -163,8 +167,8 @@ impl ArrivalQueue {
     }
 }
 
-/// The order of an arrival stream in the heap: by time and priority of its next operation, then by
-/// its index. All three are packed into one number, which is compared without a branch.
+/// A stream's sort key: its next operation's time and priority, with the stream index as a
+/// tiebreaker. Packing them into one integer makes comparisons branchless.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct HeapKey(u128);
 
@@ -180,8 +184,8 @@ impl HeapKey {
     }
 }
 
-/// The arrival streams with operations of the wanted kinds at the locations that are `inside`.
-/// `replay` replays the trace of a population, if it has one.
+/// Builds the arrival streams that can produce operations matching `filter` at locations accepted
+/// by `includes_location`. `replay_for` returns a client group's trace replay, if it has one.
 pub(crate) fn arrival_streams(
     trial: &Trial,
     includes_location: impl Fn(LocationIx) -> bool,
@@ -195,7 +199,7 @@ pub(crate) fn arrival_streams(
         }
         let client_group = ClientGroupIx::from_position(position);
 
-        // One stream replays the trace for all locations, because each row names its own.
+        // Each trace row carries its own location, so one stream covers the whole trace.
         if let Some(first) = clients
             .streams
             .iter()
@@ -224,31 +228,33 @@ pub(crate) fn arrival_streams(
     streams
 }
 
-/// The arrivals of a population, a flash crowd or a peak at one location, or those of a trace at
-/// all its locations. Operations are drawn in blocks, so that the data needed for drawing stays in
-/// the processor's cache.
+/// A single source of arrivals: a client group, flash crowd, or peak at one location, or a trace
+/// across all its locations.
+///
+/// Operations are generated in blocks to keep the generator's data hot in the CPU cache.
 pub(crate) struct ArrivalStream {
     pub(crate) client_group: ClientGroupIx,
     pub(crate) location: LocationIx,
-    /// Index in the population's list of streams.
+    /// Index into the client group's `streams`.
     stream_index: u32,
-    /// The arrival times of the current period: before or after time zero, or between two gaps of a
-    /// sample.
+    /// Arrival times for the current period. Periods are split at time zero or, under sampling, at
+    /// the gaps between windows.
     current_period: ArrivalTimes,
-    /// Those of the later periods, the last one first.
+    /// A stack of the remaining periods, with the next one on top.
     remaining_periods: Vec<ArrivalTimes>,
-    /// If only operations on the keys of a sample are drawn: their mix.
+    /// The operation mix over the sampled keys, if this stream generates operations for those keys
+    /// only.
     sampled_mix: Option<Mix>,
-    /// The operations that were drawn last.
+    /// The most recently generated operations.
     block: Vec<Arrival>,
-    /// Index of the next operation in the block.
+    /// Index of the next unconsumed operation in `block`.
     next: usize,
-    /// Number of steps of the arrival process so far, for checks whether the trial was canceled.
+    /// Arrival process steps taken so far, used to pace cancellation checks.
     steps: u64,
     schedule: Option<Box<Schedule>>,
-    /// The trace that is replayed, if any.
+    /// Set if this stream replays a trace.
     replay: Option<Box<Replay>>,
-    /// The additional fields of each operation in the block, if they are from a trace.
+    /// Trace-only fields, parallel to `block`. Empty unless the stream replays a trace.
     trace_fields: Vec<TraceFields>,
 }
 
@@ -286,7 +292,8 @@ impl ArrivalStream {
             if active.start < Time::ZERO {
                 let prelude_stream = rng_stream.named("before");
 
-                // Periodic arrivals must keep their phase across time zero.
+                // Reuse the main RNG stream for periodic arrivals so that they stay in phase across
+                // time zero.
                 let timing_stream = if process.period().is_some() {
                     rng_stream
                 } else {
@@ -318,7 +325,7 @@ impl ArrivalStream {
         }
     }
 
-    /// About `count` further reads; none at the end.
+    /// Generates roughly `count` more reads. Returns an empty slice once the stream is exhausted.
     pub(crate) fn next_reads(
         &mut self,
         trial: &Trial,
@@ -329,13 +336,13 @@ impl ArrivalStream {
         &self.block
     }
 
-    /// The arrival process and the mix of operations, as the scenario defines them.
+    /// Returns this stream's scenario definition, including its arrival process and operation mix.
     pub(crate) fn stream<'c>(&self, trial: &'c Trial) -> &'c TrafficStream {
         &trial.case.client_groups[self.client_group].streams[self.stream_index as usize]
     }
 
-    /// Replaces the block with about `count` selected operations; with none at the end, or if the
-    /// trial was canceled.
+    /// Refills `block` with roughly `count` operations matching `filter`. Leaves it empty if the
+    /// stream is exhausted or the trial is canceled.
     fn refill(&mut self, trial: &Trial, count: usize, filter: OpFilter, batch: &mut Batch) {
         self.block.clear();
         self.next = 0;
@@ -384,15 +391,14 @@ impl ArrivalStream {
             }
         }
 
-        // Operations of one instant begin by priority, as those of different streams do.
+        // Break timestamp ties by priority, just as the merge does across streams.
         if self.block.windows(2).any(|pair| pair[0].at == pair[1].at) {
             self.block
                 .sort_by_key(|arrival| (arrival.at, arrival.priority()));
         }
     }
 
-    /// Drops the operations on other keys from the block, and the writes that were drawn in
-    /// advance.
+    /// Filters `block` down to sampled keys and drops the writes that sampling has pregenerated.
     fn retain_sampled(&mut self, trial: &Trial, sample: &DrawnSample) {
         let clients = &trial.case.client_groups[self.client_group];
         self.block.retain(|&Arrival { key, kind, .. }| {
@@ -402,15 +408,15 @@ impl ArrivalStream {
         });
     }
 
-    /// Whether the next operation may begin at the same instant as the last one of the block.
+    /// Returns true if the next arrival may have the same timestamp as the last one in `block`.
     fn next_arrival_may_tie(&self) -> bool {
         self.block
             .last()
             .is_some_and(|last| last.at == self.current_period.generator.next_time())
     }
 
-    /// Fills a batch with the times and random streams of the operations in the next steps of the
-    /// arrival process. Returns false at its end.
+    /// Advances the arrival process by up to `steps` steps, filling `batch` with arrival times and
+    /// RNG streams. Returns false if the process is exhausted.
     fn draw_times(&mut self, steps: usize, batch: &mut Batch) -> bool {
         while self.current_period.is_over() {
             let Some(next_period) = self.remaining_periods.pop() else {
@@ -422,8 +428,8 @@ impl ArrivalStream {
         true
     }
 
-    /// Draws operations on the keys of the sample for the times of a batch, and adds them to the
-    /// block.
+    /// Draws an operation on a sampled key for each arrival time in `batch` and appends it to
+    /// `block`, unless a pregenerated write replaces it.
     fn draw_sampled_operations(&mut self, trial: &Trial, mix: &Mix, batch: &Batch) {
         let clients = &trial.case.client_groups[self.client_group];
         let namespace = &trial.case.namespaces[clients.namespace];
@@ -454,7 +460,8 @@ impl ArrivalStream {
         }
     }
 
-    /// Draws what happens at the times of a batch, and adds the wanted kinds to the block.
+    /// Draws an operation for each arrival time in `batch` and appends it to `block` if its kind
+    /// matches `filter`.
     fn draw_operations(&mut self, trial: &Trial, filter: OpFilter, batch: &mut Batch) {
         let stream = self.stream(trial);
         let sampler = OperationSampler {
@@ -464,8 +471,8 @@ impl ArrivalStream {
         };
         let wants_reads = filter.allows_kind(OpKind::Read);
 
-        // Most operations are reads, so all keys are drawn as those of reads. The other operations
-        // are drawn again, one by one.
+        // Reads dominate, so draw all keys in bulk from the read distribution, then redraw the
+        // other operations individually.
         sampler.draw_kinds(batch);
         batch.keys.clear();
         batch
@@ -500,7 +507,7 @@ impl ArrivalStream {
     }
 }
 
-/// The random stream of the operations of one stream of a population.
+/// Derives the parent RNG stream for the operations in one traffic stream.
 pub(super) fn arrival_rng_stream(
     trial: &Trial,
     client_group: ClientGroupIx,
@@ -514,10 +521,11 @@ pub(super) fn arrival_rng_stream(
     }
 }
 
-/// The arrivals of a stream that a sample draws, without the reads of hot keys.
+/// The portion of a traffic stream that is generated under sampling, excluding hot-key reads.
 struct SampledTraffic {
     process: ArrivalProcess,
-    /// `None` if operations are drawn as usual, and dropped unless their key is in the sample.
+    /// The operation mix over the sampled keys. `None` means rejection sampling: draw operations as
+    /// usual and discard those on unsampled keys.
     mix: Option<Mix>,
 }
 
@@ -535,7 +543,8 @@ impl SampledTraffic {
             return scaled_by(1.0, None);
         }
         if stream.key().is_some() {
-            // A flash crowd reads one key. If that is thinned, `HotReads` has all its reads.
+            // A flash crowd reads a single key. If that key's reads are thinned, `HotReads`
+            // generates all of them.
             let clients = &trial.case.client_groups[client_group];
             let is_thinned = trial.case.may_thin_reads(clients);
             return scaled_by(if is_thinned { 0.0 } else { 1.0 }, None);
@@ -551,14 +560,14 @@ impl SampledTraffic {
     }
 }
 
-/// The arrival times of one period. The period before time zero has its own random numbers, so its
-/// length does not change what happens after zero.
+/// Generates arrival times for one period. The period before time zero uses a separate RNG stream,
+/// so its length doesn't affect later arrivals.
 struct ArrivalTimes {
     rng_stream: RngStream,
     generator: ArrivalGenerator,
-    /// The end of the period.
+    /// The period's end time (exclusive).
     until: Time,
-    /// Number of operations so far. It selects the random stream of the next operation.
+    /// The next operation's sequence number, which selects its RNG substream.
     sequence: u64,
 }
 
@@ -577,7 +586,7 @@ impl ArrivalTimes {
         self.generator.next_time() >= self.until
     }
 
-    /// Replaces the times and random streams of a batch with those of the next steps.
+    /// Advances by up to `steps` steps, overwriting the arrival times and RNG streams in `batch`.
     fn draw(&mut self, steps: usize, batch: &mut Batch) {
         self.generator
             .take_until(steps, self.until, &mut batch.times);
@@ -592,30 +601,31 @@ impl ArrivalTimes {
     }
 }
 
-/// Operations that are drawn together, as one list for each property. The processor overlaps the
-/// steps of short loops over them.
+/// Scratch space for generating operations in bulk. The struct-of-arrays layout allows tight loops
+/// that the CPU can pipeline.
 #[derive(Default)]
 pub(crate) struct Batch {
     times: Vec<Time>,
     rng_streams: Vec<RngStream>,
-    /// The generators that draw what each operation does.
+    /// One RNG per operation, used to draw its kind, key, and sub-cache.
     rngs: Vec<Rng>,
     kinds: Vec<OpKind>,
     keys: Vec<KeyId>,
 }
 
-/// Draws what the operations of a population at one location do.
+/// Generates random operations for one client group at one location.
 pub(super) struct OperationSampler<'a> {
     namespace: &'a Namespace,
     location: LocationIx,
     mix: &'a Mix,
     keys: &'a ClientKeys<'a>,
-    /// The key of all operations, as in a flash crowd; `None` if each draws its own.
+    /// The key that every operation targets, as in a flash crowd. `None` if keys are drawn per
+    /// operation.
     fixed_key: Option<KeyId>,
 }
 
 impl<'a> OperationSampler<'a> {
-    /// Creates a sampler with the regular mix and keys of a population.
+    /// Creates a sampler with the client group's regular operation mix and key distributions.
     pub(super) fn new(
         trial: &'a Trial,
         client_group: ClientGroupIx,
@@ -631,7 +641,7 @@ impl<'a> OperationSampler<'a> {
         }
     }
 
-    /// Draws the kind, the key and the sub-cache of an operation that begins at `at`.
+    /// Draws the kind, key, and sub-cache for an operation starting at `at`.
     pub(super) fn draw(&self, at: Time, rng_stream: RngStream) -> Arrival {
         let mut rng = StreamLabel::OpParams.stream(rng_stream).rng();
         let kind = self.mix.sample(&mut rng);
@@ -649,7 +659,8 @@ impl<'a> OperationSampler<'a> {
         }
     }
 
-    /// The first step of [`OperationSampler::draw`], for all operations of a batch.
+    /// Seeds an RNG and draws a kind for every operation in `batch`, mirroring the first step of
+    /// [`OperationSampler::draw`].
     fn draw_kinds(&self, batch: &mut Batch) {
         let rngs = batch
             .rng_streams

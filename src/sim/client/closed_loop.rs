@@ -1,5 +1,5 @@
-//! Clients in a closed loop: each receives the response to its operation, thinks, and then begins
-//! the next operation.
+//! Closed-loop clients. Each waits for its response, pauses for a think time, and then issues its
+//! next operation.
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_base::{ClientGroupIx, Duration, LocationIx, Rng, RngStream, Time};
@@ -13,11 +13,11 @@ use crate::event::{ClientEvent, ClosedLoopId};
 use crate::priority;
 use crate::trial::arrival::NextArrival;
 
-/// The label of the random stream for think times. Operations have their sequence number, from 0,
-/// as label.
+/// The RNG substream label for think times. Operations are labeled by sequence number, counting
+/// from 0, so they can't collide with it.
 const THINK_TIME_LABEL: u64 = u64::MAX;
 
-/// All clients in closed loops.
+/// A trial's closed-loop clients, indexed by `ClosedLoopId`.
 #[derive(Default)]
 pub(crate) struct ClosedLoops {
     clients: Vec<ClosedLoopClient>,
@@ -28,14 +28,14 @@ struct ClosedLoopClient {
     location: LocationIx,
     mean_think_time: Duration,
     think_time_rng: Rng,
-    /// The parent of the random streams of its operations.
+    /// The parent RNG stream for this client's operations.
     rng_stream: RngStream,
-    /// The number of operations begun so far.
     ops_started: u64,
 }
 
 impl ClosedLoops {
-    /// Creates all clients in closed loops. Each first thinks, then begins its first operation.
+    /// Creates every closed-loop client and schedules its first operation after an initial think
+    /// time.
     pub(crate) fn start(&mut self, context: &mut Context) {
         for (index, client_group) in context.trial.case.client_groups.iter().enumerate() {
             if client_group.is_triggered() {
@@ -47,7 +47,7 @@ impl ClosedLoops {
         }
     }
 
-    /// Creates the clients of a stream, if it is a closed loop.
+    /// Creates the clients for `stream`. Does nothing for an open-loop stream.
     fn start_stream(
         &mut self,
         context: &mut Context,
@@ -80,12 +80,13 @@ impl ClosedLoops {
         }
     }
 
-    /// The operation of a client has ended. The client thinks before the next one.
+    /// Starts a client's think time after its operation completes.
     pub(super) fn think(&mut self, context: &mut Context, id: ClosedLoopId) {
         self.think_from(context, id, context.now());
     }
 
-    /// Draws a think time, and schedules its end unless that is beyond the end of the trial.
+    /// Schedules the client's next operation an exponentially distributed think time after `start`,
+    /// unless the trial's traffic has ended by then.
     fn think_from(&mut self, context: &mut Context, id: ClosedLoopId, start: Time) {
         let client = &mut self.clients[id.0 as usize];
         let mean_nanos = client.mean_think_time.as_nanos() as f64;
@@ -102,7 +103,7 @@ impl ClosedLoops {
         }
     }
 
-    /// Draws the operation that a client begins now.
+    /// Draws the client's next operation, starting at the current time.
     fn draw_operation(&mut self, context: &Context, id: ClosedLoopId) -> NextArrival {
         let client = &mut self.clients[id.0 as usize];
         let rng_stream = client.rng_stream.substream(client.ops_started);
@@ -118,7 +119,7 @@ impl ClosedLoops {
 }
 
 impl ClientHandler<'_, '_> {
-    /// A client in a closed loop has thought, and begins its next operation.
+    /// Starts a closed-loop client's next operation or flow once its think time has elapsed.
     pub(super) fn start_next_operation(&mut self, client: ClosedLoopId) {
         self.context.budget.count_closed_loop_operation();
         let mut next = self

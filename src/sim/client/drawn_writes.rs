@@ -1,9 +1,10 @@
-//! The writes that a sample draws for each key in advance. Besides those that it needs more of,
-//! these are the last ones in each gap.
+//! Schedules the writes that sampling pregenerates per key: oversampled writes, plus the last
+//! writes in each gap between time windows.
 //!
-//! A write has effects that outlast any margin: the key exists or is deleted, its value expires, a
-//! replica has missed it, it has lost against the write before it. With its last two writes, a key
-//! enters the next window as it would after all.
+//! Sampling skips the gaps, but a write's effects can outlast any window margin. It may create or
+//! delete the key, set an expiry, miss a replica, or lose a conflict with the previous write.
+//! Simulating a key's last two writes in each gap lets it enter the next window as if all of them
+//! had run.
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_model::case::SamplingPlan;
@@ -18,7 +19,7 @@ use crate::trial::sample::DrawnSample;
 use crate::trial::writers::Writers;
 
 impl ClientHandler<'_, '_> {
-    /// Schedules the selected writes of all populations.
+    /// Schedules the pregenerated writes that match `filter`, for all client groups.
     pub(super) fn schedule_drawn_writes(&mut self, filter: OpFilter) {
         let trial = self.context.trial;
         let Some(sample) = &trial.sample else {
@@ -49,7 +50,8 @@ impl ClientHandler<'_, '_> {
     }
 }
 
-/// The last writes of one population, or the last flows that write. They are never measured.
+/// Draws one client group's last writes (or flows that write) for each sampled key in each gap.
+/// These writes are never measured.
 fn last_writes(trial: &Trial, sample: &DrawnSample, writers: &Writers) -> Vec<NextArrival> {
     let clients = writers.clients;
     let gaps = sample.gaps(&trial.case.traffic_times(clients.namespace));
@@ -66,7 +68,8 @@ fn last_writes(trial: &Trial, sample: &DrawnSample, writers: &Writers) -> Vec<Ne
         let mut rng = key_stream.rng();
 
         for gap in &gaps {
-            // Seen backwards from the end of the gap, writes are a Poisson process, too.
+            // A Poisson process is time-reversible, so draw arrivals backward from the end of the
+            // gap.
             let mut later_arrivals = 0.0;
             for nth in 0..SamplingPlan::MAX_WRITES_PER_GAP {
                 later_arrivals += standard_exponential(&mut rng) / key_fraction;

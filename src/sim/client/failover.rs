@@ -1,4 +1,4 @@
-//! Failover of clients: if their location is down, another location can serve their operations.
+//! Client failover: redirects operations from a location that is down to the nearest available one.
 
 use edgelag_base::{Duration, Failure, LocationIx, Time};
 use edgelag_model::cache::ReadResponse;
@@ -16,8 +16,8 @@ use crate::trace::{StepKind, TraceId};
 use crate::trial::streams::StreamLabel;
 
 impl ClientHandler<'_, '_> {
-    /// An operation reaches a location that is down. It goes to another location if its client can
-    /// fail over; otherwise it fails. An RPC is redirected at most once.
+    /// Redirects an operation that arrived at a down location, or fails it as `Unavailable` if the
+    /// client can't fail over. Each RPC is redirected at most once.
     #[cold]
     pub(super) fn redirect(&mut self, op: OpId) {
         let operation = self.clients.ops[op];
@@ -40,7 +40,7 @@ impl Clients {
             .is_some_and(|record| record.rpc(operation.rng_stream).redirected_from.is_some())
     }
 
-    /// Sends an operation on from its location, which is down.
+    /// Forwards an operation from its unavailable home location to `failover.to`.
     fn fail_over(&mut self, context: &mut Context, mut operation: Operation, failover: Failover) {
         let home = operation.location;
         let endpoints = Endpoints::new(home, failover.to);
@@ -74,8 +74,10 @@ impl Clients {
         context.schedule_after(delay, operation.priority(), ClientEvent::AtLocation(op));
     }
 
-    /// The location to which an operation was redirected; `None` if it was not. It is computed
-    /// again from the faults known now, so it can be wrong if these have changed since.
+    /// Returns the operation's failover target, or `None` if it wasn't redirected.
+    ///
+    /// The target is recomputed from the currently known faults, so it may be wrong if they have
+    /// changed since the redirect.
     pub(super) fn redirected_to(
         &self,
         context: &Context,
@@ -88,9 +90,9 @@ impl Clients {
         }
     }
 
-    /// Returns the delay that faults add to a response: the slowness of the location, and the way
-    /// back to the client's own location if the operation was redirected. Sets the operation's
-    /// location to the client's own.
+    /// Restores a redirected operation's home location and returns the response delay added by
+    /// faults: any slowdown at the serving location, plus the return hop after a redirect. Returns
+    /// `Dropped` if that hop loses the response.
     #[cold]
     pub(super) fn return_redirected(
         &mut self,
@@ -124,18 +126,19 @@ impl Clients {
     }
 }
 
-/// Where the clients of a location that is down go, and why.
+/// A failover target and the fault that triggered the failover.
 #[derive(Clone, Copy)]
 struct Failover {
     to: LocationIx,
-    /// The index of the fault in the scenario.
+    /// Index into the scenario's faults.
     fault: u16,
-    /// When this occurrence of the fault began.
+    /// Start time of the fault's current occurrence.
     since: Time,
 }
 
 impl Failover {
-    /// `None` if the client of an operation does not fail over, or knows no available location.
+    /// Picks a failover target for `operation`. Returns `None` if its client doesn't fail over or
+    /// knows of no available location.
     fn new(context: &Context, operation: &Operation) -> Option<Failover> {
         let faults = context.faults.as_ref()?;
         let has_edge = context.trial.case.namespaces[operation.namespace]
@@ -152,7 +155,7 @@ impl Failover {
     }
 }
 
-/// Returns the nearest location that can serve an operation, and isn't known to be down or
+/// Returns the nearest location that can serve `operation`, skipping any known to be down or
 /// unreachable.
 fn nearest_available(context: &Context, operation: &Operation) -> Option<LocationIx> {
     let faults = context.faults.as_ref()?;
@@ -165,7 +168,8 @@ fn nearest_available(context: &Context, operation: &Operation) -> Option<Locatio
         .min_by_key(|&other| case.distance_key(home, other))
 }
 
-/// The delay of a message between the location that is down and its substitute. A loss is traced.
+/// Draws the message delay between a down location and its failover target. If the message is lost,
+/// traces the loss and returns `Dropped`.
 fn send_between(
     context: &mut Context,
     operation: &Operation,

@@ -1,8 +1,8 @@
-//! Users who take the steps of a flow, one after the other.
+//! Runs flows (scripted user journeys) one step at a time.
 //!
-//! A step is one request for one key or several. Each key is an operation like any other, with its
-//! own timers and retries, but the client has no response before the last one has ended. If one
-//! fails, all of them do.
+//! A step is a single request that fans out to one or more keys. Each key is an ordinary operation
+//! with its own timers and retries, but the client gets no response until the slowest one finishes.
+//! If any operation fails, they all fail.
 
 use rand::RngExt;
 
@@ -27,28 +27,33 @@ use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::streams::StreamLabel;
 
-/// What the reads of an attempt have found, over all its keys.
+/// The result of checking a step attempt's responses against their required versions, aggregated
+/// over all keys.
 #[derive(Default)]
 struct VersionCheck {
-    /// Whether any version was too old.
+    /// True if any key returned an older version than required.
     is_too_old: bool,
-    /// The longest time for which a required version had been replaced, if any was.
+    /// The longest time since any required version was superseded, which the step's `keep` must
+    /// exceed. `None` if no version was superseded or `keep` is unset.
     superseded_for: Option<Duration>,
 }
 
-/// The begin of flows and their steps.
+/// Starting flows and steps.
 impl<'a> ClientHandler<'_, 'a> {
-    /// The flow that an arrival begins; `None` if it is a single operation.
+    /// Returns the flow that `next` starts, or `None` for a standalone operation.
     #[inline]
     pub(super) fn flow_for(&self, next: &NextArrival) -> Option<FlowIx> {
         let case = self.context.trial.case;
         let step = case.client_groups[next.client_group].step?;
-        // A later step only arrives by itself as the background traffic of a sample.
+        // Later steps only show up as standalone arrivals when sampling generates them as
+        // background traffic.
         (step.index == 0).then_some(step.flow)
     }
 
-    /// Begins a flow at its arrival. `ttls` are those of its first operation, and `closed_loop` is
-    /// the client that waits for its end. It stands for `thinning` flows of its key.
+    /// Starts a flow from the arrival `next`.
+    ///
+    /// `ttls` applies to the first operation, and `closed_loop` is the client to resume when the
+    /// flow ends. The flow represents `thinning` flows on the same key.
     pub(super) fn start_flow(
         &mut self,
         flow: FlowIx,
@@ -98,14 +103,14 @@ impl<'a> ClientHandler<'_, 'a> {
         self.request_key(id, 0);
     }
 
-    /// The flow and its current step, as the scenario defines them.
+    /// Returns the scenario definitions of a running flow and its current step.
     fn flow_and_step(&self, id: FlowId) -> (&'a Flow, &'a FlowStep) {
         let running = &self.clients.flows.running[id];
         let flow = &self.context.trial.case.flows[running.flow];
         (flow, &flow.steps[running.step()])
     }
 
-    /// Sends the operation on the `nth` key of the current attempt. The other keys follow.
+    /// Issues the operation for the current attempt's `nth` key, then queues the next key, if any.
     pub(crate) fn request_key(&mut self, id: FlowId, nth: u16) {
         let (_, step) = self.flow_and_step(id);
         let running = &self.clients.flows.running[id];
@@ -118,7 +123,7 @@ impl<'a> ClientHandler<'_, 'a> {
                 key: step
                     .key
                     .for_item(running.items[step.item_draw][usize::from(nth)]),
-                // The request reaches one cache of its location.
+                // All keys in a request go to the same sub-cache.
                 sub_cache: request.sub_cache,
                 kind: request.kind,
             },
@@ -171,7 +176,8 @@ impl<'a> ClientHandler<'_, 'a> {
         }
     }
 
-    /// The version that a read names, if it does.
+    /// Returns the specific version that a `by_version` read requests for its `nth` key, or `None`
+    /// for other steps.
     fn named_version(
         &self,
         running: &RunningFlow,
@@ -208,10 +214,10 @@ impl<'a> ClientHandler<'_, 'a> {
     }
 }
 
-/// The end of steps and their flows.
+/// Completing steps and flows.
 impl ClientHandler<'_, '_> {
-    /// The operation on one key was answered or has failed for good. After the last one, the client
-    /// has all responses, or none.
+    /// Records the final response or failure for one of a step's keys. Once every key is done, the
+    /// attempt succeeds or fails as a unit.
     pub(super) fn finish_step_part(&mut self, part: StepPart, response: &Response) {
         let id = part.flow;
         let (_, step) = self.flow_and_step(id);
@@ -253,8 +259,9 @@ impl ClientHandler<'_, '_> {
         self.check_step(id, &parts);
     }
 
-    /// Returns true if a put that was based on too old a version has timed out. It can still erase
-    /// an earlier step's change, which a successful retry would hide.
+    /// Returns true if `put` timed out and its base version was older than required. Such a put can
+    /// still commit and overwrite an earlier step's change, and a successful retry would mask the
+    /// lost update.
     pub(super) fn may_have_overwritten(&self, id: FlowId, nth: usize, put: &Response) -> bool {
         let checker = self.checker();
         let updates = checker.case.namespaces[put.operation.namespace].updates;
@@ -268,17 +275,18 @@ impl ClientHandler<'_, '_> {
                 })
     }
 
-    /// Continues a flow whose step was answered, repeats the step, or lets the flow fail.
+    /// Checks the versions that a step returned, then advances, retries, falls back, or fails the
+    /// flow.
     fn check_step(&mut self, id: FlowId, parts: &[FinishedPart]) {
         let (flow, step) = self.flow_and_step(id);
         let check = self.compare_responses(id, parts);
         let index = self.clients.flows.running[id].step();
 
-        // Waiting does not bring back a version that is gone.
+        // Retrying can't recover a version that is no longer retained.
         let keep = step.requirement.and_then(|requirement| requirement.keep);
         let is_gone = check.superseded_for.is_some_and(|age| Some(age) >= keep);
 
-        // An update has already overwritten the newer value, so only a read tries again.
+        // Only retry reads. An update has already overwritten the newer value.
         if !is_gone && check.is_too_old && step.kind == OpKind::Read && self.retry_step(id) {
             return;
         }
@@ -304,7 +312,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Compares each response with what the flow requires.
+    /// Checks each response against the version that the current step requires.
     fn compare_responses(&self, id: FlowId, parts: &[FinishedPart]) -> VersionCheck {
         let (_, step) = self.flow_and_step(id);
         let mut check = VersionCheck::default();
@@ -331,8 +339,7 @@ impl ClientHandler<'_, '_> {
         check
     }
 
-    /// Schedules another attempt at the current step if it has a retry left. Returns whether it
-    /// did.
+    /// Schedules a retry of the current step after a backoff. Returns false if no retries remain.
     fn retry_step(&mut self, id: FlowId) -> bool {
         let (_, step) = self.flow_and_step(id);
         let running = &mut self.clients.flows.running[id];
@@ -352,8 +359,8 @@ impl ClientHandler<'_, '_> {
         true
     }
 
-    /// Repeats a read that has missed at its fallback, unless it was there already. Returns whether
-    /// it did.
+    /// Reissues a missed read against the step's fallback. Returns false if the step has no
+    /// fallback or has already tried it.
     fn fall_back(&mut self, id: FlowId) -> bool {
         let (_, step) = self.flow_and_step(id);
         let running = &mut self.clients.flows.running[id];
@@ -370,7 +377,8 @@ impl ClientHandler<'_, '_> {
         true
     }
 
-    /// Remembers the versions of a step that has succeeded, and schedules the next one, if any.
+    /// Saves a successful step's versions and schedules the next step, or ends the flow if this was
+    /// the last one.
     fn take_next_step(&mut self, id: FlowId, parts: &[FinishedPart]) {
         let (flow, _) = self.flow_and_step(id);
         let Some(step) = flow.steps.get(self.clients.flows.running[id].step() + 1) else {
@@ -405,7 +413,7 @@ impl ClientHandler<'_, '_> {
         self.schedule_attempt(id, attempt);
     }
 
-    /// Counts a flow that has succeeded or failed, and lets a client in a closed loop continue.
+    /// Removes a finished flow, records its outcome, and resumes its closed-loop client, if any.
     fn end_flow(&mut self, id: FlowId, failure: Option<FlowFailure>) {
         let flow = self.clients.flows.running.remove(id);
 
@@ -421,7 +429,7 @@ impl ClientHandler<'_, '_> {
         }
 
         if is_measured {
-            // A flow that is in progress when an incident starts is exposed to that incident.
+            // If an incident started mid-flow, attribute the flow to that incident.
             let now = self.context.now();
             let interruption = self.context.trial.grid.interruption(flow.started_at..now);
             self.clients.flows.counters[flow.flow].record(
@@ -485,7 +493,8 @@ fn draw_items(trial: &Trial, flow: &Flow, next: &NextArrival) -> Vec<Vec<Item>> 
 
 /// Returns `size` distinct items, starting with the one that `first` uses.
 fn draw_batch(sampler: &OperationSampler, key: ItemKey, first: &Arrival, size: u16) -> Vec<Item> {
-    /// With extreme skew, the unused items might never come up. The first of them is then taken.
+    /// Caps rejection sampling, which might never hit an unused item under extreme skew. The
+    /// fallback is the lowest-numbered unused item.
     const MAX_DRAWS: usize = 64;
 
     let mut items = vec![key.item_for(first.key)];

@@ -1,11 +1,11 @@
-//! The reads of the hot keys of a sample.
+//! Thins hot-key reads in a sampled trial, where simulating every read would be too expensive.
 //!
-//! Most of them are *passive*: they hit an entry, join a fetch or meet no cache, and so change
-//! nothing. While that is certain, reads arrive n times less often, and each counts n times. As
-//! soon as a read would start a fetch, they arrive at their true rate. So each cache fetches when
-//! it would with all reads, and weighted counts have the expectation of the full ones.
+//! Most hot reads are *passive*: they hit the cache, join an in-flight fetch, or use no cache, so
+//! they change no state. While that holds, we apply Poisson thinning: 10,000 reads/s might become
+//! 100 reads/s with weight 100. Once a read would trigger a fetch, arrivals return to the full
+//! rate. This preserves fetch timing and keeps weighted counts unbiased.
 //!
-//! A Poisson process has no memory, so the next read can be drawn anew whenever an entry changes.
+//! Poisson arrivals are memoryless, so we can redraw the next read whenever an entry changes.
 
 use std::ops::Range;
 
@@ -24,20 +24,21 @@ use crate::priority;
 use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, NextArrival};
 
-/// A read counts as passive only if this share of the access delays would let it arrive in time.
+/// The access delay quantile used as a safety margin. A read is passive only if the entry would
+/// still be fresh after that delay.
 const ACCESS_DELAY_QUANTILE: f64 = 0.9999;
 
-/// All sources of hot reads in a trial; none without a sample.
+/// A trial's hot read sources. Empty if the trial isn't sampled.
 #[derive(Default)]
 pub(crate) struct HotReads {
     sources: Vec<Source>,
-    /// The positions of the sources that read an entry.
+    /// Indices into `sources`, grouped by the entry they read.
     by_entry: FxHashMap<Entry, Vec<u32>>,
-    /// For each population, how long its reads may take to their location.
+    /// Each client group's access delay at `ACCESS_DELAY_QUANTILE`.
     access_delays: Vec<Duration>,
 }
 
-/// A key in a cache of the first tier; without caches, at a location.
+/// Identifies a key in a first-tier cache, or at a location if the namespace has no caches.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct Entry {
     namespace: NamespaceIx,
@@ -46,33 +47,33 @@ struct Entry {
     key: KeyId,
 }
 
-/// The reads of one entry by one stream of arrivals.
+/// Generates one traffic stream's reads of one cache entry.
 struct Source {
     entry: Entry,
     client_group: ClientGroupIx,
-    /// The position among the streams of the population.
+    /// Index into the client group's traffic streams.
     stream: u32,
-    /// Its share of the operations of the stream.
+    /// The fraction of the stream's operations that read this entry.
     fraction: f64,
-    /// The rate per second to which it is thinned.
+    /// The target rate after thinning, in reads per second.
     thinned_rate: f64,
     rng_stream: RngStream,
-    /// How often its next read has been drawn. The events of earlier draws are void.
+    /// Incremented on every draw to invalidate previously scheduled reads.
     generation: u32,
-    /// Until when the last draw has assumed that reads are passive.
+    /// The latest draw assumed that reads stay passive until this time.
     passive_until: Time,
-    /// For how many reads the next one stands.
+    /// The number of real reads that the next simulated read represents.
     thinning: u64,
 }
 
-/// The time of a read, and for how many it stands.
+/// A read's arrival time and the number of real reads it represents.
 struct NextRead {
     at: Time,
     thinning: u64,
 }
 
 impl HotReads {
-    /// The sources of the selected reads of a trial.
+    /// Creates sources for the hot reads that match `filter`.
     pub(crate) fn new(trial: &Trial, filter: OpFilter) -> HotReads {
         let mut hot_reads = HotReads::default();
         let Some(sample) = &trial.sample else {
@@ -111,7 +112,7 @@ impl HotReads {
                 continue;
             }
 
-            // All sources of a key are thinned alike, because equal weights give the least
+            // Thin all of a key's sources by the same factor, since equal weights minimize
             // variance.
             let read_rate = |key_stream: &KeyStream| {
                 clients.streams[key_stream.index].per_second * key_stream.fraction
@@ -156,7 +157,7 @@ impl HotReads {
         self.sources.push(source);
     }
 
-    /// The positions of the sources that read a key through this cache of the first tier.
+    /// Returns the indices of the sources that read `key` through the first-tier `cache`.
     fn sources_for(&self, cache: CacheId, key: KeyId) -> &[u32] {
         let entry = Entry {
             namespace: cache.namespace,
@@ -168,15 +169,17 @@ impl HotReads {
     }
 }
 
-/// A stream that reads a hot key.
+/// A traffic stream that reads a given hot key.
 struct KeyStream {
     index: usize,
-    /// The share of its operations that read the key.
+    /// The fraction of the stream's operations that read the key.
     fraction: f64,
 }
 
-/// The hot keys of a population, each with streams that are active at the same times. So a key
-/// appears once for the usual arrivals, and once for all that incidents add.
+/// Pairs each of a client group's hot keys with the streams that read it.
+///
+/// Streams are grouped by when they are active, so a key has separate entries for regular and
+/// incident traffic.
 fn streams_by_key(trial: &Trial, client_group: ClientGroupIx) -> Vec<(KeyId, Vec<KeyStream>)> {
     let clients = &trial.case.client_groups[client_group];
 
@@ -200,8 +203,8 @@ fn streams_by_key(trial: &Trial, client_group: ClientGroupIx) -> Vec<(KeyId, Vec
     by_key
 }
 
-/// Returns the fraction of a population's reads that must be drawn here. For a later step of a
-/// flow, that excludes the reads that the sampled flows send themselves.
+/// Returns the fraction of a client group's reads that this module must generate. After a flow's
+/// first step, this excludes the reads that sampled flows send themselves.
 fn generated_fraction(trial: &Trial, clients: &ClientGroup, location: LocationIx) -> f64 {
     match clients.step {
         Some(step) if step.index > 0 => {
@@ -213,8 +216,8 @@ fn generated_fraction(trial: &Trial, clients: &ClientGroup, location: LocationIx
     }
 }
 
-/// The Poisson streams of a population for which `share_of_key` gives the share of a key among
-/// their reads.
+/// Returns the client group's Poisson streams that read a key. `key_fraction` gives the fraction of
+/// a stream's reads that target the key, or `None` to skip the stream.
 fn key_streams(
     clients: &ClientGroup,
     key_fraction: impl Fn(&TrafficStream) -> Option<f64>,
@@ -243,7 +246,7 @@ fn crowd_keys(clients: &ClientGroup) -> Vec<KeyId> {
 }
 
 impl Source {
-    /// Draws the first read from `now` on, if reads are passive until `self.passive_until`.
+    /// Draws the first read at or after `now`, thinning arrivals until `self.passive_until`.
     fn draw(&self, trial: &Trial, now: Time) -> Option<NextRead> {
         let clients = &trial.case.client_groups[self.client_group];
         let process = &clients.streams[self.stream as usize].process;
@@ -260,7 +263,8 @@ impl Source {
             let start = start.max(now).max(sample.plan.unsampled_until);
             let passive_until = self.passive_until.clamp(start, end.max(start));
 
-            // `as` turns NaN into 0, and saturates at the most that a `Request` can stand for.
+            // The cast maps NaN to 0 and saturates at the largest thinning factor a `Request` can
+            // hold.
             let thinning = (process.rate_at(start) * self.fraction / self.thinned_rate) as u32;
             for (times, thinning) in [
                 (
@@ -285,14 +289,14 @@ impl Source {
 }
 
 impl ClientHandler<'_, '_> {
-    /// Draws the first read of each source.
+    /// Schedules each source's first read.
     pub(super) fn start_hot_reads(&mut self) {
         for source in 0..self.clients.hot_reads.sources.len() as u32 {
             self.draw_hot_read(source, Time::MIN);
         }
     }
 
-    /// Begins a read, unless its source has drawn another one since.
+    /// Starts a scheduled hot read, unless a later draw has superseded it.
     pub(super) fn issue_hot_read(&mut self, id: HotReadId) {
         let source = &self.clients.hot_reads.sources[id.source as usize];
         if source.generation != id.draw {
@@ -313,12 +317,14 @@ impl ClientHandler<'_, '_> {
             location: source.entry.location,
         };
 
-        // The true rate is never wrong, so it does not matter if this read makes the next passive.
+        // This read may make the next one passive. Drawing first is still safe, because the full
+        // rate is always valid.
         self.draw_hot_read(id.source, now);
         self.submit_thinned(next, thinning);
     }
 
-    /// Reviews the reads of a changed entry at the end of this instant, if its key is hot.
+    /// Schedules a redraw of a hot first-tier entry's reads for the end of the current instant.
+    /// Ignores other entries.
     #[inline]
     pub(crate) fn entry_changed(&mut self, cache: CacheId, key: KeyId) {
         if self.context.trial.thins_reads(cache.namespace, key)
@@ -330,15 +336,15 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Draws the next reads of an entry anew, after it has changed.
+    /// Redraws an entry's thinned reads after the entry changes.
     pub(super) fn redraw_hot_reads(&mut self, cache: CacheId, key: KeyId) {
-        // By position, because drawing borrows all clients.
+        // Iterate by index, because redrawing needs `&mut self`.
         for index in 0..self.clients.hot_reads.sources_for(cache, key).len() {
             self.redraw_if_passive(self.clients.hot_reads.sources_for(cache, key)[index]);
         }
     }
 
-    /// Draws all next reads anew, after a fault has begun or ended.
+    /// Redraws all thinned reads after a fault starts or ends.
     pub(crate) fn redraw_all_hot_reads(&mut self) {
         for source in 0..self.clients.hot_reads.sources.len() as u32 {
             self.redraw_if_passive(source);
@@ -372,7 +378,8 @@ impl ClientHandler<'_, '_> {
             .schedule_at(next.at, priority::READ_STARTS, ClientEvent::HotRead(id));
     }
 
-    /// Until when the reads of a source are passive, unless its entry changes or a fault begins.
+    /// Returns the time until which `source`'s reads stay passive, assuming that its entry doesn't
+    /// change and no fault starts.
     fn passive_until(&self, source: &Source, now: Time) -> Time {
         let Entry {
             namespace,
@@ -389,7 +396,7 @@ impl ClientHandler<'_, '_> {
         }
 
         let access_delay = self.clients.hot_reads.access_delays[source.client_group];
-        // The retry of a read that has waited in vain can start a fetch.
+        // A read that joins a failing fetch may retry and trigger a new fetch.
         let clients = &self.context.trial.case.client_groups[source.client_group];
         let may_retry = clients.retries.is_some() && self.groups[namespace].spec.may_fail;
         let decide = |at| tiers.get(cache).decide(key, LookupMode::Any, at);
@@ -408,7 +415,7 @@ impl ClientHandler<'_, '_> {
                 return until.earlier_by(access_delay);
             }
             _ if clients.miss_writers.is_some() => return now,
-            // The other reads rely on a fetch, which could fail while they are on their way.
+            // The remaining cases depend on a fetch, which could fail while the read is in transit.
             _ if access_delay > Duration::ZERO => return now,
             CacheAction::Join(_) if may_retry => return now,
             _ => {}

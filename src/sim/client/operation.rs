@@ -1,4 +1,4 @@
-//! Operations of clients, from their start to their location.
+//! Starts client operations and delivers them to the serving location.
 
 use edgelag_base::{ClientGroupIx, Duration, LocationIx, RngStream, Time};
 use edgelag_model::network::Leg;
@@ -16,15 +16,15 @@ use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::streams::StreamLabel;
 
 impl ClientHandler<'_, '_> {
-    /// Begins the next operation of the arrival queue.
+    /// Starts the next operation in the arrival queue.
     pub(crate) fn arrive(&mut self) {
         let ttls = self.clients.arrivals.peek_ttls();
         let next = self.clients.arrivals.pop(self.context.trial);
         self.submit(next, ttls);
     }
 
-    /// An operation enters at the location of its user.
-    /// `ttls` are the times to live that it sets, if any.
+    /// Starts an operation or flow at its user's location. `ttls` holds any TTLs that the operation
+    /// sets.
     #[inline]
     pub(crate) fn submit(&mut self, mut next: NextArrival, ttls: Option<RowTtls>) {
         if let Some(flow) = self.flow_for(&next) {
@@ -42,8 +42,7 @@ impl ClientHandler<'_, '_> {
         self.start_request(next, request_id);
     }
 
-    /// As [`ClientHandler::submit`], for a read that stands for `thinning` reads, or for as many
-    /// flows.
+    /// Starts a read or flow like [`ClientHandler::submit`], but counts it `thinning` times.
     pub(super) fn submit_thinned(&mut self, mut next: NextArrival, thinning: u64) {
         if let Some(flow) = self.flow_for(&next) {
             self.start_flow(flow, next, None, None, thinning);
@@ -55,7 +54,7 @@ impl ClientHandler<'_, '_> {
         self.start_request(next, Some(id));
     }
 
-    /// Lets a new request stand for `thinning` requests of its key.
+    /// Marks a new request as representing `thinning` requests for the same key.
     pub(super) fn set_thinning(&mut self, id: RequestId, thinning: u64) {
         self.clients.requests[id].thinning = thinning;
         if thinning > 1
@@ -66,14 +65,14 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Creates the record of a request, with its user if the history records it.
+    /// Creates a request record, attaching the user if the operation is recorded in the history.
     pub(super) fn create_request(&mut self, next: &mut NextArrival) -> RequestId {
         self.assign_user(next)
             .unwrap_or_else(|| self.clients.requests.create(next.arrival.rng_stream))
     }
 
-    /// Draws the user of an operation, and moves the operation to where that user is. If the
-    /// history records the operation, returns its new request record.
+    /// Picks a user for `next` and moves the operation to that user's location. Returns a new
+    /// request ID if the operation is recorded in the history.
     #[inline]
     fn assign_user(&mut self, next: &mut NextArrival) -> Option<RequestId> {
         let recorder = self.clients.recorder.as_mut()?;
@@ -88,7 +87,7 @@ impl ClientHandler<'_, '_> {
         Some(recorder.record_start(case, requests, next.client_group, user, &next.arrival))
     }
 
-    /// Begins an operation that has no request record.
+    /// Starts an operation without a request record.
     pub(crate) fn start_operation(
         &mut self,
         client_group: ClientGroupIx,
@@ -98,7 +97,7 @@ impl ClientHandler<'_, '_> {
         self.start_first_attempt(self.new_operation(client_group, location, arrival));
     }
 
-    /// Begins an operation with the record that it has so far.
+    /// Starts an operation, reusing its request record if one exists.
     pub(super) fn start_request(&mut self, next: NextArrival, request_id: Option<RequestId>) {
         self.start_first_attempt(Operation {
             request_id,
@@ -116,7 +115,7 @@ impl ClientHandler<'_, '_> {
         self.start_attempt(operation);
     }
 
-    /// Starts the timers of an attempt, if its client has any, and sends it.
+    /// Arms any timeout and hedge timers, then sends the attempt.
     pub(super) fn start_attempt(&mut self, mut operation: Operation) {
         if self.clients.has_timers(self.context.trial.case, &operation) {
             self.clients.start_timers(self.context, &mut operation);
@@ -124,7 +123,8 @@ impl ClientHandler<'_, '_> {
         self.send_to_location(operation);
     }
 
-    /// Begins an operation at the time at which it reaches its location.
+    /// Starts an operation that reaches its location at `reached_at`, skipping the trip from the
+    /// client.
     pub(crate) fn start_at_location(
         &mut self,
         client_group: ClientGroupIx,
@@ -140,7 +140,6 @@ impl ClientHandler<'_, '_> {
         self.arrive_at_location(op);
     }
 
-    /// The state of an operation before anything happens to it.
     fn new_operation(
         &self,
         client_group: ClientGroupIx,
@@ -167,7 +166,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Sends an RPC. Exactly one response to it will reach [`ClientHandler::receive`].
+    /// Sends an RPC. [`ClientHandler::receive`] will get exactly one response for it.
     pub(super) fn send_to_location(&mut self, operation: Operation) {
         if let Some(id) = self
             .clients
@@ -201,7 +200,8 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// An operation reaches a location, which serves it unless it is down.
+    /// Dispatches an incoming operation to the caches or replicas, or redirects it if the location
+    /// is down.
     pub(super) fn arrive_at_location(&mut self, op: OpId) {
         let operation = &self.clients.ops[op];
         if self
@@ -235,8 +235,8 @@ impl ClientHandler<'_, '_> {
 }
 
 impl Clients {
-    /// The delay of a message between a client and the location that serves it; `None` if it
-    /// arrives immediately.
+    /// Draws the one-way delay between a client and the serving location. Returns `Ok(None)` if
+    /// delivery is immediate.
     pub(super) fn access_delay(
         &self,
         context: &Context,
@@ -257,8 +257,10 @@ impl Clients {
         Ok(delay)
     }
 
-    /// The random stream of the access delays. The keys of a step travel together. Retries, hedged
-    /// copies and the put of an update travel alone.
+    /// Returns the RNG stream for `operation`'s access delays.
+    ///
+    /// A flow step sends its keys as a batch, so they share a stream. Retries, hedged reads, and an
+    /// update's put each use their own.
     #[inline]
     fn access_stream(&self, operation: &Operation) -> RngStream {
         if let Some(record) = self.requests.for_operation(operation)

@@ -1,4 +1,4 @@
-//! Replays a trace: turns its rows into operations.
+//! Replays trace rows as client operations.
 
 use std::iter::Enumerate;
 use std::sync::Arc;
@@ -15,28 +15,27 @@ use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, sub_cache};
 use crate::trial::streams::StreamLabel;
 
-/// Why a trace is broken if its file differs from what the scenario has seen.
 const TRACE_CHANGED_MESSAGE: &str = "it has changed since the scenario was loaded";
 
-/// A trace that is being replayed.
+/// A cursor over one client group's trace.
 pub(crate) struct Replay {
     client_group: ClientGroupIx,
-    /// `None` after the end of the replay.
+    /// `None` once the replay has finished.
     rows: Option<RowSource>,
     rng_stream: RngStream,
 }
 
-/// The rows of a trace in memory that one group of locations replays.
+/// The subset of an in-memory trace that one location group replays.
 pub(crate) struct RowSubset {
     pub(crate) rows: Arc<CompactRows>,
-    /// Their numbers; `None` for all rows.
+    /// The row indices to replay, or `None` for every row.
     pub(crate) indices: Option<Arc<Vec<u32>>>,
 }
 
-/// Where the rows of a replay come from.
+/// The storage that backs a replay.
 enum RowSource {
     Memory(Enumerate<CompactReader>),
-    /// Only some rows, by their numbers.
+    /// In-memory rows, restricted to `indices`.
     Subset {
         rows: Arc<CompactRows>,
         indices: Arc<Vec<u32>>,
@@ -45,34 +44,34 @@ enum RowSource {
     File(Box<FileReplay>),
 }
 
-/// The replay of a trace that is too long for the memory.
+/// Streams a trace that is too large to keep in memory.
 struct FileReplay {
     rows: TraceRows,
-    /// Counts of the rows replayed so far.
+    /// Running totals, compared with the load-time totals to detect a modified file.
     counts: TraceCounts,
 }
 
-/// The fields of a trace row that an [`Arrival`] does not contain.
+/// The trace row fields that [`Arrival`] doesn't carry.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TraceFields {
     pub(super) location: LocationIx,
     pub(super) ttls: RowTtls,
 }
 
-/// A row with its position in the trace, from 0, which selects its random stream.
+/// A row and its zero-based index in the trace. The index selects the row's RNG substream.
 struct IndexedRow {
     index: u64,
     row: ReplayedRow,
 }
 
 impl Replay {
-    /// Starts to replay the trace of a population; `None` if it has none.
+    /// Opens a client group's trace for replay. Returns `None` if the group has no trace.
     pub(crate) fn from_client_group(trial: &Trial, client_group: ClientGroupIx) -> Option<Replay> {
         let trace = trial.case.client_groups[client_group].trace.as_ref()?;
         Some(Replay::new(trial, client_group, RowSource::open(trace)))
     }
 
-    /// Starts to replay some rows of a population's trace.
+    /// Creates a replay over a subset of a client group's trace.
     pub(crate) fn from_rows(
         trial: &Trial,
         client_group: ClientGroupIx,
@@ -97,8 +96,8 @@ impl Replay {
         }
     }
 
-    /// Reads rows until `block` contains `count` selected operations or the replay ends.
-    /// `trace_fields` receives the additional fields of each operation.
+    /// Appends operations that match `filter` until `block` holds `count` or the replay ends.
+    /// Pushes a corresponding entry onto `trace_fields` for each one.
     pub(super) fn read(
         &mut self,
         trial: &Trial,
@@ -142,8 +141,8 @@ impl Replay {
 }
 
 impl RowSource {
-    /// The rows of a trace. If its file has changed or cannot be read any more, returns `None` and
-    /// marks the trace as broken.
+    /// Opens `trace`. If the file has changed or can't be read, marks the trace unreadable and
+    /// returns `None`.
     fn open(trace: &Trace) -> Option<RowSource> {
         let Some(rows) = &trace.rows else {
             let replay = FileReplay {
@@ -168,7 +167,7 @@ impl RowSource {
         RowSource::Memory(CompactReader::new(rows).enumerate())
     }
 
-    /// The next row before the end of the trial.
+    /// Returns the next row, or `None` once the trace or the trial ends.
     #[inline]
     fn next(&mut self, trace: &Trace, duration: Time) -> Option<IndexedRow> {
         match self {
@@ -201,13 +200,13 @@ impl RowSource {
 }
 
 impl FileReplay {
-    /// The next row before the end of the trial. At the end, marks the trace as broken if its rows
-    /// have changed since the scenario was loaded.
+    /// Reads the next valid row with a timestamp before `duration`. Marks the trace unreadable if
+    /// reading fails or the rows have changed since the scenario was loaded.
     fn next(&mut self, trace: &Trace, duration: Time) -> Option<ReplayedRow> {
         loop {
             let row = match self.rows.read() {
                 Ok(Some(Ok(row))) => row,
-                // Invalid rows were counted when the scenario was loaded.
+                // The scenario loader has already counted invalid rows.
                 Ok(Some(Err(_))) => continue,
                 Ok(None) => break,
                 Err(error) => {
@@ -245,7 +244,7 @@ impl FileReplay {
     }
 }
 
-/// The location of the operation with this random stream. If its row names none, it is drawn.
+/// Returns the row's location, or draws one from `rng_stream` if the row doesn't specify it.
 #[inline]
 pub(super) fn row_location(row: &ReplayedRow, trace: &Trace, rng_stream: RngStream) -> LocationIx {
     if let Some(location) = row.location {
@@ -260,6 +259,6 @@ pub(super) fn row_location(row: &ReplayedRow, trace: &Trace, rng_stream: RngStre
 fn draw_location(fractions: &[LocationFraction], rng_stream: RngStream) -> LocationIx {
     let point: f64 = StreamLabel::Location.stream(rng_stream).rng().random();
     let index = fractions.partition_point(|fraction| fraction.cumulative <= point);
-    // Rounding can leave the last cumulative share below 1.
+    // The last cumulative fraction may fall short of 1 due to rounding.
     fractions[index.min(fractions.len() - 1)].location
 }

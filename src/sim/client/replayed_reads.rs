@@ -1,5 +1,4 @@
-//! The reads that clients replay from a trace, by location, so that each location can be simulated
-//! alone.
+//! Partitions a trace's reads by location so that locations can be simulated independently.
 
 use std::sync::Arc;
 
@@ -9,17 +8,17 @@ use edgelag_model::workload::{CompactRows, OpKind};
 use crate::client::replay::{RowSubset, row_location};
 use crate::trial::Trial;
 
-/// The reads of one population.
+/// One client group's trace reads, indexed by location.
 pub(crate) struct ReplayedReads {
     rows: Arc<CompactRows>,
-    /// For each location, the numbers of the rows that are read there, in order; `None` if all
-    /// locations are simulated together.
+    /// The row indices of each location's reads, in ascending order. `None` if all locations are
+    /// simulated together.
     by_location: Option<Vec<Arc<Vec<u32>>>>,
 }
 
 impl ReplayedReads {
-    /// Sorts the reads of a population by location, unless all locations are simulated `together`.
-    /// Returns `None` if it replays no reads, or if the trace has changed.
+    /// Indexes a client group's trace reads by location, unless `single_partition` is set. Returns
+    /// `None` if the group has no in-memory reads to replay or the trace has changed.
     pub(crate) fn new(
         trial: &Trial,
         client_group: ClientGroupIx,
@@ -54,7 +53,8 @@ impl ReplayedReads {
         })
     }
 
-    /// The reads in a group of locations, possibly among other rows; `None` if there are none.
+    /// Returns the rows that the locations in `group` must replay, or `None` if they have no reads.
+    /// An unpartitioned trace is returned whole, including its writes.
     pub(crate) fn rows_for(&self, group: &[LocationIx]) -> Option<RowSubset> {
         let rows = self.rows.clone();
         let Some(by_location) = &self.by_location else {

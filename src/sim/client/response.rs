@@ -1,4 +1,4 @@
-//! Responses on their way back to clients, and what clients do with them.
+//! Delivers responses to clients, which then complete, continue, or retry their operations.
 
 use rand::RngExt;
 
@@ -22,9 +22,9 @@ use crate::trace::{StepKind, TraceId};
 use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::streams::StreamLabel;
 
-/// From the location back to the client.
+/// Response delivery.
 impl ClientHandler<'_, '_> {
-    /// A location sends the result of an operation to its client.
+    /// Sends an operation's result from the serving location to the client.
     pub(crate) fn respond(&mut self, op: OpId, result: ReadResponse, source: ResponseSource) {
         let operation = self.clients.remove_op(op);
         let group = &self.groups[operation.namespace];
@@ -59,7 +59,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Keeps the log position that a replica sends along with its response.
+    /// Records the log position that a replica piggybacks on its response.
     pub(crate) fn attach_position(&mut self, op: OpId, position: LogPosition) {
         let operation = &self.clients.ops[op];
         if let Some(request) = operation.request_id {
@@ -69,9 +69,10 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// The time until the response of a location reaches the client; `None` if it does so at once.
-    /// A redirected operation returns to its own location, and a full link can replace the response
-    /// with a failure.
+    /// Returns the response's transit time to the client, or `Ok(None)` if delivery is immediate.
+    ///
+    /// This may modify `response`: a redirected operation gets its home location back, and a
+    /// saturated link can turn the result into a failure.
     #[inline]
     fn delay_to_client(&mut self, response: &mut Response) -> Result<Option<Duration>, Dropped> {
         let operation = &mut response.operation;
@@ -105,7 +106,7 @@ impl ClientHandler<'_, '_> {
         Ok(delay)
     }
 
-    /// A response reaches its client, who may no longer be waiting for it.
+    /// Delivers a response to the client, or discards it if the client has stopped waiting.
     #[inline]
     pub(super) fn receive(&mut self, response: &Response) {
         let operation = &response.operation;
@@ -125,9 +126,10 @@ impl ClientHandler<'_, '_> {
     }
 }
 
-/// What a client does with a response.
+/// Response handling.
 impl ClientHandler<'_, '_> {
-    /// A client acts on the result of its current attempt.
+    /// Handles the current attempt's result by retrying, starting an update's put, or ending the
+    /// operation.
     pub(super) fn handle_response(&mut self, response: &Response) {
         let operation = &response.operation;
         if let Some(failure) = response.result.failure {
@@ -142,8 +144,8 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// An operation was answered, or has failed for good. If it is part of a step, it waits for the
-    /// other parts.
+    /// Ends an operation that succeeded or failed permanently. An operation in a flow step waits
+    /// for the rest of the step before it finishes.
     #[inline]
     fn end_operation(&mut self, response: &Response, failure: Option<Failure>) {
         let operation = &response.operation;
@@ -153,7 +155,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// A client has the result of an operation.
+    /// Records an operation's final result and releases its request record.
     #[inline]
     pub(super) fn finish_operation(&mut self, response: &Response, failure: Option<Failure>) {
         let operation = &response.operation;
@@ -168,8 +170,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Begins the put of an update after the response to its get, or schedules it after the think
-    /// time of the client.
+    /// Sends an update's put once the get has returned and any think time has elapsed.
     fn start_put(&mut self, response: &Response) {
         let get = response.operation;
         let now = self.context.now();
@@ -182,7 +183,7 @@ impl ClientHandler<'_, '_> {
         let put = Operation {
             phase: Phase::Writing,
             rng_stream: StreamLabel::Put.stream(get.rng_stream),
-            // Latency does not include the think time.
+            // Shift the start time to exclude think time from latency.
             started_at: get.started_at + think_time,
             base: Some(response.result.version),
             ..get
@@ -198,7 +199,7 @@ impl ClientHandler<'_, '_> {
 
         if let Some(id) = get.request_id {
             if think.is_some() {
-                // The timeout begins anew when the put is sent.
+                // Sending the put restarts the timeout.
                 self.clients.stop_timers(id);
             }
             let rpc = Rpc::new(put.rng_stream, put_history);
@@ -217,8 +218,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Determines whether the result of a read is stale, and counts the read. Its latency counts
-    /// from `since`.
+    /// Checks a read for staleness and records it, measuring latency from `since`.
     #[inline]
     fn check_read(&mut self, response: &Response, since: Time) {
         let operation = &response.operation;
@@ -254,7 +254,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Moves the session token of a user forward in the log, after a successful operation.
+    /// Advances the user's session token to the log position that a successful operation observed.
     #[inline]
     fn advance_session_token(&mut self, response: &Response) {
         let operation = &response.operation;
@@ -265,7 +265,8 @@ impl ClientHandler<'_, '_> {
             && let Some(request) = self.clients.requests.for_operation(operation)
             && let Some(user) = request.user
         {
-            // A version can come from a cache, or have overtaken earlier entries of the log.
+            // The version may be ahead of the reported position if it came from a cache or was
+            // applied out of order.
             let version_position = log.find_position(operation.key, response.result.version);
             let position = request
                 .current
@@ -275,7 +276,6 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// A client has the response to a read.
     fn finish_read(&mut self, response: &Response) {
         let operation = &response.operation;
         self.check_read(response, self.clients.requests.latency_start(operation));
@@ -287,7 +287,8 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Writes the key of a read that has found no value, if its client does so.
+    /// Writes the key after a read finds no value, if the client group is configured to do so
+    /// (cache-aside).
     fn write_on_miss(&mut self, miss: &Response) {
         let read = &miss.operation;
         let case = self.context.trial.case;
@@ -313,8 +314,11 @@ impl ClientHandler<'_, '_> {
         );
     }
 
-    /// What is left of the value that a key would have had when the traffic began, in the steady
-    /// state. Without it, all hot keys would be written together, and expire together ever after.
+    /// Draws the residual TTL for a value written before time zero, as if traffic had started in
+    /// steady state. Otherwise, all hot keys would be written at once and keep expiring in
+    /// lockstep.
+    ///
+    /// Returns `None` if the regular TTL applies.
     fn residual_ttl(&self, writers: &ClientGroup, key: KeyId) -> Option<Duration> {
         let now = self.context.now();
         if now >= Time::ZERO {
@@ -331,7 +335,7 @@ impl ClientHandler<'_, '_> {
         (now < expires_at).then(|| expires_at.since(now))
     }
 
-    /// A client has the acknowledgment of a write.
+    /// Records an acknowledged write and releases its request record.
     fn finish_write(&mut self, response: &Response) {
         let operation = &response.operation;
         let now = self.context.now();
@@ -358,7 +362,7 @@ impl ClientHandler<'_, '_> {
         self.clients.release_succeeded(operation);
     }
 
-    /// Schedules a retry, or ends the operation.
+    /// Retries a failed attempt if possible, and otherwise fails the operation.
     #[cold]
     fn fail_attempt(&mut self, response: &Response, failure: Failure) {
         let operation = &response.operation;
@@ -381,7 +385,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// An operation has failed for good.
+    /// Records a permanent failure and releases the request record.
     fn finish_failed(&mut self, response: &Response, failure: Failure) {
         let operation = &response.operation;
         let now = self.context.now();
@@ -403,7 +407,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// An operation as the tallies count it when it ends.
+    /// Summarizes a finished operation for the counters.
     pub(super) fn summarize(&self, operation: &Operation) -> FinishedOperation {
         FinishedOperation {
             location: operation.location,
@@ -414,8 +418,8 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Adds the end of an operation to the fingerprint, and lets a client in a closed loop
-    /// continue.
+    /// Adds the response to the trial fingerprint and, for a closed-loop client, schedules the next
+    /// request.
     #[inline]
     fn record_completion(&mut self, response: &Response) {
         let operation = &response.operation;
@@ -432,14 +436,15 @@ impl ClientHandler<'_, '_> {
 }
 
 impl Clients {
-    /// Takes an operation that has its result out of its step; `None` if it belongs to no flow.
+    /// Detaches a completed operation from its flow step. Returns `None` if it isn't part of a
+    /// flow.
     #[inline]
     fn leave_step(&mut self, operation: &Operation) -> Option<StepPart> {
         self.requests[operation.request_id?].step.take()
     }
 
-    /// A message between a client and another location is lost. The operation fails after the
-    /// timeout of its namespace.
+    /// Handles a dropped message between a client and a remote location by failing the operation
+    /// when the namespace's timeout expires.
     #[cold]
     pub(super) fn time_out_dropped_rpc(&mut self, context: &mut Context, operation: Operation) {
         let timeout = context.trial.case.namespaces[operation.namespace].timeout;
@@ -455,7 +460,8 @@ impl Clients {
         context.schedule_at(at, priority, ClientEvent::Response(id));
     }
 
-    /// The put of an update belongs to the same attempt as its get, and inherits its timers.
+    /// Makes an update's put the current RPC. The put continues the get's attempt and inherits any
+    /// running timers.
     fn continue_with_put(
         &mut self,
         id: RequestId,
@@ -474,7 +480,7 @@ impl Clients {
         }
     }
 
-    /// The client is done with a request that has succeeded.
+    /// Releases a successful request's record and stops applying its TTLs.
     #[inline]
     fn release_succeeded(&mut self, operation: &Operation) {
         if let Some(id) = operation.request_id {

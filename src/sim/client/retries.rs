@@ -1,4 +1,4 @@
-//! Retries of failed operations, and the budgets that limit them.
+//! Retries failed operations with backoff, using retry budgets to limit retry storms.
 
 use rand::RngExt;
 use rustc_hash::FxHashMap;
@@ -16,7 +16,8 @@ use crate::requests::{Operation, Phase, first_phase};
 use crate::trial::streams::StreamLabel;
 
 impl ClientHandler<'_, '_> {
-    /// Schedules a retry of a failed operation if its client may retry it. Returns whether it did.
+    /// Schedules a retry if the retry rule and budget allow one. Returns `true` if a retry was
+    /// scheduled.
     pub(super) fn retry(&mut self, operation: &Operation, failure: Failure) -> bool {
         let case = self.context.trial.case;
         let Some(rule) = retry_rule(case, operation, failure) else {
@@ -32,7 +33,7 @@ impl ClientHandler<'_, '_> {
         if earlier.count >= rule.retries {
             return false;
         }
-        // A conflict is no sign of overload, so the budget does not limit its retries.
+        // Conflicts don't indicate overload, so they are exempt from the budget.
         if failure != Failure::Conflict && !self.clients.retry_budgets.try_withdraw(case, operation)
         {
             return false;
@@ -65,8 +66,8 @@ impl ClientHandler<'_, '_> {
         true
     }
 
-    /// Makes a retry the current attempt of its request. `earlier` does not yet include the attempt
-    /// that has just failed.
+    /// Installs `retry` as the request's current attempt. `earlier` must exclude the attempt that
+    /// just failed.
     fn record_retry(&mut self, retry: &mut Operation, earlier: EarlierAttempts, failure: Failure) {
         let id = self.clients.requests.attach(retry);
         let record = &mut self.clients.requests[id];
@@ -86,14 +87,15 @@ impl ClientHandler<'_, '_> {
         });
     }
 
-    /// Begins an attempt that was scheduled: a retry, or the put of an update after the think time.
+    /// Starts a deferred attempt: a retry after its backoff, or an update's put after the think
+    /// time.
     pub(super) fn start_deferred(&mut self, op: OpId) {
         let operation = self.clients.remove_op(op);
         self.start_attempt(operation);
     }
 }
 
-/// How a client retries an operation after this failure; `None` if it does not.
+/// Returns the retry rule that applies to `failure`, or `None` if the client doesn't retry it.
 fn retry_rule(case: &Case, operation: &Operation, failure: Failure) -> Option<Retries> {
     let client = operation.client;
     match failure {
@@ -109,24 +111,26 @@ fn retry_rule(case: &Case, operation: &Operation, failure: Failure) -> Option<Re
     }
 }
 
-/// The wait before a retry that follows `earlier_retries` others.
+/// Draws the jittered delay before the next retry. `earlier_retries` is 0 for the first retry.
 pub(super) fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream) -> Duration {
     let uniform: f64 = StreamLabel::Backoff.stream(rng_stream).rng().random();
     let jitter = 1.0 + rule.jitter.fraction() * (2.0 * uniform - 1.0);
     Duration::from_nanos_f64(rule.mean_backoff_nanos(earlier_retries) * jitter)
 }
 
-/// One retry in the unit of the budgets.
+/// The cost of one retry. Budgets use fixed-point arithmetic.
 const ONE_RETRY: u64 = 1_000_000;
-/// Maximum and initial budget: 10 retries, similar to the defaults of Finagle and gRPC.
+/// The initial balance and cap. Finagle and gRPC have similar defaults.
 const MAX_BUDGET: u64 = 10 * ONE_RETRY;
 
-/// The retries that the clients of each population at each location may still send. Each new
-/// operation adds a share of one.
+/// Token buckets that limit retries, one per client group and location.
+///
+/// Each new operation deposits a fraction of a token, and each retry costs a whole one. A 10%
+/// budget sustains one retry per ten operations.
 pub(super) struct RetryBudgets {
-    /// Whether any population has a budget.
+    /// Whether any client group has a retry budget.
     is_enabled: bool,
-    /// In millionths of a retry.
+    /// Available tokens, in millionths of a retry.
     balances: FxHashMap<(ClientGroupIx, LocationIx), u64>,
 }
 
@@ -141,7 +145,8 @@ impl RetryBudgets {
         }
     }
 
-    /// Adds the share of a new operation to the budget of its clients, if they have one.
+    /// Credits the retry budget for a new operation. Does nothing if the client group has no
+    /// budget.
     #[inline]
     pub(super) fn deposit(&mut self, case: &Case, operation: &Operation) {
         if self.is_enabled
@@ -153,8 +158,8 @@ impl RetryBudgets {
         }
     }
 
-    /// Takes one retry from the budget of an operation's clients. Returns `false` if they have a
-    /// budget and it does not suffice.
+    /// Charges one retry to the budget, or returns `false` if the balance is too low. Always
+    /// succeeds for client groups without a budget.
     fn try_withdraw(&mut self, case: &Case, operation: &Operation) -> bool {
         if budget_ratio(&case.client_groups[operation.client.group]).is_none() {
             return true;
@@ -174,7 +179,8 @@ impl RetryBudgets {
     }
 }
 
-/// The share of a retry that each operation earns; `None` if retries are not limited by a budget.
+/// Returns the number of retries earned per operation, or `None` if the client group has no retry
+/// budget.
 fn budget_ratio(client_group: &ClientGroup) -> Option<Probability> {
     client_group.retries?.budget
 }

@@ -1,7 +1,8 @@
-//! Generates polls and heartbeats, which use each key at a fixed interval.
+//! Generates periodic traffic, such as polls and heartbeats, that accesses each key at a fixed
+//! interval.
 //!
-//! Each key has its own random phase at each location, like devices that were switched on at
-//! different times. Spacing the keys evenly would hide all queueing.
+//! Each key gets a random phase per location, like devices that booted at different times. Evenly
+//! spaced phases would hide all queueing.
 
 use std::ops::Range;
 
@@ -21,14 +22,14 @@ pub(super) struct Schedule {
     kind: OpKind,
     interval: Duration,
     rng_stream: RngStream,
-    /// Each key's next operation. Read as a ring that starts at `cursor`, they are sorted.
+    /// A ring buffer of each key's next due time, in ascending order starting at `cursor`.
     due: Vec<(Time, KeyId)>,
     cursor: usize,
     until: Time,
 }
 
 impl Schedule {
-    /// Draws the phases of the selected keys, or returns `None` if `stream` has no schedule.
+    /// Draws a phase for each key that matches `filter`. Returns `None` if `stream` isn't periodic.
     pub(super) fn new(
         trial: &Trial,
         namespace: NamespaceIx,
@@ -43,7 +44,7 @@ impl Schedule {
         let rng_stream = parent.named("schedule").named(kind.name());
         let Range { start, end } = trial.case.traffic_times(namespace);
 
-        // Phases count from time zero, so that they don't depend on the settling time.
+        // Phases are relative to time zero, so the settling time doesn't shift them.
         let first_operation = |key: KeyId| {
             let mut rng = rng_stream.substream(key.0.into()).rng();
             let phase = Duration::from_nanos(rng.random_range(0..interval.as_nanos()));

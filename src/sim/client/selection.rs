@@ -1,23 +1,23 @@
-//! The operations that a part of a simulation needs.
+//! Filters operations so that a partial simulation runs only the ones it needs.
 
 use edgelag_base::{KeyId, NamespaceIx};
 use edgelag_model::workload::{Mix, OpKind};
 
 use crate::trial::OpScope;
 
-/// Which operations of a trial a world simulates.
+/// Selects which of a trial's operations to simulate.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum OpFilter {
-    /// Those of a part of the trial.
+    /// Matches by kind: reads, writes, or everything.
     Scope(OpScope),
-    /// All except the reads of other keys.
+    /// Matches reads of this key, plus all writes, updates, and deletes.
     TargetKey(NamespaceIx, KeyId),
-    /// Those on one of `count` groups, to which successive keys belong in turn.
+    /// Matches operations where `key % count == group`.
     KeyGroup { group: u32, count: u32 },
 }
 
 impl OpFilter {
-    /// Whether any operations of a kind are included.
+    /// Returns `true` if the filter can match operations of this kind.
     #[inline]
     pub(crate) fn allows_kind(self, kind: OpKind) -> bool {
         match self {
@@ -27,20 +27,20 @@ impl OpFilter {
         }
     }
 
-    /// Whether a mix has any kind of operation that is wanted.
+    /// Returns `true` if the filter allows at least one operation kind in `mix`.
     pub(super) fn allows_any(self, mix: &Mix) -> bool {
         OpKind::ALL
             .into_iter()
             .any(|kind| self.allows_kind(kind) && mix.fraction(kind) > 0.0)
     }
 
-    /// Whether [`OpFilter::includes`] can exclude operations of a wanted kind.
+    /// Returns `true` if [`OpFilter::includes`] filters by key, so checking the kind isn't enough.
     #[inline]
     pub(super) fn depends_on_key(self) -> bool {
         !matches!(self, OpFilter::Scope(_))
     }
 
-    /// Whether an operation is included.
+    /// Returns `true` if the operation matches the filter.
     #[inline]
     pub(crate) fn includes(self, namespace: NamespaceIx, kind: OpKind, key: KeyId) -> bool {
         match self {

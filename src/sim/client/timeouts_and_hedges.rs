@@ -1,4 +1,6 @@
-//! Client timeouts and hedged reads. A request continues after its client has stopped waiting.
+//! Client timeouts and hedged reads, which limit tail latency.
+//!
+//! Clients never cancel an RPC. It keeps running after the client stops waiting.
 
 use rustc_hash::FxHashMap;
 
@@ -20,16 +22,17 @@ use crate::requests::{Operation, Phase, Response};
 use crate::trace::{StepKind, TraceId};
 use crate::trial::streams::StreamLabel;
 
-/// What the timers of all requests share. Those of one request are in its record.
+/// Timer state shared by all requests. Per-request timers live in the request record.
 #[derive(Default)]
 pub(super) struct ClientTimers {
-    /// Whether any population has timers. Saves all others the lookup of their population.
+    /// Whether any client group uses timers. If none does, operations skip the client group lookup.
     is_enabled: bool,
-    /// The number of the next attempt with timers.
+    /// The next timed attempt's sequence number, used to detect stale timer events.
     next_number: u32,
-    /// The latencies of reads, if their clients hedge after a quantile of them.
+    /// Observed read latencies, for client groups that hedge at a latency quantile.
     latencies: LatencyQuantiles<(ClientGroupIx, LocationIx)>,
-    /// For each population and location: the other locations of the population, nearest first.
+    /// Cached hedge targets per client group and location: the group's other locations, nearest
+    /// first.
     neighbors: FxHashMap<(ClientGroupIx, LocationIx), Vec<LocationIx>>,
 }
 
@@ -44,7 +47,7 @@ impl ClientTimers {
         }
     }
 
-    /// Schedules the hedged copy of a read, unless its delay is not known yet.
+    /// Arms the hedge timer for `read`. Does nothing if the hedge delay can't be estimated yet.
     fn schedule_hedge(
         &self,
         context: &mut Context,
@@ -58,8 +61,8 @@ impl ClientTimers {
         }
     }
 
-    /// The location for the hedged copy of a read: the nearest other location of the population
-    /// except `avoided`. If there is none, the copy stays at the client's own.
+    /// Picks the location for a hedged read: the client group's nearest other location, skipping
+    /// `exclude`. Falls back to the client's home location.
     fn hedge_target(
         &mut self,
         case: &Case,
@@ -85,7 +88,7 @@ impl ClientTimers {
             .unwrap_or(home)
     }
 
-    /// Notes the latency of an answered read, if its clients hedge after a quantile.
+    /// Records a successful read's latency if its client group hedges at a latency quantile.
     fn record_latency(&mut self, context: &Context, read: &Operation) {
         let client_group = read.client.group;
         if let Some(hedge) = context.trial.case.client_groups[client_group].hedge
@@ -100,15 +103,15 @@ impl ClientTimers {
 }
 
 impl Clients {
-    /// Whether an operation has a timeout or may be hedged.
+    /// Returns `true` if `operation` has a timeout or can be hedged.
     #[inline]
     pub(super) fn has_timers(&self, case: &Case, operation: &Operation) -> bool {
         let client = operation.client;
         self.timers.is_enabled && case.client_groups[client.group].has_timer_for(client.kind)
     }
 
-    /// The record of an operation with timers. Its RPCs keep it alive, because they can outlast the
-    /// client's patience.
+    /// Returns the request ID if `operation` has timers. Such an operation's RPCs can finish after
+    /// the client gives up, so they keep the request record alive.
     #[inline]
     pub(super) fn timed_request(&self, case: &Case, operation: &Operation) -> Option<RequestId> {
         if self.has_timers(case, operation) {
@@ -118,7 +121,7 @@ impl Clients {
         }
     }
 
-    /// Starts the timeout and the hedging of an attempt that has at least one of them.
+    /// Arms an attempt's timeout and hedge timers. At least one of the two must be configured.
     pub(super) fn start_timers(&mut self, context: &mut Context, operation: &mut Operation) {
         let id = TimerId {
             request: self.requests.attach(operation),
@@ -142,8 +145,8 @@ impl Clients {
         }
     }
 
-    /// Ends the current attempt of a request, so that later responses to it are ignored. Returns
-    /// its original operation; `None` if it has no timers.
+    /// Ends the request's current attempt so that late responses are ignored. Returns the original
+    /// operation, or `None` if no timer was running.
     pub(super) fn stop_timers(&mut self, id: RequestId) -> Option<Operation> {
         let record = &mut self.requests[id];
         let timer = record.timer.take()?;
@@ -151,15 +154,17 @@ impl Clients {
         Some(self.ops.remove(timer.original))
     }
 
-    /// The timer of an event; `None` if its attempt has ended.
+    /// Looks up a timer. Returns `None` if its attempt has already ended.
     fn running_timer(&self, id: TimerId) -> Option<AttemptTimer> {
         let timer = self.requests.get(id.request)?.timer;
         timer.filter(|timer| timer.generation == id.number)
     }
 
-    /// Decides what a client with timers makes of a response. Returns it as the response to the
-    /// original RPC, or `None` if the client ignores it: after another response or the timeout, and
-    /// if it is a failure while other RPCs of the attempt may still succeed.
+    /// Accepts or discards a response to a timed request. A winning hedge's response is rewritten
+    /// to look like the original RPC's.
+    ///
+    /// Returns `None` if another response already won, the attempt timed out, or this RPC failed
+    /// while another could still succeed.
     pub(super) fn accept(
         &mut self,
         context: &mut Context,
@@ -179,7 +184,7 @@ impl Clients {
             return None;
         }
         if !has_failed && kind == OpKind::Update && rpc.phase == Phase::Reading {
-            // The attempt continues with the put.
+            // Leave the timers running, since the put is part of the same attempt.
             return Some(*response);
         }
 
@@ -204,8 +209,8 @@ impl Clients {
         })
     }
 
-    /// The delay between a client's own location and the other location that serves a hedged copy.
-    /// `None` for all other RPCs, and if the client no longer waits.
+    /// Returns a hedged read's extra one-way delay between the home location and the hedge target.
+    /// Returns `Ok(None)` for other RPCs, or if the client has stopped waiting.
     pub(super) fn hedge_detour(
         &self,
         context: &Context,
@@ -231,7 +236,7 @@ impl Clients {
 }
 
 impl ClientHandler<'_, '_> {
-    /// The timeout of an attempt expires. The attempt fails unless it has ended before.
+    /// Fails an attempt with a timeout, unless it has already ended.
     pub(super) fn time_out(&mut self, id: TimerId) {
         if self.clients.running_timer(id).is_some()
             && let Some(original) = self.clients.stop_timers(id.request)
@@ -244,7 +249,7 @@ impl ClientHandler<'_, '_> {
         }
     }
 
-    /// Sends a hedged copy of a read, unless the read has ended.
+    /// Sends a hedged copy of a read that is still outstanding.
     pub(super) fn send_hedge(&mut self, id: TimerId) {
         let Some(timer) = self.clients.running_timer(id) else {
             return;

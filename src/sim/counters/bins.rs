@@ -1,4 +1,4 @@
-//! Fractions, fractions by age, and a logarithmic histogram of durations.
+//! Compact accumulators for ratios, ratios by age, and duration distributions.
 
 use std::sync::LazyLock;
 
@@ -11,32 +11,32 @@ use edgelag_stats::{EvenSplit, Resolution};
 use super::smoothing::Divisible;
 use super::{Merge, merge_fields};
 
-/// How many of some observations have a property, such as stale reads among all reads.
+/// A ratio stored as two counts, such as stale reads out of all reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Fraction {
-    /// Number of observations with the property.
+    /// The number of matching observations (the numerator).
     pub hits: u64,
-    /// Number of all observations.
+    /// The total number of observations (the denominator).
     pub of: u64,
 }
 
 merge_fields!(Fraction { hits, of });
 
 impl Fraction {
-    /// Counts one observation.
+    /// Records one observation.
     #[inline]
     pub fn count(&mut self, hit: bool) {
         self.count_weighted(hit, 1);
     }
 
-    /// Counts an observation several times.
+    /// Records `weight` identical observations.
     #[inline]
     pub(crate) fn count_weighted(&mut self, hit: bool, weight: u64) {
         self.hits += u64::from(hit) * weight;
         self.of += weight;
     }
 
-    /// The hits and the total, in the order in which estimates of shares take them.
+    /// Returns `(hits, total)`, the order that proportion estimators expect.
     pub fn as_pair(self) -> (u64, u64) {
         (self.hits, self.of)
     }
@@ -51,7 +51,7 @@ impl Divisible for Fraction {
     }
 }
 
-/// Fractions by age, in logarithmic bins: eight per decade from 1 ms on.
+/// Tracks a fraction by age, using eight log-spaced bins per decade starting at 1 ms.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct AgeBins {
     #[serde(with = "array")]
@@ -62,10 +62,11 @@ merge_fields!(AgeBins { bins });
 
 const AGE_BINS_PER_DECADE: f64 = 8.0;
 
-/// Eight decades, from 1 ms to about 28 hours, with both ends.
+/// Enough bounds to span eight decades, from 1 ms to about 28 hours inclusive.
 const AGE_BOUND_COUNT: usize = 65;
 
-/// Upper bounds of the age bins in nanoseconds: 1 ms · 10^(i/8), rounded down.
+/// Inclusive upper bounds for the age bins, in nanoseconds. Bound `i` is 1 ms · 10^(i/8), rounded
+/// down.
 static AGE_BOUNDS: LazyLock<BinBounds> = LazyLock::new(|| {
     let decades = (0..AGE_BOUND_COUNT).map(|bin| bin as f64 / AGE_BINS_PER_DECADE);
     let bounds = decades.map(|decade| (1e6 * pow(10.0, decade)) as u64);
@@ -81,22 +82,22 @@ impl Default for AgeBins {
 }
 
 impl AgeBins {
-    /// Number of bins. The last one has no upper bound.
+    /// The number of bins, including the final overflow bin.
     pub(crate) const COUNT: usize = AGE_BOUND_COUNT + 1;
 
-    /// The index of the bin that contains an age.
+    /// Returns the bin index for `age`.
     #[inline]
     pub(crate) fn bin(age: Duration) -> usize {
         AGE_BOUNDS.bin_index(age.as_nanos())
     }
 
-    /// Counts an observation of this age.
+    /// Records a weighted observation in the bin for `age`.
     #[inline]
     pub(crate) fn count(&mut self, age: Duration, hit: bool, weight: u64) {
         self.bins[AgeBins::bin(age)].count_weighted(hit, weight);
     }
 
-    /// The bins, each with the geometric mean of its bounds in seconds.
+    /// Yields each bin's geometric midpoint, in seconds, and its fraction.
     pub fn iter(&self) -> impl Iterator<Item = (f64, Fraction)> + '_ {
         self.bins
             .iter()
@@ -104,8 +105,8 @@ impl AgeBins {
             .map(|(bin, &fraction)| (midpoint_secs(bin as f64), fraction))
     }
 
-    /// Like [`AgeBins::iter`] at half the resolution. Bin 0 stays alone; bins 1 and 2 are merged,
-    /// then bins 3 and 4, and so on.
+    /// Yields bins like [`AgeBins::iter`], but merges neighbors to halve the resolution: 0, 1 + 2,
+    /// 3 + 4, and so on.
     pub fn pairs(&self) -> impl Iterator<Item = (f64, Fraction)> + '_ {
         let first = (midpoint_secs(0.0), self.bins[0]);
 
@@ -123,30 +124,32 @@ impl AgeBins {
     }
 }
 
-/// The geometric middle of an age bin in seconds. A fractional index lies between two bins.
+/// Returns an age bin's geometric midpoint in seconds. A fractional `bin` interpolates between
+/// bins.
 fn midpoint_secs(bin: f64) -> f64 {
     1e-3 * pow(10.0, (bin - 0.5) / AGE_BINS_PER_DECADE)
 }
 
-/// A logarithmic histogram of durations, with five steps per decade from one microsecond on. Step 0
-/// counts durations of about zero.
+/// A coarse duration histogram with five log-spaced buckets (*steps*) per decade, starting at 1 µs.
+/// Step 0 holds near-zero durations.
 ///
-/// It is much smaller than a [`Histogram`](edgelag_stats::Histogram), so each location can have
-/// some.
+/// Unlike [`Histogram`](edgelag_stats::Histogram), it is small enough to keep several per location.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct LogHistogram {
-    /// Covers the steps up to the longest recorded duration.
+    /// Per-step counts, grown on demand to fit the longest recorded duration.
     counts: Vec<u64>,
 }
 
 merge_fields!(LogHistogram { counts });
 
-/// The longest duration of each step in nanoseconds, up to three years. The last step also counts
-/// all longer durations. Each bound is the end of a bucket of [`Resolution::Fine`], so a fine
-/// histogram has exactly the same count up to that bound.
+/// Each step's inclusive upper bound in nanoseconds, up to about three years. Longer durations are
+/// clamped to the last step.
+///
+/// The bounds align with [`Resolution::Fine`] bucket boundaries, so cumulative counts match a fine
+/// histogram exactly.
 static STEP_BOUNDS: LazyLock<BinBounds> = LazyLock::new(|| {
     const STEPS_PER_DECADE: u32 = 5;
-    // From 10^3 ns to 10^17 ns.
+    // The steps span 10^3 ns to 10^17 ns.
     const FIRST_DECADE: u32 = 3;
     const LAST_DECADE: u32 = 17;
 
@@ -159,7 +162,7 @@ static STEP_BOUNDS: LazyLock<BinBounds> = LazyLock::new(|| {
 });
 
 impl LogHistogram {
-    /// Counts a duration several times.
+    /// Records `count` occurrences of `duration`.
     pub fn record_times(&mut self, duration: Duration, count: u64) {
         let last_step = STEP_BOUNDS.bounds.len() - 1;
         let step = STEP_BOUNDS.bin_index(duration.as_nanos()).min(last_step);
@@ -170,23 +173,23 @@ impl LogHistogram {
         self.counts[step] += count;
     }
 
-    /// The number of recorded durations.
+    /// Returns the number of recorded durations.
     pub fn count(&self) -> u64 {
         self.counts.iter().sum()
     }
 
-    /// The number of durations up to the end of a step.
+    /// Returns the cumulative count up to and including `step`.
     pub fn count_up_to(&self, step: usize) -> u64 {
         self.counts.iter().take(step + 1).sum()
     }
 
-    /// The steps with a count above zero, in ascending order.
+    /// Yields the indices of nonempty steps in ascending order.
     pub fn steps(&self) -> impl Iterator<Item = usize> + '_ {
         (0..self.counts.len()).filter(|&step| self.counts[step] > 0)
     }
 
-    /// The longest duration of a step. Returns zero for the first step, although it contains all
-    /// durations below 512 ns.
+    /// Returns the inclusive upper bound of `step`. Step 0 reports zero, even though it holds all
+    /// durations under 512 ns.
     pub fn upper_bound(step: usize) -> Duration {
         if step == 0 {
             Duration::ZERO
@@ -195,19 +198,19 @@ impl LogHistogram {
         }
     }
 
-    /// Whether the number of steps is valid.
+    /// Returns `true` if every stored step is in range.
     pub(super) fn is_valid(&self) -> bool {
         self.counts.len() <= STEP_BOUNDS.bounds.len()
     }
 }
 
-/// Ascending upper bounds of bins, with a table that finds the bin of a number without a search.
+/// Sorted upper bounds with a lookup table that finds a value's bin in constant time.
 ///
-/// The table divides each *octave*, the numbers from one power of two to the next, into four equal
-/// *quarters*. No quarter may contain more than one bound.
+/// The table splits each *octave* (power-of-two range) into four equal *quarters*. For example, the
+/// quarters of `64..128` start at 64, 80, 96, and 112. Each quarter must contain at most one bound.
 struct BinBounds {
     bounds: Vec<u64>,
-    /// For each quarter of the 64 octaves, the number of bounds below it.
+    /// The number of bounds below each quarter's start (64 octaves × 4 quarters).
     bounds_below_quarter: [u8; 256],
 }
 
@@ -224,19 +227,19 @@ impl BinBounds {
         }
     }
 
-    /// The index of the bin of a number, which is the number of bounds below it.
+    /// Returns the bin index for `value`, which equals the number of bounds strictly below it.
     #[inline]
     fn bin_index(&self, value: u64) -> usize {
         let below = usize::from(self.bounds_below_quarter[quarter_index(value)]);
 
-        // Only the next bound can lie in the same quarter.
+        // A quarter holds at most one bound, so one comparison is enough.
         let exceeds_next = self.bounds.get(below).is_some_and(|&bound| bound < value);
         below + usize::from(exceeds_next)
     }
 }
 
-/// The index of the quarter that contains a number: its octave, then the two bits after its highest
-/// one. Numbers below 4 have no such bits, and share the quarters of 4 to 7.
+/// Returns the quarter that contains `value`: four times its octave, plus the two bits after the
+/// leading one. Values below 4 are too short for that and map to the same quarters as 4 through 7.
 #[inline]
 fn quarter_index(value: u64) -> usize {
     let octave = (value | 4).ilog2();
@@ -244,7 +247,8 @@ fn quarter_index(value: u64) -> usize {
     4 * octave as usize + quarter_in_octave as usize
 }
 
-/// The smallest number of a quarter, from the octave of 4 on.
+/// Returns the smallest value in `quarter`. The result is meaningful only for octave 2 (`4..8`) and
+/// above.
 fn quarter_start(quarter: usize) -> u64 {
     let octave = quarter / 4;
     let highest_three_bits = 4 + quarter as u64 % 4;
@@ -256,7 +260,6 @@ mod tests {
     use super::*;
     use edgelag_stats::Histogram;
 
-    /// A fine histogram gives the same count at each step.
     #[test]
     fn cumulative_counts_match_fine_histogram() {
         let mut values = Vec::new();
@@ -286,7 +289,7 @@ mod tests {
         assert_eq!(LogHistogram::upper_bound(6), Duration::from_nanos(10_239));
     }
 
-    /// By hand: bins 1 and 2 contain the ages from 1 ms to 10^(1/4) ms.
+    /// Expected values are derived by hand: bins 1 and 2 span 1 ms to 10^(1/4) ms.
     #[test]
     fn pairs_sum_adjacent_bins() {
         let mut bins = AgeBins::default();
@@ -305,8 +308,7 @@ mod tests {
         assert_eq!(pair_total, bin_total);
     }
 
-    /// Compares the fast lookup with a search over all bounds: at, before and after each bound, and
-    /// at the ends of the range.
+    /// Covers every bound ± 1, powers of two, and the `u64` extremes.
     #[test]
     fn bin_lookup_matches_binary_search() {
         for table in [&*AGE_BOUNDS, &*STEP_BOUNDS] {

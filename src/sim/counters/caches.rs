@@ -1,28 +1,28 @@
-//! Measurements of caches: hits of each tier, and the contents of caches with limited capacity.
+//! Counters for per-tier hit ratios and bounded cache occupancy.
 
 use serde::{Deserialize, Serialize};
 
 use super::{merge_fields, weighted};
 
-/// What a tier of caches did with a request.
+/// The result of a lookup in a cache tier.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum TierOutcome {
-    /// It answered from an entry.
+    /// The tier served the request from a cached entry.
     Hit,
-    /// It let the request wait for a fetch in progress.
+    /// The request joined an in-flight fetch.
     Coalesced,
-    /// It passed the request on.
+    /// The tier forwarded the request upstream.
     Miss,
 }
 
-/// Requests that reached a tier of caches.
+/// Request counts for one cache tier.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct TierCounters {
     /// All requests, including misses.
     pub requests: u64,
-    /// Requests answered from a cache entry.
+    /// Requests served from a cached entry.
     pub hits: u64,
-    /// Requests coalesced with a fetch in progress.
+    /// Requests that joined an in-flight fetch.
     pub coalesced: u64,
 }
 
@@ -33,7 +33,7 @@ merge_fields!(TierCounters {
 });
 
 impl TierCounters {
-    /// Counts a measured request.
+    /// Records the outcome of a measured request.
     #[inline]
     pub(crate) fn count(&mut self, outcome: TierOutcome, weight: u64) {
         self.requests += weight;
@@ -42,18 +42,18 @@ impl TierCounters {
     }
 }
 
-/// Counts of one namespace in the limited caches of one tier at one location.
+/// Counters for capacity-limited caches, kept per namespace, tier, and location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct BoundedCacheCounters {
-    /// Bytes requested by measured requests, counted at the requesting location.
+    /// Total bytes that measured requests looked up, attributed to the requesting location.
     pub asked_bytes: u128,
-    /// The part of `asked_bytes` that was served from cache entries.
+    /// The portion of `asked_bytes` served from the cache.
     pub hit_bytes: u128,
-    /// Evictions during the measured time.
+    /// Entries evicted during the measurement period.
     pub evictions: u64,
-    /// Entries at the end of the trial, including expired ones.
+    /// Entries resident when the trial ended, including expired ones.
     pub entries: u64,
-    /// Bytes of the values of these entries.
+    /// The total value size of the resident entries.
     pub bytes: u128,
 }
 
@@ -66,7 +66,7 @@ merge_fields!(BoundedCacheCounters {
 });
 
 impl BoundedCacheCounters {
-    /// Counts a measured request for this many bytes.
+    /// Records a measured request for a value of size `bytes`.
     pub(crate) fn count(&mut self, bytes: u64, is_hit: bool, weight: u64) {
         self.asked_bytes += weighted(bytes, weight);
         if is_hit {

@@ -1,4 +1,4 @@
-//! How the flows of one client ended.
+//! Counters for flow outcomes, durations, and retries.
 
 use std::sync::Arc;
 
@@ -10,21 +10,21 @@ use edgelag_stats::{Histogram, Resolution};
 
 use super::{Merge, Segmentable, Segmented, WeightSums, merge_fields};
 
-/// The measured flows of one client: those that began in the measured time. Each is followed to its
-/// end.
+/// Counters for one client's flows. Covers every flow that started during the measurement period,
+/// even if it ended later.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FlowCounters {
-    /// By the location at which they began.
+    /// Outcomes, indexed by the flow's starting location.
     pub locations: Vec<FlowOutcomes>,
-    /// In the order of the steps.
+    /// Failure counts, indexed by step.
     pub steps: Vec<StepCounters>,
-    /// The time of successful flows in nanoseconds, from their arrival to the end of their last
-    /// step.
+    /// End-to-end durations of successful flows in nanoseconds, from arrival until the last step
+    /// completes.
     pub time: Histogram,
-    /// The number of successful flows, by how often they repeated a step. The list ends with the
-    /// greatest number that occurred.
+    /// `retries[n]` counts the flows that succeeded after `n` step retries. The vector has no
+    /// trailing zeros.
     pub retries: Vec<u64>,
-    /// The number of flows in which a read went to its fallback.
+    /// The number of flows in which at least one read used its fallback.
     pub fallbacks: u64,
     pub weights: WeightSums,
 }
@@ -38,40 +38,40 @@ merge_fields!(FlowCounters {
     weights
 });
 
-/// How some flows ended.
+/// Success and failure counts for a set of flows.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct FlowOutcomes {
-    /// Flows whose steps all succeeded.
+    /// Flows that completed every step successfully.
     pub succeeded: u64,
-    /// The others, in the order of [`FlowFailure::ALL`].
+    /// Failed flows by cause, indexed like [`FlowFailure::ALL`].
     pub failed: [u64; FlowFailure::ALL.len()],
 }
 
 merge_fields!(FlowOutcomes { succeeded, failed });
 
 impl FlowOutcomes {
-    /// The number of failed flows, for any cause.
+    /// Returns the number of failed flows across all causes.
     pub fn total_failed(&self) -> u64 {
         self.failed.iter().sum()
     }
 
-    /// The number of flows.
+    /// Returns the total number of flows, successful or not.
     pub fn count(&self) -> u64 {
         self.succeeded + self.total_failed()
     }
 }
 
-/// What happened to flows at one of their steps.
+/// Failure counts for one flow step.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StepCounters {
-    /// Flows that failed at this step, in the order of [`FlowFailure::ALL`].
+    /// Flows that failed at this step, by cause. Indexed like [`FlowFailure::ALL`].
     pub failed: [u64; FlowFailure::ALL.len()],
 }
 
 merge_fields!(StepCounters { failed });
 
 impl FlowCounters {
-    /// An empty tally for each flow of a case.
+    /// Creates zeroed counters for each flow in `case`.
     pub fn per_flow(case: &Case, grid: &Arc<TimeGrid>) -> Vec<Segmented<FlowCounters>> {
         let counters_for = |flow: &Flow| {
             Segmented::new(
@@ -82,7 +82,7 @@ impl FlowCounters {
         case.flows.iter().map(counters_for).collect()
     }
 
-    /// Creates an empty tally for these numbers of locations and steps.
+    /// Creates zeroed counters with the given dimensions.
     pub fn new(location_count: usize, step_count: usize) -> FlowCounters {
         FlowCounters {
             locations: vec![FlowOutcomes::default(); location_count],
@@ -94,7 +94,7 @@ impl FlowCounters {
         }
     }
 
-    /// Counts a flow that began at `location` and succeeded after this time and this many retries.
+    /// Records a successful flow that started at `location`.
     pub(crate) fn count_success(
         &mut self,
         location: LocationIx,
@@ -115,7 +115,7 @@ impl FlowCounters {
         self.retries[retries] += weight;
     }
 
-    /// Counts a flow that began at `location` and failed at the step with this position.
+    /// Records a flow that started at `location` and failed at step index `step`.
     pub(crate) fn count_failure(
         &mut self,
         location: LocationIx,
@@ -127,7 +127,7 @@ impl FlowCounters {
         self.steps[step].failed[cause as usize] += weight;
     }
 
-    /// The outcomes at all locations together.
+    /// Returns the outcomes summed over all locations.
     pub fn outcomes(&self) -> FlowOutcomes {
         let mut total = FlowOutcomes::default();
         for location in &self.locations {
@@ -136,7 +136,8 @@ impl FlowCounters {
         total
     }
 
-    /// Whether `other` has the same dimensions, so that both tallies can be combined.
+    /// Returns `true` if these counters have the same dimensions as `other`, so the two can be
+    /// merged.
     pub(super) fn is_compatible_with(&self, other: &FlowCounters) -> bool {
         self.locations.len() == other.locations.len()
             && self.steps.len() == other.steps.len()

@@ -1,4 +1,4 @@
-//! Tracks a namespace's health in short time bins, which reveals downtime and recovery.
+//! Tracks namespace health in short time bins to measure downtime and recovery.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,10 +11,10 @@ use edgelag_stats::Counts;
 
 use super::{FinishedOperation, Merge, merge_fields};
 
-/// A successful request that takes longer than this has stalled, and counts toward downtime.
+/// The latency above which a successful request is considered stalled and counts toward downtime.
 pub const STALL_TIME: Duration = Duration::from_secs(1);
 
-/// Counters for each bin of the [`TimeGrid`](edgelag_model::case::TimeGrid).
+/// A namespace's health over time, binned by the [`TimeGrid`](edgelag_model::case::TimeGrid).
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct HealthSeries {
     pub bins: Vec<HealthBin>,
@@ -30,7 +30,7 @@ merge_fields!(HealthSeries {
     writes
 });
 
-/// What happened in one bin, across all locations.
+/// Health counters for one time bin, summed over all locations.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct HealthBin {
     pub requests: u64,
@@ -38,7 +38,7 @@ pub struct HealthBin {
     pub disrupted: u64,
     /// Reads and updates, including failed ones.
     pub reads: u64,
-    /// Excludes reads that miss a lost write, which no recovery brings back.
+    /// Stale reads, excluding those that miss a lost write, since recovery can't restore it.
     pub stale: u64,
     pub not_found: u64,
     pub origin_requests: u64,
@@ -56,25 +56,25 @@ merge_fields!(HealthBin {
     lost_writes
 });
 
-/// One location's reads or writes, by the bin in which they started.
+/// One location's reads or writes, binned by start time.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RequestSeries {
-    /// Empty if the location sent no such requests.
+    /// Requests started per bin. Empty if the location sent none.
     pub started: Vec<u64>,
     pub disruptions: BTreeMap<usize, Disruption>,
 }
 
-/// The requests in one bin that failed or stalled.
+/// A summary of the failed and stalled requests in a bin.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Disruption {
     pub failed: u64,
     pub stalled: u64,
-    /// When the first one started.
+    /// The start time of the earliest disrupted request.
     pub from: Time,
-    /// When the last one failed or became a stall. Using its start instead would make an outage
-    /// that holds requests appear one second too short.
+    /// The latest time at which a request failed or exceeded `STALL_TIME`. Using the request's
+    /// start time would understate an outage that blocks requests by one second.
     pub until: Time,
-    /// When the last one got its response or error.
+    /// The latest time at which a disrupted request received its response or error.
     pub ended: Time,
 }
 
@@ -127,8 +127,8 @@ impl HealthSeries {
 }
 
 impl RequestSeries {
-    /// Returns the disrupted and total requests of several series in each of `bins`, divided by
-    /// `weight`.
+    /// Sums the disrupted and total request counts across `pool` for each of `bins`, dividing both
+    /// by `weight`.
     pub fn pooled_counts(pool: &[&RequestSeries], bins: &[usize], weight: f64) -> Vec<Counts> {
         let mut counts = vec![Counts::default(); bins.len()];
         for series in pool.iter().filter(|series| !series.started.is_empty()) {
@@ -141,7 +141,7 @@ impl RequestSeries {
         counts
     }
 
-    /// Combines the disruptions in `bins`, if there are any.
+    /// Merges the disruptions in `bins`. Returns `None` if there are none.
     pub fn disruption_in(&self, bins: Range<usize>) -> Option<Disruption> {
         self.disruptions
             .range(bins)
@@ -171,7 +171,7 @@ impl Disruption {
         self.failed + self.stalled
     }
 
-    /// Returns roughly how many seconds the last request took, if it stalled.
+    /// Estimates the last request's latency in seconds, assuming that it stalled.
     pub fn stall_seconds(&self) -> f64 {
         (self.ended.since(self.until) + STALL_TIME).as_secs_f64()
     }

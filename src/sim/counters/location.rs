@@ -1,4 +1,4 @@
-//! Measurements of one namespace at one location, or over all locations.
+//! Per-location counters for a namespace. The same type holds the totals across locations.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,49 +12,51 @@ use super::{
 };
 use crate::oracle::{Cause, ReadCheck};
 
-/// Reads that miss this many versions or more are counted together.
+/// The overflow bucket for version lag, shared by all reads that miss at least this many versions.
 const MAX_VERSIONS_BEHIND: usize = 100;
 
-/// Counts of operations and of their requests through the cache tiers.
+/// Operation, cache, and staleness counters for one location, or summed across locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct LocationCounters {
-    /// In the order of [`OpKind::ALL`].
+    /// Indexed like [`OpKind::ALL`].
     ops: [OpCounters; OpKind::ALL.len()],
-    /// Requests to the first tier: the local caches, or else the edge caches.
+    /// Requests to the first cache tier: local caches if configured, otherwise edge caches.
     pub first: TierCounters,
-    /// How many of those requests any tier served.
+    /// First-tier requests that were served from a cache in any tier.
     pub cache_hits: u64,
-    /// Requests of local caches to the edge caches.
+    /// Requests from local caches to edge caches.
     pub later_edge: TierCounters,
     /// Requests to the upper cache.
     pub upper: TierCounters,
-    /// Updates by clients of this location.
+    /// Updates issued by this location's clients.
     pub updates: UpdateCounters,
     /// Reads forwarded to the replicas.
     pub origin_requests: u64,
-    /// Bytes returned by these reads.
+    /// Bytes returned by the replicas for `origin_requests`.
     pub origin_bytes: u128,
-    /// Where these reads went, and how long they waited.
+    /// Routing decisions and catch-up waits for reads that reached the replicas.
     pub routing: RoutingCounters,
-    /// Operations of users with sessions.
+    /// Session guarantee checks and violations.
     pub sessions: SessionCounters,
-    /// Stale reads by cause, in the order of [`Cause::ALL`].
+    /// Stale reads per cause, indexed like [`Cause::ALL`].
     pub causes: [u64; Cause::ALL.len()],
-    /// For each of these causes, the greatest age of such a read, in nanoseconds.
+    /// Maximum staleness per cause, in nanoseconds.
     pub max_overdue_by_cause: [u64; Cause::ALL.len()],
-    /// Stale reads by the number of missed versions. Index 0 is unused. The index
-    /// [`MAX_VERSIONS_BEHIND`] also counts all greater numbers.
+    /// Stale read counts, indexed by version lag. Index 0 is unused, and [`MAX_VERSIONS_BEHIND`] is
+    /// the overflow bucket.
     by_missed_versions: Vec<u64>,
-    /// Time by which stale reads were overdue.
+    /// Staleness distribution, measured from the first missed commit to the start of each stale
+    /// read.
     pub overdue: LogHistogram,
-    /// Fresh reads by the time since the last commit of their key.
+    /// The fraction of reads that were fresh, binned by time since the key's last commit.
     pub by_age: AgeBins,
-    /// Fresh probes by the index of their delay, then by [`ProbeOrigin`]. Empty without probes.
+    /// The fraction of probes that were fresh, indexed by delay and then by [`ProbeOrigin`]. Empty
+    /// if no probes ran.
     pub probes: Vec<[Fraction; 2]>,
-    /// How long this location could return an older value after each followed write. In the totals:
-    /// how long any location could.
+    /// Staleness windows for tracked writes. In the totals, a window stays open until no location
+    /// can return an older value.
     pub stale_times: StaleTimes,
-    /// Reads by slice, including the warm-up. Empty in a segment.
+    /// Read counters per time slice, including the warm-up. Segments leave this empty.
     pub timeline: Vec<LocationSlice>,
 }
 
@@ -65,7 +67,7 @@ impl Default for LocationCounters {
 }
 
 impl LocationCounters {
-    /// Creates empty counts with latencies at this resolution.
+    /// Creates empty counters whose latency histograms use `resolution`.
     pub(crate) fn new(resolution: Resolution) -> LocationCounters {
         LocationCounters {
             ops: std::array::from_fn(|_| OpCounters::new(resolution)),
@@ -89,7 +91,7 @@ impl LocationCounters {
         }
     }
 
-    /// The operations of one kind.
+    /// Returns the counters for one operation kind.
     pub fn op(&self, kind: OpKind) -> &OpCounters {
         &self.ops[kind as usize]
     }
@@ -99,7 +101,7 @@ impl LocationCounters {
         &mut self.ops[kind as usize]
     }
 
-    /// The number of reads that missed exactly this many versions.
+    /// Returns the number of reads that were exactly `versions` versions behind.
     pub fn behind_by(&self, versions: usize) -> u64 {
         let stale = self.by_missed_versions.get(versions).copied().unwrap_or(0);
         if versions > 0 {
@@ -111,17 +113,17 @@ impl LocationCounters {
         fresh + stale
     }
 
-    /// The number of reads that missed at most this many versions.
+    /// Returns the number of reads that were at most `versions` versions behind.
     pub fn behind_up_to(&self, versions: usize) -> u64 {
         (0..=versions).map(|missed| self.behind_by(missed)).sum()
     }
 
-    /// The greatest number of versions that a read missed, up to `MAX_VERSIONS_BEHIND`.
+    /// Returns the largest version lag of any read, capped at `MAX_VERSIONS_BEHIND`.
     pub fn max_versions_behind(&self) -> usize {
         self.by_missed_versions.len().saturating_sub(1)
     }
 
-    /// Counts a measured read, or the get of an update.
+    /// Records a read, or an update's get, that started after the warm-up.
     #[inline]
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
         let op = self.op_mut(read.kind);
@@ -136,7 +138,7 @@ impl LocationCounters {
             self.cache_hits += u64::from(read.is_from_cache) * read.weight;
         }
 
-        // Ages and causes describe only what clients see, so they leave out the gets of updates.
+        // Age and cause metrics cover only client-visible reads, so skip an update's internal get.
         if read.kind != OpKind::Read {
             return;
         }
@@ -148,7 +150,7 @@ impl LocationCounters {
         }
     }
 
-    /// Counts why and by how much a read was stale.
+    /// Records a stale read's cause, staleness, and version lag.
     pub(super) fn count_stale_read(
         &mut self,
         check: ReadCheck,
@@ -169,8 +171,7 @@ impl LocationCounters {
         self.by_missed_versions[missed] += weight;
     }
 
-    /// Counts a completed probe from this location. `delay` is the index of its delay after the
-    /// commit.
+    /// Records a probe result. `delay_index` identifies the probe's configured post-commit delay.
     pub(crate) fn count_probe(
         &mut self,
         delay_index: usize,
@@ -184,8 +185,8 @@ impl LocationCounters {
         self.probes[delay_index][origin as usize].count_weighted(is_fresh, weight);
     }
 
-    /// Ends a trial: records the counted immediate responses as latencies of 0, both here and in
-    /// the `totals` over all locations.
+    /// Flushes the buffered zero-latency responses into this location's histograms and into
+    /// `totals` at the end of a trial.
     pub(super) fn finish(&mut self, totals: &mut LocationCounters) {
         for (op, total) in self.ops.iter_mut().zip(&mut totals.ops) {
             let immediate = std::mem::take(&mut op.immediate);
@@ -194,10 +195,10 @@ impl LocationCounters {
         }
     }
 
-    /// Adds the counts of another tally, but not its latencies and its stale times. This builds the
-    /// totals over all locations, which record those two separately.
+    /// Merges everything from `other` except latencies and staleness windows, which the
+    /// cross-location totals record separately.
     pub(crate) fn add_counts(&mut self, other: &LocationCounters) {
-        // Without `..`, a new count does not compile until it is added here.
+        // Destructure exhaustively so that forgetting a new field is a compile error.
         let LocationCounters {
             ops,
             first,
@@ -258,7 +259,8 @@ impl LocationCounters {
         self.timeline.merge(timeline);
     }
 
-    /// Whether the dimensions are valid for latencies of this resolution.
+    /// Returns true if the histograms are well formed, latencies use `resolution`, and the timeline
+    /// has `slices` entries.
     pub(super) fn is_valid_for(&self, resolution: Resolution, slices: usize) -> bool {
         self.timeline.len() == slices
             && self
@@ -282,17 +284,17 @@ impl Merge for LocationCounters {
     }
 }
 
-/// Where a probe reads, relative to the write that it looks for.
+/// A probe's location relative to the write it checks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ProbeOrigin {
-    /// At the location of the writing client.
+    /// The writing client's location.
     Writer,
-    /// At any other location.
+    /// Any other location.
     Elsewhere,
 }
 
 impl ProbeOrigin {
-    /// The origin of a probe at `reader` for a write that entered at `writer`.
+    /// Classifies a probe at `reader` that checks a write issued at `writer`.
     pub(crate) fn new(reader: LocationIx, writer: LocationIx) -> ProbeOrigin {
         if reader == writer {
             ProbeOrigin::Writer
@@ -302,22 +304,21 @@ impl ProbeOrigin {
     }
 }
 
-/// Results of the operations of one kind.
+/// Latency, failure, and staleness counters for one operation kind.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct OpCounters {
-    /// Time from the intended start to the response in nanoseconds. Immediate responses are added
-    /// at the end of a trial.
+    /// Nanoseconds from intended start to response. Excludes zero latencies until the trial ends.
     pub latency: Histogram,
-    /// Responses without delay that are not yet in `latency`. Most cache hits are such responses,
-    /// and a counter is faster than the histogram.
+    /// Zero-latency responses not yet flushed to `latency`. Most cache hits land here, and bumping
+    /// a counter is cheaper than updating the histogram.
     immediate: u64,
     /// Number of retries.
     pub retries: u64,
     /// Number of hedged requests.
     pub hedges: u64,
-    /// Failed operations, in the order of [`Failure::ALL`].
+    /// Failed operations per reason, indexed like [`Failure::ALL`].
     pub failed: [u64; Failure::ALL.len()],
-    /// Verdicts on the reads of the operations.
+    /// Oracle results for the reads these operations performed.
     pub checked: ReadCheckCounters,
 }
 
@@ -329,7 +330,7 @@ impl OpCounters {
         }
     }
 
-    /// Number of operations that started: answered and failed ones.
+    /// Returns the total number of operations, successful or failed.
     pub fn started(&self) -> u64 {
         self.latency.count() + self.failed.iter().sum::<u64>()
     }
@@ -344,20 +345,20 @@ impl OpCounters {
     }
 }
 
-/// Reads compared with the actual commits.
+/// Aggregate results from checking reads against the commit history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ReadCheckCounters {
-    /// All reads, fresh or not.
+    /// Total reads checked.
     pub reads: u64,
-    /// Reads that missed a version which had committed before they began.
+    /// Reads that missed a version committed before they started.
     pub stale: u64,
-    /// Reads that returned a version before it committed.
+    /// Reads that returned a not-yet-committed version.
     pub ahead: u64,
-    /// Sum of the missed versions.
+    /// Missed versions, summed over stale reads.
     pub behind: u128,
-    /// Sum of the times overdue in nanoseconds.
+    /// Staleness in nanoseconds, summed over stale reads.
     pub overdue: u128,
-    /// The longest of these times.
+    /// Maximum staleness, in nanoseconds.
     pub max_overdue: u64,
 }
 
@@ -398,14 +399,14 @@ impl ReadCheckCounters {
     }
 }
 
-/// Committed updates, and their conflicts.
+/// Commit and conflict counts for read-modify-write updates.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct UpdateCounters {
-    /// All committed updates, with or without a conflict.
+    /// Total committed updates, including conflicting ones.
     pub committed: u64,
-    /// Updates built on an outdated version.
+    /// Updates based on an outdated version.
     pub blind: u64,
-    /// Updates overwritten by an update that had not read them.
+    /// Lost updates, meaning those overwritten by an update that never read them.
     pub overwritten: u64,
 }
 

@@ -1,18 +1,18 @@
-//! Adds up measurements, either over the locations of a trial or over the parts of a trial that ran
-//! on different threads.
+//! Combines counters across a trial's locations, or across partitions that ran on different
+//! threads.
 
 use edgelag_stats::Histogram;
 
-/// Measurements that can be added up. The order of the additions does not matter.
+/// Counters that can be combined. The result must not depend on merge order.
 pub trait Merge {
-    /// Adds the measurements of `other`.
+    /// Merges `other` into `self`.
     fn merge(&mut self, other: &Self);
 }
 
-/// Implements [`Merge`] for a struct by merging the named fields.
+/// Implements [`Merge`] for a struct, field by field.
 ///
-/// Every field must be listed, or the code doesn't compile. Fields that are not measurements, such
-/// as the width of a slice, go in a second list, `keep { ... }`, and stay unchanged.
+/// Omitting a field is a compile error. List configuration fields, such as a slice width, in a
+/// trailing `keep { ... }` to leave them unchanged.
 macro_rules! merge_fields {
     ($Type:ident { $($field:ident),+ $(,)? } $(, keep { $($kept:ident),+ $(,)? })?) => {
         impl $crate::counters::Merge for $Type {
@@ -40,7 +40,7 @@ impl Merge for u128 {
 
 impl Merge for Histogram {
     fn merge(&mut self, other: &Histogram) {
-        // The inherent method, not this one.
+        // This resolves to the inherent method, so it doesn't recurse.
         Histogram::merge(self, other);
     }
 }
@@ -53,7 +53,7 @@ impl<T: Merge, const N: usize> Merge for [T; N] {
     }
 }
 
-/// Missing elements count as empty.
+/// Merges element-wise, growing `self` if `other` is longer.
 impl<T: Merge + Clone> Merge for Vec<T> {
     fn merge(&mut self, other: &Vec<T>) {
         for (element, other) in self.iter_mut().zip(other) {
@@ -66,7 +66,7 @@ impl<T: Merge + Clone> Merge for Vec<T> {
     }
 }
 
-/// `None` counts as empty.
+/// Treats `None` as empty.
 impl<T: Merge + Clone> Merge for Option<Box<T>> {
     fn merge(&mut self, other: &Option<Box<T>>) {
         let Some(other) = other else {

@@ -1,17 +1,18 @@
-//! Measurements of one trial. All counts are integers, so sums do not depend on the order of
-//! additions.
+//! Per-trial counters. They are all integers, so merging gives the same result in any order.
 //!
-//! A *tally* is a set of counts. Operations that begin before [`Time::ZERO`]
-//! are not counted at all. Operations that begin during the warm-up appear only in timelines. Later
-//! ones are *measured*, and appear in all counts, until the cooldown starts. A step in the cooldown
-//! counts only for its flow.
+//! An operation's start time determines where it is counted:
 //!
-//! In a sampled trial, an operation stands for several, or for none. That number is its *weight*:
-//! all counts are as if it had happened that often. So the weight 0 does not even change a maximum.
+//! - Before [`Time::ZERO`]: nowhere.
+//! - During warm-up: only in timelines.
+//! - Between warm-up and cooldown: everywhere. These operations are *measured*.
+//! - During cooldown: only toward its flow, if it is a flow step.
 //!
-//! Code that combines trials relies on their tallies having equal dimensions. Tallies that were
-//! read from a journal may be damaged or forged, so the methods `is_valid…` and
-//! `is_compatible_with` check them first.
+//! In a sampled trial, each operation has a *weight*. An operation with weight 100 counts as 100
+//! identical operations, and one with weight 0 affects nothing, not even a maximum.
+//!
+//! Combining trials requires counters with matching dimensions. A journal may be corrupt or
+//! tampered with, so counters loaded from one must first pass the `is_valid*` and
+//! `is_compatible_with` checks.
 
 mod bins;
 mod caches;
@@ -60,41 +61,43 @@ pub use station::{LoadBin, StationCounters};
 pub use timeline::{LocationSlice, NamespaceSlice, TimedSlice, Timeline};
 pub use visibility::{StaleTimes, TimeToVisibility, WeightSums};
 
-/// All measurements of one trial.
+/// Everything measured during one trial.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TrialResult {
-    /// Per namespace, in the order of the case.
+    /// Per-namespace counters, indexed like the case's namespaces.
     pub namespaces: Vec<Segmented<NamespaceCounters>>,
-    /// Per flow, in the order of the case. Nothing is counted for those that are not reported.
+    /// Per-flow counters, indexed like the case's flows. Counters for unreported flows stay at
+    /// zero.
     pub flows: Vec<Segmented<FlowCounters>>,
-    /// Per station, in the order of the case.
+    /// Per-station counters, indexed like the case's stations.
     pub stations: Vec<Segmented<StationCounters>>,
-    /// Per location: bytes of values sent to other locations and to clients in the measured time.
-    /// Empty without stations and links.
+    /// Payload bytes that each location sent to clients and other locations during the measurement
+    /// period. Empty if the case has no stations or links.
     pub egress: Vec<Segmented<u128>>,
-    /// The measured nanoseconds. A sampling window counts as the whole period that it represents.
+    /// The measured time in nanoseconds. A sampling window counts as the full period it represents.
     pub exposure: Segmented<u128>,
-    /// The sum of one hash for each operation, over its response and its completion time. It shows
-    /// whether two runs gave the same responses at the same times, in whatever order they simulated
-    /// them.
+    /// An order-independent checksum: the sum of a hash of each operation's response and completion
+    /// time. Compare fingerprints to check that two runs produced the same responses at the same
+    /// times.
     pub fingerprint: u64,
-    /// Started operations and received messages, including those of probes. They measure the work
-    /// of the simulation, so they have no weights.
+    /// The number of operations started and messages received, including probe traffic. This
+    /// measures simulator work, so it is unweighted.
     pub events: u64,
-    /// Active times of faults, sorted by start.
+    /// The periods when faults were active, sorted by start time.
     pub faults: Vec<FaultPeriod>,
-    /// The servers whose overload stopped the trial, which has then measured nothing.
+    /// Names the overloaded servers if an overload aborted the trial. An aborted trial has no
+    /// measurements.
     pub stopped_by: Option<String>,
-    /// The queue that a sample can't reproduce.
+    /// A queue that sampling can't reproduce, if any.
     pub unknown_queue: Option<UnmodeledQueue>,
 }
 
 impl TrialResult {
-    /// The measurements in the format of `postcard`.
+    /// Serializes the result with `postcard`.
     ///
-    /// This function exists for speed. If callers used `postcard` themselves, its generic code
-    /// would be compiled in their package, which the profile `dev` does not optimize. That is slow
-    /// for histograms with thousands of counts.
+    /// This wrapper keeps monomorphization in this crate. Calling `postcard` directly would
+    /// instantiate it in the caller's crate, which is unoptimized in `dev` builds and therefore
+    /// slow on histograms with thousands of buckets.
     #[expect(
         clippy::missing_panics_doc,
         reason = "postcard accepts all these types, and a vector does not run full"
@@ -103,13 +106,14 @@ impl TrialResult {
         postcard::to_stdvec(self).expect("counts can be written into memory")
     }
 
-    /// Reads what [`TrialResult::to_bytes`] has written; `None` if the bytes are invalid.
+    /// Deserializes the output of [`TrialResult::to_bytes`]. Returns `None` if `bytes` is
+    /// malformed.
     pub fn from_bytes(bytes: &[u8]) -> Option<TrialResult> {
         postcard::from_bytes(bytes).ok()
     }
 
-    /// Whether these measurements have the same dimensions as `other`, so that both can be
-    /// combined. `fault_count` is the number of faults in their case.
+    /// Returns `true` if this result has the same dimensions as `other`, so the two can be
+    /// combined. Also validates the fault periods against the case's `fault_count`.
     pub fn is_compatible_with(&self, other: &TrialResult, fault_count: usize) -> bool {
         all_match(
             &self.namespaces,
@@ -128,8 +132,8 @@ impl TrialResult {
                 .all(|period| period.is_valid_for(fault_count))
     }
 
-    /// Adds the measurements of another part of the same trial. All parts have the same fault
-    /// periods, so `faults` stays as it is.
+    /// Merges in another partition of the same trial. Leaves `faults` unchanged, since every
+    /// partition sees the same faults.
     pub fn merge_partition(&mut self, partition: &TrialResult) {
         let TrialResult {
             namespaces,
@@ -152,12 +156,11 @@ impl TrialResult {
         self.namespaces.merge(namespaces);
     }
 
-    /// Spreads the counts of these slices evenly over them, in all timelines. Sums and shares stay
-    /// as they are. `draw` is a random number, which chooses the slices that get what cannot be
-    /// divided.
+    /// Spreads timeline counts evenly across `slices`, and station load across `times`, preserving
+    /// totals and overall ratios. `random_offset` picks the slices that receive the remainder.
     ///
     /// # Panics
-    /// If the timeline has fewer slices.
+    /// Panics if `slices` is out of bounds.
     pub(crate) fn even_out(
         &mut self,
         slices: &Range<usize>,
@@ -172,13 +175,12 @@ impl TrialResult {
         }
     }
 
-    /// Returns the measurements of some segments as if they were a whole trial, without time
-    /// series.
+    /// Returns a standalone result that covers only `segments` and omits time series.
     #[must_use]
     pub fn restricted_to(&self, segments: &[usize]) -> TrialResult {
         let mut namespaces = restrict_all(&self.namespaces, segments);
         for (part, whole) in namespaces.iter_mut().zip(&self.namespaces) {
-            // Estimates need a location in every trial, even in those where it was idle.
+            // Estimators expect each location to appear in every trial, even if it was idle.
             for (index, counts) in whole.locations.iter().enumerate() {
                 if counts.is_some() {
                     part.total.location(LocationIx::from_position(index));
@@ -223,25 +225,26 @@ fn all_match<T: Segmentable>(
             .all(|(counts, expected)| counts.matches(expected, is_compatible))
 }
 
-/// An amount, such as bytes or nanoseconds, as often as an operation of this weight counts.
+/// Scales `amount` (such as bytes or nanoseconds) by an operation's weight, widening to avoid
+/// overflow.
 #[inline]
 pub(crate) fn weighted(amount: u64, weight: u64) -> u128 {
     u128::from(amount) * u128::from(weight)
 }
 
-/// An active period of a fault.
+/// A time interval during which a fault was active.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct FaultPeriod {
-    /// Index of the fault in the case's list.
+    /// Index into the case's faults.
     pub fault: u16,
-    /// Start in nanoseconds of simulated time.
+    /// The start time, in simulated nanoseconds.
     pub from: u64,
-    /// End in nanoseconds of simulated time.
+    /// The end time, in simulated nanoseconds.
     pub until: u64,
 }
 
 impl FaultPeriod {
-    /// Whether it is valid in a case with this many faults.
+    /// Returns `true` if the fault index is in bounds and the period doesn't end before it starts.
     pub(super) fn is_valid_for(&self, fault_count: usize) -> bool {
         usize::from(self.fault) < fault_count && self.from <= self.until
     }

@@ -1,4 +1,5 @@
-//! The measurements of one namespace. `recording.rs` decides which time they belong to.
+//! Per-namespace counters. See `recording.rs` for how events are attributed to time slices and
+//! segments.
 
 use std::ops::Range;
 
@@ -17,21 +18,22 @@ use super::{
 };
 use crate::oracle::KeptUpdates;
 
-/// All measurements of one namespace in one trial.
+/// Everything a trial measures for one namespace.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct NamespaceCounters {
-    /// Totals over all locations, complete after the trial ends. Latencies have a finer
-    /// resolution here than per location.
+    /// Totals across locations, incomplete until the trial ends. These latency histograms are finer
+    /// than the per-location ones.
     pub all: LocationCounters,
-    /// Per location of the case; `None` if it has neither clients nor probes.
+    /// Counters indexed by location. An entry is `None` if the location has no clients or probes.
     pub locations: Vec<Option<Box<LocationCounters>>>,
-    /// Time by which stale reads were overdue, in nanoseconds.
+    /// Staleness distribution for stale reads, in nanoseconds.
     pub overdue: Histogram,
-    /// Answered reads of clients that found no value, over all locations.
+    /// Successful client reads that found no value, across all locations.
     pub not_found: u64,
-    /// For sampled or isolated writes: the time after the commit from which a random read is fresh.
+    /// Time to visibility for sampled or isolated writes: how long after the commit a random read
+    /// becomes fresh.
     pub thresholds: TimeToVisibility,
-    /// A few of the followed writes.
+    /// A small random sample of tracked writes.
     pub spread: SpreadSample,
     pub followed_weights: WeightSums,
     pub probe_weights: WeightSums,
@@ -39,35 +41,36 @@ pub struct NamespaceCounters {
     pub timeline: Timeline,
     /// Writes committed after the warm-up.
     pub commits: u64,
-    /// If clocks order writes: how many of `commits` they have discarded.
+    /// The fraction of `commits` discarded by last-writer-wins. Applies only when timestamps order
+    /// writes.
     pub superseded: Fraction,
-    /// How many of `commits` were lost with a disk before any other replica had them.
+    /// Commits that were superseded, or lost with a disk before reaching another replica.
     pub lost_writes: u64,
-    /// Concurrent versions returned by reads (index 0) and by the gets of updates (index 1).
+    /// Sibling counts for plain reads (index 0) and for gets within updates (index 1).
     pub siblings: [SiblingCounters; 2],
-    /// How many committed updates the newest values include. Updates during the warm-up count, too.
+    /// Committed updates that survive in the latest values, including updates from the warm-up.
     pub updates_kept: KeptUpdates,
     /// Purges sent to edge caches after the warm-up, including lost ones.
     pub edge_purges: u64,
-    /// With local caches: the answered requests that reads have made the application send, for
-    /// misses and for refreshes.
+    /// Successful local cache fetches triggered by reads, for both misses and refreshes.
     pub local_fetches: u64,
-    /// Requests that timers sent to the replicas after the warm-up, including unanswered ones.
+    /// Timer-driven replica requests after the warm-up, including those that got no response.
     pub polls: u128,
-    /// Counts of caches with limited capacity, by tier and location; empty if there are none.
+    /// Counters for capacity-bounded caches, indexed by tier and then location. Empty if no cache
+    /// is bounded.
     pub bounded_caches: [Vec<BoundedCacheCounters>; 2],
-    /// Bytes of values in responses to reads and gets of updates after the warm-up. Counted only if
-    /// they have a price.
+    /// Value bytes returned by reads, including gets within updates, after the warm-up. Recorded
+    /// only if these bytes are billed.
     ///
-    /// Like all sums of bytes, it has 128 bits, because a single value can have `u64::MAX` bytes.
+    /// All byte totals use `u128` because a single value can be `u64::MAX` bytes.
     pub answered_bytes: u128,
-    /// Bytes of values in answered writes. Counted only if there are prices.
+    /// Value bytes in acknowledged writes. Recorded only if pricing is configured.
     pub written_bytes: u128,
-    /// The additional requests that are billed besides those of clients and caches.
+    /// Request units billed on top of the client and cache request counts.
     pub further_units: ExtraUnits,
-    /// Bytes of all values at the start of the trial. Counted only if they have a price.
+    /// Total value bytes at the start of the trial. Recorded only if storage is billed.
     pub stored_bytes: u128,
-    /// Present if the case has incidents, and never in a segment.
+    /// The health time series. `None` in segments and in cases without incidents.
     pub health: Option<Box<HealthSeries>>,
 }
 
@@ -102,15 +105,15 @@ merge_fields!(KeptUpdates {
     committed
 });
 
-/// Billed units beyond one for each request. Some price lists bill a large value as several
+/// Billing units beyond the first per request. Some providers charge for a large value as multiple
 /// requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ExtraUnits {
-    /// Of reads that reached the replicas; also one for each poll of a follower.
+    /// Extra units for replica reads, plus one per follower poll.
     pub origin_requests: u128,
-    /// Of writes and updates.
+    /// Extra units for writes and updates.
     pub writes: u128,
-    /// Of deletes.
+    /// Extra units for deletes.
     pub deletes: u128,
 }
 
@@ -121,8 +124,8 @@ merge_fields!(ExtraUnits {
 });
 
 impl NamespaceCounters {
-    /// Creates empty counts for a trial up to `duration`. The locations `used` get their counts
-    /// now, so that they are reported even if nothing happens there.
+    /// Creates empty counters for a trial that ends at `duration`. Preallocates `active_locations`
+    /// so that they appear in the report even without traffic.
     pub fn new(
         location_count: usize,
         active_locations: impl Iterator<Item = LocationIx>,
@@ -143,14 +146,14 @@ impl NamespaceCounters {
         }
     }
 
-    /// The counts of a location, which are created if it has none yet.
+    /// Returns the counters for `location`, allocating them on first use.
     #[inline]
     pub(crate) fn location(&mut self, location: LocationIx) -> &mut LocationCounters {
         self.locations[location]
             .get_or_insert_with(|| new_location_counters(self.all.timeline.len()))
     }
 
-    /// The counts of the limited caches of a tier at a location.
+    /// Returns the bounded-cache counters for `tier` at `location`.
     #[inline]
     pub(crate) fn bounded_cache(
         &mut self,
@@ -164,12 +167,12 @@ impl NamespaceCounters {
         &mut caches[location]
     }
 
-    /// Counts a measured read, or the get of a measured update.
+    /// Records a read, or an update's get, that started after the warm-up.
     #[inline(always)]
     pub(super) fn count_measured_read(&mut self, location: LocationIx, read: &CompletedRead) {
         self.location(location).count_read(read);
 
-        // Zero latencies reach the totals only in `add_up_locations`.
+        // `aggregate_locations` adds zero latencies to the totals later.
         if let Some(latency) = read.latency.filter(|&latency| latency != Duration::ZERO) {
             self.all
                 .op_mut(read.kind)
@@ -186,7 +189,7 @@ impl NamespaceCounters {
         }
     }
 
-    /// Counts the versions returned by a measured read or by the get of an update.
+    /// Records how many siblings a measured read, or an update's get, returned.
     pub(crate) fn count_siblings(&mut self, kind: OpKind, sibling_count: u32, weight: u64) {
         let [reads, updates] = &mut self.siblings;
         if kind == OpKind::Read {
@@ -203,7 +206,7 @@ impl NamespaceCounters {
             .op_mut(operation.kind)
             .count_response(latency, operation.weight);
 
-        // Immediate responses reach the totals only in `add_up_locations`.
+        // `aggregate_locations` adds zero latencies to the totals later.
         if latency != Duration::ZERO {
             self.all
                 .op_mut(operation.kind)
@@ -211,8 +214,8 @@ impl NamespaceCounters {
         }
     }
 
-    /// Counts a followed write that commits before the `duration`. `write.since` has the same order
-    /// as `readers`.
+    /// Records a tracked write's staleness windows, right-censored at `until`. The write must
+    /// commit before `until`, and `write.since` must be parallel to `readers`.
     pub(crate) fn count_windows(
         &mut self,
         readers: &[LocationIx],
@@ -233,8 +236,8 @@ impl NamespaceCounters {
         times.count(write.committed, visible_everywhere_at, until, weight);
     }
 
-    /// Notes a lost write that nothing has replaced, with its `age` at the end of the trial. All
-    /// `readers` would return an older value for ever.
+    /// Records a lost write that was never overwritten, leaving all `readers` stale indefinitely.
+    /// `age` is the write's age when the trial ends.
     pub(crate) fn record_permanent_loss(&mut self, readers: &[LocationIx], age: Duration) {
         for &reader in readers {
             let times = &mut self.location(reader).stale_times;
@@ -250,7 +253,8 @@ impl NamespaceCounters {
         }
     }
 
-    /// See [`Observations::even_out`](super::Observations::even_out).
+    /// Redistributes each timeline's counts evenly across `slices`. The random `draw` picks which
+    /// slices get the remainder.
     pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
         self.timeline.even_out(slices, draw);
 
@@ -260,7 +264,8 @@ impl NamespaceCounters {
         }
     }
 
-    /// Whether `other` has the same dimensions, so that both tallies can be combined.
+    /// Returns true if these counters have the same shape as `other`, so that the two can be
+    /// merged.
     pub(super) fn is_compatible_with(&self, other: &NamespaceCounters) -> bool {
         let slices = other.all.timeline.len();
         let location_count = other.locations.len();
@@ -298,10 +303,10 @@ impl Segmentable for NamespaceCounters {
     }
 }
 
-/// Creates the empty tally of a location.
+/// Allocates empty counters for one location.
 ///
-/// It is never inlined, because the large struct is built on the stack before it is boxed. Hot
-/// callers would otherwise reserve that stack space on each call.
+/// The struct is large and gets built on the stack before it's boxed. Inlining this function would
+/// make hot callers reserve that stack space on every call.
 #[cold]
 #[inline(never)]
 fn new_location_counters(slices: usize) -> Box<LocationCounters> {

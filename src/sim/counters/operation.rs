@@ -1,4 +1,4 @@
-//! What the simulation reports about an operation when it ends.
+//! Records that the simulation passes to the counters when an operation finishes.
 
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::workload::OpKind;
@@ -6,56 +6,56 @@ use edgelag_model::workload::OpKind;
 use super::{TierOutcome, weighted};
 use crate::oracle::{Cause, ReadCheck, ResponseSource};
 
-/// An operation that has been answered or has failed.
+/// An operation that has succeeded or failed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FinishedOperation {
-    /// Where it entered.
+    /// The location where the operation entered the system.
     pub(crate) location: LocationIx,
-    /// What the client asked for.
     pub(crate) kind: OpKind,
-    /// Its intended start at the client.
+    /// The client's intended start time.
     pub(crate) started_at: Time,
-    /// Whether it began after the warm-up.
+    /// Whether the operation started after the warm-up.
     pub(crate) measured: bool,
-    /// How many operations it stands for.
+    /// Sampling weight: the number of operations this one represents.
     pub(crate) weight: u64,
 }
 
-/// A read, or the get of an update, that has returned a version.
+/// A successful read, either standalone or as the get step of an update.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CompletedRead {
-    /// Read or update.
+    /// Either `Read` or `Update`.
     pub(crate) kind: OpKind,
-    /// The intended start of its last attempt at the client.
+    /// The client's intended start time for the last attempt.
     pub(crate) attempt_started_at: Time,
-    /// The intended start of its first attempt.
+    /// The client's intended start time for the first attempt.
     pub(crate) started_at: Time,
-    /// How the returned version compares with the actual commits.
+    /// The result of checking the returned version against the commit history.
     pub(crate) check: ReadCheck,
-    /// Whether it found no value.
+    /// Whether the read found no value.
     pub(crate) is_absent: bool,
-    /// How the first tier of caches answered it; `None` without caches.
+    /// How the first cache tier handled the read, or `None` if there are no caches.
     pub(crate) first_tier: Option<ResponseSource>,
-    /// Whether a cache in any tier served it.
+    /// Whether any cache tier served the read.
     pub(crate) is_from_cache: bool,
-    /// Why it was stale; `None` if it was fresh.
+    /// Why the read was stale, or `None` if it was fresh.
     pub(crate) cause: Option<Cause>,
-    /// Its latency; `None` for the get of an update, which is still in progress.
+    /// End-to-end latency. `None` for an update's get, because the update hasn't finished yet.
     pub(crate) latency: Option<Duration>,
-    /// Whether it began after the warm-up.
+    /// Whether the operation started after the warm-up.
     pub(crate) measured: bool,
-    /// How many operations it stands for.
+    /// Sampling weight: the number of operations this one represents.
     pub(crate) weight: u64,
 }
 
 impl CompletedRead {
-    /// What the read adds to sums of latencies, in nanoseconds.
+    /// Returns the latency times the sampling weight, or zero for an update's get.
     #[inline]
     pub(super) fn weighted_latency_nanos(&self) -> u128 {
         weighted(self.latency.map_or(0, Duration::as_nanos), self.weight)
     }
 
-    /// How it counts for the first tier of caches; `None` without caches.
+    /// Classifies the first-tier lookup as a hit, miss, or coalesced request. Returns `None` if
+    /// there are no caches.
     #[inline]
     pub(super) fn first_tier_outcome(&self) -> Option<TierOutcome> {
         let outcome = match self.first_tier? {

@@ -1,8 +1,9 @@
-//! Routes each of a namespace's events to its timeline, its health series, and its segment.
+//! Attributes a namespace's events to the right timeline slice, health bin, and segment.
 //!
-//! A request normally belongs to the segment in which it started. But one that an incident catches
-//! in flight, and that then fails or stalls, belongs to the incident. Otherwise the calm before a
-//! fault would have errors, at a rate that depends on how long that calm is.
+//! Requests are normally attributed by start time. The exception is a request that is in flight
+//! when an incident starts and then fails or stalls. If a read starts at 9.9 s and times out
+//! because of a fault at 10 s, it's charged to the fault. Otherwise, the preceding healthy period
+//! would show an error rate that depends on its length.
 
 use std::sync::Arc;
 
@@ -17,7 +18,7 @@ use super::{
 use crate::oracle::UpdateConflict;
 
 impl Segmented<NamespaceCounters> {
-    /// Creates empty counts. The `used` locations are reported even if nothing happens there.
+    /// Creates empty counters. `active_locations` appear in the report even without traffic.
     pub fn for_namespace(
         case: &Case,
         grid: &Arc<TimeGrid>,
@@ -34,7 +35,7 @@ impl Segmented<NamespaceCounters> {
         Segmented::new(total, grid)
     }
 
-    /// Returns true for an operation that starts after the timeline ends.
+    /// Returns true if an unmeasured operation starts at or after the end of the timeline.
     #[inline]
     fn is_after_end(&self, started_at: Time, measured: bool) -> bool {
         !measured && started_at >= self.timeline.end()
@@ -46,7 +47,7 @@ impl Segmented<NamespaceCounters> {
             || self.is_after_end(operation.started_at, operation.measured)
     }
 
-    /// Counts a completed read, or the completed get of an update.
+    /// Records a successful read, either standalone or within an update.
     #[inline]
     pub(crate) fn count_read(&mut self, location: LocationIx, read: &CompletedRead) {
         if read.weight == 0
@@ -81,7 +82,7 @@ impl Segmented<NamespaceCounters> {
             measured: true,
             weight: read.weight,
         };
-        // An update has no latency yet, because it ends with its put.
+        // An update has no latency until its put completes.
         let time = match read.latency {
             Some(latency) => self.track_request(request, read.started_at + latency, None),
             None => read.started_at,
@@ -96,7 +97,7 @@ impl Segmented<NamespaceCounters> {
         }
     }
 
-    /// Counts a write, update, or delete that succeeds `now`.
+    /// Records a write, update, or delete that succeeded at `now`.
     pub(crate) fn count_write(&mut self, write: FinishedOperation, now: Time) {
         if self.ignores(write) {
             return;
@@ -109,8 +110,8 @@ impl Segmented<NamespaceCounters> {
         }
     }
 
-    /// Counts an operation that fails for good `now`. A failed read through a cache counts as a
-    /// miss.
+    /// Records an operation that failed at `now` and won't be retried. A cached read also counts as
+    /// a cache miss.
     pub(crate) fn count_failure(
         &mut self,
         operation: FinishedOperation,
@@ -190,7 +191,8 @@ impl Segmented<NamespaceCounters> {
         Some(&mut health.bins[self.grid.bin_at(time)])
     }
 
-    /// Counts a read that goes to the replicas `now`. `measured_at` is `None` during the warm-up.
+    /// Records a read sent to the replicas at `now`. `measured_location` is `None` during the
+    /// warm-up.
     #[inline]
     pub(crate) fn count_origin_request(
         &mut self,
@@ -212,8 +214,8 @@ impl Segmented<NamespaceCounters> {
         }
     }
 
-    /// Counts a commit, and the updates that it overwrites. Those belong to the phase in which they
-    /// committed, so that no phase loses more updates than it has.
+    /// Records a commit and any updates it overwrites. Each lost update is attributed to its own
+    /// commit time, so a phase never loses more updates than it committed.
     pub(crate) fn count_update_conflict(
         &mut self,
         location: LocationIx,
@@ -268,10 +270,11 @@ impl Segmented<NamespaceCounters> {
         }
     }
 
-    /// Adds the staleness windows of a tracked write to its segments, right-censored at `until`.
+    /// Records a tracked write's staleness windows per segment, right-censored at `until`.
     ///
-    /// An incident can prolong the windows that are open when it starts, so it gets their full
-    /// length. The calm before it sees them censored at that point.
+    /// An incident can extend windows that are already open, so its segment is charged their full
+    /// length. The segment containing the commit records them as censored at the first incident's
+    /// start.
     pub(crate) fn count_windows_by_segment(
         &mut self,
         readers: &[LocationIx],
@@ -293,7 +296,7 @@ impl Segmented<NamespaceCounters> {
         }
     }
 
-    /// Computes the totals across locations at the end of a trial, or of one part of it.
+    /// Computes the cross-location totals when a trial or partition finishes.
     pub(crate) fn finish(&mut self) {
         self.total.aggregate_locations();
         self.total.timeline.finish(&self.total.all.timeline);

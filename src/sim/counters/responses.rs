@@ -1,24 +1,25 @@
-//! Reads that returned several concurrent versions.
+//! Counts how often reads return multiple concurrent versions.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Merge, weighted};
 
-/// Reads of a namespace that keeps *siblings*: concurrent versions, which a read returns together.
+/// Read counters for a namespace that keeps *siblings*, which are concurrent versions that a read
+/// returns together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct SiblingCounters {
-    /// All reads.
+    /// Total reads.
     pub reads: u64,
     /// Reads that returned more than one version.
     pub several: u64,
-    /// Versions returned by all reads, including deletions.
+    /// Total versions returned, including tombstones.
     pub returned: u128,
     /// The maximum number of versions returned by one read.
     pub most: u32,
 }
 
 impl SiblingCounters {
-    /// Counts a read that returned this many versions.
+    /// Records a read that returned `sibling_count` versions.
     pub(super) fn count(&mut self, sibling_count: u32, weight: u64) {
         if weight == 0 {
             return;

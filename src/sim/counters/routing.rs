@@ -1,4 +1,4 @@
-//! Where the reads that reach the replicas go, and how long they wait there.
+//! Tracks how replica reads are routed and how long they wait for lagging replicas.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,14 +6,14 @@ use edgelag_base::Duration;
 
 use super::{Fraction, merge_fields, weighted};
 
-/// The reads that no cache has answered, including those that fail.
+/// Routing counters for reads not served from a cache, including failed reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct RoutingCounters {
-    /// Those that ended at the primary or leader, among all.
+    /// The fraction of reads that ended up at the primary or leader.
     pub at_primary: Fraction,
-    /// Those that waited for a replica to catch up.
+    /// Reads that waited for a replica to catch up.
     pub waiting: u64,
-    /// The sum of their waits, in nanoseconds.
+    /// Total catch-up wait, in nanoseconds.
     pub waited_nanos: u128,
 }
 
@@ -24,7 +24,8 @@ merge_fields!(RoutingCounters {
 });
 
 impl RoutingCounters {
-    /// Records the wait of a read, which is also counted in [`RoutingCounters::at_primary`].
+    /// Records a read's catch-up wait. The read itself is counted separately in
+    /// [`RoutingCounters::at_primary`].
     pub(crate) fn count_wait(&mut self, wait: Duration, weight: u64) {
         self.waiting += weight;
         self.waited_nanos += weighted(wait.as_nanos(), weight);

@@ -1,4 +1,5 @@
-//! Keeps measurements for a whole trial and for each segment of its [`TimeGrid`].
+//! Breaks a trial's counters down by [`TimeGrid`] segment, so that phases can be reported
+//! separately.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -10,9 +11,9 @@ use edgelag_model::case::TimeGrid;
 
 use super::Merge;
 
-/// Measurements that can be kept by segment.
+/// Counters that support a per-segment breakdown.
 pub trait Segmentable: Merge + Clone {
-    /// Returns empty counts with the same dimensions, but without time series.
+    /// Returns empty counters with the same shape but no time series.
     #[must_use]
     fn blank(&self) -> Self;
 }
@@ -23,11 +24,11 @@ impl Segmentable for u128 {
     }
 }
 
-/// A trial's total, plus its breakdown by segment. It dereferences to the total.
+/// Trial-wide counters with a per-segment breakdown. Dereferences to the total.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Segmented<T> {
     pub total: T,
-    /// Allocated on first use. Empty if the case has no phases.
+    /// Per-segment counters, allocated on first use. Empty if the case has no phases.
     pub segments: Vec<Option<Box<T>>>,
     #[serde(skip)]
     pub(super) grid: Arc<TimeGrid>,
@@ -42,7 +43,7 @@ impl<T: Segmentable> Segmented<T> {
         }
     }
 
-    /// Applies `count` to the total and to the segment that contains `time`.
+    /// Applies `update` to the total and to the segment that contains `time`.
     #[inline(always)]
     pub(crate) fn record(&mut self, time: Time, update: impl Fn(&mut T)) {
         update(&mut self.total);
@@ -58,7 +59,7 @@ impl<T: Segmentable> Segmented<T> {
         }
     }
 
-    /// Returns the measurements of these segments as if they were a whole trial.
+    /// Merges the given segments into a new total, as if they made up the whole trial.
     pub(super) fn restricted_to(&self, segments: &[usize]) -> Self {
         let mut total = self.total.blank();
         for segment in segments
@@ -74,7 +75,7 @@ impl<T: Segmentable> Segmented<T> {
         }
     }
 
-    /// Checks the total and every segment against the dimensions of `expected`.
+    /// Returns true if the total and every segment have the shape that `expected` requires.
     pub(super) fn matches(&self, expected: &Self, is_compatible: impl Fn(&T, &T) -> bool) -> bool {
         let blank = expected.total.blank();
         self.segments.len() == expected.segments.len()

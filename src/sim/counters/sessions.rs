@@ -1,35 +1,34 @@
-//! Measurements of session guarantees.
+//! Counts session guarantee checks and violations.
 
 use serde::{Deserialize, Serialize};
 
 use super::merge_fields;
 use crate::oracle::{Guarantee, ViolatedGuarantees};
 
-/// Operations of users with sessions, and their violations of session guarantees.
+/// Session guarantee counters, split into reads and writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct SessionCounters {
-    /// Reads, including the gets of updates.
+    /// Reads, including each update's get.
     pub reads: GuaranteeCounters,
-    /// Writes and deletes, including the puts of updates.
+    /// Writes and deletes, including each update's put.
     pub writes: GuaranteeCounters,
 }
 
 merge_fields!(SessionCounters { reads, writes });
 
-/// Operations of one kind, by session guarantee in the order of [`Guarantee::ALL`].
+/// Check and violation counts per session guarantee, indexed like [`Guarantee::ALL`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct GuaranteeCounters {
-    /// Operations that tested the guarantee: after the earlier operations of their session, they
-    /// could have violated it.
+    /// Operations that could have violated the guarantee, given their session's history.
     pub checked: [u64; Guarantee::ALL.len()],
-    /// Operations that violated it.
+    /// Operations that violated the guarantee.
     pub violated: [u64; Guarantee::ALL.len()],
 }
 
 merge_fields!(GuaranteeCounters { checked, violated });
 
 impl GuaranteeCounters {
-    /// Counts an operation that tested a guarantee, and violated those in `violated`.
+    /// Records a check of `guarantee`, plus a violation if it appears in `violations`.
     pub(crate) fn count(
         &mut self,
         guarantee: Guarantee,

@@ -1,18 +1,21 @@
-//! Evens out successive slices of a timeline. A sampled trial measures only a window of each
-//! period, so the counts that stand for the whole period land in the slices of that window.
+//! Removes the timeline spikes caused by time-window sampling.
+//!
+//! If a trial measures one minute in ten, that minute's slices receive all ten minutes' counts.
+//! This module spreads those counts back over the full period.
 
 use edgelag_stats::EvenSplit;
 
 use super::Merge;
 
-/// The counts of a slice of time, which can be divided among several slices.
+/// Counters that can be split across several timeline slices.
 pub(super) trait Divisible: Merge + Clone {
-    /// A portion of all counts. Merging all portions gives the whole.
+    /// Returns the portion of each counter that `split` selects. Merging all portions must
+    /// reproduce `self`.
     fn portion(&self, split: EvenSplit) -> Self;
 }
 
-/// Gives each of the slices an equal portion of their sum. What cannot be divided goes to the
-/// slices from the position `first` on, modulo their number.
+/// Redistributes the total evenly across `slices`. The remainder goes to consecutive slices
+/// starting at `offset`, wrapping around.
 pub(super) fn even_out<T: Divisible>(slices: &mut [T], offset: u64) {
     let Some((sum, rest)) = slices.split_first() else {
         return;

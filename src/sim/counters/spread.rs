@@ -1,4 +1,4 @@
-//! A small sample of writes that reached all locations, with the time at each location.
+//! Samples a few fully propagated writes to show when each location started serving them.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,45 +9,44 @@ use super::Merge;
 /// Maximum number of writes in the sample.
 const MAX_WRITES: usize = 32;
 
-/// A followed write, with its spread over the observed locations.
+/// A tracked write and its propagation times across the observed locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SpreadWrite {
-    /// Random number from the write's own stream, divided by its weight. The writes with the lowest
-    /// numbers form the sample, so each has a chance in proportion to its weight (E. Ohlsson,
-    /// Sequential Poisson sampling, Journal of Official Statistics 14, 1998).
+    /// Sampling rank: a draw from the write's RNG stream, divided by its weight. Keeping the lowest
+    /// ranks selects writes with probability proportional to weight (E. Ohlsson, Sequential Poisson
+    /// sampling, Journal of Official Statistics 14, 1998).
     pub(crate) order: u64,
-    /// The written key.
+    /// The key that was written.
     pub key: KeyId,
-    /// The written version.
+    /// The version the write created.
     pub version: Version,
-    /// Location of the client.
+    /// The writing client's location.
     pub from: LocationIx,
-    /// Start of the operation, including the get of an update. If the client had already timed out,
-    /// the time at which the coordinator started it.
+    /// When the operation started, including an update's get. Falls back to the coordinator's start
+    /// time if the client had already timed out.
     pub began: Time,
     /// Commit time.
     pub committed: Time,
-    /// For each observed location, the time from which it serves the write; [`Time::NEVER`] if it
-    /// never does.
+    /// When each observed location started serving the write, or [`Time::NEVER`] if it never did.
     pub since: Vec<Time>,
 }
 
 impl SpreadWrite {
-    /// For each observed location, the time from the commit until it serves the write.
+    /// Returns the commit-to-visibility delay for each observed location.
     fn delays(&self) -> impl Iterator<Item = Duration> {
         self.since
             .iter()
             .map(|visible_at| visible_at.since(self.committed))
     }
 
-    /// Key and version decide between equal random numbers.
+    /// Returns the sampling rank, with key and version as tiebreakers.
     fn sort_key(&self) -> (u64, KeyId, Version) {
         (self.order, self.key, self.version)
     }
 }
 
-/// The writes with the lowest random numbers. The sample does not depend on the order of insertion,
-/// so all executions of a trial choose the same writes.
+/// A bottom-k sample of tracked writes. Insertion order doesn't affect the sample, so sequential
+/// and partitioned execution pick the same writes.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct SpreadSample {
     /// Sorted by [`SpreadWrite::sort_key`].
@@ -55,7 +54,8 @@ pub struct SpreadSample {
 }
 
 impl SpreadSample {
-    /// Adds a write if its number is among the lowest.
+    /// Inserts `write` if it ranks among the lowest `MAX_WRITES`, evicting the highest-ranked write
+    /// when full.
     pub(crate) fn insert(&mut self, write: SpreadWrite) {
         let position = self
             .writes
@@ -67,14 +67,14 @@ impl SpreadSample {
         }
     }
 
-    /// The writes sorted by the time from the commit until all locations served them.
+    /// Returns the writes sorted by time from commit to visibility at all locations, fastest first.
     pub fn by_propagation_time(&self) -> Vec<&SpreadWrite> {
         let mut writes: Vec<&SpreadWrite> = self.writes.iter().collect();
         writes.sort_by_key(|write| write.delays().max());
         writes
     }
 
-    /// Whether the location of each write exists in a case with this many locations.
+    /// Returns true if every writer's location index is below `location_count`.
     pub(super) fn is_valid_for(&self, location_count: usize) -> bool {
         self.writes
             .iter()

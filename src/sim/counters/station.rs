@@ -1,4 +1,4 @@
-//! Measures the servers and the queue of a station.
+//! Measures server utilization and queueing at a station.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,36 +12,37 @@ use edgelag_stats::{Histogram, Resolution};
 
 use super::{Merge, Segmentable, Segmented, merge_fields, weighted};
 
-/// A station's measurements after the warm-up. A segment has only the queue counts.
+/// A station's load and queue counters after the warm-up. Segments hold only the queue counters.
 ///
-/// Load is counted as if every machine were like the busiest one.
+/// Load is recorded as if every machine were as loaded as the busiest one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StationCounters {
     /// Busy nanoseconds across all servers, including background work.
     pub busy: u128,
-    /// The sum of squared service times, in square microseconds, which gives the variance of
-    /// `busy`. In a sample, each term has its request's squared weight times its window's weight.
+    /// The sum of squared service times in µs², used to estimate the variance of `busy`. Under
+    /// sampling, each term is scaled by the squared request weight times the window weight.
     pub busy_squares: u128,
-    /// The longest queue at any machine.
+    /// Maximum queue length on any machine.
     pub most_queued: u64,
-    /// Queue waits in nanoseconds, including zeros.
+    /// Queueing delays in nanoseconds, including zeros.
     pub waits: Histogram,
-    /// Requests that found the queue full.
+    /// Requests rejected because the queue was full.
     pub refused: u64,
-    /// The load in each bin of the [`TimeGrid`], including the warm-up.
+    /// Load per [`TimeGrid`] bin, including the warm-up.
     pub bins: Vec<LoadBin>,
-    /// The load by machine and bin, until the end of the trial shows which machine was the busiest.
+    /// Load keyed by `(machine, bin)`, buffered until the trial ends and the busiest machine is
+    /// known.
     #[serde(skip)]
     by_machine: BTreeMap<(u32, usize), LoadBin>,
     #[serde(skip)]
     measured: Range<Time>,
 }
 
-/// How much a request counts toward the load bins.
+/// A request's weight in the load bins.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LoadWeight {
     pub(crate) factor: u64,
-    /// The request's machine, if any machine could turn out to be the busiest.
+    /// The machine to charge, or `None` if the busiest machine is known up front.
     pub(crate) machine: Option<u32>,
 }
 
@@ -52,7 +53,7 @@ pub struct LoadBin {
     pub busy: u128,
     /// Time spent catching up while no request was waiting.
     pub background: u128,
-    /// What `busy` would be if no request ever waited or was rejected.
+    /// Offered load: the value `busy` would have with no queueing or rejections.
     pub demand: u128,
     /// Time that requests spent in the queue.
     pub queued: u128,
@@ -89,8 +90,8 @@ impl StationCounters {
 }
 
 impl Segmented<StationCounters> {
-    /// Counts a service that stands for `weight` requests, `simultaneous` of them at the same
-    /// instant.
+    /// Records a service interval that represents `weight.factor` requests, of which `simultaneous`
+    /// occur at the same instant.
     pub(crate) fn count_service(
         &mut self,
         times: Range<Time>,
@@ -116,12 +117,13 @@ impl Segmented<StationCounters> {
         });
     }
 
-    /// Counts the service that an arriving request would get from an idle server.
+    /// Records offered load. `times` is the service interval an arriving request would get on an
+    /// idle server.
     pub(crate) fn count_demand(&mut self, times: Range<Time>, weight: LoadWeight) {
         self.add_to_bins(times, weight, |bin| &mut bin.demand);
     }
 
-    /// Counts an interval in which requests with this total weight were waiting.
+    /// Records an interval spent in the queue. `weight` is the waiting requests' combined weight.
     pub(crate) fn count_queued(&mut self, times: Range<Time>, weight: LoadWeight) {
         self.add_to_bins(times, weight, |bin| &mut bin.queued);
     }
@@ -166,7 +168,8 @@ impl Segmented<StationCounters> {
         });
     }
 
-    /// Fills the bins of each segment with the load of its busiest machine, if that was unknown.
+    /// Fills each segment's bins from its busiest machine. Does nothing unless load was tracked per
+    /// machine.
     pub(crate) fn keep_busiest_machines(&mut self) {
         let by_machine = std::mem::take(&mut self.total.by_machine);
         let mut demands: BTreeMap<Option<usize>, BTreeMap<u32, u128>> = BTreeMap::new();
@@ -186,7 +189,7 @@ impl Segmented<StationCounters> {
         }
     }
 
-    /// Spreads the load that a sampling window measured over the `period` that it represents.
+    /// Spreads a sampling window's load evenly over the `period` it represents.
     pub(super) fn even_out(&mut self, period: Range<Time>) {
         let bins = self.grid.bins_in(period.clone());
         let mut sum = LoadBin::default();

@@ -1,4 +1,4 @@
-//! Measurements per slice of simulated time. An operation counts in the slice in which it began.
+//! Tracks metrics over simulated time in fixed-width slices. Operations are bucketed by start time.
 
 use std::ops::Range;
 
@@ -12,14 +12,14 @@ use edgelag_stats::{EvenSplit, Histogram, Resolution};
 use super::smoothing::{Divisible, even_out};
 use super::{CompletedRead, Fraction, merge_fields};
 
-/// The counts of a slice with its position in time.
+/// A slice's counters, paired with its time range.
 #[derive(Debug)]
 pub struct TimedSlice<'a, T> {
-    /// Start of the slice in seconds.
+    /// Start time, in seconds.
     pub from: f64,
-    /// End of the slice in seconds.
+    /// End time, in seconds.
     pub to: f64,
-    /// What happened in between.
+    /// The counters for this time range.
     pub counts: &'a T,
 }
 
@@ -36,7 +36,7 @@ fn with_times<T>(slices: &[T], width: Duration) -> impl Iterator<Item = TimedSli
         })
 }
 
-/// Equal slices of the time from the start to the end of a trial, for one namespace.
+/// A namespace's time series, which divides the trial into equal-width slices.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Timeline {
     #[serde(with = "nanos")]
@@ -55,7 +55,7 @@ merge_fields!(
 );
 
 impl Timeline {
-    /// Creates an empty timeline up to `duration`.
+    /// Creates an empty timeline for a trial that ends at `duration`.
     pub(crate) fn new(duration: Time) -> Timeline {
         let width = slice_width(duration);
         let empty = NamespaceSlice {
@@ -73,22 +73,22 @@ impl Timeline {
         }
     }
 
-    /// Length of a slice.
+    /// Returns the duration of one slice.
     pub fn width(&self) -> Duration {
         self.width
     }
 
-    /// The end of the last slice.
+    /// Returns the last slice's end time.
     pub(super) fn end(&self) -> Time {
         Time::ZERO + Duration::from_nanos(self.width.as_nanos() * SLICES as u64)
     }
 
-    /// The slices in order of time.
+    /// Iterates over the slices in chronological order.
     pub fn iter(&self) -> impl Iterator<Item = TimedSlice<'_, NamespaceSlice>> {
         with_times(&self.slices, self.width)
     }
 
-    /// The slice that contains `time`; the last one for times after the end of the trial.
+    /// Returns the slice containing `time`, or the last slice if `time` is past the end.
     #[inline]
     pub(crate) fn slice_at_mut(&mut self, time: Time) -> &mut NamespaceSlice {
         self.slice_mut(self.index(time))
@@ -99,33 +99,33 @@ impl Timeline {
         &mut self.slices[index]
     }
 
-    /// Index of the slice that contains `time`; of the last one for times after the end of the
-    /// trial.
+    /// Returns the slice index for `time`, clamped to the last slice.
     #[inline]
     pub(super) fn index(&self, time: Time) -> usize {
         (self.whole_slices_before(time) as usize).min(SLICES - 1)
     }
 
-    /// `time / width`, rounded down. Every read needs it, and a division would be slow.
+    /// Computes `floor(time / width)` by reciprocal multiplication, avoiding a slow division on
+    /// every read.
     #[inline]
     fn whole_slices_before(&self, time: Time) -> u64 {
         let nanos = time.as_nanos();
         let width = self.width.as_nanos();
 
-        // Processors convert signed integers faster than unsigned ones.
+        // CPUs convert between floats and signed integers faster than unsigned ones.
         let estimate = nanos.cast_signed() as f64 * self.slices_per_nanosecond;
         let mut quotient = (estimate as i64).cast_unsigned();
 
-        // Rounding makes the estimate wrong by at most one, in either direction.
+        // Correct for rounding error, which is at most one in either direction.
         quotient -= u64::from(quotient * width > nanos);
         quotient += u64::from((quotient + 1) * width <= nanos);
         quotient
     }
 
-    /// Ends a trial: records the immediate responses as latencies of 0.
+    /// Backfills zero-latency reads into the histograms at the end of a trial.
     ///
-    /// Immediate responses are not counted here while the trial runs. Their number is the number of
-    /// `reads` in a slice minus the number of latencies that the slice has recorded.
+    /// The hot path skips these reads, so each slice infers their count by subtracting its recorded
+    /// latency count from its total in `reads`.
     pub(super) fn finish(&mut self, reads: &[LocationSlice]) {
         for (slice, reads) in self.slices.iter_mut().zip(reads) {
             let immediate = reads.stale.of - slice.latency.count();
@@ -133,12 +133,13 @@ impl Timeline {
         }
     }
 
-    /// See [`Observations::even_out`](super::Observations::even_out).
+    /// Redistributes the counts in `slices` evenly. The random `draw` picks which slices get the
+    /// remainder.
     pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
         even_out(&mut self.slices[slices.clone()], draw);
     }
 
-    /// Whether `other` has the same slices, so that both timelines can be combined.
+    /// Returns true if the two timelines have the same slice layout and can be merged.
     pub(super) fn is_compatible_with(&self, other: &Timeline) -> bool {
         let latencies_are_valid = self
             .slices
@@ -149,16 +150,16 @@ impl Timeline {
     }
 }
 
-/// Operations that began in one slice of time, over all locations.
+/// Counters for the operations that started in one time slice, across all locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NamespaceSlice {
-    /// Latency of reads in nanoseconds. Immediate responses are added at the end of a trial.
+    /// Read latency in nanoseconds. Excludes zero latencies until the trial ends.
     pub latency: Histogram,
-    /// Completed writes, updates and deletes.
+    /// Successful writes, updates, and deletes.
     pub writes: u64,
     /// Failed reads.
     pub failed_reads: u64,
-    /// Failed writes, updates and deletes.
+    /// Failed writes, updates, and deletes.
     pub failed_writes: u64,
     /// Read requests sent to the replicas in this slice.
     pub origin: u64,
@@ -173,7 +174,7 @@ merge_fields!(NamespaceSlice {
 });
 
 impl NamespaceSlice {
-    /// All failed operations.
+    /// Returns the total number of failed operations.
     pub fn failed(&self) -> u64 {
         self.failed_reads + self.failed_writes
     }
@@ -188,7 +189,7 @@ impl NamespaceSlice {
 
 impl Divisible for NamespaceSlice {
     fn portion(&self, portion: EvenSplit) -> NamespaceSlice {
-        // Failed writes are dealt after failed reads, so that their sum is rounded only once.
+        // Derive failed writes from the failure total, so that the total is rounded only once.
         let failed_reads = portion.split_count(self.failed_reads);
         let failed_writes = portion.split_count(self.failed()) - failed_reads;
 
@@ -202,14 +203,14 @@ impl Divisible for NamespaceSlice {
     }
 }
 
-/// Reads that began in one slice of time at one location.
+/// Counters for the reads that started at one location in one time slice.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct LocationSlice {
-    /// Stale reads among all reads.
+    /// The fraction of reads that were stale.
     pub stale: Fraction,
-    /// Reads that any cache served, among all reads. Zero of zero without caches.
+    /// The cache hit ratio across all tiers, or 0/0 if there are no caches.
     pub cached: Fraction,
-    /// Sum of the latencies of all reads in nanoseconds.
+    /// Total read latency, in nanoseconds.
     pub waited: u128,
 }
 

@@ -1,4 +1,4 @@
-//! Times from the commit of a write until it is visible.
+//! Measures how long committed writes take to become visible.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,15 +7,16 @@ use edgelag_stats::{CensoredSample, Histogram};
 
 use super::{Merge, merge_fields};
 
-/// The distribution of the *threshold*: the time after a commit from which a random read is fresh.
+/// The distribution of *time to visibility*: how long after a commit a random read must start to be
+/// fresh.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct TimeToVisibility {
     /// Reads that are fresh immediately after the commit.
     pub at_once: u64,
-    /// The thresholds of all other reads in nanoseconds.
+    /// Nonzero times to visibility, in nanoseconds.
     pub later: Histogram,
-    /// For each configured delay, how many of the thresholds in `later` are at most that delay. The
-    /// histogram cannot give these counts exactly, because a delay may lie inside a bucket.
+    /// The number of samples in `later` at or below each configured delay. A delay can fall inside
+    /// a bucket, so the histogram alone can't give exact counts.
     later_within: Vec<u64>,
 }
 
@@ -26,7 +27,7 @@ merge_fields!(TimeToVisibility {
 });
 
 impl TimeToVisibility {
-    /// Counts a random read `weight` times. `delays` must be the same in each call.
+    /// Records one weighted sample. Every call must pass the same `delays`.
     #[inline]
     pub(crate) fn record(
         &mut self,
@@ -48,13 +49,13 @@ impl TimeToVisibility {
         }
     }
 
-    /// The number of reads that are not fresh immediately but within a configured delay.
-    /// `delay_index` is its position in the `delays` of `record`.
+    /// Returns the number of reads whose time to visibility is nonzero but at most
+    /// `delays[delay_index]`, where `delays` is the slice passed to `record`.
     pub fn later_within(&self, delay_index: usize) -> u64 {
         self.later_within.get(delay_index).copied().unwrap_or(0)
     }
 
-    /// The thresholds of all reads. A read that is fresh immediately has the threshold zero.
+    /// Returns the full distribution, with immediately fresh reads recorded as zero.
     pub fn all(&self) -> Histogram {
         let mut all = self.later.clone();
         all.record_times(0, self.at_once);
@@ -62,25 +63,25 @@ impl TimeToVisibility {
     }
 }
 
-/// How long reads could still return an older value after the commits of followed writes, at one
-/// location or anywhere. All times are in nanoseconds from the commit.
+/// Staleness windows for tracked writes: how long after a commit reads could still return an older
+/// value, at one location or at any. All times are nanoseconds since the commit.
 ///
-/// Traffic and faults stop at the end of the trial. What happens later is not typical: no read
-/// renews a cache entry, and no write repeats a lost purge. So of later times only a lower bound
-/// counts. In a sampled trial, each pause of the traffic acts as such an end.
+/// Windows still open when the trial ends are right-censored. Traffic and faults stop then, so
+/// later behavior is unrepresentative: no read refreshes a cache entry, and no write resends a lost
+/// purge. In a sampled trial, every gap in traffic censors windows the same way.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct StaleTimes {
-    /// One time for each followed write.
+    /// One window length per tracked write.
     pub sample: CensoredSample,
-    /// Among the old values that outlived the trial, the greatest age at the end of the trial.
+    /// The age of the oldest window still open when the trial ended.
     pub oldest_at_end: u64,
-    /// The longest time for which one of them could be read if no traffic followed.
+    /// The maximum length any still-open window would reach with no further traffic.
     pub projected: u64,
 }
 
 impl StaleTimes {
-    /// Counts a write that commits before `trial_end`. No read returns an older value from
-    /// `fresh_from` on, which may be [`Time::NEVER`].
+    /// Records the staleness window `committed..fresh_from`, right-censored at `trial_end`. The
+    /// commit must precede `trial_end`, and `fresh_from` may be [`Time::NEVER`].
     pub(super) fn count(
         &mut self,
         committed: Time,
@@ -99,8 +100,8 @@ impl StaleTimes {
         self.record_open_window(age, duration);
     }
 
-    /// Notes an old value that has this `age` at the end of the trial, whether its write is
-    /// followed or not.
+    /// Records a staleness window that has been open for `age` when the trial ends. The write
+    /// doesn't have to be tracked.
     pub(super) fn record_open_window(&mut self, age: Duration, projected: Duration) {
         self.oldest_at_end = self.oldest_at_end.max(age.as_nanos());
         self.projected = self.projected.max(projected.as_nanos());
@@ -126,7 +127,8 @@ impl Merge for StaleTimes {
     }
 }
 
-/// The weights with which observations were counted. All are 1 without a sample.
+/// Sums of sampling weights and their squares, used to compute the effective sample size. Without
+/// sampling, every weight is 1.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct WeightSums {
     sum: u128,
@@ -136,16 +138,16 @@ pub struct WeightSums {
 merge_fields!(WeightSums { sum, squares });
 
 impl WeightSums {
-    /// Adds the weight of one observation.
+    /// Records one observation's weight.
     pub(crate) fn count(&mut self, weight: u64) {
         let weight = u128::from(weight);
         self.sum += weight;
         self.squares = self.squares.saturating_add(weight * weight);
     }
 
-    /// The typical weight in all trials, at least 1. A weighted count divided by it is the number
-    /// of equal observations that say as much (L. Kish, Survey Sampling, 1965), and so no more than
-    /// were made.
+    /// Returns `Σw² / Σw` across all trials, clamped to at least 1. Dividing a weighted count by
+    /// this value gives the effective sample size (L. Kish, Survey Sampling, 1965), which never
+    /// exceeds the number of observations.
     pub fn typical(trials: impl Iterator<Item = WeightSums>) -> f64 {
         let mut sum = 0.0;
         let mut squares = 0.0;

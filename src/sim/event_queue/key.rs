@@ -1,26 +1,25 @@
-//! The sort key of pending events: time, then priority, then sequence number.
+//! Event ordering: by time, then priority, then sequence number.
 
 use std::cmp::Ordering;
 
 use edgelag_base::Time;
 
-/// Priority among events at the same instant; the lowest comes first. Range: 0 to 7.
+/// A tiebreaker for simultaneous events, from 0 to 7. Lower values run first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Priority(pub u8);
 
-/// An order among events of the same instant and priority that does not depend on when they were
-/// scheduled.
+/// An explicit tiebreaker for events with equal time and priority, independent of scheduling order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct EventRank {
-    /// Events with a lower number come first.
+    /// Primary sort key. Lower values run first.
     pub(crate) number: u32,
-    /// Orders the events that have the same number.
+    /// Secondary sort key.
     pub(crate) part: u8,
 }
 
 impl EventRank {
-    /// The sequence number of an event with this rank. It is greater than the sequence number of
-    /// every event without a rank.
+    /// Encodes the rank as a sequence number, with the top bit set so that ranked events sort after
+    /// unranked ones.
     pub(super) fn sequence(self) -> u64 {
         const RANKED: u64 = 1 << (SEQUENCE_BITS - 1);
 
@@ -28,7 +27,7 @@ impl EventRank {
     }
 }
 
-// The fields of `EventKey::order`, from the highest bits to the lowest.
+// Bit layout of `EventKey::order`, most significant field first.
 const PRIORITY_BITS: u32 = 3;
 const SEQUENCE_BITS: u32 = 53;
 const SLOT_BITS: u32 = 8;
@@ -36,17 +35,17 @@ const SLOT_BITS: u32 = 8;
 const PRIORITY_SHIFT: u32 = SEQUENCE_BITS + SLOT_BITS;
 const SLOT_MASK: u64 = (1 << SLOT_BITS) - 1;
 
-/// The position of an event in the order of all events. The sequence number makes each key unique.
+/// An event's sort key. Sequence numbers make keys unique.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct EventKey {
     pub(super) at: Time,
-    /// Priority and sequence number. The lowest bits never decide between two events, so the sorted
-    /// window uses them to note the slot in which it stores the event.
+    /// The bit-packed priority and sequence number. The low byte never affects event order, so the
+    /// sorted window stores the event's slot index there.
     pub(super) order: u64,
 }
 
 impl EventKey {
-    /// After every event.
+    /// A sentinel that sorts after every event.
     pub(super) const MAX: EventKey = EventKey {
         at: Time::NEVER,
         order: u64::MAX,
@@ -73,13 +72,13 @@ impl EventKey {
         EventKey { order, ..self }
     }
 
-    /// A key that is not less than this one, whichever slot it is given.
+    /// Returns an upper bound on this key over all possible slots.
     pub(super) fn with_max_slot(self) -> EventKey {
         self.with_slot(u8::MAX)
     }
 
-    /// Time and order in one number. Comparing it needs no branch, which would often be
-    /// mispredicted.
+    /// Packs the key into one integer for branchless comparison. Comparing field by field would
+    /// cause frequent branch mispredictions.
     const fn packed(self) -> u128 {
         ((self.at.ordinal() as u128) << u64::BITS) | self.order as u128
     }
@@ -96,7 +95,8 @@ impl PartialOrd for EventKey {
         Some(self.cmp(other))
     }
 
-    // The hot loops use `<` and `<=`, whose default methods would compute an `Ordering` first.
+    // Override `<` and `<=` for the hot loops, since the default implementations build an
+    // `Ordering` first.
     fn lt(&self, other: &EventKey) -> bool {
         self.packed() < other.packed()
     }

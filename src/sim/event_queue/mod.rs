@@ -1,5 +1,5 @@
-//! The pending-event set: the priority queue of a discrete-event simulation. It orders events by
-//! time and does not interpret them.
+//! The priority queue that drives the discrete-event simulation. It orders events by time and
+//! treats their payloads as opaque.
 
 mod key;
 mod pending;

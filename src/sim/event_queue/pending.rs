@@ -1,9 +1,9 @@
-//! Pending events, earliest first. Ties are ordered by priority, then by insertion.
+//! A cache-friendly event queue, ordered by time, then priority, then insertion order.
 //!
-//! Only the next few events are kept sorted, in a [`SortedWindow`]. All later events lie in the
-//! buckets of a [`RadixHeap`], and a bucket is sorted when its time comes. So events move through
-//! memory sequentially, whereas a binary heap would access memory at random. A push and a pop
-//! together take 30 ns with a few dozen events and 78 ns with ten million (benches/README.md).
+//! A large binary heap has poor memory locality. This queue sorts lazily instead: a
+//! [`SortedWindow`] holds the next few events, and the rest wait in [`RadixHeap`] buckets that stay
+//! unsorted until they reach the front. That keeps memory access sequential. A push/pop pair takes
+//! 30 ns with a few dozen pending events and 78 ns with ten million (benches/README.md).
 
 use edgelag_base::{Duration, Time};
 
@@ -11,14 +11,14 @@ use super::key::{EventKey, EventRank, Priority};
 use super::radix_heap::RadixHeap;
 use super::sorted_window::{SortedWindow, WINDOW_CAPACITY};
 
-/// The pending-event set and the simulation clock.
+/// A priority queue of pending events that also owns the simulation clock.
 pub struct EventQueue<E> {
-    /// The events up to the anchor of the heap.
+    /// Events at or before the heap's anchor.
     window: SortedWindow<E>,
-    /// All later events.
+    /// Events after the anchor.
     heap: RadixHeap<E>,
     now: Time,
-    /// The sequence number of the last event that was scheduled without a rank.
+    /// The sequence number most recently assigned to an unranked event.
     last_sequence: u64,
     len: usize,
 }
@@ -36,37 +36,36 @@ impl<E> Default for EventQueue<E> {
 }
 
 impl<E> EventQueue<E> {
-    /// The time of the last removed event, or a later time set by `EventQueue::advance`.
+    /// Returns the current simulation time, as set by the latest `pop` or `advance`.
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// Whether no events are pending.
     pub(crate) fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// Moves the clock forward to an event outside the set, such as an arrival.
+    /// Advances the clock for an event that bypasses the queue, such as an arrival.
     pub(crate) fn advance(&mut self, to: Time) {
         debug_assert!(to >= self.now);
         self.now = to;
     }
 
-    /// Schedules `event` at `delay` after [`EventQueue::now`].
+    /// Schedules `event` to run `delay` after [`EventQueue::now`].
     #[inline(always)]
     pub fn schedule_after(&mut self, delay: Duration, priority: Priority, event: E) {
         self.schedule_at(self.now + delay, priority, event);
     }
 
-    /// Schedules `event` at `at`, or now if `at` has passed.
+    /// Schedules `event` for time `at`. A time in the past is clamped to now.
     #[inline(always)]
     pub(crate) fn schedule_at(&mut self, at: Time, priority: Priority, event: E) {
         self.last_sequence += 1;
         self.insert(at, priority, self.last_sequence, event);
     }
 
-    /// Schedules `event` after all unranked events of its priority at that instant. Ranked events
-    /// come in the order of their ranks, no matter which was scheduled first.
+    /// Schedules `event` with an explicit tiebreaker. Among events with equal time and priority,
+    /// unranked events run first, followed by ranked events in rank order.
     #[inline(always)]
     pub(crate) fn schedule_ranked(
         &mut self,
@@ -93,7 +92,7 @@ impl<E> EventQueue<E> {
         }
     }
 
-    /// Moves the later half of the window to the heap.
+    /// Spills the later half of the window into the heap.
     #[cold]
     fn spill_window(&mut self) {
         let new_len = WINDOW_CAPACITY / 2;
@@ -104,21 +103,21 @@ impl<E> EventQueue<E> {
             .truncate(new_len, |key, event| self.heap.push(key, event));
     }
 
-    /// The time and priority of the next event, which stays in the set. Such pairs compare in the
-    /// order of events.
+    /// Returns the next event's time and priority without removing it. These tuples sort in event
+    /// order.
     #[inline]
     pub fn peek(&self) -> Option<(Time, Priority)> {
         if self.is_empty() {
             return None;
         }
 
-        // If the window is empty, only `pop` refills it. Events that are scheduled before that
-        // `pop` may still come before the events in the heap.
+        // Leave refilling an empty window to `pop`. Until then, the caller can still schedule
+        // events ahead of everything in the heap.
         let key = self.window.peek().or_else(|| self.heap.peek())?;
         Some((key.at, key.priority()))
     }
 
-    /// Removes the next event and moves the clock to it.
+    /// Pops the next event and advances the clock to its time.
     #[inline(always)]
     pub fn pop(&mut self) -> Option<E> {
         if self.window.is_empty() {
@@ -131,10 +130,10 @@ impl<E> EventQueue<E> {
         Some(event)
     }
 
-    /// Resets the clock and the sequence numbers, but keeps the memory.
+    /// Resets the clock and sequence counter, keeping the allocations for reuse.
     ///
     /// # Panics
-    /// Events are still pending.
+    /// Panics if the queue is not empty.
     pub(crate) fn restart(&mut self) {
         assert!(self.is_empty(), "events are left");
         self.now = Time::MIN;
@@ -160,8 +159,7 @@ mod tests {
         }
         assert_eq!(queue.pop(), Some(0));
 
-        // More events than the window holds, so the anchor moves back beyond the last emptied
-        // bucket.
+        // Overflow the window, which lowers the anchor past the most recently drained bucket.
         for event in 1000..2000 {
             queue.schedule_after(Duration::ZERO, Priority(1), event);
         }
@@ -192,7 +190,7 @@ mod tests {
         }
     }
 
-    /// An event in the reference set. Events must be popped in the derived order of this type.
+    /// An event in the reference model. The derived `Ord` defines the expected pop order.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
     struct ReferenceEvent {
         at: Time,
@@ -200,7 +198,7 @@ mod tests {
         sequence: u64,
     }
 
-    /// The set under test, and a sorted set as reference.
+    /// A differential test harness that checks the queue against a `BTreeSet`.
     #[derive(Default)]
     struct CheckedQueue {
         queue: EventQueue<u64>,
@@ -236,14 +234,14 @@ mod tests {
             }
         }
 
-        /// The time of the next event, if the clock may move there. It must stay below
-        /// [`Time::NEVER`], where all times are equal.
+        /// Returns the next event's time, unless it is [`Time::NEVER`]. Advancing the clock that
+        /// far would give every new event the same time.
         fn next_reachable(&self) -> Option<Time> {
             let next = self.reference.first()?;
             (next.at < Time::NEVER).then_some(next.at)
         }
 
-        /// Advances the clock to a random time up to the next event.
+        /// Advances the clock by a random amount without passing the next event.
         fn advance(&mut self, rng: &mut Rng) {
             let now = self.queue.now();
             let max_step = self.next_reachable().unwrap_or(now).since(now);
@@ -251,8 +249,8 @@ mod tests {
             self.queue.advance(now + step);
         }
 
-        /// Random times at all distances: now, a few nanoseconds (ties), network delays, a minute,
-        /// hours, never.
+        /// Samples an event time from a mix of scales: now, a few nanoseconds (to force ties),
+        /// network latencies, a minute, hours, and never.
         fn random_time(&self, rng: &mut Rng) -> Time {
             let delay = match rng.random_range(0..100) {
                 0..20 => 0,
@@ -265,13 +263,12 @@ mod tests {
             self.queue.now() + Duration::from_nanos(delay)
         }
 
-        /// Up to 200 random operations, which tend to bring the number of events to `max_pending`
-        /// or less.
+        /// Runs up to 200 random operations, biased to keep the queue length within `max_pending`.
         fn random_round(&mut self, max_pending: usize, priorities: u8, rng: &mut Rng) {
             let should_grow = rng.random_range(0..max_pending) > self.reference.len();
             let pops_in_ten = if should_grow { 4 } else { 8 };
 
-            // In some rounds, all new events have the same time.
+            // Occasionally schedule the whole round's events for the same instant.
             let shared_time = if rng.random_bool(0.1) {
                 Some(self.random_time(rng))
             } else {
@@ -293,8 +290,8 @@ mod tests {
         }
     }
 
-    /// Inserts and removes events at random, then removes the rest. Compares both sets at each
-    /// step.
+    /// Pushes and pops at random, then drains the queue, checking it against the reference after
+    /// every step.
     fn check_random_operations(seed: u32, max_pending: usize, rounds: usize) {
         let mut rng = RngStream::for_trial(11, seed).rng();
         let mut harness = CheckedQueue::default();

@@ -1,19 +1,19 @@
-//! Holds the events that are too far in the future for the sorted window. It is a radix heap with
-//! digits of six bits, which hands over whole buckets instead of single events (R. K. Ahuja, K.
-//! Mehlhorn, J. B. Orlin, R. E. Tarjan: Faster algorithms for the shortest path problem, Journal of
-//! the ACM 37, 1990).
+//! A radix heap that defers sorting far-future events until the sorted window needs them.
 //!
-//! A key is read as a number of 22 digits: the high 11 digits are the time, and the low 11 digits
-//! are the order among events at that time. All events in the heap come after a key called the
-//! *anchor*. The *level* of an event is the highest position at which its digit differs from the
-//! anchor's digit. The level, and the event's digit at that level, select its bucket.
+//! This variant uses six-bit digits and yields whole buckets rather than single events. See R. K.
+//! Ahuja, K. Mehlhorn, J. B. Orlin, and R. E. Tarjan, "Faster algorithms for the shortest path
+//! problem," Journal of the ACM 37, 1990.
 //!
-//! In decimal digits, with the anchor 4270: the key 4273 is in bucket 3 of level 0, the keys 4291
-//! and 4298 share bucket 9 of level 1, and 4650 is in bucket 6 of level 2.
+//! A key has 22 digits: 11 high digits for the time and 11 low digits to break ties. Every key in
+//! the heap is greater than a reference key, the *anchor*. A key's *level* is the most significant
+//! position where it differs from the anchor, and its digit there selects a bucket within that
+//! level.
 //!
-//! So all events of a bucket come before all events of the next bucket. Near events lie in narrow
-//! buckets, and far events in wide buckets. As the anchor advances, events move only to lower
-//! levels.
+//! For example, in base 10 with anchor 4270, key 4273 goes to level 0, bucket 3. Keys 4291 and 4298
+//! both go to level 1, bucket 9, and key 4650 goes to level 2, bucket 6.
+//!
+//! Buckets therefore cover disjoint, ordered key ranges that widen with distance from the anchor.
+//! Advancing the anchor only ever moves events to lower levels.
 
 use std::mem;
 
@@ -22,29 +22,29 @@ use edgelag_base::Time;
 use super::key::EventKey;
 use super::sorted_window::{SortedWindow, WINDOW_CAPACITY};
 
-/// With six bits in a digit, the bitmap of a level's buckets fits into one `u64`.
+/// Six bits give 64 buckets per level, so a level's occupancy bitmap fits in a `u64`.
 const DIGIT_BITS: u32 = 6;
 const BUCKETS_PER_LEVEL: usize = 1 << DIGIT_BITS;
 
-/// The number of levels for [`EventKey::order`], which are the low levels. The time has the same
-/// number of levels.
+/// The number of low levels, which cover [`EventKey::order`]. An equal number of high levels cover
+/// the time.
 const ORDER_LEVELS: u32 = u64::BITS.div_ceil(DIGIT_BITS);
 const LEVELS: usize = 2 * ORDER_LEVELS as usize;
 
-/// Events per chunk. Longer chunks are faster to read from main memory but waste more space.
+/// Events per chunk. Larger chunks stream faster from main memory but waste more space.
 const CHUNK_LEN: usize = 64;
 
-/// Ends a stack of chunks. An `Option` would make each bucket a third larger.
+/// The null link that terminates a chunk stack. Using `Option` would make buckets a third larger.
 const NO_CHUNK: u32 = u32::MAX;
 
-/// The events after an anchor, in buckets that are in order but not sorted within.
+/// The events after the anchor, partitioned into buckets by key range. Each bucket is unsorted.
 pub(super) struct RadixHeap<E> {
     anchor: EventKey,
     /// Indexed by [`BucketId::index`].
     buckets: Vec<HeapBucket>,
-    /// For each level, a bitmap of the digits whose buckets have events.
+    /// Per-level bitmaps of nonempty buckets.
     occupied_digits: [u64; LEVELS],
-    /// A bitmap of the levels that have events.
+    /// Bitmap of nonempty levels.
     occupied_levels: u32,
     chunks: ChunkPool<E>,
 }
@@ -66,7 +66,7 @@ impl<E> Default for RadixHeap<E> {
 }
 
 impl<E> RadixHeap<E> {
-    /// Events up to and including this key belong in the window. Later events belong in this heap.
+    /// Returns the largest key that belongs in the sorted window. Greater keys belong in the heap.
     pub(super) fn anchor(&self) -> EventKey {
         self.anchor
     }
@@ -75,7 +75,7 @@ impl<E> RadixHeap<E> {
         self.occupied_levels == 0
     }
 
-    /// The key of the earliest event.
+    /// Returns the earliest event's key.
     pub(super) fn peek(&self) -> Option<EventKey> {
         if self.is_empty() {
             return None;
@@ -83,7 +83,7 @@ impl<E> RadixHeap<E> {
         Some(self.buckets[self.first_bucket().index()].earliest)
     }
 
-    /// Inserts an event, which must come after the anchor.
+    /// Inserts an event. `key` must be greater than the anchor.
     pub(super) fn push(&mut self, key: EventKey, event: E) {
         let id = BucketId::new(key, self.anchor);
         let bucket = &mut self.buckets[id.index()];
@@ -91,14 +91,14 @@ impl<E> RadixHeap<E> {
 
         bucket.len += 1;
 
-        // This runs for most events. Unlike `min`, `<` is sure not to compute an `Ordering`.
+        // Hot path: use `<` because `min` may build an `Ordering`.
         bucket.earliest = if key < bucket.earliest {
             key
         } else {
             bucket.earliest
         };
 
-        // The top chunk is full, or the bucket was empty.
+        // Start a new chunk if the bucket was empty or its top chunk is full.
         if position_in_chunk == 0 {
             self.occupied_levels |= 1 << id.level;
             self.occupied_digits[id.level as usize] |= 1 << id.digit;
@@ -109,26 +109,25 @@ impl<E> RadixHeap<E> {
         self.chunks.entries[chunk_start + position_in_chunk] = Some((key, event));
     }
 
-    /// Moves the anchor back to make room for events that leave the window.
+    /// Lowers the anchor so the heap can accept events spilled from the window.
     pub(super) fn lower_anchor(&mut self, new_anchor: EventKey) {
         let old_anchor = mem::replace(&mut self.anchor, new_anchor);
 
-        // The highest level at which the two anchors differ.
+        // Find the most significant digit that changed.
         let changed_level = BucketId::new(old_anchor, new_anchor).level;
 
-        // All events on levels below `changed_level` now differ from the anchor at `changed_level`,
-        // so they have to be pushed again. Usually there are no such events. They exist only if new
-        // events have overtaken pending events of the current instant, by having a lower priority
-        // number.
+        // Rebucket the events below `changed_level`, since they differ from the new anchor at that
+        // level. This is rare: it only happens when new events with a lower priority value overtake
+        // events pending at the current instant.
         while self.occupied_levels.trailing_zeros() < changed_level {
             self.drain_first_bucket(RadixHeap::push);
         }
     }
 
-    /// Moves the next events to the window, which must be empty.
+    /// Moves the earliest events into `window`, which must be empty.
     ///
-    /// The first bucket may fill the whole window. Further buckets follow only while the window
-    /// stays at most half full, so that it has room for new events.
+    /// The first bucket may use the window's full capacity. Later buckets only fill it halfway, to
+    /// leave room for new events.
     pub(super) fn refill(&mut self, window: &mut SortedWindow<E>) {
         let mut is_first_bucket = true;
         while !self.is_empty() {
@@ -144,9 +143,8 @@ impl<E> RadixHeap<E> {
                 self.anchor = bucket_upper_bound(bucket.earliest, id.level);
                 self.drain_first_bucket(|_, key, event| window.append(key, event));
             } else if window.is_empty() {
-                // The bucket is too large for the window. Its earliest event moves to the window
-                // and becomes the anchor. Its other events spread over the narrower buckets of
-                // lower levels.
+                // Split a bucket that doesn't fit. Move its earliest event into the window, make
+                // that key the anchor, and redistribute the rest across the lower levels.
                 self.anchor = bucket.earliest.with_max_slot();
                 self.drain_first_bucket(|heap, key, event| {
                     if key <= heap.anchor {
@@ -162,21 +160,21 @@ impl<E> RadixHeap<E> {
             is_first_bucket = false;
         }
 
-        // As long as there are few events, they all go straight to the window.
+        // Bypass the heap until the window overflows again.
         if self.is_empty() {
             self.anchor = EventKey::MAX;
         }
         window.sort();
     }
 
-    /// The earliest bucket with events. The heap must not be empty.
+    /// Returns the earliest nonempty bucket. The heap must not be empty.
     fn first_bucket(&self) -> BucketId {
         let level = self.occupied_levels.trailing_zeros();
         let digit = self.occupied_digits[level as usize].trailing_zeros() as usize;
         BucketId { level, digit }
     }
 
-    /// Empties the earliest bucket, and hands its events to `receive`, which may push them again.
+    /// Drains the earliest bucket into `sink`, which may push events back onto the heap.
     fn drain_first_bucket(&mut self, mut sink: impl FnMut(&mut RadixHeap<E>, EventKey, E)) {
         let id = self.first_bucket();
         let bucket = mem::replace(&mut self.buckets[id.index()], HeapBucket::EMPTY);
@@ -187,7 +185,7 @@ impl<E> RadixHeap<E> {
             self.occupied_levels &= !(1 << id.level);
         }
 
-        // Each chunk returns to the pool as soon as it is read, so `receive` can reuse it.
+        // Release each chunk right after reading it, so that pushes from `sink` can reuse it.
         let mut chunk = bucket.top_chunk;
         let mut events_in_chunk = (bucket.len as usize - 1) % CHUNK_LEN + 1;
         while chunk != NO_CHUNK {
@@ -204,7 +202,6 @@ impl<E> RadixHeap<E> {
     }
 }
 
-/// The position of a bucket in the heap.
 #[derive(Clone, Copy)]
 struct BucketId {
     level: u32,
@@ -212,7 +209,7 @@ struct BucketId {
 }
 
 impl BucketId {
-    /// The highest level at which `key` differs from the anchor, and the digit of `key` there.
+    /// Finds the bucket for `key` from the most significant digit where it differs from `anchor`.
     #[inline]
     fn new(key: EventKey, anchor: EventKey) -> BucketId {
         let differing_time_bits = key.at.ordinal() ^ anchor.at.ordinal();
@@ -222,7 +219,7 @@ impl BucketId {
             (ORDER_LEVELS, differing_time_bits, key.at.ordinal())
         };
 
-        // `| 1` puts equal keys on level 0.
+        // `| 1` avoids `ilog2(0)` and maps equal keys to level 0.
         let level_in_word = (differing_bits | 1).ilog2() / DIGIT_BITS;
         BucketId {
             level: first_level + level_in_word,
@@ -236,7 +233,7 @@ impl BucketId {
     }
 }
 
-/// The last key that differs from `key` only in digits below `level`.
+/// Returns the inclusive upper bound of the bucket that holds `key` at `level`.
 fn bucket_upper_bound(key: EventKey, level: u32) -> EventKey {
     if level < ORDER_LEVELS {
         let order = key.order | low_digits_mask(level);
@@ -250,17 +247,17 @@ fn bucket_upper_bound(key: EventKey, level: u32) -> EventKey {
     }
 }
 
-/// The bits of the lowest `count` digits.
+/// Returns a bitmask covering the low `count` digits.
 fn low_digits_mask(count: u32) -> u64 {
     (1 << (count * DIGIT_BITS)) - 1
 }
 
-/// Unsorted events in a stack of chunks. Only the top chunk is partly filled.
+/// A linked stack of chunks holding unsorted events. Every chunk below the top is full.
 #[derive(Clone, Copy, Debug)]
 struct HeapBucket {
     earliest: EventKey,
     top_chunk: u32,
-    /// The number of events in all its chunks.
+    /// Total event count across all chunks.
     len: u32,
 }
 
@@ -272,19 +269,19 @@ impl HeapBucket {
     };
 }
 
-/// Chunks of a fixed size that buckets borrow, so memory is shared instead of reserved per bucket.
-/// The spare chunks form a stack of their own.
+/// A pool of fixed-size chunks with a LIFO free list. Sharing one pool avoids reserving memory per
+/// bucket.
 struct ChunkPool<E> {
-    /// [`CHUNK_LEN`] entries for each chunk.
+    /// Backing storage, with [`CHUNK_LEN`] entries per chunk.
     entries: Vec<Option<(EventKey, E)>>,
-    /// For each chunk, the next lower one in its stack.
+    /// Links each chunk to the next one in its bucket or in the free list.
     below: Vec<u32>,
     free_head: u32,
 }
 
 impl<E> ChunkPool<E> {
-    /// Takes a chunk and stacks it on `below`. Reuses the most recently released chunk, which is
-    /// still in the CPU cache.
+    /// Allocates a chunk and links it on top of `below`. Prefers the most recently freed chunk,
+    /// which is likely still in the CPU cache.
     fn acquire(&mut self, below: u32) -> u32 {
         let chunk = if self.free_head == NO_CHUNK {
             self.add_chunk()
@@ -306,7 +303,7 @@ impl<E> ChunkPool<E> {
         chunk
     }
 
-    /// Makes a chunk spare. Returns the chunk that was below it.
+    /// Frees `chunk` and returns the next chunk down in its stack.
     fn release(&mut self, chunk: u32) -> u32 {
         let below = self.below[chunk as usize];
         self.below[chunk as usize] = self.free_head;

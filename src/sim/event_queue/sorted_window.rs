@@ -1,17 +1,18 @@
-//! The next few events, sorted.
+//! A small sorted buffer for the front of the event queue.
 
 use super::key::EventKey;
 
-/// Maximum number of events in the window. An insertion moves about half as many keys.
+/// The maximum number of events in the window. An insertion shifts about half this many keys.
 pub(super) const WINDOW_CAPACITY: usize = 64;
 
-// Slot numbers are bytes. The window needs one slot more than its capacity, because it overflows by
-// one event before it is truncated.
+// Slot indices must fit in a `u8`. That includes one extra slot, because the window overflows by
+// one event before it spills.
 const _: () = assert!(WINDOW_CAPACITY < 1 << u8::BITS);
 
-/// A short sorted list of events. Events stay in their slots; only their keys move.
+/// A short sorted event list. Payloads live in fixed slots, so sorting moves only the keys.
 pub(super) struct SortedWindow<E> {
-    /// In descending order, so the next event is last. Each key names the slot of its event.
+    /// Sorted in descending order, so the next event pops off the end. Each key embeds its event's
+    /// slot index.
     keys: Vec<EventKey>,
     slots: Vec<Option<E>>,
     free_slots: Vec<u8>,
@@ -36,17 +37,17 @@ impl<E> SortedWindow<E> {
         self.keys.is_empty()
     }
 
-    /// The key of the next event.
+    /// Returns the next event's key.
     pub(super) fn peek(&self) -> Option<EventKey> {
         self.keys.last().copied()
     }
 
-    /// The key of the event at position `n` in time order, starting at 0.
+    /// Returns the `n`th earliest key, counting from zero.
     pub(super) fn nth_key(&self, n: usize) -> EventKey {
         self.keys[self.keys.len() - 1 - n]
     }
 
-    /// Removes the next event.
+    /// Removes and returns the earliest event.
     #[inline(always)]
     pub(super) fn pop(&mut self) -> Option<(EventKey, E)> {
         let key = self.keys.pop()?;
@@ -54,22 +55,22 @@ impl<E> SortedWindow<E> {
         Some((key, self.slots[usize::from(key.slot())].take()?))
     }
 
-    /// Inserts an event at its position in the order.
-    // Inlined, so that the caller builds the event in its slot instead of having it copied there.
+    /// Inserts an event, keeping the window sorted.
+    // Inlining lets the caller construct the event directly in its slot, which saves a copy.
     #[inline(always)]
     pub(super) fn insert(&mut self, key: EventKey, event: E) {
         let slot = self.store(event);
         insert_sorted(&mut self.keys, key.with_slot(slot));
     }
 
-    /// Appends an event without sorting, so that many events can be sorted at once. The window is
-    /// out of order until [`SortedWindow::sort`] has run.
+    /// Appends an event without sorting, for bulk loading. Call [`SortedWindow::sort`] afterward to
+    /// restore the order.
     pub(super) fn append(&mut self, key: EventKey, event: E) {
         let slot = self.store(event);
         self.keys.push(key.with_slot(slot));
     }
 
-    /// Puts an event into a free slot, and returns the slot.
+    /// Stores `event` in a free slot and returns the slot index.
     #[inline(always)]
     fn store(&mut self, event: E) -> u8 {
         let slot = self.free_slots.pop().unwrap_or_else(|| {
@@ -84,7 +85,7 @@ impl<E> SortedWindow<E> {
         self.keys.sort_unstable_by(|a, b| b.cmp(a));
     }
 
-    /// Keeps only the next `kept` events, and hands all later events to `receive`.
+    /// Keeps the earliest `len` events and passes the rest to `sink`.
     pub(super) fn truncate(&mut self, len: usize, mut sink: impl FnMut(EventKey, E)) {
         let excess = self.keys.len() - len;
         for key in self.keys.drain(..excess) {
@@ -95,8 +96,8 @@ impl<E> SortedWindow<E> {
     }
 }
 
-/// One step of an insertion sort, in descending order. A binary search with one block move was
-/// twice as slow, because reading a block that was just written elsewhere stalls the processor.
+/// Inserts `new_key` into a descending list with one insertion sort step. Binary search plus a
+/// block move was twice as slow because of store-forwarding stalls.
 fn insert_sorted(keys: &mut Vec<EventKey>, new_key: EventKey) {
     keys.push(new_key);
     let (mut hole, others) = keys.split_last_mut().expect("a key was just added");

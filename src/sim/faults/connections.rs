@@ -1,6 +1,8 @@
-//! Connections between locations. Like TCP, they send a lost message again after a timeout that
-//! doubles each time. So a connection that survives a link failure stays silent until its first
-//! retry after the end of the failure.
+//! Models how connections stay stalled after a failed link recovers.
+//!
+//! Like TCP, a connection retransmits with exponential backoff, doubling its timeout after each
+//! loss. If it survives a link failure, it delivers nothing until its first retry after the link
+//! comes back.
 
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::case::Namespace;
@@ -10,25 +12,27 @@ use edgelag_model::retransmission::resumes_after;
 use super::{Faults, failed_links};
 use crate::message::Endpoints;
 
-/// How long a connection between replicas resends a message over a lossy link.
+/// How long a replica-to-replica connection keeps retransmitting a message over a lossy link (one
+/// hour).
 pub(crate) const STREAM_RETRANSMIT_LIMIT: Duration = Duration::from_secs(3_600);
 
-/// Connections over a link that works again after a failure.
+/// Connections that are still backing off even though their link has recovered.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct StalledConnections<'a> {
     ends: &'a LinkEnds,
-    /// The time of their first retry after the failure.
+    /// Time of the first retry after the link recovers.
     until: Time,
 }
 
-/// How long a request or a response is resent: until its requester gives up.
+/// Returns how long to keep retransmitting a request or response: the requester's timeout, or one
+/// hour if it has none.
 pub(crate) fn retransmit_limit(namespace: &Namespace) -> Duration {
     namespace.timeout.unwrap_or(STREAM_RETRANSMIT_LIMIT)
 }
 
 impl<'a> Faults<'a> {
-    /// Keeps connections silent after a link failure that ends now. Returns the time at which they
-    /// resume, at most the duration.
+    /// Stalls the connections hit by `failure`, which has just ended, until their next retry.
+    /// Returns the resume time, capped at `deadline`.
     pub(crate) fn stall_connections(
         &mut self,
         ends: &'a LinkEnds,
@@ -41,14 +45,16 @@ impl<'a> Faults<'a> {
         until
     }
 
-    /// Whether no fault is active, and all connections have resumed.
+    /// Returns whether no fault is active and every connection has resumed.
     pub(crate) fn is_healthy(&self, now: Time) -> bool {
         self.active.is_empty() && self.stalls.iter().all(|stall| stall.until <= now)
     }
 
-    /// When a message that is due at `due` can leave, if link failures that have not begun at `now`
-    /// hold it up. `keeps_connection`: its connection outlasts a failure, and so resumes only at a
-    /// retry.
+    /// Returns the departure time for a message scheduled at `due`, after waiting out any link
+    /// failures that start later than `now`.
+    ///
+    /// If `keeps_connection` is set, the connection survives the failure, so the message also waits
+    /// for the next retry.
     pub(crate) fn departure_after_failures(
         &self,
         ends: Endpoints,
@@ -57,7 +63,7 @@ impl<'a> Faults<'a> {
         keeps_connection: bool,
     ) -> Time {
         let mut departs_at = due;
-        // One failure can end within the next.
+        // Failures can overlap, so iterate to a fixed point.
         loop {
             let mut resumes_at = departs_at;
             for failure in self.last_link_failures(ends, departs_at) {
@@ -79,7 +85,7 @@ impl<'a> Faults<'a> {
         }
     }
 
-    /// Of each fault that takes a link down, the last occurrence that begins by `at`.
+    /// Yields the latest occurrence starting at or before `at` for each fault that cuts this link.
     fn last_link_failures(&self, ends: Endpoints, at: Time) -> impl Iterator<Item = Occurrence> {
         (0..).zip(self.specs).filter_map(move |(index, fault)| {
             if !failed_links(fault)?.affects(ends.from, ends.to) {
@@ -94,8 +100,8 @@ impl<'a> Faults<'a> {
         })
     }
 
-    /// The time until connections from one location to another resume, during or after a link
-    /// failure.
+    /// Returns how much longer an ongoing or recent link failure will stall connections on the link
+    /// `from` → `to`.
     pub(crate) fn remaining_stall(&self, from: LocationIx, to: LocationIx, now: Time) -> Duration {
         let mut resumes_at = now;
         for stall in &self.stalls {

@@ -1,4 +1,4 @@
-//! Failover: clients of a site that is down use another location.
+//! Decides when clients fail over from a location that is down, and where they can go.
 
 use edgelag_base::LocationIx;
 use edgelag_model::faults::{FaultEffect, SiteClients};
@@ -6,8 +6,8 @@ use edgelag_model::faults::{FaultEffect, SiteClients};
 use super::{ActiveFault, Faults};
 
 impl ActiveFault<'_> {
-    /// Whether clients know that the fault makes a location unavailable. Without edge caches
-    /// (`has_edge`), faults of caches alone do not matter.
+    /// Returns whether clients consider `location` unavailable because of this fault. A cache-only
+    /// outage counts only if they use edge caches (`has_edge`).
     pub(crate) fn marks_unavailable(&self, location: LocationIx, has_edge: bool) -> bool {
         match &self.fault.effect {
             FaultEffect::Site {
@@ -17,7 +17,7 @@ impl ActiveFault<'_> {
         }
     }
 
-    /// Whether clients of the site fail over to another location.
+    /// Returns whether this fault is an outage whose clients fail over to another location.
     pub(crate) fn has_failover(&self) -> bool {
         matches!(
             self.fault.effect,
@@ -30,7 +30,7 @@ impl ActiveFault<'_> {
 }
 
 impl Faults<'_> {
-    /// The fault that makes the clients of a location fail over, if any.
+    /// Returns the fault that is forcing clients at `home` to fail over, if any.
     pub(crate) fn failover_cause(
         &self,
         home: LocationIx,
@@ -41,7 +41,8 @@ impl Faults<'_> {
             .find(|active| active.marks_unavailable(home, has_edge) && active.has_failover())
     }
 
-    /// Whether another location is available as far as the clients of `home` know.
+    /// Returns whether clients at `home` can fail over to `target`, judging only by detected
+    /// faults.
     pub(crate) fn can_fail_over_to(
         &self,
         home: LocationIx,

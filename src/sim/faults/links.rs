@@ -1,6 +1,7 @@
-//! Message loss and extra delay because of faults. Both are decided when a message is sent.
-//! Connections resend lost messages. If one is lost for good, neither its sender nor its receiver
-//! is notified.
+//! Applies fault-induced loss and latency to messages at send time.
+//!
+//! Connections retransmit lost messages. If a connection gives up, it drops the message without
+//! notifying either end.
 
 use edgelag_base::{Duration, LocationIx, RngStream, Time};
 use edgelag_model::faults::{FaultEffect, LinkImpairment};
@@ -9,26 +10,26 @@ use edgelag_model::retransmission::retransmission_timeout;
 use super::{ActiveFault, Faults};
 use crate::trial::streams::StreamLabel;
 
-/// The error for a lost message.
+/// The error returned when a message is permanently lost.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Dropped;
 
-/// A message that is about to be sent.
+/// An outgoing message, before faults are applied.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Transmission {
     pub(crate) from: LocationIx,
     pub(crate) to: LocationIx,
     pub(crate) at: Time,
-    /// The network delay without faults.
+    /// The fault-free network delay.
     pub(crate) delay: Duration,
-    /// The random stream that decides whether the message is lost.
+    /// The RNG stream used to sample packet loss.
     pub(crate) rng_stream: RngStream,
-    /// For how long its connection resends the message if links lose it.
+    /// How long the connection keeps retransmitting before it drops the message.
     pub(crate) retransmit_limit: Duration,
 }
 
 impl Faults<'_> {
-    /// The delay that faults add to a message.
+    /// Returns the total delay that faults add to `message`, or `Dropped` if it never arrives.
     pub(crate) fn extra_delay(&self, message: Transmission) -> Result<Duration, Dropped> {
         if self.is_down(message.from) {
             return Err(Dropped);
@@ -42,7 +43,7 @@ impl Faults<'_> {
             return Err(Dropped);
         }
 
-        // A slow site delays only messages to other locations.
+        // A slow location adds no delay to local messages.
         let sender_delay = if message.from == message.to {
             Duration::ZERO
         } else {
@@ -51,7 +52,7 @@ impl Faults<'_> {
         Ok(sender_delay + backoff + self.slow_link_delay(&message))
     }
 
-    /// Whether an active fault can delay a request from one location to another, or its response.
+    /// Returns whether any active fault could delay a round trip between `a` and `b`.
     pub(crate) fn may_delay(&self, a: LocationIx, b: LocationIx) -> bool {
         self.active.iter().any(|active| match &active.fault.effect {
             FaultEffect::Link { ends, .. } => ends.affects(a, b) || ends.affects(b, a),
@@ -66,7 +67,8 @@ impl Faults<'_> {
         })
     }
 
-    /// The delay that link faults add to a message. Ignores faults of the sending site.
+    /// Returns the delay that link faults add to `message`, ignoring faults at the sender's
+    /// location.
     pub(crate) fn link_delay(&self, message: Transmission) -> Result<Duration, Dropped> {
         Ok(self.retransmission_delay(&message)? + self.slow_link_delay(&message))
     }
@@ -86,7 +88,8 @@ impl Faults<'_> {
         delay
     }
 
-    /// The time until the connection sends a copy of the message that no link loses.
+    /// Returns the total backoff before a copy of `message` gets through, or `Dropped` if the
+    /// connection gives up first.
     pub(crate) fn retransmission_delay(&self, message: &Transmission) -> Result<Duration, Dropped> {
         let mut elapsed = Duration::ZERO;
         let mut losses = 0;
@@ -104,8 +107,8 @@ impl Faults<'_> {
         Ok(elapsed)
     }
 
-    /// Whether an active fault loses a message that was lost `losses` times before and is sent
-    /// again after `waited`. The fault may have ended by then.
+    /// Returns whether the fault drops the copy of `message` sent `elapsed` after the original,
+    /// following `losses` failed attempts. The fault may have ended by then.
     fn drops_attempt(
         &self,
         active: &ActiveFault,

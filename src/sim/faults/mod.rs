@@ -1,4 +1,5 @@
-//! The faults of one trial, and their current effects on locations.
+//! Fault injection: tracks which faults are active during a trial and how they affect each
+//! location.
 
 pub(crate) mod connections;
 pub(crate) mod failover;
@@ -16,25 +17,24 @@ use crate::trial::{Trial, fault_stream};
 use connections::StalledConnections;
 pub(crate) use links::{Dropped, Transmission};
 
-/// The faults of a trial.
+/// A trial's fault schedule and current fault state.
 pub(crate) struct Faults<'a> {
     specs: &'a [Fault],
-    /// All occurrences, sorted by fault, then by time.
+    /// The full schedule, sorted by fault index and then start time.
     pub(crate) occurrences: Vec<Occurrence>,
-    /// For each occurrence a random number, which follows from its fault and its start.
+    /// One RNG substream label per occurrence, derived from its fault and start time.
     occurrence_labels: Vec<u64>,
-    /// The faults that are active now.
     pub(crate) active: Vec<ActiveFault<'a>>,
-    /// Connections that have not yet resumed after a link failure.
+    /// Connections that may still be in retransmission backoff after a link failure.
     stalls: Vec<StalledConnections<'a>>,
-    /// The state of each location.
+    /// Indexed by location.
     health: Vec<LocationHealth>,
 }
 
-/// A fault that is active now.
+/// A fault occurrence that has started but not yet ended.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ActiveFault<'a> {
-    /// Index in [`Faults::occurrences`].
+    /// Index into [`Faults::occurrences`].
     pub(crate) occurrence: u32,
     pub(crate) fault: &'a Fault,
     /// Whether other locations have detected the fault.
@@ -42,13 +42,13 @@ pub(crate) struct ActiveFault<'a> {
 }
 
 impl ActiveFault<'_> {
-    /// Whether the fault drops all messages from one location to another.
+    /// Returns whether this fault drops every message on the directed link `from` → `to`.
     pub(crate) fn cuts(&self, from: LocationIx, to: LocationIx) -> bool {
         failed_links(self.fault).is_some_and(|ends| ends.affects(from, to))
     }
 }
 
-/// The links that a fault takes down, if any.
+/// Returns the links that `fault` takes down, if any.
 fn failed_links(fault: &Fault) -> Option<&LinkEnds> {
     match &fault.effect {
         FaultEffect::Link {
@@ -59,16 +59,16 @@ fn failed_links(fault: &Fault) -> Option<&LinkEnds> {
     }
 }
 
-/// The effects of active faults on a location.
+/// The combined effect of all active faults on one location.
 #[derive(Clone, Copy, Debug)]
 struct LocationHealth {
-    /// A random number, which follows from the name of the location.
+    /// An RNG substream label derived from the location's name.
     label: u64,
-    /// Number of faults that take the whole location down.
+    /// Number of active full outages.
     full_outages: u16,
-    /// Number of faults that take only its caches down.
+    /// Number of active cache-only outages.
     cache_outages: u16,
-    /// Number of the faults of both kinds that other locations have detected.
+    /// Number of active outages, full or cache-only, that other locations have detected.
     detected_outages: u16,
     slowdown: Slowdown,
 }
@@ -84,7 +84,7 @@ impl LocationHealth {
         }
     }
 
-    /// Counts the beginning, the detection or the end of an outage.
+    /// Updates the counters when an outage starts, is detected, or ends.
     fn record_outage_phase(&mut self, phase: FaultPhase, caches_only: bool, was_detected: bool) {
         let outages = if caches_only {
             &mut self.cache_outages
@@ -102,12 +102,11 @@ impl LocationHealth {
     }
 }
 
-/// The slowdown of a location.
 #[derive(Clone, Copy, Debug)]
 struct Slowdown {
-    /// Delay added to every message that leaves the location.
+    /// Extra latency on every outbound message.
     extra_delay: Duration,
-    /// Factor on the service times of its servers.
+    /// Service time multiplier for the location's servers.
     factor: f64,
 }
 
@@ -119,7 +118,7 @@ impl Slowdown {
 }
 
 impl<'a> Faults<'a> {
-    /// The faults at the start of a trial. `None` if the case has no faults.
+    /// Creates a trial's initial fault state, or returns `None` if the case has no faults.
     pub(crate) fn new(trial: &Trial<'a>) -> Option<Box<Faults<'a>>> {
         let case = trial.case;
         if case.faults.is_empty() {
@@ -150,7 +149,7 @@ impl<'a> Faults<'a> {
         }))
     }
 
-    /// Updates the current effects when a fault begins, is detected, or ends.
+    /// Updates the fault state when an occurrence starts, is detected, or ends.
     pub(crate) fn transition(&mut self, occurrence: u32, fault: &'a Fault, phase: FaultPhase) {
         let position = self
             .active
@@ -187,7 +186,8 @@ impl<'a> Faults<'a> {
         }
     }
 
-    /// The slowdown of a location by all active faults: added delays add up, factors multiply.
+    /// Combines the active slowdowns at `location` by summing their delays and multiplying their
+    /// factors.
     fn total_slowdown(&self, location: LocationIx) -> Slowdown {
         let mut total = Slowdown::NONE;
         for active in &self.active {
@@ -201,7 +201,7 @@ impl<'a> Faults<'a> {
         total
     }
 
-    /// The periods of all faults, sorted by start.
+    /// Returns every occurrence's time span, sorted by start time.
     pub(crate) fn periods(&self) -> Vec<FaultPeriod> {
         let mut periods = Vec::new();
         for occurrence in &self.occurrences {
@@ -215,7 +215,7 @@ impl<'a> Faults<'a> {
         periods
     }
 
-    /// The next time, now or later, at which a whole location goes down.
+    /// Returns when the next full outage at `location` starts, at or after `now`.
     pub(crate) fn next_outage(&self, location: LocationIx, now: Time) -> Option<Time> {
         self.next_start(now, |effect| match effect {
             FaultEffect::Site {
@@ -227,7 +227,8 @@ impl<'a> Faults<'a> {
         })
     }
 
-    /// The next time, now or later, at which a fault with one of the effects begins.
+    /// Returns the earliest start time, at or after `now`, among faults whose effect matches
+    /// `predicate`.
     pub(crate) fn next_start(
         &self,
         now: Time,
@@ -240,7 +241,7 @@ impl<'a> Faults<'a> {
             .min()
     }
 
-    /// As [`Faults::next_start`], for the fault with this index.
+    /// Returns the first start time at or after `now` for the fault at index `fault`.
     fn next_start_for(&self, fault: u16, now: Time) -> Option<Time> {
         let first = self
             .occurrences
@@ -249,7 +250,8 @@ impl<'a> Faults<'a> {
         (next.fault == fault).then_some(next.from)
     }
 
-    /// When the stream of changes to a namespace can send a change that is due at `at`.
+    /// Returns the send time for a change due at `at`, after any pauses in the change stream that
+    /// feeds namespace `to`.
     pub(crate) fn change_send_time(&self, to: NamespaceIx, at: Time) -> Time {
         self.after_pauses(at, |effect| match effect {
             FaultEffect::ChangeStreams { namespaces } => namespaces.contains(&to),
@@ -257,8 +259,7 @@ impl<'a> Faults<'a> {
         })
     }
 
-    /// When something can happen that is due at `at`, but not during faults with one of the
-    /// effects.
+    /// Returns the earliest time, at or after `at`, when no fault matching `is_pause` is active.
     pub(crate) fn after_pauses(&self, at: Time, is_pause: impl Fn(&FaultEffect) -> bool) -> Time {
         let mut pauses: Vec<&Occurrence> = self
             .occurrences
@@ -267,7 +268,7 @@ impl<'a> Faults<'a> {
             .collect();
         pauses.sort_by_key(|pause| pause.from);
 
-        // One pause can end within the next.
+        // Pauses can overlap, so waiting out one may land inside the next.
         let mut resumes_at = at;
         for pause in pauses {
             if pause.from <= resumes_at {
@@ -277,7 +278,7 @@ impl<'a> Faults<'a> {
         resumes_at
     }
 
-    /// Whether a whole location is down.
+    /// Returns whether `location` is fully down. Cache-only outages don't count.
     pub(crate) fn is_down(&self, location: LocationIx) -> bool {
         self.health[location].full_outages > 0
     }
@@ -287,18 +288,18 @@ impl<'a> Faults<'a> {
         health.full_outages + health.cache_outages > 0
     }
 
-    /// Whether a link fault drops all messages from one location to another.
+    /// Returns whether any active fault cuts the directed link `from` → `to`.
     pub(crate) fn is_partitioned(&self, from: LocationIx, to: LocationIx) -> bool {
         self.active.iter().any(|active| active.cuts(from, to))
     }
 
-    /// Whether two locations can exchange messages in both directions.
+    /// Returns whether the link between `a` and `b` is up in both directions.
     pub(crate) fn are_connected(&self, a: LocationIx, b: LocationIx) -> bool {
         !self.is_partitioned(a, b) && !self.is_partitioned(b, a)
     }
 
-    /// Whether a link failure between two locations has ended `since` some time, and less than its
-    /// detection time ago.
+    /// Returns whether the link between `a` and `b` has just recovered: a failure ended after
+    /// `since`, and its detection time hasn't elapsed since the recovery.
     pub(crate) fn is_healing(&self, a: LocationIx, b: LocationIx, since: Time, now: Time) -> bool {
         self.occurrences.iter().any(|occurrence| {
             let fault = &self.specs[usize::from(occurrence.fault)];
@@ -308,8 +309,8 @@ impl<'a> Faults<'a> {
         })
     }
 
-    /// Whether a location is at the first end of links that are down: a `partition` names it, or
-    /// the `from` of a `link-down`.
+    /// Returns whether `location` is listed in an active `partition` fault, or in the `from` list
+    /// of an active `link-down` fault.
     pub(crate) fn is_cut_at(&self, location: LocationIx) -> bool {
         self.active
             .iter()
@@ -317,8 +318,7 @@ impl<'a> Faults<'a> {
             .any(|ends| ends.from[location])
     }
 
-    /// Whether a detected link fault drops all messages between two locations in at least one
-    /// direction.
+    /// Returns whether a detected fault cuts the link between `a` and `b` in either direction.
     pub(crate) fn is_partition_detected(&self, a: LocationIx, b: LocationIx) -> bool {
         self.active
             .iter()
@@ -326,31 +326,31 @@ impl<'a> Faults<'a> {
             .any(|active| active.cuts(a, b) || active.cuts(b, a))
     }
 
-    /// Whether the location `from` avoids the caches at `location`, because it knows that they are
-    /// down or unreachable.
+    /// Returns whether `from` routes around the caches at `location` because it has detected an
+    /// outage or a partition.
     pub(crate) fn is_avoided(&self, from: LocationIx, location: LocationIx) -> bool {
         self.health[location].detected_outages > 0 || self.is_partition_detected(from, location)
     }
 
-    /// Whether the location `from` knows that another one is down as a whole, or unreachable.
+    /// Returns whether `from` knows that `location` is fully down or unreachable.
     pub(crate) fn is_known_unavailable(&self, from: LocationIx, location: LocationIx) -> bool {
         let is_known_down = self.is_down(location) && self.health[location].detected_outages > 0;
         is_known_down || self.is_partition_detected(from, location)
     }
 
-    /// Whether a detected link fault drops all messages between any two locations.
+    /// Returns whether any active link failure has been detected.
     pub(crate) fn any_partition_detected(&self) -> bool {
         self.active
             .iter()
             .any(|active| active.is_detected && failed_links(active.fault).is_some())
     }
 
-    /// Delay added to every message that leaves a location.
+    /// Returns the latency that slowdown faults add to each outbound message from `location`.
     pub(crate) fn added_delay(&self, location: LocationIx) -> Duration {
         self.health[location].slowdown.extra_delay
     }
 
-    /// The service time at a location, if it is `normal` without faults.
+    /// Scales the fault-free service time `base` by the current slowdown at `location`.
     pub(crate) fn scale_service_time(&self, location: LocationIx, base: Duration) -> Duration {
         match self.health[location].slowdown.factor {
             1.0 => base,
@@ -359,8 +359,8 @@ impl<'a> Faults<'a> {
     }
 }
 
-/// The offsets and drifts of all clock faults of a case. Their locations and start times are
-/// placeholders.
+/// Returns the offset and drift of each clock fault in `case`. The `location` and `since` fields
+/// are placeholders.
 pub(crate) fn clock_faults(case: &Case) -> impl Iterator<Item = ClockFault> + '_ {
     case.faults.iter().filter_map(|fault| match fault.effect {
         FaultEffect::Clock { ahead, drift, .. } => Some(ClockFault {

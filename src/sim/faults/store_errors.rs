@@ -1,4 +1,4 @@
-//! Stores that are up, but answer requests with errors.
+//! Error injection for stores that stay up but fail requests.
 
 use edgelag_base::{NamespaceIx, Probability, RngStream};
 use edgelag_model::faults::FaultEffect;
@@ -6,15 +6,16 @@ use edgelag_model::faults::FaultEffect;
 use super::Faults;
 use crate::trial::streams::StreamLabel;
 
-/// An active fault that makes a store answer with errors.
+/// An active fault that injects store errors.
 struct ErrorSource {
     error_rate: Probability,
-    /// The label of its occurrence, so that several faults draw independently.
+    /// The occurrence's RNG substream label, which keeps overlapping faults independent.
     label: u64,
 }
 
 impl Faults<'_> {
-    /// Whether a request with this random stream gets an error if it reaches its coordinator now.
+    /// Samples whether a request reaching its coordinator now gets an injected error. `request` is
+    /// the request's RNG stream.
     pub(crate) fn injects_error(&self, namespace: NamespaceIx, request: RngStream) -> bool {
         self.error_sources(namespace).any(|source| {
             let draw = StreamLabel::StoreError
@@ -24,13 +25,14 @@ impl Faults<'_> {
         })
     }
 
-    /// Whether some requests to the replicas of a namespace get an error now.
+    /// Returns whether requests to `namespace`'s replicas currently have a nonzero injected error
+    /// rate.
     pub(crate) fn may_inject_error(&self, namespace: NamespaceIx) -> bool {
         self.error_sources(namespace)
             .any(|source| source.error_rate != Probability::ZERO)
     }
 
-    /// Whether all requests to the replicas of a namespace get an error now.
+    /// Returns whether every request to `namespace`'s replicas currently gets an injected error.
     pub(crate) fn always_injects_error(&self, namespace: NamespaceIx) -> bool {
         self.error_sources(namespace)
             .any(|source| source.error_rate == Probability::ONE)

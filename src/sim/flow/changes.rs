@@ -1,7 +1,9 @@
-//! Which versions of two keys belong together, because one flow has written both.
+//! Tracks which versions of different keys belong together. The writes from one run of a flow form
+//! a *change*.
 //!
-//! The numbers of versions cannot tell: other clients may write only one of the keys, a write may
-//! fail or be repeated, and two changes may overtake one another.
+//! Version numbers don't line up across keys, because writes can fail or be retried, changes can
+//! race, and other clients may write just one key. After one standalone write to key A, for
+//! example, the next change pairs version 2 of A with version 1 of B.
 
 use rustc_hash::FxHashMap;
 
@@ -11,7 +13,8 @@ use edgelag_model::case::{Case, FlowStep, Item, ItemKey};
 use crate::group::ReplicaGroup;
 use crate::request_record::{ChangeNumber, ChangePart};
 
-/// One key of an item, as far as it changes together with another.
+/// An ordered pair of an item's keys that a flow writes together. Lookups by link refer to versions
+/// of `key`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Link {
     pub(crate) item: Item,
@@ -20,7 +23,7 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    /// The same link from the side of the other key.
+    /// Returns the link with `key` and `other` swapped.
     pub(crate) fn reversed(self) -> Link {
         Link {
             item: self.item,
@@ -30,32 +33,32 @@ impl Link {
     }
 }
 
-/// A version that a change has written.
+/// A version tagged with the change that wrote it.
 #[derive(Clone, Copy, Debug)]
 struct LinkedVersion {
     version: Version,
     change: ChangeNumber,
 }
 
-/// The versions of all changes so far.
+/// A two-way index between changes and the versions they wrote.
 #[derive(Default)]
 pub(crate) struct Changes {
-    /// Each list is in the order of the writes of its key.
+    /// Each link's versions, sorted in the key's write order.
     versions: FxHashMap<Link, Vec<LinkedVersion>>,
-    /// The first version that each change has written.
+    /// The first version each change wrote, per link.
     first_versions: FxHashMap<(Link, ChangeNumber), Version>,
     latest: ChangeNumber,
 }
 
 impl Changes {
-    /// The number for a flow that begins now.
+    /// Allocates a change number for a new flow.
     pub(crate) fn allocate(&mut self) -> ChangeNumber {
         self.latest = self.latest.next();
         self.latest
     }
 
-    /// The change to which a version of the key belongs. One that was written alone belongs to the
-    /// last change before it.
+    /// Returns the change that `version` of `link.key` belongs to. A standalone write counts as
+    /// part of the preceding change.
     pub(crate) fn change_for(
         &self,
         groups: &[ReplicaGroup],
@@ -68,7 +71,8 @@ impl Changes {
         last.map_or(ChangeNumber::INITIAL, |last| last.change)
     }
 
-    /// The first version that a change has given the key; `None` if it has not written it yet.
+    /// Returns the first version of `link.key` that `change` wrote, or `None` if it hasn't written
+    /// the key yet.
     pub(crate) fn first_version(&self, link: Link, change: ChangeNumber) -> Option<Version> {
         if change == ChangeNumber::INITIAL {
             return Some(Version::present(0));
@@ -76,8 +80,8 @@ impl Changes {
         self.first_versions.get(&(link, change)).copied()
     }
 
-    /// The first version of the key with which another change has replaced this one. If this one
-    /// has not written the key, a change that began later takes its place.
+    /// Returns the first version of `link.key` from another change that supersedes `change`. If
+    /// `change` hasn't written the key, any change that started later supersedes it.
     pub(crate) fn successor(
         &self,
         groups: &[ReplicaGroup],
@@ -87,7 +91,8 @@ impl Changes {
         let versions = self.versions_for(link);
         let start = match self.first_version(link, change) {
             Some(version) => count_up_to(versions, groups, link, version),
-            // Only changes that overlap in time are out of order.
+            // The list is nearly sorted by change number: only concurrent changes can be out of
+            // order.
             None => versions.partition_point(|linked| linked.change < change),
         };
 
@@ -97,7 +102,7 @@ impl Changes {
         Some(next?.version)
     }
 
-    /// The versions that each change has written.
+    /// Groups all recorded versions by link and change.
     pub(crate) fn by_change(&self) -> FxHashMap<(Link, ChangeNumber), Vec<Version>> {
         let mut versions_by_change: FxHashMap<_, Vec<Version>> = FxHashMap::default();
         for (&link, versions) in &self.versions {
@@ -116,7 +121,7 @@ impl Changes {
     }
 }
 
-/// How many of the versions of a link are not newer than `version`.
+/// Counts the entries in `versions` at or before `version` in the key's write order.
 fn count_up_to(
     versions: &[LinkedVersion],
     groups: &[ReplicaGroup],
@@ -131,8 +136,8 @@ fn count_up_to(
 }
 
 impl Changes {
-    /// Records the version that a step of a change has been issued. Readers may see it before the
-    /// flow has its response.
+    /// Records `version` as part of a change. Call this as soon as the version is issued, since
+    /// readers may see it before the flow gets its response.
     pub(crate) fn link_version(
         &mut self,
         case: &Case,
@@ -148,7 +153,7 @@ impl Changes {
         let flow = &case.flows[step.flow];
         let written_key = flow.steps[step.index].key;
 
-        // A step with fewer keys does not write this item.
+        // Skip steps whose batch is too small to include this item.
         let ChangePart {
             change,
             key_index: nth,

@@ -1,4 +1,4 @@
-//! Whether the reads of a step have found the versions that their flow requires.
+//! Checks each step's reads against the versions its flow requires.
 
 use edgelag_base::{Duration, KeyId, NamespaceIx, Time, Version};
 use edgelag_model::case::{Case, FlowStep};
@@ -10,16 +10,16 @@ use crate::group::ReplicaGroup;
 use crate::request_record::ChangeNumber;
 use crate::requests::Response;
 
-/// What one read of a step has to find.
+/// The version that a flow step expects a read to return.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum RequiredVersion {
-    /// The version that an earlier step wrote or saw, of the same key.
+    /// A version of the same key that an earlier step read or wrote.
     Version(Version),
-    /// The version that this change gives the key of the link. It may not have written it yet.
+    /// The version that this change writes to the link's key. That write may not have happened yet.
     Change(Link, ChangeNumber),
 }
 
-/// How the response to a read compares with what was wanted.
+/// How the version a read returned compares to the required version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum VersionMatch {
     Older,
@@ -27,7 +27,7 @@ pub(crate) enum VersionMatch {
     Newer,
 }
 
-/// Compares the versions that reads find with those that flows require.
+/// Checks read responses against a flow's version requirements.
 #[derive(Clone, Copy)]
 pub(crate) struct FlowChecker<'w> {
     pub(crate) case: &'w Case,
@@ -36,7 +36,7 @@ pub(crate) struct FlowChecker<'w> {
 }
 
 impl FlowChecker<'_> {
-    /// What the current step of a flow requires of the key of its `nth` item; `None` if nothing.
+    /// Returns the version that the current step requires for its `nth` item, if any.
     pub(crate) fn required_version(
         &self,
         running: &RunningFlow,
@@ -49,7 +49,7 @@ impl FlowChecker<'_> {
             return None;
         }
 
-        // The earlier step may have had fewer keys.
+        // The earlier step's batch may have been smaller.
         let version = *running.versions[earlier_step].get(nth)?;
         if steps[earlier_step].key == step.key {
             return Some(RequiredVersion::Version(version));
@@ -63,7 +63,8 @@ impl FlowChecker<'_> {
         let changes = self.changes;
         let change = changes.change_for(self.groups, link.reversed(), version);
 
-        // A value that was deleted alone, or has expired, refers to nothing.
+        // A value removed by expiration or a standalone delete puts no requirement on the linked
+        // key.
         let written_version = changes.first_version(link.reversed(), change);
         if written_version.is_some_and(|written_version| is_removed(version, written_version)) {
             return None;
@@ -71,7 +72,8 @@ impl FlowChecker<'_> {
         Some(RequiredVersion::Change(link, change))
     }
 
-    /// The oldest version that is not older than what is wanted; `None` if there is none yet.
+    /// Returns the oldest version that is at least as new as `required`, or `None` if none exists
+    /// yet.
     pub(crate) fn oldest_sufficient(&self, required: RequiredVersion) -> Option<Version> {
         let version = match required {
             RequiredVersion::Version(version) => version,
@@ -81,12 +83,12 @@ impl FlowChecker<'_> {
                 written_version.or_else(|| changes.successor(self.groups, link, change))?
             }
         };
-        // An expired value keeps its number.
+        // Expiration doesn't change the version number.
         Some(Version::present(version.number()))
     }
 
-    /// Compares the response to a read with what was wanted. "Not found" is newer than the value
-    /// that has expired or was deleted.
+    /// Compares the version `read` returned to `required`. A "not found" response counts as newer
+    /// than the expired or deleted value.
     pub(crate) fn compare_response(
         &self,
         read: &Response,
@@ -103,7 +105,8 @@ impl FlowChecker<'_> {
         )
     }
 
-    /// Whether the wanted value has expired or was deleted, without another change.
+    /// Returns whether `read` found the required value expired or deleted, rather than superseded
+    /// by another change.
     pub(super) fn observes_removal(&self, read: &Response, required: RequiredVersion) -> bool {
         let read_version = read.version_read();
         let value = match required {
@@ -120,7 +123,7 @@ impl FlowChecker<'_> {
             ) == VersionMatch::Same
     }
 
-    /// Compares a version of a key with what is wanted.
+    /// Compares `read_version` to `required` in `key`'s write order.
     #[inline]
     fn compare_version(
         &self,
@@ -147,7 +150,8 @@ impl FlowChecker<'_> {
                     return VersionMatch::Same;
                 }
 
-                // Changes can overtake one another, so the order of this key's writes decides.
+                // Concurrent changes can land out of order, so prefer the key's write order to
+                // change numbers.
                 let is_newer = match changes.first_version(link, change) {
                     Some(written_version) => {
                         self.groups[link.key.origin].sees(key, read_version, written_version)
@@ -163,11 +167,11 @@ impl FlowChecker<'_> {
         }
     }
 
-    /// For a read that has found a newer version: how long the wanted one had been replaced by
-    /// then.
+    /// Returns how long the required version had been superseded when `read` saw a newer one.
     ///
-    /// A value from a cache contains what was kept when a replica sent it. A read that names its
-    /// version asks for it now: no cache is trusted to still hold it.
+    /// A cached value includes the old versions that the replica retained when sending it, so the
+    /// interval normally ends then. A read by version can't rely on a cache still holding that
+    /// version, so its interval extends at least to the start of the read.
     pub(crate) fn time_since_replaced(
         &self,
         read: &Response,
@@ -182,7 +186,7 @@ impl FlowChecker<'_> {
             observed_at = observed_at.max(read.operation.started_at);
         }
 
-        // The origin has all versions that were issued, also those that have not committed.
+        // The origin knows every issued version, including uncommitted ones.
         let origin = &self.groups[step.key.origin];
         let ledger = origin
             .commits
@@ -212,13 +216,13 @@ impl FlowChecker<'_> {
                 }
             }
         };
-        // The read can be ahead of the commit.
+        // Clamp to zero, since a read can see a version before it commits.
         observed_at.since(replaced_at.min(observed_at))
     }
 }
 
-/// Whether `found` says "not found" where `value` had put a value. A key that has never existed was
-/// not removed.
+/// Returns whether `read_version` is "not found" even though `written_version` stored a value. A
+/// key that never existed doesn't count as removed.
 fn is_removed(read_version: Version, written_version: Version) -> bool {
     read_version.is_absent() && read_version.number() > 0 && !written_version.is_absent()
 }

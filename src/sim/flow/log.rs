@@ -1,4 +1,4 @@
-//! Records the flows that fail, so that `why` can explain them.
+//! Records failed flows so that `why` can explain them.
 
 use rustc_hash::FxHashMap;
 
@@ -13,10 +13,10 @@ use crate::flow::{FinishedPart, RunningFlow};
 use crate::request_record::{ChangeNumber, HistoryIx};
 use crate::session::history::{ChangeVersions, FailedFlow, Record};
 
-/// The operations of the flows in progress, and of those that failed.
+/// An operation log for running and failed flows.
 #[derive(Default)]
 pub(crate) struct FlowLog {
-    /// In the order of their end. The number of its change identifies a flow.
+    /// Each running flow's operations in completion order, keyed by the flow's change number.
     running: FxHashMap<ChangeNumber, Vec<LoggedPart>>,
     failed: Vec<LoggedFlow>,
 }
@@ -27,7 +27,8 @@ struct LoggedPart {
     record: HistoryIx,
 }
 
-/// A [`FailedFlow`] whose writes may still commit, and whose change may not be complete.
+/// A provisional [`FailedFlow`]. The flow's writes may still commit, and its change may be
+/// incomplete.
 struct LoggedFlow {
     flow: FlowIx,
     weight: u64,
@@ -35,21 +36,22 @@ struct LoggedFlow {
     culprit: Culprit,
 }
 
-/// The key of the last step that made a flow fail.
+/// The key in a flow's last executed step that caused the failure.
 struct Culprit {
     cause: FlowFailure,
-    /// The position of its item in the flow.
+    /// The item's index within its batch.
     nth: usize,
     keep_needed: Option<Duration>,
     was_removed: bool,
-    /// The outdated version that an update was based on.
+    /// The stale version that an update was based on.
     base: Option<Version>,
-    /// The change that only one of two linked keys has shown.
+    /// The change that was visible on only one of two linked keys.
     change: Option<(Link, ChangeNumber)>,
 }
 
 impl FlowLog {
-    /// Notes an operation of the current step of a flow, with its position in the history.
+    /// Logs a completed operation from the flow's current step. `record` is the operation's history
+    /// index.
     pub(crate) fn record_part(
         &mut self,
         running: &RunningFlow,
@@ -64,7 +66,7 @@ impl FlowLog {
         });
     }
 
-    /// Forgets a flow that has ended, unless it is `failed`.
+    /// Finishes logging a flow, keeping its operations only if it failed.
     pub(crate) fn finish(
         &mut self,
         checker: FlowChecker,
@@ -86,7 +88,7 @@ impl FlowLog {
 
         let mut attempts = vec![Vec::new(); instance.step() + 1];
         for part in &parts {
-            // A step with fewer keys lacks that item, but has the flow's own.
+            // If the step's batch is too small to include the culprit, use the flow's primary item.
             let has_item = culprit.nth < usize::from(steps[part.step].keys);
             if part.result.nth == if has_item { culprit.nth } else { 0 } {
                 attempts[part.step].push(part.record);
@@ -101,7 +103,8 @@ impl FlowLog {
         });
     }
 
-    /// The flows that have failed. `records` are all operations of the trial.
+    /// Consumes the log and returns the failed flows. `records` must be the trial's full operation
+    /// history.
     pub(crate) fn into_failed_flows(
         self,
         changes: &Changes,
@@ -145,7 +148,7 @@ impl FlowLog {
     }
 }
 
-/// Finds the get from which an update's `put` got its `base` version.
+/// Finds the get that supplied the `base` version for an update's `put`.
 fn find_get(records: &[Record], put: HistoryIx, base: Version) -> HistoryIx {
     let subject = |record: &Record| (record.client, record.namespace, record.key, record.location);
     let put = put.0 as usize;
@@ -158,7 +161,7 @@ fn find_get(records: &[Record], put: HistoryIx, base: Version) -> HistoryIx {
 }
 
 impl FlowChecker<'_> {
-    /// `None` unless this part of the last attempt is a reason for `cause`.
+    /// Returns a `Culprit` if `part`, an operation in the final attempt, caused the given failure.
     fn as_culprit(
         &self,
         instance: &RunningFlow,

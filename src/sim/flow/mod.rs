@@ -1,5 +1,5 @@
-//! Flows in progress, the changes that link the versions of their keys, and the verdict on each
-//! step. `client/flows.rs` sends their operations.
+//! Tracks running flows (scripted user journeys), links the versions they write across keys, and
+//! checks each step's reads. `client/flows.rs` issues the operations.
 
 pub(crate) mod changes;
 pub(crate) mod checker;
@@ -24,14 +24,14 @@ use crate::session::users::Users;
 use crate::trial::arrival::sub_cache;
 use crate::trial::streams::StreamLabel;
 
-/// All flows of a trial.
+/// Per-trial flow state.
 #[derive(Default)]
 pub(crate) struct Flows {
     pub(crate) running: IdSlab<FlowId, RunningFlow>,
     pub(crate) changes: Changes,
-    /// In the order of [`Case::flows`].
+    /// Per-flow counters, parallel to [`Case::flows`].
     pub(crate) counters: Vec<Segmented<FlowCounters>>,
-    /// `None` unless the trial is recorded.
+    /// Present only when the trial is being recorded.
     pub(crate) log: Option<Box<FlowLog>>,
 }
 
@@ -44,49 +44,51 @@ impl Flows {
     }
 }
 
-/// One user's way through the steps of a flow.
+/// One user's progress through a flow.
 #[derive(Debug)]
 pub(crate) struct RunningFlow {
     pub(crate) flow: FlowIx,
-    /// Its arrival.
     pub(crate) started_at: Time,
-    /// How many measured flows it stands for; 0 if it is not measured.
+    /// Sampling weight: the number of measured flows this one represents, or 0 if it isn't
+    /// measured.
     pub(crate) weight: u64,
-    /// For how many flows of the same key it stands; 1 unless a sample thins them.
+    /// The number of flows on the same key that this one represents. Equals 1 unless sampling thins
+    /// them.
     pub(crate) thinning: u64,
-    /// Where its first step entered.
+    /// The location where the first step entered the system.
     pub(crate) entry_location: LocationIx,
-    /// Its user, if the clients have sessions.
+    /// The user running the flow, or `None` if the clients have no sessions.
     pub(crate) user: Option<ClientId>,
-    /// The session and the client of each step so far. Empty without a `user`.
+    /// The session and client used by each step so far. Empty if `user` is `None`.
     pub(crate) sessions: Vec<(FlowSession, ClientId)>,
-    /// The client in a closed loop that continues when the flow ends.
+    /// The closed-loop client to resume when the flow ends.
     pub(crate) closed_loop: Option<ClosedLoopId>,
-    /// The change to which its writes belong.
+    /// The change number that tags this flow's writes.
     pub(crate) change: ChangeNumber,
-    /// For each [`FlowStep::item_draw`], the drawn item followed by the rest of its largest batch.
+    /// Indexed by [`FlowStep::item_draw`]. Each list starts with the sampled item, followed by
+    /// enough items to fill its largest batch.
     pub(crate) items: Vec<Vec<Item>>,
-    /// For each step that has succeeded, the versions that it wrote or saw, in the order of
-    /// `items`.
+    /// The versions each successful step read or wrote, in `items` order.
     pub(crate) versions: Vec<Vec<Version>>,
-    /// How often it has repeated a step, over all steps.
+    /// Total retries across all steps.
     pub(crate) retries: usize,
     pub(crate) has_fallen_back: bool,
     pub(crate) attempt: Attempt,
 }
 
 impl RunningFlow {
-    /// The position of the current step.
+    /// Returns the current step's index.
     pub(crate) fn step(&self) -> usize {
         self.versions.len()
     }
 
-    /// Returns the client that takes the current step, or `None` without a `user`.
+    /// Returns the client running the current step, or `None` if the flow has no `user`.
     pub(crate) fn client(&self) -> Option<ClientId> {
         self.sessions.last().map(|&(_, client)| client)
     }
 
-    /// Moves on to a later `step` at `location`. A session that starts there gets a new client.
+    /// Assigns a session and client to a follow-up `step` at `location`, creating a client if the
+    /// session is new.
     pub(crate) fn enter_session(
         &mut self,
         step: &FlowStep,
@@ -111,25 +113,23 @@ impl RunningFlow {
 /// One attempt at a step.
 #[derive(Debug)]
 pub(crate) struct Attempt {
-    /// When it begins.
     pub(crate) starts_at: Time,
     pub(crate) location: LocationIx,
-    /// The stream of its first key. It also decides what all keys share: the access delays, and the
-    /// process that handles them.
+    /// The first key's RNG stream. It also determines the access delays and the serving process,
+    /// which all keys in the step share.
     pub(crate) rng_stream: RngStream,
-    /// The stream of the first attempt at the step, from which that of the next step derives.
+    /// The first attempt's RNG stream, which seeds the next step's stream.
     pub(crate) first_stream: RngStream,
-    /// The number of attempts at the step before this one.
     pub(crate) prior_attempts: u8,
-    /// Where its reads go, if it is the last resort.
+    /// The strong read target, if this is the final fallback attempt.
     pub(crate) fallback: Option<StrongRead>,
     pub(crate) request: StepRequest,
-    /// The operations that were answered or have failed for good.
+    /// Operations that have received a response or failed permanently.
     pub(crate) finished_parts: Vec<FinishedPart>,
 }
 
 impl Attempt {
-    /// The first attempt at a step.
+    /// Creates a step's first attempt.
     pub(crate) fn first(
         starts_at: Time,
         location: LocationIx,
@@ -148,7 +148,7 @@ impl Attempt {
         }
     }
 
-    /// The next attempt at the same step.
+    /// Creates the next attempt at the same step, with a fresh RNG stream.
     pub(crate) fn retry(&self, case: &Case, step: &FlowStep, starts_at: Time) -> Attempt {
         let rng_stream = StreamLabel::RepeatedStep.stream(self.rng_stream);
         Attempt {
@@ -162,25 +162,27 @@ impl Attempt {
     }
 }
 
-/// The operation on one key of a step, with its result.
+/// A completed operation on one of a step's keys.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FinishedPart {
-    /// The position of its item in [`RunningFlow::items`].
+    /// The item's index within its batch in [`RunningFlow::items`].
     pub(crate) nth: usize,
     pub(crate) response: Response,
 }
 
-/// What all keys of a step have in common. The arrival decides it for the first step.
+/// Request parameters shared by all keys in a step. The first step takes them from the flow's
+/// arrival.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct StepRequest {
     pub(crate) kind: OpKind,
     pub(crate) sub_cache: u16,
-    /// The times to live that the row of a trace sets.
+    /// TTLs set by the trace row, if any.
     pub(crate) ttls: Option<RowTtls>,
 }
 
 impl StepRequest {
-    /// The request of an attempt that no arrival has started.
+    /// Builds the request for an attempt that has no arrival of its own, such as a retry or a later
+    /// step.
     pub(crate) fn new(case: &Case, step: &FlowStep, rng_stream: RngStream) -> StepRequest {
         StepRequest {
             kind: step.kind,

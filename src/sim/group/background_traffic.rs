@@ -1,12 +1,13 @@
-//! The messages of keys that a sample lacks, as far as they hold up simulated ones.
+//! Models head-of-line blocking by *background traffic*: messages for keys that sampling leaves
+//! out.
 //!
-//! A message in a log waits for the slowest one before it, so its delay grows with the rate of all
-//! keys. Before a message enters a channel, one draw therefore says when the last of the absent
-//! messages arrives that were sent since the channel was last used.
+//! A log message waits for the slowest message ahead of it, so its delay depends on the total rate
+//! across all keys. Simulating only 100 of 10,000 writes per second would hide most of that wait.
+//! To compensate, each simulated message first samples, in a single draw, the latest arrival among
+//! the background messages sent since the channel's last use.
 //!
-//! Absent messages are taken to leave at independent times. That is true of writes. Their
-//! acknowledgments and forwarded copies leave in small groups; a case in which that matters is not
-//! sampled.
+//! The model assumes independent send times, which holds for writes. Acknowledgments and forwarded
+//! copies go out in small bursts, so sampling is disabled for cases where that matters.
 
 use rustc_hash::FxHashMap;
 
@@ -21,57 +22,60 @@ use crate::group::ReplicaGroup;
 use crate::group::channels::Channel;
 use crate::trial::{MemberMessage, Trial};
 
-/// For this long, rates count as constant. The wait grows only slowly with the rate.
+/// How long to cache background rates. Slightly stale rates are fine, because blocking delay grows
+/// slowly with the rate.
 const RATE_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What a namespace keeps about absent messages; nothing without a sample.
+/// A namespace's background traffic state. Empty unless the trial uses sampling.
 #[derive(Default)]
 pub(crate) struct BackgroundTraffic {
-    /// By the position of the delay among those of routes; `None` for the jitter of the network.
+    /// Straggler models keyed by route index. The `None` key is for the network's default jitter.
     stragglers: FxHashMap<Option<usize>, Stragglers>,
     watermarks: FxHashMap<Subchannel, Watermark>,
-    /// `None` until the first message.
+    /// Computed lazily on the first message.
     fractions: Option<Vec<BackgroundFractions>>,
-    /// Absent messages per second, by the location of their coordinator; under `None` if a leader
-    /// coordinates all.
+    /// Background messages per second, keyed by coordinator location, or by `None` if a leader
+    /// coordinates everything.
     rates: FxHashMap<Option<LocationIx>, f64>,
     rates_valid_until: Option<Time>,
 }
 
-/// The messages of a channel that wait for one another.
+/// A FIFO message stream within a channel.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct Subchannel {
     channel: Channel,
-    /// Notices of commits wait for the other messages, but not the reverse.
+    /// Whether this subchannel carries commit notices, which wait behind other messages but never
+    /// block them.
     has_notices: bool,
 }
 
-/// Up to which absent message of a lane the arrivals are drawn.
+/// Marks how far a subchannel's background traffic has been sampled.
 #[derive(Clone, Copy)]
 struct Watermark {
     sent_at: Time,
-    /// The same after the lag and the delays of faults.
+    /// `sent_at` plus replication lag and fault delays.
     departs_at: Time,
 }
 
-/// The share of the operations of a population that would send a message, and that are absent.
+/// The fractions of a client group's reads and writes that would send a message but fall outside
+/// the sample.
 struct BackgroundFractions {
     client_group: ClientGroupIx,
     reads: f64,
     writes: f64,
 }
 
-/// A simulated message that is sent now, in order.
+/// A simulated message being sent on a FIFO channel.
 #[derive(Clone, Copy)]
 pub(crate) struct OrderedMessage {
     pub(crate) coordinator: LocationIx,
     pub(crate) trip: MemberMessage,
-    /// What it takes besides the delay of the network without faults.
+    /// Extra delay on top of the fault-free network latency.
     pub(crate) wait: Duration,
 }
 
 impl ReplicaGroup<'_> {
-    /// Lets the absent messages enter the channel for which this one would have to wait.
+    /// Injects the background traffic that could block `message` into its channel.
     pub(crate) fn inject_background_traffic(&mut self, context: &Context, message: OrderedMessage) {
         let channel = Channel::for_message(message.trip, message.coordinator);
         let has_notices = message.trip.message == Message::Apply;
@@ -83,7 +87,8 @@ impl ReplicaGroup<'_> {
             }
         }
 
-        // A learner may get only notices.
+        // Notices also wait behind writes, if the channel carries any. A learner may receive only
+        // notices.
         let writes = Subchannel {
             channel,
             has_notices: false,
@@ -96,7 +101,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// The last arrival of the absent messages since the last draw; `None` if there were none.
+    /// Samples the latest arrival among background messages sent since the previous draw. Returns
+    /// `None` if none were sent.
     fn sample_last_background_arrival(
         &mut self,
         context: &Context,
@@ -138,7 +144,7 @@ impl ReplicaGroup<'_> {
             .substream(u64::from(has_notices) << 1 | u64::from(trip.leg().is_response()))
             .substream(now.label());
 
-        // Reads in the log share the channels of writes, and count as writes.
+        // Reads that go through the log use the write channels, so treat them as writes.
         let leg = if trip.leg().is_response() {
             Leg::WriteAck
         } else {
@@ -154,7 +160,8 @@ impl ReplicaGroup<'_> {
         Some(departs_at.earlier_by(window) + link.base() + offset)
     }
 
-    /// The absent messages per second that a coordinator now sends to each replica.
+    /// Returns the current background traffic rate from `coordinator` to each replica, in messages
+    /// per second.
     fn background_rate(&mut self, context: &Context, coordinator: LocationIx) -> f64 {
         let now = context.now();
         if self
@@ -183,7 +190,7 @@ impl ReplicaGroup<'_> {
         let mut is_steady = true;
         for fraction in &fractions {
             let streams = &trial.case.client_groups[fraction.client_group].streams;
-            // The key of a flash crowd is in every sample.
+            // Skip flash crowds, since their key is always sampled.
             for stream in streams.iter().filter(|stream| stream.key().is_none()) {
                 let gets = stream.mix.fraction(OpKind::Read) + stream.mix.fraction(OpKind::Update);
                 let background_fraction =

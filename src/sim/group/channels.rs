@@ -1,5 +1,5 @@
-//! Connections between the participants of exchanges. Messages over a connection arrive in the
-//! order in which they were sent.
+//! Enforces FIFO delivery on connections between coordinators and replicas. A slow message delays
+//! the ones behind it (head-of-line blocking).
 
 use rustc_hash::FxHashMap;
 
@@ -8,7 +8,7 @@ use edgelag_model::replication::{Delivery, Participant};
 
 use crate::trial::MemberMessage;
 
-/// One end of a connection: a coordinator by its location, or a replica.
+/// A connection endpoint. Coordinators are identified by location.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Node {
     Coordinator(LocationIx),
@@ -24,7 +24,7 @@ impl Node {
     }
 }
 
-/// One direction of a connection. All exchanges of a namespace share it.
+/// One direction of a connection, shared by all replica ops in a namespace.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Channel {
     from: Node,
@@ -32,7 +32,7 @@ pub(crate) struct Channel {
 }
 
 impl Channel {
-    /// The channel that carries a message of an exchange with this coordinator.
+    /// Returns the channel that carries `message` for a replica op run by `coordinator`.
     pub(crate) fn for_message(message: MemberMessage, coordinator: LocationIx) -> Channel {
         Channel {
             from: Node::new(message.from, coordinator),
@@ -41,28 +41,28 @@ impl Channel {
     }
 }
 
-/// The latest message times of each channel.
+/// The latest departure and arrival times per channel, used to keep messages in order.
 #[derive(Default)]
 pub(crate) struct Channels {
-    /// The arrival time of the last message.
+    /// The latest message's arrival time.
     arrivals: FxHashMap<Channel, Time>,
-    /// The arrival time of the last commit notice.
+    /// The latest commit notice's arrival time.
     notices: FxHashMap<Channel, Time>,
-    /// Until when the last message waits at its sender. Kept only if there are faults.
+    /// When the latest message leaves its sender. Tracked only in trials with faults.
     departures: FxHashMap<Channel, Time>,
 }
 
 impl Channels {
-    /// Registers a message and returns its arrival time: `at`, or later if an earlier message has
-    /// not arrived by then.
+    /// Records a message due to arrive at `at` and returns its actual arrival time, which is later
+    /// if an earlier message blocks it.
     pub(crate) fn send_in_order(&mut self, channel: Channel, at: Time) -> Time {
         let last = self.arrivals.entry(channel).or_insert(Time::MIN);
         *last = (*last).max(at);
         *last
     }
 
-    /// Registers a commit notice, by which a replica may apply a write, and returns its arrival
-    /// time. It waits for earlier messages and notices, but only later notices wait for it.
+    /// Records a commit notice, which lets a replica apply a write, and returns its arrival time. A
+    /// notice waits behind all earlier traffic but blocks only later notices.
     pub(crate) fn send_notice(&mut self, channel: Channel, at: Time) -> Time {
         let at = self.after_earlier_messages(channel, at);
         let last = self.notices.entry(channel).or_insert(Time::MIN);
@@ -70,7 +70,8 @@ impl Channels {
         *last
     }
 
-    /// Until when earlier messages keep a new one at its sender.
+    /// Returns when the sender's backlog on `channel` clears, or `Time::MIN` if nothing can block
+    /// the message.
     pub(crate) fn busy_until(&self, channel: Channel, delivery: Delivery) -> Time {
         let until = match delivery {
             Delivery::InOrder => self.departures.get(&channel),
@@ -79,13 +80,13 @@ impl Channels {
         until.copied().unwrap_or(Time::MIN)
     }
 
-    /// Registers that a message which is delivered in order waits at its sender until `at`.
+    /// Records that an in-order message is held at its sender until `at`.
     pub(crate) fn hold_until(&mut self, channel: Channel, at: Time) {
         self.departures.insert(channel, at);
     }
 
-    /// The arrival time of an observer's message. It waits for earlier messages, but later messages
-    /// do not wait for it.
+    /// Returns when an observer's message would arrive. The message waits behind earlier traffic
+    /// but isn't recorded, so it never blocks later traffic.
     pub(crate) fn would_arrive(
         &self,
         coordinator: LocationIx,
@@ -101,7 +102,7 @@ impl Channels {
         }
     }
 
-    /// `at`, or the arrival of the last message over a channel if that is later.
+    /// Returns the later of `at` and the latest message arrival on `channel`.
     fn after_earlier_messages(&self, channel: Channel, at: Time) -> Time {
         match self.arrivals.get(&channel) {
             Some(&last) => last.max(at),

@@ -1,5 +1,7 @@
-//! Confirmations of the leadership that reads share. Members of a consensus group request one
-//! confirmation at a time, as in etcd: reads that arrive meanwhile wait, and share the next one.
+//! Batches leadership confirmations across reads, like etcd's `ReadIndex`.
+//!
+//! Each consensus group member has at most one confirmation in flight. Reads that arrive in the
+//! meantime queue up and share the next one.
 
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::replication::{Coupling, ReplicaOpKind};
@@ -7,31 +9,30 @@ use edgelag_model::replication::{Coupling, ReplicaOpKind};
 use crate::group::ReplicaGroup;
 use crate::hold::{Hold, Holds, ReplicaOpId};
 
-/// A confirmation that takes longer counts as lost, and the next read requests a new one. etcd
-/// repeats its request after this time (`readIndexRetryTime`).
+/// How long until a confirmation is presumed lost and the next read retries it. Matches etcd's
+/// `readIndexRetryTime`.
 const RETRY_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// The member through which a read reaches the consensus group.
+/// The consensus group member that first receives a read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum EntryPoint {
-    /// The replica at the location of the requester, a follower.
+    /// A follower colocated with the requester.
     Replica(LocationIx),
-    /// The leader, for requesters at its location and at those without a replica.
+    /// The leader, used by requesters that have no local follower.
     Leader,
 }
 
-/// A confirmation in progress.
+/// An in-flight leadership confirmation.
 #[derive(Debug)]
 struct Confirmation {
     entry: EntryPoint,
-    /// The read that requested it.
+    /// The read that sent the original request.
     requested_by: ReplicaOpId,
-    /// Further reads that requested it, because it took too long. The first response to any of them
-    /// ends the confirmation.
+    /// Reads that resent the request after a timeout. The first response to any request completes
+    /// the confirmation.
     retried_by: Vec<ReplicaOpId>,
-    /// When it was last requested.
     last_requested_at: Time,
-    /// The reads that wait for the next confirmation.
+    /// Reads queued for the next confirmation.
     waiting: Vec<Hold>,
 }
 
@@ -41,23 +42,23 @@ impl Confirmation {
     }
 }
 
-/// The reads that have waited at a member for the end of a confirmation.
+/// The reads that queued at one entry point while a confirmation was in flight.
 pub(crate) struct WaitingReads {
     pub(crate) entry: EntryPoint,
-    /// In the order of their arrival.
+    /// In arrival order.
     pub(crate) reads: Vec<Hold>,
 }
 
-/// The confirmations in progress, at most one for each entry point.
+/// In-flight leadership confirmations, at most one per entry point.
 #[derive(Default)]
 pub(crate) struct Confirmations {
     in_flight: Vec<Confirmation>,
-    /// Empty lists of waiting reads, whose memory is used again.
+    /// A pool of empty wait lists, kept to reuse their allocations.
     spare_lists: Vec<Vec<Hold>>,
 }
 
 impl Confirmations {
-    /// Registers the confirmation that a read requests.
+    /// Starts a confirmation at `entry` on behalf of the read `requested_by`.
     pub(crate) fn start(&mut self, entry: EntryPoint, requested_by: ReplicaOpId, now: Time) {
         self.in_flight.push(Confirmation {
             entry,
@@ -68,8 +69,8 @@ impl Confirmations {
         });
     }
 
-    /// Registers a new read. It waits if a confirmation is in progress; otherwise it requests one.
-    /// Returns whether it waits.
+    /// Queues `read` behind the in-flight confirmation at `entry` and returns `true`. If there is
+    /// none, or it has timed out, records `read` as a requester and returns `false`.
     pub(crate) fn join(
         &mut self,
         entry: EntryPoint,
@@ -93,10 +94,12 @@ impl Confirmations {
         true
     }
 
-    /// Ends a confirmation that this read has requested; `None` if there is none.
+    /// Completes a confirmation requested by `read` and returns the reads queued behind it. Returns
+    /// `None` if `read` has no confirmation in flight.
     pub(crate) fn complete(&mut self, read: ReplicaOpId) -> Option<WaitingReads> {
-        // A read has requested two if its follower has become the leader since. The reads at the
-        // follower then move on first, so that all share the leader's next confirmation.
+        // A read can have two confirmations in flight if its follower has since become the leader.
+        // Complete the follower's first, so that all queued reads share the leader's next
+        // confirmation.
         let (index, _) = self
             .in_flight
             .iter()
@@ -111,7 +114,7 @@ impl Confirmations {
         })
     }
 
-    /// Takes back a list of reads that have moved on, to save the next confirmation an allocation.
+    /// Returns a wait list to the pool so the next confirmation can reuse its allocation.
     pub(crate) fn recycle(&mut self, mut reads: Vec<Hold>) {
         reads.clear();
         self.spare_lists.push(reads);
@@ -119,14 +122,14 @@ impl Confirmations {
 }
 
 impl ReplicaGroup<'_> {
-    /// Whether reads share confirmations of the leadership.
+    /// Returns whether the policy batches leadership confirmations across reads.
     #[inline]
     pub(crate) fn shares_confirmations(&self) -> bool {
         self.spec.policy.coupling() == Some(Coupling::SharedConfirmations)
     }
 
-    /// The member at which a request may wait for a confirmation; `None` if it needs no shared
-    /// confirmation.
+    /// Returns the entry point where a request would queue for a shared confirmation, or `None` if
+    /// it doesn't need one.
     pub(crate) fn confirmation_entry_point(
         &self,
         kind: ReplicaOpKind,
@@ -148,7 +151,7 @@ impl ReplicaGroup<'_> {
 mod tests {
     use super::*;
 
-    /// A follower has become the leader while its read was on the way.
+    /// Covers a follower that becomes the leader while its read is in flight.
     #[test]
     fn follower_confirmation_completes_first() {
         let follower = EntryPoint::Replica(LocationIx(1));

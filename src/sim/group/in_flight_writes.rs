@@ -1,5 +1,4 @@
-//! Writes in progress: the replica that orders writes has accepted them, and they can still take
-//! effect.
+//! Tracks writes that the ordering replica has accepted and that can still take effect.
 
 use rustc_hash::FxHashMap;
 
@@ -7,18 +6,17 @@ use edgelag_base::{KeyId, Version};
 
 use crate::group::terms::Term;
 
-/// For each term and key, the versions in progress. The replica that orders writes may not have
-/// stored them yet.
+/// In-flight versions by term and key. The ordering replica may not have stored them yet.
 #[derive(Default)]
 pub(crate) struct InFlightWrites(FxHashMap<(Term, KeyId), Vec<Version>>);
 
 impl InFlightWrites {
-    /// Adds a write that begins.
     pub(crate) fn insert(&mut self, term: Term, key: KeyId, version: Version) {
         self.0.entry((term, key)).or_default().push(version);
     }
 
-    /// Removes a write whose exchange has ended. It has taken effect, or never will.
+    /// Removes a write once its replica op ends. By then, the write has either taken effect or
+    /// never will.
     pub(crate) fn remove(&mut self, term: Term, key: KeyId, version: Version) {
         if let Some(versions) = self.0.get_mut(&(term, key)) {
             versions.retain(|&other| other != version);
@@ -28,7 +26,7 @@ impl InFlightWrites {
         }
     }
 
-    /// The newest of a key's versions in progress.
+    /// Returns the newest in-flight version of `key` in `term`.
     pub(crate) fn newest(&self, term: Term, key: KeyId) -> Option<Version> {
         self.0.get(&(term, key))?.iter().copied().max()
     }

@@ -1,4 +1,4 @@
-//! The recent writes of each key, for catch-ups that replay a log.
+//! Keeps recent writes per key, so that log-based catch-up can replay intermediate versions too.
 
 use std::collections::VecDeque;
 
@@ -10,12 +10,13 @@ use edgelag_model::replication::AppliedVersion;
 use crate::group::ReplicaGroup;
 use crate::group::membership::MissedWrite;
 
-/// The versions of each key that some replica may still lack, oldest first. Each has the time at
-/// which the first replica applied it.
+/// The versions that some replica may still be missing, per key and oldest first. Each entry
+/// includes the time the version was first applied anywhere.
 pub(crate) type Journal = FxHashMap<KeyId, VecDeque<(Time, Version)>>;
 
 impl ReplicaGroup<'_> {
-    /// Adds a version to the journal if it is new, and forgets those that all replicas have.
+    /// Appends a version to the journal if it's new, and prunes the versions that every
+    /// data-bearing replica already has.
     pub(crate) fn record_in_journal(&mut self, applied: &AppliedVersion) {
         let AppliedVersion { key, held, at, .. } = *applied;
         let Some(journal) = &mut self.journal else {
@@ -36,8 +37,10 @@ impl ReplicaGroup<'_> {
         versions.push_back((at, held));
     }
 
-    /// The writes that take a replica to the `missed` versions, in order. A log contains every write
-    /// of a key; otherwise only the newest one is sent.
+    /// Returns the writes that `replica` must apply, in order, to reach the `missed` versions.
+    ///
+    /// Log-based catch-up replays every intermediate write. Without a journal, the replica gets
+    /// only the newest version of each key.
     pub(crate) fn writes_to_replay(
         &self,
         replica: ReplicaIx,

@@ -1,5 +1,8 @@
-//! The writes that still wait at their sender for a lag, a poll or a repair. A catch-up must leave
-//! them out, or a fault would make a replica fresher.
+//! Prevents catch-up from bypassing replication lag.
+//!
+//! Suppose a replica runs 60 s behind and restarts after a 1 s outage. If catch-up copied the
+//! latest data, the fault would make the replica fresher. So catch-up skips writes that are still
+//! waiting at the sender for a lag, poll, or repair.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -13,11 +16,11 @@ use crate::group::ReplicaGroup;
 use crate::group::membership::MissedWrite;
 use crate::group::unapplied_writes::ReceivedWrite;
 
-/// What each replica may have by now, whether or not its messages have arrived.
+/// Tracks which writes each replica is eligible to receive, regardless of message delivery.
 #[derive(Debug, Default)]
 pub(crate) struct LaggingWrites {
     waiting: BinaryHeap<Reverse<LaggingWrite>>,
-    /// The join of the versions whose wait is over.
+    /// The join of all versions that have finished waiting, per replica and key.
     released: FxHashMap<(ReplicaIx, KeyId), Version>,
 }
 
@@ -29,7 +32,7 @@ struct LaggingWrite {
 }
 
 impl ReplicaGroup<'_> {
-    /// Records that a write which is sent `now` may leave its sender only after `wait`.
+    /// Records a write that is sent at `now` but held at the sender for `wait`.
     pub(crate) fn record_lagging(&mut self, write: ReceivedWrite, now: Time, wait: Duration) {
         self.lagging.waiting.push(Reverse(LaggingWrite {
             due: now + wait,
@@ -54,7 +57,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Replaces each of a replica's `missed` writes by the newest version that its lag allows now.
+    /// Caps each `missed` write at the newest version that the replica's lag allows at `now`. Drops
+    /// the write if that leaves nothing new to send.
     pub(crate) fn without_lagging(
         &mut self,
         replica: ReplicaIx,
@@ -95,8 +99,8 @@ impl LaggingWrites {
         waiting.filter(move |lagging| lagging.write.replica == replica)
     }
 
-    /// When the next batch is ready of the waiting writes that were sent to a replica `until` some
-    /// time; `None` if there are none left.
+    /// Returns when the next catch-up batch for `replica` is due, counting only writes sent at or
+    /// before `until`. Returns `None` if no such write is still waiting.
     pub(crate) fn next_batch(&self, replica: ReplicaIx, until: Time) -> Option<Time> {
         let writes = self
             .for_replica(replica)

@@ -1,4 +1,4 @@
-//! How far each follower lags now, where writes travel or are applied in order.
+//! Tracks each follower's current lag, for policies that ship or apply writes in order.
 
 use rustc_hash::FxHashMap;
 
@@ -9,25 +9,26 @@ use edgelag_model::replication::LagStep;
 use crate::context::Context;
 use crate::group::ReplicaGroup;
 
-/// The random lags of a namespace. Each is created when a write first needs it.
+/// A namespace's random lag processes, each created on first use.
 #[derive(Debug, Default)]
 pub(crate) struct Lags {
-    /// By the position of the distribution among those of the policy.
+    /// Keyed by index into the policy's lag distributions.
     cycles: FxHashMap<usize, LagCycles>,
     followers: FxHashMap<LagKey, Lag>,
 }
 
-/// Something that has a lag of its own.
+/// Identifies an independent lag process.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 struct LagKey {
     step: LagStep,
     follower: ReplicaIx,
-    /// Where the writes come from. A follower has a log from each of several primaries.
+    /// The location that sends the writes. With multiple primaries, a follower has one log per
+    /// primary.
     source: LocationIx,
 }
 
 impl ReplicaGroup<'_> {
-    /// The lag of a message that enters the log from `source` to a follower now.
+    /// Returns the current log-shipping lag from `source` to `follower`.
     #[inline]
     pub(crate) fn receive_lag(
         &mut self,
@@ -43,7 +44,7 @@ impl ReplicaGroup<'_> {
         self.current_lag(context, lag_key)
     }
 
-    /// The time until a follower applies a write that it receives now.
+    /// Returns the follower's current delay between receiving a write and applying it.
     pub(crate) fn replay_lag(&mut self, context: &Context, follower: ReplicaIx) -> Duration {
         let lag_key = LagKey {
             step: LagStep::Replay,

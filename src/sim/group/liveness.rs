@@ -1,4 +1,4 @@
-//! Which nodes can handle a request during faults, and which ones the locations prefer.
+//! Decides which nodes can serve requests during a fault, and steers traffic away from the rest.
 
 use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::replication::{
@@ -12,8 +12,7 @@ use crate::group::terms::Term;
 use crate::requests::Request;
 
 impl ReplicaGroup<'_> {
-    /// Whether a participant of an exchange is up. `coordinator` is the location of its
-    /// coordinator.
+    /// Returns whether `node` is up. `coordinator` is the location that coordinates the replica op.
     #[inline]
     pub(crate) fn is_up(&self, node: Participant, coordinator: LocationIx) -> bool {
         if !self.spec.has_faults {
@@ -25,7 +24,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// A coordinator is down if its location is down, or if it runs on replicas that are all down.
+    /// Returns `false` if `location` is down, or if the coordinator runs on the replicas there and
+    /// all of them are down.
     fn can_coordinate(&self, location: LocationIx) -> bool {
         if self.membership.is_location_down(location) {
             return false;
@@ -47,7 +47,7 @@ impl ReplicaGroup<'_> {
         !has_replicas
     }
 
-    /// Whether a participant of an exchange handles a message that has reached it.
+    /// Returns whether `node` processes an incoming message, as opposed to dropping it.
     pub(crate) fn responds_to(
         &self,
         node: Participant,
@@ -56,7 +56,7 @@ impl ReplicaGroup<'_> {
         now: Time,
     ) -> bool {
         match message {
-            // These timers also run while a node is down, but the node then sends nothing.
+            // These timers keep firing on a down node, although the node can't send anything.
             Message::Timer(Timer::Contact | Timer::HandOff(_) | Timer::AckTimeout) => true,
             Message::ReadIndex if self.lease_expired_at(node, now) => false,
             Message::CaughtUp => {
@@ -66,8 +66,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Updates which replicas each location knows to be unavailable, and makes it prefer the
-    /// others.
+    /// Refreshes each location's view of replica availability, and makes it prefer the available
+    /// replicas.
     pub(crate) fn prefer_reachable_replicas(&mut self, context: &Context) {
         let now = context.now();
         let membership = &self.membership;
@@ -106,7 +106,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Whether a replica is down or separated from others, and nobody has detected that yet.
+    /// Returns whether `replica` is down without being detected, or is partitioned from a peer that
+    /// hasn't noticed yet.
     fn has_failed_undetected(&self, context: &Context, replica: ReplicaIx) -> bool {
         let at = self.placement.at[replica];
         if !self.membership[replica].is_up() {
@@ -121,7 +122,7 @@ impl ReplicaGroup<'_> {
         })
     }
 
-    /// Whether the sender of a read knows that too few replicas can answer it now.
+    /// Returns whether a read's sender already knows that too few replicas can serve it.
     pub(crate) fn is_known_unavailable(&self, context: &Context, request: Request) -> bool {
         let Some(faults) = &context.faults else {
             return false;
@@ -141,12 +142,12 @@ impl ReplicaGroup<'_> {
             || self.lease_expired(&route.replica_op(), context.now())
     }
 
-    /// Returns true if a change of leader would abort the request.
+    /// Returns whether a leader change would abort the request.
     pub(crate) fn needs_stable_leader(&self, request: &ReplicaOp) -> bool {
         request.kind == ReplicaOpKind::Write || self.spec.policy.reads_consult_leader()
     }
 
-    /// Returns true if a new request must wait until the leader has handed off.
+    /// Returns whether a new request must wait for a leadership handoff to finish.
     #[inline]
     pub(crate) fn awaits_handoff(&self, request: &ReplicaOp) -> bool {
         matches!(
@@ -155,13 +156,14 @@ impl ReplicaGroup<'_> {
         ) && self.needs_stable_leader(request)
     }
 
-    /// Whether the leader is at a location.
+    /// Returns whether `location` hosts the replica that it considers the leader.
     pub(crate) fn hosts_leader(&self, location: LocationIx) -> bool {
         self.leader_for(location)
             .is_some_and(|leader| self.placement.at[leader] == location)
     }
 
-    /// Whether the leader at a location rejects writes, because it has been cut off for too long.
+    /// Returns whether the leader that `location` follows has been isolated for so long that it
+    /// rejects writes.
     #[inline]
     pub(crate) fn is_fenced(&self, location: LocationIx, now: Time) -> bool {
         if let Some(after) = self.spec.policy.fence_after()
@@ -171,7 +173,7 @@ impl ReplicaGroup<'_> {
             return now >= since + after;
         }
 
-        // A leader that needs no majority to commit still steps down without one.
+        // Even a leader that commits without a majority steps down after losing contact with one.
         self.membership
             .leadership
             .without_majority_since()
@@ -183,8 +185,9 @@ impl ReplicaGroup<'_> {
             })
     }
 
-    /// Whether a participant has no use for a message of a write that began in `term`: the
-    /// participant is in another term, or its record of the write went with its disk.
+    /// Returns whether `node` ignores a message for a write that started in `term`. That happens if
+    /// the node is in a different term, or if a disk loss wiped state that it needs to handle the
+    /// message.
     #[inline]
     pub(crate) fn ignores_write_message(
         &self,
@@ -202,7 +205,7 @@ impl ReplicaGroup<'_> {
             Participant::Replica(replica) => self.placement.at[replica],
         };
         let needs_record = match message {
-            // This timer stands for the contacts of all replicas.
+            // This one timer drives gossip and anti-entropy for all replicas.
             Message::Timer(Timer::Contact) => false,
             Message::Timer(Timer::HandOff(_)) => true,
             _ => node == Participant::Coordinator,
@@ -214,26 +217,27 @@ impl ReplicaGroup<'_> {
                     .has_lost_disk_since(location, write.started_at))
     }
 
-    /// Whether a read is at a leader whose lease has expired. Such a leader may not answer reads
-    /// alone.
+    /// Returns whether `replica_op` is a read at a leader whose lease has expired. Without a lease,
+    /// the leader can't serve reads locally.
     pub(crate) fn lease_expired(&self, replica_op: &ReplicaOp, now: Time) -> bool {
         replica_op.kind == ReplicaOpKind::Read
             && self.leader_lease_expired(now)
             && self.hosts_leader(replica_op.coordinator)
     }
 
-    /// Whether a node is a leader whose lease has expired. Such a leader cannot be sure what has
-    /// committed.
+    /// Returns whether `node` is the leader and its lease has expired, so it can no longer trust
+    /// its commit index.
     pub(crate) fn lease_expired_at(&self, node: Participant, now: Time) -> bool {
         self.leader().map(Participant::Replica) == Some(node) && self.leader_lease_expired(now)
     }
 
-    /// Whether the leader has been without a majority for the duration of its lease.
+    /// Returns whether the leader has gone a full lease period without reaching a majority.
     pub(crate) fn leader_lease_expired(&self, now: Time) -> bool {
         self.lease_expiry().is_some_and(|expiry| now >= expiry)
     }
 
-    /// When the lease of the leader expires; `None` if it has no lease, or can renew it.
+    /// Returns when the leader's lease expires, or `None` if the leader has no lease or can still
+    /// renew it.
     #[inline]
     fn lease_expiry(&self) -> Option<Time> {
         let since = self.membership.leadership.without_majority_since()?;

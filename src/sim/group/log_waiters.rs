@@ -1,4 +1,4 @@
-//! Exchanges that wait until a replica has followed the log far enough.
+//! Parks replica ops until a replica reaches the log position they need.
 
 use std::collections::BTreeMap;
 
@@ -7,17 +7,18 @@ use edgelag_model::replication::{Log, LogPosition, LogTarget};
 
 use crate::hold::Hold;
 
-/// All that wait at the replicas of a namespace.
+/// A namespace's log wait queues, one per replica.
 #[derive(Default)]
 pub(crate) struct LogWaiters {
-    /// Only for the replicas at which anything has waited.
+    /// Each queue is created on first use.
     queues: BTreeMap<ReplicaIx, Queue>,
 }
 
-/// All that wait at one replica.
+/// The ops blocked on one replica.
 struct Queue {
     by_position: BTreeMap<LogPosition, Vec<(LogTarget, Hold)>>,
-    /// Those whose position the replica has reached, but without contact with the leader.
+    /// Ops whose log position has been reached, but that still need the replica to hear from the
+    /// leader.
     awaiting_contact: Vec<Hold>,
 }
 
@@ -32,7 +33,8 @@ impl LogWaiters {
         waiters.push((target, waiter));
     }
 
-    /// Removes and returns those at a replica that need not wait any longer, whatever it has.
+    /// Removes and returns the waiters at `replica` that match `predicate`, regardless of log
+    /// position.
     pub(crate) fn take_if(
         &mut self,
         replica: ReplicaIx,
@@ -54,8 +56,8 @@ impl LogWaiters {
         released
     }
 
-    /// Removes and returns those whose target a replica has reached: by position, then in the order
-    /// in which they began to wait.
+    /// Removes and returns the waiters whose target `replica` has reached, ordered by log position
+    /// and then by arrival.
     pub(crate) fn take_ready(&mut self, replica: ReplicaIx, log: &Log) -> Vec<Hold> {
         let mut ready = Vec::new();
         let Some(queue) = self.queues.get_mut(&replica) else {

@@ -1,5 +1,7 @@
-//! What faults have done to the replicas of a namespace: which are down or behind, who knows it,
-//! and what waits for them. This file only keeps the record; `availability` acts on it.
+//! Tracks replica health during faults: which replicas are down or behind, which locations know it,
+//! and which requests are blocked as a result.
+//!
+//! This module only holds state. The logic lives in `availability`.
 
 use std::ops::{Index, IndexMut};
 
@@ -12,27 +14,27 @@ use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
 use crate::hold::Hold;
 
-/// The state of a namespace's replicas. Without faults, it never changes.
+/// The health of a namespace's replicas. Only faults change it.
 #[derive(Debug)]
 pub(crate) struct Membership {
     replicas: Vec<ReplicaStatus>,
     pub(crate) leadership: Leadership,
-    /// Locations that are down; one entry for each active fault.
+    /// A location appears here once per active fault that takes it down.
     locations_down: Vec<LocationIx>,
-    /// For each location and each replica, whether the location knows that it cannot reach the
-    /// replica. Empty if no failed link is known.
+    /// Detected link failures, indexed by location and then by replica. Empty if there are none.
     unreachable: Vec<Vec<bool>>,
-    /// Requests that wait at a coordinator that is down or whose lease has expired.
+    /// Requests blocked on a coordinator that is down or has an expired lease.
     parked: Vec<Hold>,
-    /// In the order of their arrival.
+    /// Writes waiting for a replica to catch up, in arrival order.
     held_back: Vec<HeldBackWrite>,
-    /// When each location last lost a disk.
+    /// The time of each location's most recent disk loss.
     disk_lost_at: FxHashMap<LocationIx, Time>,
-    /// Writes that only replicas with lost disks had applied, but that voters have in their logs.
+    /// Writes that survive only in voters' logs, because every replica that applied them lost its
+    /// disk.
     pub(crate) only_in_logs: Vec<MissedWrite>,
 }
 
-/// A new write that has reached a replica, and waits until the replica has caught up.
+/// An incoming write that a replica defers until it has caught up.
 #[derive(Debug)]
 pub(crate) struct HeldBackWrite {
     pub(crate) replica: ReplicaIx,
@@ -41,7 +43,7 @@ pub(crate) struct HeldBackWrite {
 }
 
 impl Membership {
-    /// All replicas are up.
+    /// Creates a membership with every replica up.
     pub(crate) fn new(replicas: usize) -> Membership {
         Membership {
             replicas: vec![ReplicaStatus::UP; replicas],
@@ -55,14 +57,14 @@ impl Membership {
         }
     }
 
-    /// Whether a location knows that a replica is down or unreachable.
+    /// Returns whether `location` has detected that `replica` is down or unreachable.
     pub(crate) fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         let is_unreachable = !self.unreachable.is_empty() && self.unreachable[location][replica];
         self[replica].is_outage_detected || is_unreachable
     }
 
-    /// Replaces what locations know about failed links: for each location and each replica, whether
-    /// the replica is unreachable from there. Empty if all are reachable.
+    /// Replaces the detected link failures. `unreachable` is indexed by location and then by
+    /// replica, or is empty if every replica is reachable.
     pub(crate) fn set_unreachable(&mut self, unreachable: Vec<Vec<bool>>) {
         self.unreachable = unreachable;
     }
@@ -71,12 +73,12 @@ impl Membership {
         self.locations_down.contains(&location)
     }
 
-    /// Adds a fault that takes locations down. Faults of a location can overlap.
+    /// Marks `locations` as down. Outages at the same location may overlap.
     pub(crate) fn start_location_outage(&mut self, locations: &[LocationIx]) {
         self.locations_down.extend_from_slice(locations);
     }
 
-    /// Removes a fault that took locations down.
+    /// Ends one outage at each of `locations`.
     pub(crate) fn end_location_outage(&mut self, locations: &[LocationIx]) {
         for location in locations {
             if let Some(index) = self.locations_down.iter().position(|down| down == location) {
@@ -95,22 +97,23 @@ impl Membership {
             .is_some_and(|&at| at >= since)
     }
 
-    /// Keeps a request until the coordinators change.
+    /// Parks a request until the coordinators change.
     pub(crate) fn park(&mut self, request: Hold) {
         self.parked.push(request);
     }
 
-    /// Removes all parked requests, and returns them in the order of their arrival.
+    /// Drains the parked requests in arrival order.
     pub(crate) fn take_parked(&mut self) -> Vec<Hold> {
         std::mem::take(&mut self.parked)
     }
 
-    /// Keeps a write as long as its replica [is behind](ReplicaStatus::is_behind).
+    /// Defers a write while its replica [is behind](ReplicaStatus::is_behind).
     pub(crate) fn hold_back(&mut self, write: HeldBackWrite) {
         self.held_back.push(write);
     }
 
-    /// Removes and returns the held writes whose replica has caught up, or is down again.
+    /// Removes and returns the deferred writes whose replica has either caught up or gone down
+    /// again.
     pub(crate) fn release_held_back(&mut self) -> Vec<HeldBackWrite> {
         self.held_back
             .extract_if(.., |write| !self.replicas[write.replica].is_behind())
@@ -134,52 +137,54 @@ impl IndexMut<ReplicaIx> for Membership {
     }
 }
 
-/// The state of one replica.
+/// One replica's failure and recovery state.
 ///
-/// An outage takes it down. When the last outage ends, it first rebuilds, if it has lost its disk.
-/// Then it is up, and catches up on the writes that it has missed.
+/// A replica stays down until all of its outages end. If it lost its disk, it must then rebuild.
+/// After that, it comes back up and catches up on missed writes.
 #[derive(Clone, Debug)]
 pub(crate) struct ReplicaStatus {
-    /// The number of active faults that take it down.
+    /// The number of active faults keeping the replica down.
     outages: u16,
-    /// The times at which a restart will cut one of those faults short.
+    /// Scheduled restarts, each of which ends one outage early.
     restarts: Vec<Time>,
-    /// Whether the other nodes know that it is down.
+    /// Whether other nodes have detected the outage.
     is_outage_detected: bool,
-    /// False from the loss of its disk until it has copied the data of others.
+    /// Cleared by a disk loss, and set again once the replica has rebuilt from its peers.
     has_disk: bool,
-    /// How often it has lost its disk; wraps. Events of a rebuild carry this number, so that a
-    /// further loss cancels them.
+    /// A wrapping generation counter, incremented on each disk loss. Rebuild events carry the
+    /// generation, so another loss invalidates them.
     disk_generation: u16,
-    /// Whether it has returned from an outage, and still lacks the writes that it has missed.
+    /// Whether the replica has come back from an outage but is still missing writes.
     is_catching_up: bool,
-    /// When a fault that made it miss writes last ended.
+    /// The end of the most recent fault that made the replica miss writes.
     reconnected_at: Time,
-    /// The number of its requests for missed writes that have neither failed nor taken effect.
+    /// The number of catch-up requests that have yet to fail or take effect.
     open_requests: u32,
-    /// The responses to these requests that are on their way.
+    /// Catch-up responses in flight.
     responses: Vec<CatchUpResponse>,
-    /// The responses that have arrived, while its servers store them.
+    /// Catch-up responses that have arrived and are being stored.
     pub(crate) transfer: Transfer,
-    /// When it last began to catch up. It may have missed any write that was sent until then.
+    /// When the latest catch-up started. The replica may have missed any write sent up to this
+    /// time.
     pub(crate) missed_until: Time,
-    /// When it gets more of those writes, whose lag was not over; [`Time::NEVER`] if none are left.
+    /// When the next batch of missed writes that were still lagging is due, or [`Time::NEVER`] if
+    /// none remain.
     pub(crate) next_batch: Time,
-    /// Since when failed links have cut it off. Known only if that matters to the policy.
+    /// When link failures isolated the replica. Tracked only if the policy needs it.
     cut_off_since: Option<Time>,
 }
 
-/// The response to a request for missed writes.
+/// A peer's response to a catch-up request.
 #[derive(Clone, Debug)]
 pub(crate) struct CatchUpResponse {
     pub(crate) arrives_at: Time,
-    /// The term of its source.
+    /// The sender's term.
     pub(crate) term: Term,
-    /// `None` if the source goes down before it has sent all of them.
+    /// The missed writes, or `None` if the sender goes down mid-transfer.
     pub(crate) missed: Option<Vec<MissedWrite>>,
 }
 
-/// The newest version of a key that a replica lacks.
+/// The newest version of a key that a replica is missing.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MissedWrite {
     pub(crate) key: KeyId,
@@ -196,11 +201,11 @@ impl MissedWrite {
     }
 }
 
-/// Missed writes that have reached a replica, but are not all stored yet.
+/// Catch-up data that a replica has received but hasn't finished storing.
 #[derive(Clone, Debug)]
 pub(crate) struct Transfer {
     pub(crate) responses: Vec<CatchUpResponse>,
-    /// The number of writes that wait for a server or occupy one.
+    /// The number of writes that are queued or in service.
     pub(crate) unstored: usize,
 }
 
@@ -232,19 +237,20 @@ impl ReplicaStatus {
         cut_off_since: None,
     };
 
-    /// Whether it handles messages: no fault takes it down, and it has its data.
+    /// Returns whether the replica can handle messages, meaning that it has its data and no active
+    /// outage.
     #[inline]
     pub(crate) fn is_up(&self) -> bool {
         self.outages == 0 && self.has_disk
     }
 
-    /// Adds a fault that takes it down. Returns whether this is the only one.
+    /// Starts an outage. Returns `true` if no other outage is active.
     pub(crate) fn start_outage(&mut self) -> bool {
         self.outages += 1;
         self.outages == 1
     }
 
-    /// Removes a fault that took it down. Returns whether this was the last one.
+    /// Ends an outage. Returns `true` if none remain.
     pub(crate) fn end_outage(&mut self) -> bool {
         self.outages -= 1;
         self.outages == 0
@@ -254,7 +260,7 @@ impl ReplicaStatus {
         self.restarts.push(at);
     }
 
-    /// Removes a restart that is planned for this time. Returns false if there's none left.
+    /// Consumes one restart scheduled for `at`. Returns `false` if there is none.
     pub(crate) fn take_restart(&mut self, at: Time) -> bool {
         self.restarts
             .extract_if(.., |restart_at| *restart_at == at)
@@ -262,7 +268,7 @@ impl ReplicaStatus {
             .is_some()
     }
 
-    /// Lets the other nodes learn whether it is down now.
+    /// Updates the failure detector, so that other nodes see whether the replica is currently down.
     pub(crate) fn detect(&mut self) {
         self.is_outage_detected = !self.is_up();
     }
@@ -271,12 +277,12 @@ impl ReplicaStatus {
         self.cut_off_since
     }
 
-    /// Records whether it is cut off now. An earlier beginning is kept.
+    /// Records whether the replica is isolated. Repeated calls keep the original start time.
     pub(crate) fn set_cut_off(&mut self, is_cut_off: bool, now: Time) {
         self.cut_off_since = is_cut_off.then(|| self.cut_off_since.unwrap_or(now));
     }
 
-    /// Whether it has its data: it has not lost its disk, or has copied the data of others.
+    /// Returns `false` between a disk loss and the end of the rebuild.
     pub(crate) fn has_disk(&self) -> bool {
         self.has_disk
     }
@@ -286,12 +292,13 @@ impl ReplicaStatus {
         self.disk_generation = self.disk_generation.wrapping_add(1);
     }
 
-    /// The number of the latest loss of its disk.
+    /// Returns the generation number that identifies the latest disk loss.
     pub(crate) fn disk_generation(&self) -> u16 {
         self.disk_generation
     }
 
-    /// Whether it runs, and still has to copy the data that went with the disk loss of this number.
+    /// Returns whether the replica is running and still rebuilding from the disk loss identified by
+    /// `generation`.
     pub(crate) fn is_rebuilding(&self, generation: u16) -> bool {
         self.outages == 0 && !self.has_disk && self.disk_generation == generation
     }
@@ -300,18 +307,20 @@ impl ReplicaStatus {
         self.has_disk = true;
     }
 
-    /// Whether it has not caught up since its last outage. It may be down again.
+    /// Returns whether the replica has an unfinished catch-up, even if it has since gone down
+    /// again.
     pub(crate) fn is_catching_up(&self) -> bool {
         self.is_catching_up
     }
 
-    /// Whether it is up but has not caught up yet.
+    /// Returns whether the replica is up but still catching up.
     #[inline]
     pub(crate) fn is_behind(&self) -> bool {
         self.is_catching_up && self.is_up()
     }
 
-    /// Whether it has not caught up, and all its requests for missed writes have failed.
+    /// Returns whether the replica still needs to catch up but all of its catch-up requests have
+    /// failed.
     pub(crate) fn is_catch_up_stalled(&self) -> bool {
         self.is_catching_up && self.open_requests == 0
     }
@@ -324,32 +333,33 @@ impl ReplicaStatus {
         self.is_catching_up = false;
     }
 
-    /// When a fault that made it miss writes last ended; [`Time::MIN`] if there was none.
+    /// Returns when the last fault that made the replica miss writes ended, or [`Time::MIN`] if
+    /// there hasn't been one.
     pub(crate) fn reconnected_at(&self) -> Time {
         self.reconnected_at
     }
 
-    /// Records the end of a fault that may have made it miss writes.
+    /// Records the end of a fault during which the replica may have missed writes.
     pub(crate) fn reconnect(&mut self, now: Time) {
         self.reconnected_at = now;
     }
 
-    /// Records that it sends a request for missed writes.
+    /// Records an outgoing catch-up request.
     pub(crate) fn open_request(&mut self) {
         self.open_requests += 1;
     }
 
-    /// Records that one of its requests for missed writes has failed or has taken effect.
+    /// Records that a catch-up request has failed or taken effect.
     pub(crate) fn close_request(&mut self) {
         self.open_requests -= 1;
     }
 
-    /// Records that the response to one of its requests for missed writes is on its way.
+    /// Registers an in-flight catch-up response.
     pub(crate) fn expect_response(&mut self, response: CatchUpResponse) {
         self.responses.push(response);
     }
 
-    /// Returns a response that arrives now.
+    /// Removes and returns a catch-up response that has arrived by `now`, if any.
     pub(crate) fn receive_response(&mut self, now: Time) -> Option<CatchUpResponse> {
         let position = self
             .responses
@@ -363,39 +373,40 @@ impl ReplicaStatus {
     }
 }
 
-/// Whether the leader is in doubt. Who leads is part of the placement, which policies read.
+/// Leader health and election state. The leader's identity lives in the placement, where policies
+/// can read it.
 #[derive(Debug, Default)]
 pub(crate) struct Leadership {
-    /// `None` while the leader can reach a majority.
+    /// When the leader lost its majority, or `None` while it has one.
     without_majority_since: Option<Time>,
-    /// Since when the leader has been unable to lead, for any reason; `None` while it can.
+    /// When the leader became unable to lead for any reason, or `None` while it's healthy.
     failed_since: Option<Time>,
-    /// The number of the last election that began; wraps.
+    /// The ID of the most recently started election. Wraps on overflow.
     last_election: u16,
-    /// Whether that election is still in progress.
+    /// Whether `last_election` is still running.
     is_electing: bool,
     pub(crate) failback: Failback,
 }
 
-/// The progress of a handoff to the preferred location.
+/// The state of a leadership handoff back to the preferred location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(crate) enum Failback {
     #[default]
     Idle,
-    /// The preferred location is healthy, but must stay that way for a while.
+    /// The preferred location is healthy, but must stay healthy through a hold-down period.
     Waiting { until: Time },
-    /// New requests are parked while the leader finishes those in flight.
+    /// The leader is finishing in-flight requests and parking new ones.
     Draining { deadline: Time },
 }
 
 impl Leadership {
-    /// Since when the leader has been unable to reach a majority; `None` if it can.
+    /// Returns when the leader lost its majority, or `None` if it has one.
     #[inline]
     pub(crate) fn without_majority_since(&self) -> Option<Time> {
         self.without_majority_since
     }
 
-    /// Records that the leader cannot reach a majority now. An earlier such time is kept.
+    /// Records that the leader can't reach a majority. Repeated calls keep the original time.
     pub(crate) fn lose_majority(&mut self, now: Time) {
         self.without_majority_since.get_or_insert(now);
     }
@@ -404,12 +415,12 @@ impl Leadership {
         self.without_majority_since = None;
     }
 
-    /// Records that the leader cannot lead now. Returns since when that has been so.
+    /// Marks the leader as failed and returns when the failure started.
     pub(crate) fn fail(&mut self, now: Time) -> Time {
         *self.failed_since.get_or_insert(now)
     }
 
-    /// Records that the leader can lead again, or has been replaced.
+    /// Clears the failure after the leader recovers or is replaced.
     pub(crate) fn recover(&mut self) {
         self.failed_since = None;
     }
@@ -418,14 +429,14 @@ impl Leadership {
         self.is_electing
     }
 
-    /// Returns the number of the new election.
+    /// Starts an election and returns its ID.
     pub(crate) fn start_election(&mut self) -> u16 {
         self.last_election = self.last_election.wrapping_add(1);
         self.is_electing = true;
         self.last_election
     }
 
-    /// Whether the election of this number has neither ended nor been canceled.
+    /// Returns `true` until `election` finishes or is canceled.
     pub(crate) fn is_in_progress(&self, election: u16) -> bool {
         self.is_electing && self.last_election == election
     }

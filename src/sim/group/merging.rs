@@ -1,5 +1,7 @@
-//! Writes to replicas that merge. The coordinating replica merges a write into its own state, and
-//! sends the whole state to all replicas.
+//! The write path for replicas that merge concurrent writes.
+//!
+//! As in a state-based CRDT, the coordinating replica merges each write locally and then sends its
+//! full state to every replica.
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::conflicts::ConflictsSpec;
@@ -12,13 +14,13 @@ use crate::requests::NewValue;
 use crate::trial::Trial;
 
 impl ReplicaGroup<'_> {
-    /// The replica at a coordinator's location.
+    /// Returns the replica colocated with `coordinator`.
     pub(crate) fn replica_at(&self, coordinator: LocationIx) -> ReplicaIx {
         let replica = self.placement.at.iter().position(|&at| at == coordinator);
         ReplicaIx::from_position(replica.expect("where replicas merge, one of them coordinates"))
     }
 
-    /// The earlier writes that a new value replaces.
+    /// Determines which earlier writes `value` supersedes.
     fn replaced_writes(&self, value: NewValue) -> ReplacedWrites {
         match self.spec.conflicts {
             ConflictsSpec::Siblings | ConflictsSpec::Set if value.is_delete => ReplacedWrites::Held,
@@ -27,8 +29,7 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Merges a write into the state of its coordinating replica. Returns the version of the new
-    /// state.
+    /// Merges a write into the coordinating replica's state and returns the resulting version.
     pub(crate) fn write_merged(
         &mut self,
         key: KeyId,
@@ -46,8 +47,8 @@ impl ReplicaGroup<'_> {
         self.replicas.merge_new_write(replica, key, write)
     }
 
-    /// Counts the committed updates that the join of all replicas includes at the end, and all
-    /// committed updates. `None` if replicas do not merge.
+    /// Counts the committed updates, and how many of them survive in the final join of all
+    /// replicas. Returns `None` if replicas don't merge.
     pub(crate) fn count_kept_updates(&mut self, trial: &Trial) -> Option<KeptUpdates> {
         let Oracle::Merged(ledger) = &mut self.commits.oracle else {
             return None;
@@ -60,8 +61,8 @@ impl ReplicaGroup<'_> {
         Some(ledger.count_kept_updates(final_writes, weight))
     }
 
-    /// Commits a write. The base of an update is outdated if it lacks a committed write. Merging
-    /// loses no update.
+    /// Commits a write and, for an update, reports whether `base` was missing a committed write.
+    /// Merging never loses an update.
     pub(crate) fn commit_merged(
         &mut self,
         key: KeyId,
@@ -76,7 +77,7 @@ impl ReplicaGroup<'_> {
             return UpdateConflict::default();
         };
 
-        // Checked first: a base never includes its own update.
+        // Check before committing, or every base would appear to be missing its own update.
         let has_outdated_base = base.is_some_and(|base| {
             let included = self.replicas.version_vector(base);
             ledger.check(key, included, now, now).is_stale()
@@ -103,7 +104,7 @@ mod tests {
     use edgelag_model::replication::ReadPath;
     use edgelag_scenario::{Scenario, load};
 
-    /// A random scenario with three or four replicas that merge, and clients at the same locations.
+    /// Generates a random scenario with three or four merging replicas and colocated clients.
     fn random_scenario(index: u64) -> Scenario {
         let mut rng = RngStream::for_trial(20_263, 0)
             .named("merging")
@@ -145,7 +146,7 @@ mod tests {
             ("set", "{ read = 1, write = 2, delete = 1 }"),
         ][index as usize % 4];
         let keys = pick(&["count = 1", "count = 5, existing = 0.5"]);
-        // These policies resend the writes that a replica misses.
+        // Only inject an outage if the policy resends missed writes.
         let outage = "[fault.outage]\nwhat.replica-down.at = 'IAD'\nstart = '3s'\nfor = '2s'\n";
         let resends = policy.starts_with("multi-primary") || policy.starts_with("gossip");
         let outages = if resends {
@@ -155,7 +156,8 @@ mod tests {
         };
         let cache = pick(&["", "cache.edge.ttl = \"1s\"\n"]);
         let access = pick(&["", "access.exponential.mean = \"30ms\"\n"]);
-        // A cold start: writes before time zero would be part of the state, but are not counted.
+        // Start cold, because writes before time zero would show up in the state but not in the
+        // counters.
         let text = format!(
             "start = \"cold\"\nduration = \"8s\"\n{network}\n[namespace.kv]\nkeys = {{ {keys} }}\n\
              replicas = {replicas}\n\
@@ -168,13 +170,13 @@ mod tests {
             .unwrap_or_else(|failure| panic!("{failure:?}\n{text}"))
     }
 
-    /// After the last message, all replicas have the same state. It includes as many writes as have
-    /// committed. This number is the value of a counter.
+    /// Once all messages are delivered, every replica must hold the same state, with one write per
+    /// commit. For a counter, that write count is its value.
     #[test]
     fn replicas_converge() {
         let mut concurrent = 0;
         for index in 0..160 {
-            // Every commit must be measured.
+            // Disable warmup and cooldown so that every commit is counted.
             let mut scenario = random_scenario(index);
             scenario.cases[0].namespaces[0].starts_at = edgelag_base::Time::ZERO;
             scenario.cases[0].namespaces[0].cooldown = edgelag_base::Duration::ZERO;
@@ -219,8 +221,8 @@ mod tests {
         assert!(concurrent > 100, "{concurrent}");
     }
 
-    /// All clients read and write at one replica without delay. Each update has seen all earlier
-    /// ones, so there are no siblings and no outdated bases.
+    /// With all clients at one replica and no delay, each update sees every earlier one. That rules
+    /// out siblings and outdated bases.
     #[test]
     fn updates_at_one_replica_create_no_siblings() {
         for index in (0..40).step_by(4) {

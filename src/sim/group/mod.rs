@@ -1,7 +1,6 @@
-//! The state of a replica group: the replicas of one namespace, and what they know about each
-//! other.
+//! Replica group state: one namespace's replicas and their view of each other.
 //!
-//! Only `replica` changes it. Caches, clients and observers can read it.
+//! Only the `replica` module mutates this state. Caches, clients, and observers just read it.
 
 pub(crate) mod background_traffic;
 pub(crate) mod channels;
@@ -58,61 +57,63 @@ use crate::write_log::{CacheLog, NamespaceLog};
 use commits::retention::{Retention, RetentionRules};
 use commits::{Commits, Oracle};
 
-/// The replicas of a namespace.
+/// One namespace's replicas and their replication state.
 pub(crate) struct ReplicaGroup<'a> {
     pub(crate) index: NamespaceIx,
     pub(crate) spec: &'a Namespace,
-    /// The locations of its replicas, and the order in which each location currently prefers them.
+    /// Replica locations, plus each location's current replica preference order.
     pub(crate) placement: Cow<'a, Placement>,
-    /// The placement as clients see it while they still turn to a replaced leader.
+    /// The stale placement used by clients that still route to a deposed leader.
     pub(crate) outdated_placement: Option<Box<Placement>>,
-    /// Which replicas are up, and what waits for the others.
+    /// Tracks which replicas are up and the backlog for those that are down.
     pub(crate) membership: Membership,
     pub(crate) terms: Terms,
 
-    /// The random stream for draws that belong to no operation.
+    /// The RNG stream for draws that aren't tied to an operation.
     pub(crate) stream: RngStream,
-    /// Which keys exist when the trial begins.
+    /// Determines which keys exist at the start of the trial.
     pub(crate) initial_versions: InitialVersions,
     pub(crate) replicas: Replicas,
-    /// How often a fault has returned a replica to an older version.
+    /// The number of times a fault has rolled a replica back to an older version.
     pub(crate) rollbacks: u64,
-    /// The merged states that only probes have seen.
+    /// Merged states seen only by probes.
     pub(crate) probe_joins: ReadJoins,
     pub(crate) commits: Commits,
 
     pub(crate) channels: Channels,
     background: BackgroundTraffic,
     lags: Lags,
-    /// Empty unless replicas can have to catch up.
+    /// Populated only if replicas may need to catch up.
     pub(crate) lagging: LaggingWrites,
-    /// `None` unless a catch-up can replay a log.
+    /// Present only if replicas can catch up by log replay.
     journal: Option<Journal>,
     pub(crate) unapplied: UnappliedWrites,
-    /// The writes that wait for a server or occupy one, if a replica may be offered them again.
+    /// Writes that are queued or in service at a replica. Tracked only if duplicate delivery is
+    /// possible.
     pub(crate) being_stored: FxHashSet<ReceivedWrite>,
-    /// The clocks that order writes; `None` if writes are ordered by arrival.
+    /// The clocks that timestamp writes, or `None` if writes are ordered by arrival.
     pub(crate) clocks: Option<Clocks>,
-    /// The state of the request quota, if any.
     quota: Option<Quota>,
-    /// Writes in progress; `None` unless updates use compare-and-set or are applied at the owner.
+    /// Tracked only if updates use compare-and-set or are applied at the owner.
     pub(crate) in_flight_writes: Option<InFlightWrites>,
 
     pub(crate) contacts: GossipSchedule,
-    /// The latencies of reads at their coordinators, if they determine when reads are hedged.
+    /// Per-coordinator read latencies, tracked only if they determine the hedging delay.
     pub(crate) read_latencies: LatencyQuantiles<LocationIx>,
-    /// Exchanges that wait until a replica has followed the log far enough.
+    /// Replica ops waiting for a replica to reach a log position.
     pub(crate) log_waiters: LogWaiters,
-    /// Reads that wait until a replica has a version, if there is no log.
+    /// Reads waiting for a version to reach a replica. Used when there is no log.
     pub(crate) version_waiters: VersionWaiters,
-    /// Confirmations of the leadership that reads share.
+    /// In-flight leadership confirmations for batched reads.
     pub(crate) confirmations: Confirmations,
-    /// What the replicas have applied, if reads are simulated after the writes.
+    /// The versions each replica applied. Recorded only if reads are simulated in a separate pass
+    /// after the writes.
     pub(crate) applied_log: Vec<AppliedVersion>,
 }
 
 impl<'a> ReplicaGroup<'a> {
-    /// The replicas at the start of a trial. With `retention`, old versions are freed.
+    /// Creates the group in its initial state. Passing `retention` enables garbage collection of
+    /// old versions.
     pub(crate) fn new(
         trial: &Trial<'a>,
         index: NamespaceIx,
@@ -163,7 +164,7 @@ impl<'a> ReplicaGroup<'a> {
         }
     }
 
-    /// Replicas that serve reads from the log of a trial's writes.
+    /// Creates a group that serves reads from a trial's recorded write log.
     pub(crate) fn from_log(
         trial: &Trial<'a>,
         index: NamespaceIx,
@@ -175,7 +176,7 @@ impl<'a> ReplicaGroup<'a> {
         group
     }
 
-    /// The log of a trial's writes, after simulating them without the reads.
+    /// Converts the group into a write log after the trial's write-only pass.
     pub(crate) fn into_log(mut self, caches: CacheLog) -> NamespaceLog {
         let commit_history = CommitHistory::from(&*self.commits.ledger());
         let versions = VersionHistory::new(
@@ -193,7 +194,7 @@ impl<'a> ReplicaGroup<'a> {
         }
     }
 
-    /// The keys that any replica has received, and those of `unapplied` writes, in ascending order.
+    /// Returns the sorted union of the keys any replica has received and the keys in `unapplied`.
     pub(crate) fn received_keys_with(&self, unapplied: &FxHashMap<KeyId, Version>) -> Vec<KeyId> {
         let mut keys = self.replicas.received_keys();
         keys.extend(unapplied.keys());
@@ -202,7 +203,7 @@ impl<'a> ReplicaGroup<'a> {
         keys
     }
 
-    /// The leader of the current term, if the policy has one.
+    /// Returns the current term's leader, or `None` for a leaderless policy.
     #[inline]
     pub(crate) fn leader(&self) -> Option<ReplicaIx> {
         self.placement.leader.or(self.spec.policy.initial_leader())
@@ -220,7 +221,8 @@ impl<'a> ReplicaGroup<'a> {
             .is_some_and(|first| replica >= first)
     }
 
-    /// Whether a replica has no use for another copy of a write.
+    /// Returns whether `write` is redundant, because its replica would ignore it or is already
+    /// storing it.
     pub(crate) fn has_or_is_storing(&self, write: ReceivedWrite) -> bool {
         let latest_version = self.replicas.latest_version(write.replica, write.key);
         self.replicas
@@ -228,9 +230,10 @@ impl<'a> ReplicaGroup<'a> {
             || self.being_stored.contains(&write)
     }
 
-    /// The newest version that the replica which orders the writes of a coordinator has stored or
-    /// is about to store. Known only if updates compare versions or are applied at the owner;
-    /// otherwise version 0.
+    /// Returns the newest stored or in-flight version of `key` at the replica that orders
+    /// `coordinator`'s writes.
+    ///
+    /// Returns version 0 unless updates use compare-and-set or are applied at the owner.
     pub(crate) fn newest_at_owner(
         &self,
         coordinator: LocationIx,
@@ -257,14 +260,13 @@ impl<'a> ReplicaGroup<'a> {
         }
     }
 
-    /// When the value of a version expires; [`Time::NEVER`] if it does not.
+    /// Returns when `version` of `key` expires, or [`Time::NEVER`] if it has no expiration.
     #[inline]
     pub(crate) fn expiry(&self, key: KeyId, version: Version) -> Time {
         self.replicas.expirations().expires_at(key, version)
     }
 
-    /// The response of a location that has this value at `now`: "not found" if the value has
-    /// expired.
+    /// Turns `response` into "not found" if its value has expired by `now`.
     #[inline]
     pub(crate) fn apply_expiry(
         &self,
@@ -281,8 +283,8 @@ impl<'a> ReplicaGroup<'a> {
     }
 }
 
-/// The replicas with their initial versions, with the namespace's rule for which of two versions
-/// they keep, and with a log if the policy or a session token refers to it.
+/// Builds a namespace's replicas with their initial versions and conflict resolution rule. Adds a
+/// replication log if the policy or a session token needs one.
 fn initial_replicas(trial: &Trial, index: NamespaceIx, initial: InitialVersions) -> Replicas {
     let spec = &trial.case.namespaces[index];
     let mut replicas = Replicas::new(spec.placement.count(), initial);
@@ -311,8 +313,8 @@ fn initial_replicas(trial: &Trial, index: NamespaceIx, initial: InitialVersions)
     }
 }
 
-/// The clocks of the locations, if they order writes. Their random streams do not depend on the
-/// namespace: a location has one clock.
+/// Builds the per-location clocks if the namespace orders writes by timestamp. The RNG streams
+/// don't depend on the namespace, so all namespaces at a location see the same clock.
 fn clocks(trial: &Trial, spec: &Namespace) -> Option<Clocks> {
     let case = trial.case;
     let stream = trial.rng_stream.named("clock");

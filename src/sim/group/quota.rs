@@ -1,4 +1,4 @@
-//! Charges requests to the quota of a namespace.
+//! Enforces a namespace's request quota.
 
 use edgelag_base::Time;
 use edgelag_model::quota::QuotaRequest;
@@ -8,7 +8,7 @@ use crate::requests::Request;
 use crate::trial::Trial;
 
 impl ReplicaGroup<'_> {
-    /// Counts a request against the quota, if there is one. Returns `false` if it is rejected.
+    /// Charges a request against the quota, if any. Returns `false` if the request is throttled.
     pub(crate) fn try_charge_quota(
         &mut self,
         trial: &Trial,
@@ -18,7 +18,8 @@ impl ReplicaGroup<'_> {
     ) -> bool {
         match &mut self.quota {
             None => true,
-            // The limits that keys share either reject nothing, or are unknown to a sample.
+            // Apply only per-key limits when sampling. Shared limits either never trigger or can't
+            // be evaluated from a sample.
             Some(quota) if trial.sample.is_some() => quota.try_charge_key(request.key, charge, now),
             Some(quota) => quota.try_charge(request.key, charge, now),
         }

@@ -1,4 +1,4 @@
-//! The routes of requests, given what the locations know about the replicas at the moment.
+//! Routes requests based on each location's current, possibly outdated, view of the replicas.
 
 use edgelag_base::{Time, Version};
 use edgelag_model::replication::{Placement, ReplicaOp, ReplicaOpKind, Requester, Route};
@@ -8,8 +8,10 @@ use crate::requests::Request;
 use crate::trial::streams::StreamLabel;
 
 impl ReplicaGroup<'_> {
-    /// Where a request goes if it is sent now. This is the only place that tells the policy who
-    /// asks, so events, the direct execution and probes agree.
+    /// Returns the route for a request sent now.
+    ///
+    /// No other code identifies the requester to the policy, so events, partitioned execution, and
+    /// probes all route consistently.
     #[inline]
     pub(crate) fn route(&self, kind: ReplicaOpKind, request: Request) -> Route<'_> {
         let requester =
@@ -19,7 +21,7 @@ impl ReplicaGroup<'_> {
             .route(kind, request.key, requester, self.client_placement())
     }
 
-    /// Where the request of an exchange goes if its sender sends it again now.
+    /// Returns the route that `replica_op` would take if its sender retried now.
     pub(crate) fn retry_route(&self, replica_op: &ReplicaOp) -> Route<'_> {
         self.spec
             .policy
@@ -27,7 +29,8 @@ impl ReplicaGroup<'_> {
             .for_retry()
     }
 
-    /// What clients and caches believe about the replicas. The replicas may know of a newer leader.
+    /// Returns the placement as clients and caches see it. The replicas may already know about a
+    /// newer leader.
     #[inline]
     pub(crate) fn client_placement(&self) -> &Placement {
         self.outdated_placement
@@ -35,25 +38,25 @@ impl ReplicaGroup<'_> {
             .unwrap_or(&self.placement)
     }
 
-    /// The route that an exchange has taken.
+    /// Returns the route that `replica_op` took.
     #[inline]
     pub(crate) fn route_for(&self, replica_op: &ReplicaOp) -> Route<'_> {
         self.spec.policy.current_route(replica_op, &self.placement)
     }
 
-    /// The new route of an exchange whose coordinator is no longer responsible; `None` if it still
-    /// is.
+    /// Returns a new route if the op's coordinator is no longer responsible for it, or `None`
+    /// otherwise.
     #[inline]
     pub(crate) fn forwarded_route(&self, replica_op: &ReplicaOp) -> Option<Route<'_>> {
-        // Only faults change who is responsible.
+        // Responsibility never moves without a fault.
         if !self.spec.has_faults {
             return None;
         }
         self.route_for(replica_op).forwarded()
     }
 
-    /// The version that the replicas on the route of a read would return now, if the nearest ones
-    /// answered first.
+    /// Returns the version that a read would see at `now`, assuming that the nearest replicas on
+    /// its route respond first.
     pub(crate) fn version_on_route(&self, request: Request, now: Time) -> Version {
         let route = self.route(ReplicaOpKind::Read, request);
         let quorum = route.for_each_queried(|_| {});

@@ -1,9 +1,12 @@
-//! Terms: the periods in which one leader extends one history of writes.
+//! Tracks leader terms, to tell which writes survive a failover.
 //!
-//! A term begins when a replica becomes the leader, or when the leader returns without its disk.
-//! The history of the new term starts from what the leader has at that moment. Each location is in
-//! one term; a partition can keep it in an old one. This file only keeps the record;
-//! `replica/availability/succession.rs` acts on it.
+//! Within a term, one leader extends one write history. A new term starts when a replica takes over
+//! or the leader comes back without its disk, and continues from whatever data that leader has. For
+//! example, if the old leader reached version 7 and the new one has version 5, versions 6 and 7 are
+//! lost.
+//!
+//! Each location is in exactly one term, and a partition can strand it in an old one. This module
+//! only holds state. The logic lives in `replica/availability/succession.rs`.
 
 use rustc_hash::FxHashMap;
 
@@ -13,37 +16,37 @@ use edgelag_model::replication::Replicas;
 use crate::group::ReplicaGroup;
 use crate::oracle::LossCause;
 
-/// The number of a term. Later terms are greater.
+/// A monotonically increasing term number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub(crate) struct Term(u32);
 
-/// The current term of a namespace, and the old ones in which locations still are.
+/// A namespace's current term, plus any old terms that some location is still in.
 #[derive(Debug, Default)]
 pub(crate) struct Terms {
     current: Term,
-    /// The term in which the leader took over. It has begun the later ones after losses of its disk.
+    /// The current leader's first term. Any later term started because that leader lost its disk.
     takeover: Term,
-    /// When that term began.
+    /// When the `takeover` term started.
     pub(crate) taken_over_at: Time,
-    /// The term of each location. Empty if all are in the current one.
+    /// Each location's term. Empty if every location is in the current term.
     by_location: Vec<Term>,
     old: Vec<OldTerm>,
 }
 
-/// A term that has a successor.
+/// A superseded term.
 #[derive(Debug)]
 pub(crate) struct OldTerm {
     pub(crate) term: Term,
     pub(crate) leader: ReplicaIx,
     pub(crate) surviving: SurvivingVersions,
-    /// Why later versions are lost.
+    /// The reason that versions newer than `surviving` were lost.
     pub(crate) loss: LossCause,
 }
 
-/// For each key, the last version of an old term that the current history includes.
+/// The last version of each key that carried over from an old term into the current history.
 #[derive(Clone, Debug)]
 pub(crate) struct SurvivingVersions {
-    /// For the keys that had been written when the term ended.
+    /// Covers only keys written before the term ended. Other keys fall back to `initial`.
     pub(crate) written: FxHashMap<KeyId, Version>,
     pub(crate) initial: InitialVersions,
 }
@@ -67,29 +70,30 @@ impl Terms {
         term.copied().unwrap_or(self.current)
     }
 
-    /// The old terms in which locations still are.
+    /// Returns the old terms that some location is still in.
     pub(crate) fn old(&self) -> &[OldTerm] {
         &self.old
     }
 
-    /// The term of a location; `None` if that is the current one.
+    /// Returns the old term that `location` is in, or `None` if it's in the current term.
     pub(crate) fn old_at(&self, location: LocationIx) -> Option<&OldTerm> {
         let term = self.at(location);
         self.old.iter().find(|old| old.term == term)
     }
 
-    /// Whether a location is in one of the terms of the current leader.
+    /// Returns whether `location` is in one of the current leader's terms.
     pub(crate) fn knows_leader(&self, location: LocationIx) -> bool {
         self.at(location) >= self.takeover
     }
 
-    /// Records that the current term is the first one of its leader.
+    /// Marks the current term as a new leader's first.
     pub(crate) fn record_takeover(&mut self, now: Time) {
         self.taken_over_at = now;
         self.takeover = self.current;
     }
 
-    /// Lets the history continue from these versions of an old term after all.
+    /// Replaces an old term's surviving versions and loss cause. A new leader that is still in that
+    /// term can bring back writes that seemed lost.
     pub(crate) fn revive(&mut self, term: Term, surviving: &SurvivingVersions, loss: LossCause) {
         if let Some(old) = self.old.iter_mut().find(|old| old.term == term) {
             old.surviving.clone_from(surviving);
@@ -97,7 +101,8 @@ impl Terms {
         }
     }
 
-    /// Ends the current term, and begins one of which none of the `locations` knows yet.
+    /// Ends the current term and starts the next. Each location stays in its old term until `enter`
+    /// moves it.
     pub(crate) fn advance(
         &mut self,
         ended: OldTerm,
@@ -120,7 +125,7 @@ impl Terms {
         self.by_location[location] = term;
     }
 
-    /// Forgets the old terms that all locations have left.
+    /// Drops the old terms that every location has left.
     pub(crate) fn forget_unused(&mut self) {
         self.old.retain(|old| self.by_location.contains(&old.term));
         if self.old.is_empty() {
@@ -130,12 +135,12 @@ impl Terms {
 }
 
 impl ReplicaGroup<'_> {
-    /// The term of the data of a replica.
+    /// Returns the term that the replica's data belongs to.
     pub(crate) fn replica_term(&self, replica: ReplicaIx) -> Term {
         self.terms.at(self.placement.at[replica])
     }
 
-    /// The leader that a location turns to, if the policy has one.
+    /// Returns the leader as seen from `location`, or `None` if the policy has no leader.
     #[inline]
     pub(crate) fn leader_for(&self, location: LocationIx) -> Option<ReplicaIx> {
         self.placement
@@ -143,7 +148,7 @@ impl ReplicaGroup<'_> {
             .or(self.spec.policy.initial_leader())
     }
 
-    /// The version of a replica without the writes that the current history lacks.
+    /// Returns the replica's version of `key`, ignoring writes that aren't in the current history.
     pub(crate) fn surviving_version(&mut self, replica: ReplicaIx, key: KeyId) -> Version {
         let held = self.replicas.latest_version(replica, key);
         match self.terms.old_at(self.placement.at[replica]) {
@@ -152,7 +157,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// The newest version of the current history that any replica has.
+    /// Returns the newest version of `key` on any replica, ignoring writes that aren't in the
+    /// current history.
     pub(crate) fn newest_surviving(&mut self, key: KeyId) -> Version {
         let mut newest = self.surviving_version(ReplicaIx(0), key);
         for replica in self.placement.replicas().skip(1) {

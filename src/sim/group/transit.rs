@@ -1,4 +1,4 @@
-//! Whether a message between the members of a replica group arrives, and how long it takes.
+//! Models message delay and loss within a replica group.
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, RngStream, Time};
 use edgelag_model::network::Leg;
@@ -13,22 +13,22 @@ use crate::message::Endpoints;
 use crate::trial::MemberMessage;
 use crate::trial::streams::StreamLabel;
 
-/// A message between members of an exchange, before it is sent.
+/// A message about to be sent between two participants in a replica op.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct OutgoingMessage {
     pub(crate) coordinator: LocationIx,
     pub(crate) trip: MemberMessage,
     pub(crate) delivery: Delivery,
-    /// The stream of the exchange.
+    /// The replica op's RNG stream.
     pub(crate) rng_stream: RngStream,
 }
 
-/// The time that a message takes.
+/// A message's delivery timing.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Transit {
-    /// From sending to arrival.
+    /// The total time from send to arrival.
     pub(crate) delay: Duration,
-    /// The part of `delay` in which the sender still has the message, and can lose it.
+    /// The portion of `delay` spent buffered at the sender, where a crash can lose the message.
     pub(crate) held: Duration,
 }
 
@@ -40,7 +40,8 @@ impl Transit {
         }
     }
 
-    /// The transit of a message that its connection sends at `sent.at`, now or later.
+    /// Computes the transit time under `faults`, measured from `now`. The connection transmits the
+    /// message at `transmission.at`, which may be later.
     fn with_faults(
         faults: &Faults,
         transmission: Transmission,
@@ -55,7 +56,6 @@ impl Transit {
 }
 
 impl ReplicaGroup<'_> {
-    /// The location of a member of an exchange.
     pub(crate) fn participant_location(
         &self,
         node: Participant,
@@ -67,7 +67,7 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// The locations of the sender and the receiver of a message.
+    /// Returns a message's source and destination locations.
     pub(crate) fn endpoints(&self, trip: MemberMessage, coordinator: LocationIx) -> Endpoints {
         Endpoints {
             from: self.participant_location(trip.from, coordinator),
@@ -75,7 +75,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// The delay of a message; `None` if its sender is down.
+    /// Computes a message's transit time. Returns `None` if the sender is down, or
+    /// `Some(Err(Dropped))` if the network loses the message.
     #[inline]
     pub(crate) fn transmit(
         &self,
@@ -88,7 +89,7 @@ impl ReplicaGroup<'_> {
 
         let delay_stream = match outgoing.delivery {
             Delivery::Independent | Delivery::InOrder => outgoing.rng_stream,
-            // All messages of a batch have the same delay, whatever their exchange.
+            // Messages in a batch share one delay, even across replica ops.
             Delivery::Batched(batch) => StreamLabel::MessageBatch
                 .stream(self.stream)
                 .substream(u64::from(batch)),
@@ -108,7 +109,7 @@ impl ReplicaGroup<'_> {
         Some(Ok(Transit::unbuffered(delay)))
     }
 
-    /// Adds the effect of faults to the `delay` of a message between members of an exchange.
+    /// Applies network faults to a message whose fault-free delay is `delay`.
     fn apply_network_faults(
         &self,
         context: &Context,
@@ -128,7 +129,7 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// The delay of a message between two replicas without jitter and faults.
+    /// Returns the one-way delay between two replicas, excluding jitter and faults.
     fn base_delay(&self, context: &Context, from: ReplicaIx, to: ReplicaIx) -> Duration {
         let at = &self.placement.at;
         let network = &context.trial.network;
@@ -137,7 +138,7 @@ impl ReplicaGroup<'_> {
             .base()
     }
 
-    /// The round trip between two replicas without jitter and faults.
+    /// Returns the round-trip time between two replicas, excluding jitter and faults.
     pub(crate) fn base_round_trip(
         &self,
         context: &Context,
@@ -147,8 +148,7 @@ impl ReplicaGroup<'_> {
         self.base_delay(context, replica, peer) + self.base_delay(context, peer, replica)
     }
 
-    /// The delay of a request for missed writes, or of its response, over the connection between
-    /// two replicas.
+    /// Computes the transit time for a catch-up request or response between two replicas.
     pub(crate) fn connection_delay(
         &self,
         context: &Context,
@@ -166,15 +166,17 @@ impl ReplicaGroup<'_> {
             at: context.now(),
             delay,
             rng_stream: self.stream.named("missed"),
-            // A request for missed writes is repeated when the connection resumes.
+            // Don't retransmit. The replica retries its catch-up request when the connection
+            // resumes.
             retransmit_limit: Duration::ZERO,
         };
         self.stream_delay(faults, transmission)
     }
 
-    /// The transit of a message over the connection that two replicas share. After a
-    /// link failure, it resumes later. What it could not deliver within the patience of the sender,
-    /// replicas then request.
+    /// Computes the transit time over the shared connection between two replicas.
+    ///
+    /// A link failure stalls the connection until it resumes. Messages that exceed the sender's
+    /// retransmission limit (`patience`) are dropped, and replicas recover them through catch-up.
     fn stream_delay(
         &self,
         faults: &Faults,
@@ -202,13 +204,13 @@ impl ReplicaGroup<'_> {
         Transit::with_faults(faults, resumed, transmission.at)
     }
 
-    /// Whether connections between replicas survive a link failure. Replicas that elect a leader
-    /// replace silent connections, because they expect heartbeats: etcd does so after 5 s.
+    /// Returns whether replica connections survive a link failure. Replicas that elect a leader
+    /// expect heartbeats, so they replace a silent connection (after 5 s in etcd).
     pub(crate) fn keeps_connections(&self) -> bool {
         self.spec.policy.election().is_none() || self.spec.policy.promotes()
     }
 
-    /// Whether two replicas can exchange messages in both directions.
+    /// Returns whether two replicas can reach each other in both directions.
     pub(crate) fn reaches(&self, context: &Context, replica: ReplicaIx, peer: ReplicaIx) -> bool {
         let Some(faults) = &context.faults else {
             return true;

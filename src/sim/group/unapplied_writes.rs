@@ -1,6 +1,6 @@
-//! The writes that followers have received and not applied yet, because of their `replay_lag`.
-//! They are on the follower's disk. This file only keeps the record; `replica/replay.rs` acts on
-//! it.
+//! Tracks writes that are on a follower's disk but, because of `replay_lag`, not yet applied.
+//!
+//! This module only holds state. The logic lives in `replica/replay.rs`.
 
 use std::collections::VecDeque;
 
@@ -10,7 +10,7 @@ use edgelag_base::{KeyId, ReplicaIx, Time, Version};
 
 use crate::hold::Hold;
 
-/// A write that a follower has received.
+/// Identifies one follower's copy of a write.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct ReceivedWrite {
     pub(crate) replica: ReplicaIx,
@@ -18,37 +18,38 @@ pub(crate) struct ReceivedWrite {
     pub(crate) version: Version,
 }
 
-/// A write that waits for its replay.
+/// An entry in a follower's replay queue.
 #[derive(Debug)]
 pub(crate) struct UnappliedWrite {
-    /// `None` if the follower has dropped it.
+    /// `None` if the follower dropped the write.
     pub(crate) write: Option<ReceivedWrite>,
-    /// The exchange that waits for the replay; `None` for a write from a catch-up.
+    /// The replica op blocked on this replay, or `None` for a catch-up write.
     pub(crate) replica_op: Option<Hold>,
     due: Time,
 }
 
-/// The unapplied writes of all followers of a namespace.
+/// The replay backlog for a namespace's followers.
 #[derive(Debug, Default)]
 pub(crate) struct UnappliedWrites {
-    /// For each follower with a `replay_lag`, in the order in which it applies them.
+    /// One FIFO queue per follower that has a `replay_lag`.
     queues: FxHashMap<ReplicaIx, VecDeque<UnappliedWrite>>,
-    /// When the replays end that have begun before the follower knew of the commit.
+    /// End times for replays that started before the follower learned of the commit.
     early_replays: FxHashMap<ReceivedWrite, Time>,
 }
 
 impl UnappliedWrites {
-    /// Records when the replay of a write ends that may not be applied yet.
+    /// Records the replay end time for a write that the follower isn't allowed to apply yet.
     pub(crate) fn start_early_replay(&mut self, write: ReceivedWrite, ends_at: Time) {
         self.early_replays.insert(write, ends_at);
     }
 
-    /// Forgets and returns the time that [`UnappliedWrites::start_early_replay`] has recorded.
+    /// Removes and returns the end time recorded by [`UnappliedWrites::start_early_replay`].
     pub(crate) fn take_early_replay(&mut self, write: ReceivedWrite) -> Option<Time> {
         self.early_replays.remove(&write)
     }
 
-    /// Queues a write. Returns when it is due: at `earliest`, but not before an earlier write.
+    /// Enqueues a write and returns when it's due. Replay is in order, so head-of-line blocking can
+    /// delay the write past `earliest`.
     pub(crate) fn push(
         &mut self,
         write: ReceivedWrite,
@@ -65,7 +66,7 @@ impl UnappliedWrites {
         due
     }
 
-    /// Removes the next write of a follower, if it is due.
+    /// Pops the follower's next write if it's due.
     pub(crate) fn pop_due(&mut self, replica: ReplicaIx, now: Time) -> Option<UnappliedWrite> {
         let queue = self.queues.get_mut(&replica)?;
         if queue.front()?.due > now {
@@ -74,7 +75,7 @@ impl UnappliedWrites {
         queue.pop_front()
     }
 
-    /// The newest version of each key that any of these replicas has yet to apply.
+    /// Returns the newest unapplied version of each key across `replicas`.
     pub(crate) fn newest(&self, replicas: &[ReplicaIx]) -> FxHashMap<KeyId, Version> {
         let mut newest = FxHashMap::default();
         for queue in replicas
@@ -89,8 +90,8 @@ impl UnappliedWrites {
         newest
     }
 
-    /// Lets a follower drop some of its unapplied writes. Their exchanges keep waiting until they
-    /// are due, and then end without a message.
+    /// Drops the follower's unapplied writes that match `predicate`. Their replica ops still wait
+    /// until the due time, and then finish without sending a message.
     pub(crate) fn drop_if(
         &mut self,
         replica: ReplicaIx,

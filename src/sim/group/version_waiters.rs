@@ -1,4 +1,4 @@
-//! Reads that wait until a replica has the version that their session token requires.
+//! Parks reads until a replica has the version that their session token requires.
 
 use rustc_hash::FxHashMap;
 
@@ -8,17 +8,18 @@ use edgelag_model::replication::{AppliedVersion, Replicas};
 use crate::group::terms::Term;
 use crate::hold::Hold;
 
-/// A waiting read, and the replica and version for which it waits.
+/// A read that is blocked until `replica` has `version`.
 #[derive(Debug)]
 pub(crate) struct VersionWaiter {
     pub(crate) replica: ReplicaIx,
     pub(crate) version: Version,
     pub(crate) read: Hold,
-    /// The old term to which the version belongs, if the wait ends with that term.
+    /// The old term that `version` belongs to, if the wait should end when the replica leaves that
+    /// term.
     pub(crate) term: Option<Term>,
 }
 
-/// All waiting reads, by key.
+/// Blocked reads, grouped by key.
 #[derive(Default)]
 pub(crate) struct VersionWaiters(FxHashMap<KeyId, Vec<VersionWaiter>>);
 
@@ -27,8 +28,8 @@ impl VersionWaiters {
         self.0.entry(key).or_default().push(waiter);
     }
 
-    /// Removes and returns the waiters whose wait for a key has become pointless, in the order of
-    /// keys.
+    /// Removes and returns the waiters that match `predicate`, sorted by key. The caller uses this
+    /// to release reads whose version will never arrive.
     pub(crate) fn take_if(
         &mut self,
         predicate: impl Fn(KeyId, &VersionWaiter) -> bool,
@@ -44,8 +45,7 @@ impl VersionWaiters {
         released.into_iter().map(|(_, waiter)| waiter).collect()
     }
 
-    /// Removes and returns the reads whose version has arrived, in the order in which they began to
-    /// wait.
+    /// Removes and returns the reads that `applied` unblocks, in FIFO order.
     pub(crate) fn take_ready(
         &mut self,
         applied: &AppliedVersion,

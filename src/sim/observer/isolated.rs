@@ -1,6 +1,8 @@
-//! Isolated writes: pairs of one write and one read that meet no other operation. They are drawn
-//! directly from the network delays and the replication policy, without simulated traffic. This is
-//! the Monte Carlo method of PBS (Bailis et al., PVLDB 5(8), 2012, section 5.1).
+//! Estimates time to visibility without simulating traffic, using the Monte Carlo method from PBS
+//! (Bailis et al., PVLDB 5(8), 2012, section 5.1).
+//!
+//! Each sample pairs one write with one read, isolated from all other operations, so it depends
+//! only on network delays and the replication policy.
 
 use std::collections::BTreeMap;
 
@@ -19,17 +21,16 @@ use crate::message::Endpoints;
 use crate::trial::streams::StreamLabel;
 use crate::trial::{OnProgress, Trial};
 
-/// The key of an isolated operation has no influence, because the operation meets no other.
+/// A placeholder key. Isolated operations never interact, so any key works.
 const ANY_KEY: KeyId = KeyId(0);
 
-/// Number of pairs between two progress reports.
 const PAIRS_PER_PROGRESS_REPORT: u64 = 1 << 14;
 
-/// Number of pairs that take as much computing time as one operation of simulated traffic.
+/// The CPU cost of one fully simulated operation, measured in write-read pairs.
 const PAIRS_PER_OPERATION: f64 = 10.0;
 
-/// The share of a trial's computing time that its traffic takes, 0 to 1. Isolated writes take the
-/// rest.
+/// Estimates the fraction of a trial's CPU time (0 to 1) spent on traffic rather than isolated
+/// writes.
 pub(crate) fn traffic_cpu_fraction(case: &Case) -> f64 {
     let operations_per_second: f64 = case
         .client_groups
@@ -42,7 +43,7 @@ pub(crate) fn traffic_cpu_fraction(case: &Case) -> f64 {
     traffic_in_pairs / (traffic_in_pairs + pair_count(case)).max(1.0)
 }
 
-/// The number of pairs of a trial, over all namespaces.
+/// Returns the number of write-read pairs per trial, across all namespaces.
 fn pair_count(case: &Case) -> f64 {
     case.namespaces
         .iter()
@@ -50,7 +51,8 @@ fn pair_count(case: &Case) -> f64 {
         .sum()
 }
 
-/// Draws the isolated writes of all namespaces. Returns `false` if the trial was canceled.
+/// Samples every namespace's isolated writes into `result`. Returns `false` if the trial was
+/// canceled.
 pub(crate) fn draw(trial: &Trial, result: &mut TrialResult, on_progress: &OnProgress) -> bool {
     let progress_step = PAIRS_PER_PROGRESS_REPORT as f64 / pair_count(trial.case);
 
@@ -76,20 +78,20 @@ pub(crate) fn draw(trial: &Trial, result: &mut TrialResult, on_progress: &OnProg
     true
 }
 
-/// Draws the pairs of one namespace.
+/// A generator of write-read pairs for one namespace.
 struct PairSampler<'a> {
     namespace: &'a Namespace,
-    /// The coordinators of writes, weighted by their rates.
+    /// Write coordinators, weighted by write rate.
     writers: Weighted<Coordinator<'a>>,
-    /// For each probing location, the routes of its reads, weighted by their shares.
+    /// Read routes per probe location, weighted by traffic fraction.
     readers: Vec<Weighted<ReadRoute<'a>>>,
-    /// The index of the location that read last. The locations take turns.
+    /// Round-robin cursor into `readers`.
     last_reader: usize,
-    /// The stream from which that of each pair derives.
+    /// Parent of the per-pair RNG streams.
     rng_stream: RngStream,
-    /// Chooses writers and routes, and draws the delays from readers to their coordinators.
+    /// RNG for writer selection, route selection, and reader-to-coordinator delays.
     rng: Rng,
-    /// The write of the current pair.
+    /// The current pair's write.
     write: IsolatedWrite,
     calculator: VisibilityCalculator,
 }
@@ -118,8 +120,7 @@ impl<'a> PairSampler<'a> {
         }
     }
 
-    /// Draws the pair with this number. Returns the time after the commit of its write from which
-    /// its read is fresh.
+    /// Samples one pair and returns how long after the commit its read must start to be fresh.
     #[inline]
     fn draw_time_to_visibility(&mut self, pair_index: u64) -> Duration {
         let pair_stream = self.rng_stream.substream(pair_index);
@@ -140,7 +141,7 @@ impl<'a> PairSampler<'a> {
         );
     }
 
-    /// Draws a read of the current write, and returns its threshold.
+    /// Samples a read against the current write and returns the time to visibility.
     #[inline]
     fn draw_read(&mut self, rng_stream: RngStream) -> Duration {
         self.last_reader += 1;
@@ -161,11 +162,10 @@ impl<'a> PairSampler<'a> {
     }
 }
 
-/// A coordinator of writes or reads.
 struct Coordinator<'a> {
-    /// A route that leads to it.
+    /// A route through this coordinator.
     route: Route<'a>,
-    /// The round trips to each replica.
+    /// One round-trip sampler per replica.
     round_trips: Vec<RoundTripSampler<'a>>,
 }
 
@@ -192,7 +192,7 @@ impl<'a> Coordinator<'a> {
     }
 }
 
-/// The coordinators that the writes of a namespace reach, weighted by the rate of these writes.
+/// Returns a namespace's write coordinators, weighted by write rate.
 fn write_coordinators<'a>(
     trial: &'a Trial,
     index: NamespaceIx,
@@ -246,14 +246,14 @@ fn write_coordinators<'a>(
     Weighted::new(coordinators, rates)
 }
 
-/// One of the routes of a location's reads.
+/// One route that a location's reads can take.
 struct ReadRoute<'a> {
     coordinator: Coordinator<'a>,
-    /// Delay to the coordinator; `None` if it is at the same location.
+    /// The reader-to-coordinator delay, or `None` if they are colocated.
     hop: Option<LinkDelay<'a>>,
 }
 
-/// The routes that the reads of a location take, weighted by their shares.
+/// Returns the read routes from `location`, weighted by traffic fraction.
 fn read_routes<'a>(
     trial: &'a Trial,
     namespace: &'a Namespace,
@@ -278,10 +278,10 @@ fn read_routes<'a>(
     Weighted::new(routes, fractions)
 }
 
-/// Alternatives that are chosen at random, in proportion to their weights.
+/// A list that supports weighted random selection using the alias method.
 struct Weighted<T> {
     items: Vec<T>,
-    /// `None` if there is nothing to choose. Then no random number is drawn.
+    /// `None` with fewer than two items, in which case `choose` doesn't advance the RNG.
     alias_table: Option<WeightedAliasIndex<f64>>,
 }
 

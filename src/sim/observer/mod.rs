@@ -1,10 +1,10 @@
-//! Observers measure a trial without influencing it. They probe whether writes are visible, follow
-//! how writes spread, and answer what a read of a key would return.
+//! Measures a trial without perturbing it. Observers probe write visibility, track write
+//! propagation, and run what-if reads.
 //!
-//! Observers get only a read-only [`TrialView`], so the compiler guarantees that they change no replica,
-//! cache, queue, quota, budget or count. They keep their own state and counts, and schedule only
-//! events of their own. A [`Probe`] does pass through the caches and replicas, so there a property
-//! test takes the place of the compiler.
+//! Observers see the trial through a read-only [`TrialView`], so the compiler guarantees that they
+//! can't modify a replica, cache, queue, quota, budget, or counter. They keep separate state and
+//! counters, and schedule only their own events. The exception is a [`Probe`], which travels
+//! through the real caches and replicas. A property test checks that probes have no side effects.
 
 pub(crate) mod isolated;
 mod probe;
@@ -37,28 +37,28 @@ pub(crate) use tracked_writes::{ServedSince, TrackedWrite};
 
 pub use what_if::{HypotheticalRead, WhatIfQuery};
 
-/// The state and the counts of all observers of a trial.
+/// All observer state and counters for one trial.
 #[derive(Default)]
 pub(crate) struct Observers {
-    /// The sampled writes that are probed, indexed by [`ProbedWriteId`].
+    /// Writes sampled for probing, indexed by [`ProbedWriteId`].
     probed_writes: Vec<ProbedWrite>,
-    /// The followed writes of each namespace.
+    /// Indexed by namespace.
     tracked_writes: Vec<TrackedWrites>,
-    /// The question of [`ask`](crate::ask), if that runs the trial.
+    /// The what-if query, if [`ask`](crate::ask) is running this trial.
     query: Option<WhatIfQuery>,
-    /// The responses to it that have arrived.
+    /// Responses to `query` received so far.
     responses: Vec<HypotheticalRead>,
 
-    /// The observers' counts for each namespace.
+    /// Observer-only counters, indexed by namespace.
     counters: Vec<Segmented<NamespaceCounters>>,
 
-    /// Events that have yet to be scheduled.
+    /// Events to schedule on the next `flush`.
     pending_events: Vec<DueEvent>,
-    /// Probes that have yet to be sent.
+    /// Probes to send on the next `flush`.
     pending_probes: Vec<Probe>,
 }
 
-/// An event that observers want to handle at a time.
+/// An observer event and the time it should fire.
 #[derive(Clone, Copy, Debug)]
 struct DueEvent {
     at: Time,
@@ -66,7 +66,7 @@ struct DueEvent {
 }
 
 impl DueEvent {
-    /// The event as a consequence of a recorded write of `key`.
+    /// Converts this event into a `ScheduledEvent` tied to a recorded write to `key`.
     fn into_scheduled(self, namespace: NamespaceIx, key: KeyId) -> ScheduledEvent {
         ScheduledEvent {
             namespace,
@@ -78,17 +78,15 @@ impl DueEvent {
     }
 }
 
-/// The writes that observers recorded while only writes were simulated. The simulation of reads
-/// continues from them.
+/// The writes that observers record during the write pass and hand off to the read pass.
 #[derive(Default)]
 pub(crate) struct ObservedWrites {
     probed: Vec<ProbedWrite>,
-    /// The followed writes of each namespace.
+    /// Indexed by namespace.
     tracked: Vec<Vec<TrackedWrite>>,
 }
 
 impl ObservedWrites {
-    /// The followed writes of a namespace.
     pub(crate) fn tracked(&self, namespace: NamespaceIx) -> &[TrackedWrite] {
         self.tracked
             .get(namespace.index())
@@ -97,7 +95,7 @@ impl ObservedWrites {
 }
 
 impl Observers {
-    /// Creates the observers of a case; `None` if it observes no writes.
+    /// Creates a trial's observers, or returns `None` if no namespace probes or tracks writes.
     pub(crate) fn new(trial: &Trial, scope: OpScope) -> Option<Box<Observers>> {
         let case = trial.case;
         let observes_writes = case.namespaces.iter().any(|namespace| {
@@ -117,14 +115,14 @@ impl Observers {
         Some(Box::new(observers))
     }
 
-    /// Creates the observers for a simulation of reads that follows the simulation of all writes.
+    /// Creates observers for the read pass, seeded with the probed writes from the write pass.
     pub(crate) fn for_reads(trial: &Trial, observed: &ObservedWrites) -> Option<Box<Observers>> {
         let mut observers = Observers::new(trial, OpScope::Reads)?;
         observers.probed_writes.clone_from(&observed.probed);
         Some(observers)
     }
 
-    /// Observers that watch no location yet.
+    /// Creates observers that aren't watching any location yet.
     pub(crate) fn idle(trial: &Trial) -> Observers {
         let mut observers = Observers::default();
         for _ in &trial.case.namespaces {
@@ -139,8 +137,7 @@ impl Observers {
         self.pending_events.push(DueEvent { at, event });
     }
 
-    /// Schedules the events and sends the probes that the observers have asked for since the last
-    /// call.
+    /// Schedules all pending events and sends all pending probes.
     #[inline]
     pub(crate) fn flush(&mut self, context: &mut Context, effects: &mut Effects) {
         if self.pending_events.is_empty() && self.pending_probes.is_empty() {
@@ -155,7 +152,7 @@ impl Observers {
         }
     }
 
-    /// Handles the end of a probe, which has no version if it failed.
+    /// Handles a completed probe. `version` is `None` if the probe failed.
     pub(crate) fn handle_probe_result(
         &mut self,
         view: &TrialView,
@@ -171,7 +168,8 @@ impl Observers {
         }
     }
 
-    /// Checks the locations whose reads pass a cache that has changed.
+    /// Rechecks visibility at every location that reads through `cache`, after its entry for `key`
+    /// changes.
     #[inline]
     pub(crate) fn entry_changed(&mut self, view: &TrialView, cache: CacheId, key: KeyId) {
         let spec = view.groups[cache.namespace].spec;
@@ -192,13 +190,13 @@ impl Observers {
         }
     }
 
-    /// Whether a change of this key at a replica or cache can affect a followed write.
+    /// Returns whether a replica or cache change to `key` can affect a tracked write.
     pub(crate) fn is_tracking(&self, namespace: NamespaceIx, key: KeyId) -> bool {
         self.tracked_writes[namespace].has_active_writes(key)
     }
 
-    /// Prepares the observers for the reads of another group of locations, from the start of the
-    /// trial. Returns the events that let them observe the recorded writes there.
+    /// Switches the read pass to another location group, starting over from the beginning of the
+    /// trial. Returns the events needed to observe the recorded writes from those locations.
     pub(crate) fn start_location_group(
         &mut self,
         view: &TrialView,
@@ -223,7 +221,7 @@ impl Observers {
         events
     }
 
-    /// The observed writes, after a simulation of writes only.
+    /// Extracts the observed writes at the end of the write pass.
     pub(crate) fn into_observed_writes(self) -> ObservedWrites {
         let tracked = self
             .tracked_writes
@@ -236,15 +234,15 @@ impl Observers {
         }
     }
 
-    /// Removes the followed writes of each namespace, and returns since when the watched locations
-    /// serve them.
+    /// Drains each namespace's tracked writes, yielding the times at which the watched locations
+    /// started serving them.
     pub(crate) fn take_served_since(&mut self) -> impl Iterator<Item = Vec<ServedSince>> {
         self.tracked_writes
             .iter_mut()
             .map(TrackedWrites::take_served_since)
     }
 
-    /// Adds the observers' counts to the observations at the end of a trial.
+    /// Merges the observer counters into `result` at the end of a trial.
     pub(crate) fn report(mut self, trial: &Trial, result: &mut TrialResult) {
         for (index, counters) in self.counters.iter_mut().enumerate() {
             for (_, write) in &self.tracked_writes[index].writes {
@@ -258,7 +256,7 @@ impl Observers {
     }
 }
 
-/// What observers can see of a trial.
+/// The read-only view of a trial that observers get.
 pub(crate) struct TrialView<'w> {
     pub(crate) context: &'w Context<'w>,
     pub(crate) groups: &'w [ReplicaGroup<'w>],

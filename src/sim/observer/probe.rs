@@ -1,5 +1,4 @@
-//! Probes: additional reads at fixed delays after a commit. They measure whether the write is
-//! visible.
+//! Measures write visibility with probes: synthetic reads sent at fixed delays after a commit.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
 
@@ -12,7 +11,7 @@ use crate::requests::{Probe, ProbeKind};
 use crate::trial::OpScope;
 use crate::trial::streams::StreamLabel;
 
-/// A committed write that is probed.
+/// A committed write sampled for probing.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ProbedWrite {
     pub(super) namespace: NamespaceIx,
@@ -20,15 +19,15 @@ pub(super) struct ProbedWrite {
     version: Version,
     /// The location that sent the write to its coordinator.
     writer: LocationIx,
-    /// The stream from which those of its probes derive.
+    /// Parent of the per-probe RNG streams.
     stream: RngStream,
     committed: Time,
     observed: ObservationWeight,
 }
 
 impl ProbedWrite {
-    /// The events that send its probes: one for each delay, or none if this part of the trial
-    /// simulates no probing location. Like arrivals, probes end with the trial, or at a pause.
+    /// Returns one probe event per configured delay, or none if this partition has no probe
+    /// location. Like client arrivals, probes stop at the end of the trial or sampling window.
     pub(super) fn probe_events(
         &self,
         view: &TrialView,
@@ -57,7 +56,7 @@ impl ProbedWrite {
 }
 
 impl Observers {
-    /// Probes a write that commits now, if it belongs to the sample.
+    /// Registers a newly committed write for probing if sampling selects it.
     pub(super) fn probe(&mut self, view: &TrialView, commit: &Commit) {
         let now = view.context.now();
         let trial = view.context.trial;
@@ -90,14 +89,14 @@ impl Observers {
         };
         self.probed_writes.push(write);
 
-        // If only writes are simulated, the probes follow with the reads (`Observers::enter`).
+        // The write-only pass defers its probes to the read pass.
         if view.context.scope == OpScope::Everything {
             self.pending_events.extend(write.probe_events(view, id));
         }
     }
 
-    /// Sends a probe from each probing location. `delay` is the index of the delay that has passed
-    /// since the commit.
+    /// Sends a probe from each probe location in this partition. `delay` is an index into the
+    /// configured post-commit delays.
     pub(super) fn send_probes(&mut self, view: &TrialView, id: ProbedWriteId, delay: u16) {
         let write = self.probed_writes[id.0 as usize];
         let group = &view.groups[write.namespace];
@@ -121,7 +120,8 @@ impl Observers {
         }
     }
 
-    /// Checks and counts a probe that has returned the version `response`.
+    /// Records a completed probe as fresh or stale, depending on whether `response` reflects the
+    /// probed write.
     pub(super) fn on_probe_response(
         &mut self,
         view: &TrialView,
@@ -154,7 +154,8 @@ impl Observers {
     }
 }
 
-/// Whether this part of the trial simulates a location. All namespaces agree on that.
+/// Returns `true` if this partition simulates `location`. The result is the same for every
+/// namespace, so checking the first is enough.
 fn is_simulated(view: &TrialView, location: LocationIx) -> bool {
     view.tiers
         .first()

@@ -1,5 +1,4 @@
-//! Records the results of followed writes: when each location serves them, and from when on reads
-//! are fresh.
+//! Turns tracked writes into metrics: per-location staleness windows and time to visibility.
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, RngStream, Time};
 use edgelag_model::case::Namespace;
@@ -14,8 +13,8 @@ use crate::trial::Trial;
 use crate::trial::streams::StreamLabel;
 
 impl Trial<'_> {
-    /// Records the results of a followed write. `since` has, for each reading location, the time
-    /// from which it returns no older version; [`Time::NEVER`] if there is none.
+    /// Adds a tracked write's results to `counters`. `since` gives the time each reader location
+    /// stopped returning older versions, or [`Time::NEVER`] if it never did.
     pub(crate) fn record_tracked_write(
         &self,
         namespace: &Namespace,
@@ -62,8 +61,8 @@ impl Trial<'_> {
         }
     }
 
-    /// Draws one read from each probing location, and records the time after the commit from which
-    /// it is fresh. So each write contributes to the whole t-visibility curve.
+    /// Samples one read per probe location and records its time to visibility, so every write
+    /// contributes to the entire t-visibility curve.
     fn draw_visibility_times(
         &self,
         namespace: &Namespace,
@@ -126,9 +125,10 @@ impl Trial<'_> {
     }
 }
 
-/// Whether the followed writes of a namespace yield thresholds. Its reads must go straight to the
-/// replicas and depend on delays alone, and replicas must keep a write once they have it. If it has
-/// isolated writes, only those yield thresholds.
+/// Returns `true` if a namespace's time to visibility is sampled from its tracked writes.
+///
+/// This requires that reads go directly to the replicas, that their results depend only on delays,
+/// and that replicas never lose a write. Isolated writes, if configured, are used instead.
 fn samples_visibility_times(namespace: &Namespace) -> bool {
     let reads_in_one_step = matches!(
         namespace.policy.read_path(),

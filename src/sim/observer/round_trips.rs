@@ -1,5 +1,4 @@
-//! Round trips of isolated writes and reads. They are drawn in blocks, which is faster than one
-//! after the other.
+//! Samples round-trip delays for isolated writes and reads, in batches for speed.
 
 use edgelag_base::{Duration, Rng, RngStream};
 use edgelag_model::network::{Leg, LinkDelay};
@@ -8,10 +7,9 @@ use edgelag_model::replication::ReplicaRoundTrip;
 use crate::message::Endpoints;
 use crate::trial::Trial;
 
-/// Number of round trips in a block.
 const BATCH_SIZE: usize = 64;
 
-/// The two kinds of messages that make a round trip.
+/// The request and response message types in a round trip.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Legs {
     request: Leg,
@@ -29,17 +27,17 @@ impl Legs {
     };
 }
 
-/// An endless supply of round trips from one coordinator to one replica.
+/// A buffered sampler of round trips between one coordinator and one replica.
 pub(super) struct RoundTripSampler<'a> {
     request: LinkDelay<'a>,
-    /// `None` if request and response take half of one measured round trip each.
+    /// `None` if a single measured RTT is split evenly between the request and the response.
     response: Option<LinkDelay<'a>>,
     rng: Rng,
-    /// The delays of the requests of the current block, in nanoseconds.
+    /// Buffered request delays, in nanoseconds.
     out: [f64; BATCH_SIZE],
-    /// The delays of their responses, in nanoseconds.
+    /// Buffered response delays, in nanoseconds.
     back: [f64; BATCH_SIZE],
-    /// How many round trips of the block have been taken.
+    /// Index of the next unused sample in the batch.
     cursor: usize,
 }
 

@@ -1,24 +1,26 @@
-//! Which writes are observed, how often each counts, and until when.
+//! Selects which writes to observe, and assigns each a weight and a cutoff time.
 
 use edgelag_base::{Probability, Time};
 
 use crate::trial::Trial;
 
-/// How an observed write or a failed flow counts.
+/// The sampling weight and cutoff time for an observed write or a failed flow.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ObservationWeight {
-    /// How often it is counted; at least 1.
+    /// The number of observations this one represents. Always at least 1.
     pub(super) weight: u64,
-    /// The end of the traffic in which it happens: the duration, or a pause of a sample.
+    /// When the surrounding traffic stops, at the end of either the trial or the sampling window.
     pub(super) until: Time,
 }
 
 impl ObservationWeight {
-    /// Decides by 64 random `bits` whether a write is observed from `now` on. It stands for this
-    /// many `writes`, of which a `share` is to be observed.
+    /// Decides whether to observe a write, using the random `bits`. The write represents
+    /// `sampling_weight` real writes, and `fraction` of those should be observed.
     ///
-    /// Its weight is their product, rounded up or down at random so that the mean is right. So a
-    /// sample counts as many writes as the full traffic would, and observes no more.
+    /// The weight is their product, stochastically rounded to keep it unbiased: 2.3 becomes 3 with
+    /// probability 0.3, and 2 otherwise. On average, a sampled run therefore counts as many writes
+    /// as a full run without observing more. Returns `None` if the weight rounds to zero or `now`
+    /// is outside the measurement period.
     pub(super) fn select(
         trial: &Trial,
         now: Time,
@@ -41,8 +43,8 @@ impl ObservationWeight {
         }
     }
 
-    /// Whether a later window of a sample has begun by this time. What its traffic does says
-    /// nothing, because the operations of the pause are missing.
+    /// Returns `true` if a later sampling window has started by `at`. The observation can't
+    /// continue into that window, because the operations in the gap were never simulated.
     pub(super) fn is_interrupted_by(self, trial: &Trial, at: Time) -> bool {
         trial.traffic_until(at) > self.until
     }

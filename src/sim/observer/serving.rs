@@ -1,5 +1,7 @@
-//! Whether a location could return an older version than a write, according to the present content
-//! of its caches and the replicas.
+//! Determines whether a read at a location could miss a write, without simulating the read.
+//!
+//! This is a worst-case analysis of the current state: it finds the worst response the replicas
+//! could give, then passes that response back through the cache tiers.
 
 use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, ReplicaIx, Time, Version};
 use edgelag_model::cache::{CacheAction, LookupMode, Tier};
@@ -17,23 +19,23 @@ use crate::requests::StartedWrite;
 use crate::trial::detours::Detour;
 use crate::trial::read_times::RARE_DELAY;
 
-/// What reads at a location return, compared with a write.
+/// A location's current freshness with respect to one write.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ServedState {
-    /// Whether no read that begins now returns an older version.
+    /// True if a read starting now cannot return an older version.
     pub(super) fresh: bool,
-    /// Whether no older version is left that a read could return later.
+    /// True if no older version remains for a future read to return.
     pub(super) settled: bool,
-    /// The next expiry of a cache entry or of the bounds, which may change the result;
-    /// [`Time::NEVER`] if there is none.
+    /// When a cache entry or staleness bound next expires and may change this state, or
+    /// [`Time::NEVER`] if none will.
     pub(super) next_expiry: Time,
-    /// Whether the result may change when a replica receives a version. It does not while caches
-    /// hide the replicas and are not settled themselves.
+    /// Whether a replica update could change this state. False while unsettled caches mask the
+    /// replicas.
     pub(super) awaits_replicas: bool,
 }
 
 impl ServedState {
-    /// The result for a location whose reads can take either of two paths.
+    /// Combines the states of two alternative read paths, keeping the worst case.
     fn and(self, other: ServedState) -> ServedState {
         ServedState {
             fresh: self.fresh && other.fresh,
@@ -44,19 +46,19 @@ impl ServedState {
     }
 }
 
-/// What the caches of one tier on the way of a read hold.
+/// The combined state of one tier's caches on a read path.
 struct TierState {
-    /// Whether one of them has no entry to answer from, and would pass the read on.
+    /// At least one cache would miss and forward the read.
     may_miss: bool,
-    /// Whether one of them would answer with an older version.
+    /// At least one cache would serve a stale version.
     serves_stale: bool,
-    /// Whether one of them has an expired older version that it serves if its fetch fails.
+    /// At least one cache would fall back to an expired, stale version if its fetch failed.
     serves_stale_on_error: bool,
     next_expiry: Time,
 }
 
 impl TierState {
-    /// A tier that passes all reads on.
+    /// A tier with no caches, which forwards every read.
     const ABSENT: TierState = TierState {
         may_miss: true,
         serves_stale: false,
@@ -64,7 +66,7 @@ impl TierState {
         next_expiry: Time::NEVER,
     };
 
-    /// What a read gets from this tier, if the next one would give it `behind`.
+    /// Returns this tier's worst-case response, given the `upstream` response to a miss.
     fn response(&self, upstream: WorstResponse) -> WorstResponse {
         if self.serves_stale {
             WorstResponse::Stale
@@ -82,16 +84,18 @@ impl TierState {
     }
 }
 
-/// What all caches on the way of a read hold.
+/// The state of every cache tier on a read path.
 struct CachePath {
-    /// From the replicas to the client.
+    /// Ordered from the store side to the client side.
     tiers: [TierState; 3],
-    /// Reads bypass an upper cache that is known to be down, but may use it again later.
+    /// False while reads bypass the upper cache, as they do when it is known to be down. Its
+    /// contents still matter because reads may return to it.
     queries_upper: bool,
 }
 
 impl CachePath {
-    /// What a client gets, if the store would answer `of_store`.
+    /// Returns the worst-case response at the client after `store_response` passes through the
+    /// caches.
     fn response(&self, store_response: WorstResponse) -> WorstResponse {
         let queried_tiers = &self.tiers[usize::from(!self.queries_upper)..];
         queried_tiers
@@ -99,7 +103,7 @@ impl CachePath {
             .fold(store_response, |upstream, tier| tier.response(upstream))
     }
 
-    /// Whether a client gets the same whatever the store would answer.
+    /// Returns `true` if the client gets the same response whether the store is fresh or stale.
     fn masks_store(&self) -> bool {
         self.response(WorstResponse::Fresh) == self.response(WorstResponse::Stale)
     }
@@ -114,7 +118,8 @@ impl CachePath {
     }
 }
 
-/// The worst that a read can get, from good to bad. A cache may answer a failure with an old value.
+/// A read's worst-case outcome, ordered from best to worst. `Failure` is worse than `Fresh` because
+/// a cache may fall back to a stale value on error.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum WorstResponse {
     Fresh,
@@ -122,7 +127,7 @@ enum WorstResponse {
     Stale,
 }
 
-/// A comparison of what the reads of a location can find of a key with one version.
+/// Context for checking whether reads of `key` at `location` could miss the `target` version.
 struct Inspection<'w> {
     view: &'w TrialView<'w>,
     group: &'w ReplicaGroup<'w>,
@@ -133,7 +138,7 @@ struct Inspection<'w> {
 }
 
 impl TrialView<'_> {
-    /// Whether a read that starts now at a location can get as far as this cache.
+    /// Returns `true` if a read starting now at `location` could fall through to `cache`.
     pub(super) fn reads_reach(&self, cache: CacheId, key: KeyId, location: LocationIx) -> bool {
         let spec = self.groups[cache.namespace].spec;
         let tiers = &self.tiers[cache.namespace];
@@ -152,9 +157,9 @@ impl TrialView<'_> {
             && downstream_tiers.all(|tier| tiers.serving(tier, location).any(fetches))
     }
 
-    /// What a read that starts now at a location would return, compared with a write. Considers
-    /// what the caches and the replicas on its way contain at this instant. A read that fails
-    /// returns no older version. `is_applied` says whether all replicas have the write.
+    /// Evaluates whether a read starting now at `location` could miss `write`, given the current
+    /// cache and replica contents. A failed read doesn't count as stale. `is_applied` indicates
+    /// that every replica has the write.
     pub(super) fn would_serve(
         &self,
         namespace: NamespaceIx,
@@ -184,7 +189,7 @@ impl TrialView<'_> {
         state
     }
 
-    /// Returns true for a standby location while no client has to leave its own.
+    /// Returns `true` if `location` is a standby and no reader location needs to fail over.
     fn is_idle_standby(&self, namespace: NamespaceIx, location: LocationIx) -> bool {
         let spec = self.groups[namespace].spec;
         spec.standby.contains(&location)
@@ -206,14 +211,15 @@ impl<'w> Inspection<'w> {
         detours.contains(self.group.index, self.location, detour)
     }
 
-    /// What reads return on one path: through `caches`, and from `sender` to the replicas.
+    /// Evaluates one read path, which goes through `caches` and then from `sender` to the replicas.
     fn evaluate_path(
         &self,
         caches: &CachePath,
         sender: LocationIx,
         is_applied: bool,
     ) -> ServedState {
-        // Going through the routes to the replicas takes longest, and mostly changes nothing.
+        // Enumerating replica routes is the expensive step and rarely affects the result, so skip
+        // it when possible.
         let may_settle = is_applied && caches.is_settled();
         let has_faults = self.view.context.faults.is_some() || self.group.spec.has_faults;
         let (response, deadline) = if may_settle && !has_faults {
@@ -232,13 +238,13 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// The worst response of the replicas to a read that `sender` sends them, and when it improves
-    /// without any event; [`Time::NEVER`] if it does not.
+    /// Returns the store's worst-case response to a read from `sender`, and when a staleness bound
+    /// will make it fresh ([`Time::NEVER`] if none will).
     fn store_response(&self, sender: LocationIx) -> (WorstResponse, Time) {
         let mut response = self.worst_route_response(sender);
         let mut max_age = self.group.spec.policy.max_age();
 
-        // A read of the past misses a recent write, whatever its replica holds.
+        // A historical read misses recent writes even on an up-to-date replica.
         if let Some(age) = self.group.spec.policy.read_lookback() {
             response = WorstResponse::Stale;
             max_age = Some(age);
@@ -253,12 +259,12 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// Follows a response of the replicas back to a client.
+    /// Propagates the store's response through the caches to get the client-visible state.
     fn through_caches(&self, response: WorstResponse, caches: &CachePath) -> ServedState {
         let are_settled = caches.is_settled();
         ServedState {
             fresh: caches.response(self.with_errors(response)) != WorstResponse::Stale,
-            // Errors only hide an old value of the replicas for a while.
+            // Ignore injected errors here, since they only mask a stale replica temporarily.
             settled: response != WorstResponse::Stale && are_settled,
             next_expiry: caches.next_expiry(),
             awaits_replicas: are_settled || !caches.masks_store(),
@@ -280,7 +286,7 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// The content of the caches of a tier that serve the location.
+    /// Summarizes the caches in `tier` that serve this location.
     fn tier_state(&self, tier: Tier) -> TierState {
         if self.group.spec.tier(tier).is_none() {
             return TierState::ABSENT;
@@ -319,12 +325,12 @@ impl<'w> Inspection<'w> {
         state
     }
 
-    /// The worst response on any route of a read that `sender` sends to the replicas.
+    /// Returns the worst-case response across all read routes from `sender` to the replicas.
     fn worst_route_response(&self, sender: LocationIx) -> WorstResponse {
         let policy = &self.group.spec.policy;
         let placement = self.group.client_placement();
 
-        // The result is the same with any stream.
+        // Any RNG stream works, since every alternative route is visited.
         let requester = Requester::new(sender, self.group.stream);
         let route = policy.route(ReplicaOpKind::Read, self.key, requester, placement);
 
@@ -341,7 +347,7 @@ impl<'w> Inspection<'w> {
         worst
     }
 
-    /// The worst response of the store, if its replicas would give `response` without errors.
+    /// Adjusts the store's worst-case response for active error-injection faults.
     fn with_errors(&self, response: WorstResponse) -> WorstResponse {
         let namespace = self.group.index;
         match self.view.context.active_faults() {
@@ -353,7 +359,7 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// The worst response on a route, whichever replicas it asks and whichever respond first.
+    /// Returns the worst-case response on `route`, across all replica choices and arrival orders.
     fn route_response(&self, route: Route, sender: LocationIx) -> WorstResponse {
         let coordinator = route.coordinator();
         if !self.can_coordinate(&route.replica_op()) {
@@ -411,7 +417,7 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// The most responses with an old version that can arrive before any with a fresh one.
+    /// Returns the maximum number of stale responses that can beat the first fresh one.
     fn max_stale_before_fresh(&self, candidates: &Candidates, coordinator: LocationIx) -> usize {
         let deadline = candidates
             .certain
@@ -444,7 +450,8 @@ impl<'w> Inspection<'w> {
             + count_in_time(&candidates.possible, Duration::ZERO).min(open_requests)
     }
 
-    /// A limited link or a fault on the way can hold up a response for any length of time.
+    /// Returns a practical upper bound on a replica's response time, or `Duration::MAX` if a
+    /// bandwidth limit or network fault makes it unbounded.
     fn slowest_round_trip(&self, replica: ReplicaIx, coordinator: LocationIx) -> Duration {
         let context = self.view.context;
         let at = self.group.placement.at[replica];
@@ -476,7 +483,8 @@ impl<'w> Inspection<'w> {
             + delay(&network.link_delay(Leg::ReadResponse, at, coordinator))
     }
 
-    /// When the wanted write has been in the log for this time; `None` if it is not in the log.
+    /// Returns when the target write's log entry reaches `age`, or `None` if the write isn't in the
+    /// log.
     fn reaches_age(&self, age: Duration) -> Option<Time> {
         let log = self.group.replicas.log()?;
         Some(log.applied_at(self.key, self.target)? + age)
@@ -487,15 +495,15 @@ impl<'w> Inspection<'w> {
         self.is_stale(replicas.version_at(replica, self.key, self.now))
     }
 
-    /// Whether the coordinator of a read may respond to it.
+    /// Returns `true` if the read's coordinator is up and isn't blocked by an expired lease.
     fn can_coordinate(&self, read: &ReplicaOp) -> bool {
         let group = self.group;
         group.is_up(Participant::Coordinator, read.coordinator)
             && !group.lease_expired(read, self.now)
     }
 
-    /// The worst that `from` gets if `to` gives this response. If only the way back is down, a
-    /// retransmission can still deliver it.
+    /// Adjusts the response from `to` for network partitions. If only the return path to `from` is
+    /// cut, a retransmission may still deliver the response.
     fn over_link(
         &self,
         from: LocationIx,

@@ -1,5 +1,8 @@
-//! The threshold of a randomly drawn read: the time after a commit from which the read is fresh.
-//! One draw thus contributes to the whole t-visibility curve.
+//! Computes time to visibility: how long after a commit a sampled read must start to be fresh.
+//!
+//! Solving for this time lets one sample contribute to the entire t-visibility curve. For example,
+//! if the queried replica applies the write 30 ms after the commit and the request takes 10 ms to
+//! get there, the read is fresh at every delay from 20 ms on.
 
 use std::slice;
 
@@ -7,23 +10,23 @@ use edgelag_base::{Duration, ReplicaIx, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::replication::{ReadPath, ReplicaRoundTrip, Route};
 
-/// Computes the thresholds of reads that go straight to the replicas of a namespace.
+/// Computes time to visibility for reads that go directly to a namespace's replicas.
 pub(super) struct VisibilityCalculator {
-    /// Whether the coordinator answers from its own replica, without a round trip.
+    /// Whether the coordinator reads its local replica and skips the round trip.
     reads_locally: bool,
-    /// A buffer for the responses to one read.
+    /// Scratch buffer, reused across reads.
     responses: Vec<Response>,
 }
 
-/// A replica's response to a drawn read. Responses are ordered by their arrival. Both times count
-/// from the start of the read at its coordinator.
+/// A replica's response to a sampled read, ordered by arrival time. Times are relative to when the
+/// coordinator starts the read.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Response {
-    /// When it reaches the coordinator.
+    /// When the response reaches the coordinator.
     arrives_at: Duration,
     /// When the request reaches the replica.
     queried_at: Duration,
-    /// The number of requests that were sent before its own.
+    /// The request's send order, used as a tiebreaker.
     position: u16,
     replica: ReplicaIx,
 }
@@ -36,13 +39,13 @@ impl VisibilityCalculator {
         }
     }
 
-    /// The shortest time after a commit from which a read is fresh. A read that begins t after the
-    /// commit is stale if each of the first R replicas to answer is asked before it has the write
-    /// (PBS, section 5.1). Returns `None` if none of them ever gets the write.
+    /// Returns the minimum delay after a commit at which a read is fresh. A read is stale if all of
+    /// the first R responders are queried before they apply the write (PBS, section 5.1). Returns
+    /// `None` if none of them ever applies it.
     ///
-    /// - `at_coordinator`: when a read that begins at the commit reaches its coordinator.
-    /// - `applied`: when each replica has the write.
-    /// - `round_trip`: draws the delays of a request to a replica and of its response.
+    /// - `at_coordinator`: when a read started at commit time reaches its coordinator.
+    /// - `applied`: when each replica applies the write.
+    /// - `round_trip`: samples the request and response delays for a replica.
     pub(super) fn time_to_visibility(
         &mut self,
         route: &Route,
@@ -59,7 +62,8 @@ impl VisibilityCalculator {
             .min()
     }
 
-    /// Fills the buffer. Returns the number of responses that the read waits for.
+    /// Samples one response per queried replica into `self.responses` and returns the read quorum
+    /// size.
     #[inline]
     fn draw_responses(
         &mut self,
@@ -87,7 +91,8 @@ impl VisibilityCalculator {
         usize::from(quorum_size)
     }
 
-    /// The first `count` responses to arrive, in any order. The two common cases avoid sorting.
+    /// Returns the `count` earliest responses, in no particular order. Skips sorting in the common
+    /// cases of one or all.
     #[inline]
     fn first_responses(&mut self, count: usize) -> &[Response] {
         if count >= self.responses.len() {

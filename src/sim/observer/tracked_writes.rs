@@ -1,5 +1,4 @@
-//! The writes that are followed, with the replicas that have them and the locations that serve
-//! them.
+//! Bookkeeping for tracked writes: which replicas hold each write and which locations serve it.
 
 use std::ops::{Index, IndexMut};
 
@@ -13,63 +12,66 @@ use super::selection::ObservationWeight;
 use crate::group::ReplicaGroup;
 use crate::requests::StartedWrite;
 
-/// The followed writes of a namespace.
+/// One namespace's tracked writes.
 #[derive(Default)]
 pub(super) struct TrackedWrites {
     pub(super) writes: Slab<TrackedWrite>,
-    /// For each key, the writes that a change of the key can affect.
+    /// Active writes per key, as indices into `writes`. A change to a key only updates its active
+    /// writes.
     active: FxHashMap<KeyId, Vec<u32>>,
-    /// For each key, the writes that have settled at all watched locations, oldest first. Only the
-    /// return of an older version affects them.
+    /// Writes that have settled at every watched location, per key and oldest first. They stay
+    /// inactive unless an older version reappears.
     settled: FxHashMap<KeyId, Vec<u32>>,
     /// The value of [`ReplicaGroup::rollbacks`] when the settled writes were last checked.
     rollbacks: u64,
     /// The watched locations, as indices into [`VisibilityPlan::readers`].
     pub(super) watched: Vec<u16>,
-    /// Results for writes that were simulated before the reads.
+    /// Results for writes loaded from the write-only pass.
     served_since: Vec<ServedSince>,
 }
 
-/// The time from which a location serves a followed write.
+/// The time at which a tracked write became visible at one location.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ServedSince {
-    /// The index of the write among the observed writes of its namespace.
+    /// Index into the namespace's tracked writes.
     pub(crate) write: u32,
     /// The location, as an index into [`VisibilityPlan::readers`].
     pub(crate) reader: u16,
-    /// [`Time::NEVER`] if it still returns an older version at the end.
+    /// [`Time::NEVER`] if the location is still stale when the trial ends.
     pub(crate) since: Time,
 }
 
-/// A sampled write that is followed.
+/// A sampled write and its propagation state across replicas and reader locations.
 #[derive(Clone)]
 pub(crate) struct TrackedWrite {
     pub(super) write: StartedWrite,
     pub(super) observed: ObservationWeight,
     /// The commit time; [`Time::NEVER`] if pending.
     pub(super) committed: Time,
-    /// Since when each replica has this version or a newer one; [`Time::NEVER`] if it lacks it.
-    /// A replica that does not store the key lacks nothing.
+    /// When each replica applied this version or a newer one, or [`Time::NEVER`] if the replica
+    /// lacks it. Replicas that don't store the key count as up to date.
     pub(super) applied: Vec<Time>,
-    /// The state of each watched location.
+    /// One entry per watched location.
     pub(super) readers: Vec<ReaderState>,
 }
 
-/// Whether a location serves a followed write.
+/// A tracked write's visibility at one location.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ReaderState {
-    /// Since when it has returned no older version; [`Time::NEVER`] if it would return one now.
+    /// When the location stopped returning older versions, or [`Time::NEVER`] if it is currently
+    /// stale.
     pub(super) since: Time,
-    /// When the window closed, if a later fault reopened it. Otherwise, [`Time::NEVER`].
+    /// When the staleness window closed before a fault reopened it, or [`Time::NEVER`] if no fault
+    /// did.
     pub(super) closed_before_fault: Time,
-    /// Whether all replicas have the write, and no cache that the location reads through has an
-    /// older version. The location is then no longer checked, unless one comes back.
+    /// Set once every replica has the write and no cache on the read path holds an older version.
+    /// Checks skip a settled location until an older version reappears.
     pub(super) settled: bool,
     /// Whether a check is scheduled for the current instant.
     pub(super) is_due: bool,
-    /// Whether it has to be checked when a replica receives or loses the write.
+    /// Whether to recheck the location when a replica gains or loses the write.
     pub(super) awaits_replicas: bool,
-    /// Time of the next check that no other event will cause, such as at an expiry.
+    /// When the next timer-driven check runs, for example at a cache expiry.
     pub(super) next_check: Time,
 }
 
@@ -85,7 +87,7 @@ impl ReaderState {
 }
 
 impl TrackedWrite {
-    /// A write that has not committed by `now`, and that no replica has yet.
+    /// Creates the state for an uncommitted write that hasn't reached any replica.
     pub(super) fn new(
         write: StartedWrite,
         observed: ObservationWeight,
@@ -108,8 +110,8 @@ impl TrackedWrite {
         }
     }
 
-    /// Records the version that a replica holds now. Returns whether it has received or lost the
-    /// write.
+    /// Records that `replica` now holds version `held`. Returns `true` if the replica gained or
+    /// lost this write.
     pub(super) fn update(
         &mut self,
         replica: ReplicaIx,
@@ -135,18 +137,18 @@ impl TrackedWrite {
         has_write != had_write
     }
 
-    /// For each watched location, since when it returns no older version.
+    /// Returns when each watched location stopped serving older versions.
     pub(super) fn served_since(&self) -> Vec<Time> {
         self.readers.iter().map(|reader| reader.since).collect()
     }
 
-    /// Whether all replicas have this version or a newer one.
+    /// Returns `true` if every replica has this version or a newer one at `now`.
     pub(super) fn is_applied(&self, now: Time) -> bool {
         self.applied.iter().all(|&at| at <= now)
     }
 
-    /// When the next replica receives a write that was simulated before the reads;
-    /// [`Time::NEVER`] if none does, and for other writes.
+    /// Returns the next time a replica will apply this write, or [`Time::NEVER`] if none is known.
+    /// Only writes from the write-only pass have future apply times.
     pub(super) fn next_applied(&self, now: Time) -> Time {
         let future_times = self.applied.iter().copied().filter(|&at| at > now);
         future_times.min().unwrap_or(Time::NEVER)
@@ -154,7 +156,7 @@ impl TrackedWrite {
 }
 
 impl TrackedWrites {
-    /// Watches the reading locations that `is_watched` selects.
+    /// Replaces the watch list with the reader locations matching `is_watched`.
     pub(super) fn watch(
         &mut self,
         visibility: &VisibilityPlan,
@@ -168,7 +170,7 @@ impl TrackedWrites {
         }
     }
 
-    /// The writes in the order of their indices.
+    /// Returns the writes in index order.
     pub(super) fn into_writes(self) -> Vec<TrackedWrite> {
         self.writes
             .into_iter()
@@ -176,7 +178,7 @@ impl TrackedWrites {
             .collect()
     }
 
-    /// Keeps the results for a write that was simulated before the reads.
+    /// Saves the per-location results for a write from the write-only pass.
     fn save_results(&mut self, write: u32, tracked: &TrackedWrite) {
         for (&reader, state) in self.watched.iter().zip(&tracked.readers) {
             self.served_since.push(ServedSince {
@@ -187,8 +189,8 @@ impl TrackedWrites {
         }
     }
 
-    /// Removes all writes that were simulated before the reads, settled or not, and returns their
-    /// results.
+    /// Drains all writes loaded from the write-only pass, settled or not, and returns their
+    /// per-location results.
     pub(super) fn take_served_since(&mut self) -> Vec<ServedSince> {
         for (write, tracked) in std::mem::take(&mut self.writes) {
             self.save_results(write as u32, &tracked);
@@ -199,17 +201,16 @@ impl TrackedWrites {
         std::mem::take(&mut self.served_since)
     }
 
-    /// Whether a change of the key can affect a followed write.
     pub(super) fn has_active_writes(&self, key: KeyId) -> bool {
         self.active.contains_key(&key)
     }
 
-    /// The indices of the writes that a change of the key can affect.
+    /// Returns the indices of the active writes to `key`.
     pub(super) fn active_writes(&self, key: KeyId) -> &[u32] {
         self.active.get(&key).map_or(&[], Vec::as_slice)
     }
 
-    /// The index of the write that creates a version, if a change of the key can affect it.
+    /// Returns the index of the active write that created `version`, if any.
     pub(super) fn find(&self, key: KeyId, version: Version) -> Option<u32> {
         self.active_writes(key)
             .iter()
@@ -217,21 +218,22 @@ impl TrackedWrites {
             .find(|&index| self[index].write.version == version)
     }
 
-    /// The keys whose changes can affect a write, in ascending order.
+    /// Returns the keys with active writes, in ascending order.
     pub(super) fn sorted_keys(&self) -> Vec<KeyId> {
         let mut keys: Vec<KeyId> = self.active.keys().copied().collect();
         keys.sort_unstable();
         keys
     }
 
-    /// Adds a write, and returns its index. Changes of its key affect it only after
-    /// [`TrackedWrites::activate`].
+    /// Inserts a write and returns its index. The write stays inactive until it is passed to
+    /// `activate`.
     pub(super) fn insert(&mut self, mut tracked: TrackedWrite) -> u32 {
         tracked.readers = vec![ReaderState::UNCHECKED; self.watched.len()];
         self.writes.insert(tracked) as u32
     }
 
-    /// Sets aside a write that has settled at all watched locations.
+    /// Moves a write to its key's settled list. The write must have settled at every watched
+    /// location.
     pub(super) fn settle(&mut self, index: u32, group: &ReplicaGroup) {
         self.deactivate(index);
 
@@ -240,7 +242,8 @@ impl TrackedWrites {
         self.settled.entry(key).or_default().insert(position, index);
     }
 
-    /// The position in the settled writes of a key from which they are newer than `version`.
+    /// Returns the position in the settled list for `key` where writes newer than `version` start,
+    /// or `None` if the key has no such list.
     fn first_missed(&self, key: KeyId, version: Version, group: &ReplicaGroup) -> Option<usize> {
         let settled = self.settled.get(&key)?;
         let last_seen = settled
@@ -249,7 +252,8 @@ impl TrackedWrites {
         Some(last_seen.map_or(0, |position| position + 1))
     }
 
-    /// Visits the watched locations of each write that is newer than `version`.
+    /// Calls `visit` once per watched location for every write to `key`, active or settled, that is
+    /// newer than `version`.
     #[inline]
     pub(super) fn for_each_missed(
         &mut self,
@@ -273,20 +277,21 @@ impl TrackedWrites {
         }
     }
 
-    /// Whether any write of a key is followed, settled or not.
+    /// Returns `true` if `key` has tracked writes, active or settled.
     #[inline]
     pub(super) fn contains_key(&self, key: KeyId) -> bool {
         self.has_active_writes(key) || self.settled.contains_key(&key)
     }
 
-    /// Resumes following the settled writes that are newer than what a cache or a replica now holds.
+    /// Reactivates the settled writes newer than `held`, the version that a cache or replica now
+    /// stores.
     #[inline]
     pub(super) fn reopen(&mut self, key: KeyId, held: Version, group: &ReplicaGroup) {
         if let Some(first) = self.first_missed(key, held, group)
             && let Some(settled) = self.settled.get_mut(&key)
             && first < settled.len()
         {
-            // Oldest first, so that each settles again at the end of the list.
+            // Keep them oldest first, so settling each one again is a cheap append.
             let unsettled = self.active.entry(key).or_default();
             unsettled.extend(settled.drain(first..));
         }
@@ -297,13 +302,13 @@ impl TrackedWrites {
         self.writes.remove(index as usize)
     }
 
-    /// From now on, changes of its key affect the write.
+    /// Subscribes a write to changes to its key.
     pub(super) fn activate(&mut self, index: u32) {
         let key = self[index].write.key;
         self.active.entry(key).or_default().push(index);
     }
 
-    /// From now on, changes of its key no longer affect the write.
+    /// Unsubscribes a write from changes to its key.
     fn deactivate(&mut self, index: u32) {
         let key = self[index].write.key;
         let Some(indices) = self.active.get_mut(&key) else {
@@ -318,8 +323,7 @@ impl TrackedWrites {
         }
     }
 
-    /// From now on, changes of a key no longer affect those of its writes that have committed and
-    /// that all replicas have.
+    /// Deactivates the writes to `key` that are committed and fully replicated.
     pub(super) fn release_applied(&mut self, key: KeyId, now: Time) {
         let Some(indices) = self.active.get_mut(&key) else {
             return;
@@ -334,7 +338,8 @@ impl TrackedWrites {
         }
     }
 
-    /// Records the versions that all replicas hold now, after a fault may have changed them.
+    /// Resyncs the tracked writes with each replica's current version, which a fault may have
+    /// changed.
     pub(super) fn update_all(&mut self, group: &ReplicaGroup, now: Time) {
         let holders = |key| {
             group

@@ -1,9 +1,9 @@
-//! Measures how long old values can be read. A sample of the writes is followed until no location
-//! that reads can return an older version.
+//! Measures staleness windows: how long an old value stays readable after a write commits. Each
+//! sampled write is tracked until no reader location can return an older version.
 //!
-//! A location is checked whenever something happens that may change what it serves: the commit, a
-//! new version at a replica or in a cache, the expiry of an entry, or a fault. What a fetch in
-//! progress will deliver is not known yet, so that is taken into account when it ends.
+//! Checks are event-driven. A commit, a new version in a replica or cache, a cache expiry, or a
+//! fault triggers a check at each affected location. An in-flight fetch has no result yet, so it is
+//! accounted for retroactively when it completes.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
 use edgelag_model::cache::LookupMode;
@@ -20,7 +20,7 @@ use crate::trial::streams::StreamLabel;
 use crate::write_log::ScheduledEvent;
 
 impl Observers {
-    /// Follows a write from now on, if it belongs to the sample.
+    /// Starts tracking `write` if sampling selects it.
     pub(crate) fn track_write(
         &mut self,
         view: &TrialView,
@@ -45,7 +45,8 @@ impl Observers {
         tracked_writes.activate(index);
     }
 
-    /// Handles a version that a replica has received.
+    /// Updates a key's tracked writes after a replica applies a version, and schedules any
+    /// resulting checks.
     pub(crate) fn on_version_applied(
         &mut self,
         view: &TrialView,
@@ -55,7 +56,7 @@ impl Observers {
         let group = &view.groups[namespace];
         self.tracked_writes[namespace].reopen(applied.key, applied.held, group);
 
-        // By position, because scheduling borrows all observers and a copy would allocate.
+        // Loop by index: `schedule_checks` needs `&mut self`, and cloning the list would allocate.
         for position in 0..self.tracked_writes[namespace]
             .active_writes(applied.key)
             .len()
@@ -71,8 +72,8 @@ impl Observers {
         self.release_if_recorded(view, namespace, applied.key);
     }
 
-    /// Handles the commit of a write. Checks all watched locations if the
-    /// write is followed, and probes it if it belongs to the sample of probed writes.
+    /// Handles a commit. A tracked write is checked at every watched location, and a write sampled
+    /// for probing gets its probes.
     pub(crate) fn on_commit(&mut self, view: &TrialView, commit: &Commit) {
         let Commit {
             namespace, version, ..
@@ -93,16 +94,16 @@ impl Observers {
         self.schedule_checks(view, id, |_, _| true);
     }
 
-    /// If only writes are simulated: a committed write that all replicas have is recorded
-    /// completely, so changes of its key no longer matter.
+    /// Stops updating the committed, fully replicated writes to `key`, since their records are
+    /// complete. Only applies in the write-only pass.
     fn release_if_recorded(&mut self, view: &TrialView, namespace: NamespaceIx, key: KeyId) {
         if view.context.scope == OpScope::Writes {
             self.tracked_writes[namespace].release_applied(key, view.context.now());
         }
     }
 
-    /// Adds recorded writes, which keep their indices, and an event for the commit of each. Does
-    /// nothing if no location is watched.
+    /// Loads the tracked writes from the write-only pass, preserving their indices, and appends one
+    /// commit event per write to `events`. Does nothing if no location is watched.
     pub(super) fn track_recorded(
         &mut self,
         namespace: NamespaceIx,
@@ -124,14 +125,15 @@ impl Observers {
         }
     }
 
-    /// Handles the commit of a recorded write.
+    /// Activates a write from the write-only pass at its commit time and schedules its first
+    /// checks.
     pub(super) fn track_from_commit(&mut self, view: &TrialView, id: TrackedWriteId) {
         self.tracked_writes[id.namespace].activate(id.write);
         self.schedule_checks(view, id, |_, _| true);
     }
 
-    /// Checks the locations again whose cache now holds an older version than a settled write. For
-    /// example, two writes commit in one order and are written through in the other.
+    /// Reopens settled writes at the locations `cache` serves if it has regressed to an older
+    /// version. This can happen when write-throughs reach the cache out of commit order.
     #[inline]
     pub(super) fn unsettle(
         &mut self,
@@ -163,7 +165,7 @@ impl Observers {
         }
     }
 
-    /// Schedules checks of the locations that may now serve another version of a key.
+    /// Schedules checks for the active writes to `key` at each location matching `has_changed`.
     pub(super) fn recheck_key(
         &mut self,
         view: &TrialView,
@@ -171,7 +173,7 @@ impl Observers {
         key: KeyId,
         has_changed: impl Fn(LocationIx) -> bool,
     ) {
-        // By position, because scheduling borrows all observers and a copy would allocate.
+        // Loop by index: `schedule_checks` needs `&mut self`, and cloning the list would allocate.
         for position in 0..self.tracked_writes[namespace].active_writes(key).len() {
             let write = self.tracked_writes[namespace].active_writes(key)[position];
             let id = TrackedWriteId { namespace, write };
@@ -179,8 +181,8 @@ impl Observers {
         }
     }
 
-    /// Keeps the windows of the writes that a fetch has missed open for as long as reads could join
-    /// it.
+    /// Extends the staleness window of each write that a fetch missed, up to the last moment a read
+    /// could have joined that fetch.
     #[inline]
     pub(crate) fn extend_windows(&mut self, view: &TrialView, delivery: FetchDelivery) {
         let FetchDelivery {
@@ -199,8 +201,8 @@ impl Observers {
         });
     }
 
-    /// Schedules checks of all locations after a fault or a change of membership: caches may be
-    /// empty, locations may read other replicas, and replicas may have lost their disks.
+    /// Schedules checks at every location after a fault or membership change, which may have
+    /// flushed caches, rerouted reads, or wiped replica disks.
     pub(crate) fn on_faults_changed(&mut self, view: &TrialView, namespace: NamespaceIx) {
         let tracked_writes = &mut self.tracked_writes[namespace];
         tracked_writes.update_all(&view.groups[namespace], view.context.now());
@@ -210,8 +212,9 @@ impl Observers {
         }
     }
 
-    /// Schedules checks of a committed write at the locations that may serve another version now.
-    /// They come after all other events of this instant, so each location is checked only once.
+    /// Schedules a check for a committed write at each unsettled location matching `has_changed`.
+    /// Checks run after all other events at this instant, so simultaneous changes coalesce into one
+    /// check per location.
     fn schedule_checks(
         &mut self,
         view: &TrialView,
@@ -241,7 +244,8 @@ impl Observers {
         }
     }
 
-    /// Checks whether a watched location could return an older version than a followed write now.
+    /// Checks whether a watched location could currently miss a tracked write, and updates its
+    /// staleness window.
     pub(super) fn check_visibility(&mut self, view: &TrialView, id: TrackedWriteId, reader: u16) {
         let now = view.context.now();
         let tracked_writes = &mut self.tracked_writes[id.namespace];
@@ -262,9 +266,9 @@ impl Observers {
             return;
         }
 
-        // Faults are lifted after the trial so that it can drain. No client reads from a replica
-        // that comes back then, so its old values must not reopen a window. But a write that no
-        // replica has is gone for good, and reads that waited may already have missed it.
+        // Faults are cleared at the end of a trial so it can drain. A replica that recovers then
+        // serves no clients, so its stale data must not reopen a window. The exception is a write
+        // that no replica holds: it is permanently lost, and blocked reads may have missed it.
         let until = tracked.observed.until;
         let has_faults = view.groups[id.namespace].spec.has_faults;
         if has_faults && !is_lost && state.since < until && until <= now {
@@ -298,8 +302,8 @@ impl Observers {
             return;
         }
 
-        // No event announces the expiry of a cache entry, nor that a replica receives a recorded
-        // write, so the check has to be planned.
+        // Cache expiry fires no event, and neither does replicating a write from the write-only
+        // pass, so set a timer for the next change.
         let mut next_change = serving.next_expiry;
         if serving.awaits_replicas {
             next_change = next_change.min(next_applied);
@@ -321,7 +325,7 @@ impl Observers {
         }
     }
 
-    /// Stops following a write whose sampling window has ended, and counts it.
+    /// Stops tracking a write whose sampling window has ended, and records its results.
     fn finish(&mut self, view: &TrialView, id: TrackedWriteId) {
         let tracked_writes = &mut self.tracked_writes[id.namespace];
         let tracked = tracked_writes.remove(id.write);

@@ -1,4 +1,4 @@
-//! Answers what reads of one key would return at several locations at the same instant.
+//! What-if queries, which show how one key looks from several locations at the same instant.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 
@@ -10,41 +10,41 @@ use crate::requests::{Probe, ProbeKind};
 use crate::trace::ReadResult;
 use crate::trial::streams::StreamLabel;
 
-/// Asks what a read of a key would return at each of several locations.
+/// A query for what simultaneous reads of one key would return at several locations.
 #[derive(Clone, Debug)]
 pub struct WhatIfQuery {
-    /// The namespace of the key.
+    /// The namespace containing the key.
     pub namespace: NamespaceIx,
-    /// The key that is read.
+    /// The key to read.
     pub key: KeyId,
-    /// When the reads begin, after all other events of this instant.
+    /// When the reads start. They run after all other events at this instant.
     pub at: Time,
-    /// The locations, each of which reads once.
+    /// The locations to read from, once each.
     pub from: Vec<LocationIx>,
 }
 
-/// The answer for one location.
+/// The result of a what-if query at one location.
 #[derive(Clone, Copy, Debug)]
 pub struct HypotheticalRead {
-    /// Where the read entered.
+    /// The location that issued the read.
     pub location: LocationIx,
-    /// The result of the read; `None` if it would have failed.
+    /// The read result, or `None` if the read would have failed.
     pub result: Option<ReadResult>,
 }
 
 impl Observers {
-    /// Sends probes for a question when its time has come.
+    /// Schedules the query's probes for `query.at`.
     pub(crate) fn schedule_what_if(&mut self, query: WhatIfQuery) {
         self.schedule(query.at, ObserverEvent::StartWhatIf);
         self.query = Some(query);
     }
 
-    /// The answers to the question that have arrived.
+    /// Returns the what-if responses received so far.
     pub(crate) fn responses(&self) -> &[HypotheticalRead] {
         &self.responses
     }
 
-    /// Starts a read at each location of the question.
+    /// Sends one probe from each location in the what-if query.
     pub(super) fn send_what_if_probes(&mut self, view: &TrialView) {
         let Some(query) = &self.query else {
             return;
@@ -63,7 +63,7 @@ impl Observers {
         }
     }
 
-    /// Records the answer to one read of the question; `None` if the read failed.
+    /// Records the result of one what-if probe. `response` is `None` if the read failed.
     pub(super) fn on_what_if_response(
         &mut self,
         view: &TrialView,
@@ -82,7 +82,8 @@ impl Observers {
     }
 }
 
-/// Checks a read that returns `version` now, without counting it.
+/// Checks a what-if read that just returned `version` against the oracle, without affecting
+/// metrics.
 fn check(view: &TrialView, query: &WhatIfQuery, version: Version) -> ReadCheck {
     let group = &view.groups[query.namespace];
     let now = view.context.now();

@@ -1,8 +1,8 @@
-//! The commits of a namespace whose replicas merge writes.
+//! Detects stale reads when replicas merge concurrent writes, so writes have no total order.
 //!
-//! Writes have no total order. Each is identified by the replica that coordinated it and its
-//! position among that replica's writes. A read result includes a prefix of the writes of each
-//! replica.
+//! A write is identified by its coordinating replica and a per-replica sequence number, and a read
+//! returns a version vector. For example, `[2, 1]` covers the first two writes from replica 0 and
+//! the first from replica 1.
 
 use edgelag_base::{KeyId, KeyMap, Time};
 
@@ -13,20 +13,20 @@ use super::updates::KeptUpdates;
 /// Commit times of all writes so far, by key and coordinating replica.
 pub(crate) struct CausalLedger {
     replica_count: usize,
-    /// For each written key, one entry for each replica.
+    /// Per-key write histories, indexed by replica.
     histories: KeyMap<Box<[ReplicaWrites]>>,
 }
 
-/// The writes of one key that one replica coordinated.
+/// The writes to one key that a single replica coordinated.
 #[derive(Clone, Debug, Default)]
 struct ReplicaWrites {
     log: CommitLog,
-    /// For each write in the log, whether it is an update.
+    /// Marks which writes are updates. Parallel to `log`.
     is_update: Vec<bool>,
 }
 
 impl CausalLedger {
-    /// Creates a ledger for this number of replicas, without writes.
+    /// Creates an empty ledger.
     pub(crate) fn new(replica_count: usize) -> CausalLedger {
         CausalLedger {
             replica_count,
@@ -34,7 +34,7 @@ impl CausalLedger {
         }
     }
 
-    /// Registers the next write that `replica` coordinates.
+    /// Appends a pending write coordinated by `replica`.
     pub(crate) fn issue(&mut self, key: KeyId, replica: usize, is_update: bool) {
         let history = self.histories.get_or_insert_with(key, || {
             vec![ReplicaWrites::default(); self.replica_count].into()
@@ -45,20 +45,18 @@ impl CausalLedger {
         writes.is_update.push(is_update);
     }
 
-    /// Commits the `number`-th write that a replica coordinated, counted from 1. `now` must not be
-    /// earlier than previous commits.
+    /// Commits the write with 1-based sequence number `number` from `replica`. Commit times must be
+    /// nondecreasing.
     ///
     /// # Panics
-    ///
-    /// If the write was not issued, or has already committed.
+    /// Panics if the write was never issued or has already committed.
     pub(crate) fn commit(&mut self, key: KeyId, replica: usize, number: u32, now: Time) {
         let history = self.histories.get_mut(key).expect("the write was issued");
         history[replica].log.commit(number as usize - 1, now);
     }
 
-    /// Checks a read of `key` that begins at `invoked` and returns at `now`. `included` is the
-    /// number of writes of each replica in the result. The expected result includes all commits up
-    /// to `invoked`.
+    /// Checks a read that ran from `started_at` to `now` and returned the version vector
+    /// `included`. The read is fresh if it covers every write committed by `started_at`.
     pub(crate) fn check(
         &self,
         key: KeyId,
@@ -82,9 +80,9 @@ impl CausalLedger {
         read_check
     }
 
-    /// Counts the committed updates that the final values include. `final_writes` returns, for a
-    /// key, the number of writes of each replica in its final value. `weight` returns how often an
-    /// update of a key counts that has committed at a time.
+    /// Counts the committed updates and how many survive in the final values. `final_writes`
+    /// returns a key's final version vector, and `weight` returns an update's sampling weight given
+    /// its key and commit time.
     pub(crate) fn count_kept_updates(
         &self,
         mut final_writes: impl FnMut(KeyId) -> Vec<u32>,
@@ -106,13 +104,14 @@ impl CausalLedger {
 }
 
 impl ReplicaWrites {
-    /// Checks a read whose result includes the first `included` of these writes.
+    /// Checks a read that covers this replica's first `included` writes.
     fn check(&self, included: usize, started_at: Time, now: Time) -> ReadCheck {
         let commits = self.log.commits();
         let newest = newest_committed(commits, started_at, commits.len());
 
         ReadCheck {
-            // All included writes count: the last one may have committed before earlier ones.
+            // Writes can commit out of order, so check the whole prefix rather than just its last
+            // write.
             ahead: included > 0 && commits[included - 1].prefix_max > now,
             ..check(commits, newest, included, started_at, now)
         }
@@ -127,8 +126,8 @@ impl ReplicaWrites {
     }
 }
 
-/// The later of two values of [`ReadCheck::last_commit`]. A plain `max` would be wrong, because
-/// [`Time::NEVER`] means that there is no commit.
+/// Returns the later of two [`ReadCheck::last_commit`] values. Unlike `max`, this treats
+/// [`Time::NEVER`] as "no commit."
 fn later_commit(a: Time, b: Time) -> Time {
     match (a, b) {
         (Time::NEVER, only) | (only, Time::NEVER) => only,
@@ -147,9 +146,9 @@ mod tests {
         Time::ZERO + Duration::from_nanos(nanos)
     }
 
-    /// The writes of replica 0 commit at 10 and 30, and the write of replica 1 commits at 20. At
-    /// 35, a read with (1, 0) misses two commits, the first at 20. Reads with (2, 0) or (1, 1) miss
-    /// one. At 15 only the first write counts.
+    /// Replica 0 commits at 10 and 30, and replica 1 at 20. At time 35, vector (1, 0) misses two
+    /// commits, the earliest at 20, while (2, 0) and (1, 1) each miss one. At time 15, only the
+    /// first write has committed.
     #[test]
     fn read_misses_commits_outside_version_vector() {
         let mut ledger = CausalLedger::new(2);
@@ -186,9 +185,9 @@ mod tests {
         );
     }
 
-    /// The second write of a replica commits at 10, the first at 20. At 15 a read with both is
-    /// ahead because of the first, and a read with none misses one. At 20 it misses two, the first
-    /// at 10.
+    /// Write 2 commits at 10 and write 1 at 20. At time 15, a read that sees both is ahead because
+    /// write 1 is pending, and an empty read misses one commit. At time 20, an empty read misses
+    /// two, the earliest at 10.
     #[test]
     fn handles_out_of_order_commits() {
         let mut ledger = CausalLedger::new(1);
@@ -207,8 +206,8 @@ mod tests {
         assert_eq!(read_check.first_missed, at(10));
     }
 
-    /// Commits at 10, 20, … alternate between three replicas. The verdict of every read matches a
-    /// count over the list of writes.
+    /// Three replicas commit round-robin at 10, 20, and so on. Expected values come from a linear
+    /// scan over all writes.
     #[test]
     fn check_matches_brute_force() {
         let mut ledger = CausalLedger::new(3);

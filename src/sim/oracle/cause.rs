@@ -1,20 +1,20 @@
-//! The cause of a stale read. Each stale read has exactly one.
+//! Attributes each stale read to exactly one root cause.
 
 use edgelag_base::Time;
 use edgelag_model::cache::{Freshness, Hit, KeptBy, ReadResponse, Tier};
 
-/// How the first tier of caches answered a request; `Fetched` if there are no caches.
+/// How the first cache tier served a request. Always `Fetched` if there are no caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ResponseSource {
-    /// From a cache entry within its TTL.
+    /// The request hit an unexpired entry.
     Hit,
-    /// From an expired cache entry, while it is refreshed.
+    /// The cache served an expired entry while refreshing it (stale-while-revalidate).
     Revalidating,
-    /// By a fetch already in progress for another request.
+    /// The request joined another request's in-flight fetch.
     Coalesced,
-    /// By its own fetch or request.
+    /// The request triggered its own fetch or went directly to the store.
     Fetched,
-    /// From an expired cache entry, because the fetch failed.
+    /// The fetch failed, so the cache fell back to an expired entry.
     StaleIfError,
 }
 
@@ -40,33 +40,31 @@ edgelag_base::named! {
         NegativeEntry = "negative_entry",
         /// A cache served an expired value while refreshing it.
         Revalidating = "revalidating",
-        /// The read was coalesced with a fetch that had read the replica before the overwrite.
+        /// The read joined an in-flight fetch that had queried the replica before the write.
         Coalesced = "coalesced",
-        /// The replicas that answered had not yet received the write.
+        /// The responding replicas hadn't received the write yet (replication lag).
         ReplicaBehind = "replica_behind",
         /// A cache served an expired value because the fetch failed.
         StaleIfError = "last_resort",
         /// The local cache held an overwritten value.
         LocalCache = "local_cache",
-        /// No replica had the write any more, because a fault had destroyed the disk with it.
+        /// A disk failure destroyed the last copy of the write.
         LostWrite = "lost_write",
-        /// The stream of changes had not yet brought the write from the namespace in which it was
-        /// committed.
+        /// The change stream hadn't delivered the write from its source namespace yet.
         ChangeStream = "change_stream",
-        /// The write was dropped, because a backup that lacked it had become the primary.
+        /// A failover lost the write by promoting a backup that didn't have it.
         Promotion = "promotion",
-        /// The write was discarded, because a wrong clock had given an older write a later time
-        /// stamp.
+        /// The write was discarded because clock skew gave an older write a later timestamp.
         WrongClock = "wrong_clock",
-        /// A newer version had arrived from the source, but an older change had replaced it.
+        /// An out-of-order change from the source overwrote a newer version.
         Overwritten = "overwritten",
-        /// Reads ask for the state of an earlier time, at which the write had not committed.
+        /// The read used a historical snapshot that predates the commit.
         PastRead = "past_read",
     }
 }
 
 impl Cause {
-    /// The cause of stale reads for which an entry of this tier is to blame within its TTL.
+    /// Returns the cause for a stale read served from an unexpired entry in `tier`.
     pub const fn from_tier(tier: Tier) -> Cause {
         match tier {
             Tier::Local => Cause::LocalCache,
@@ -75,7 +73,8 @@ impl Cause {
         }
     }
 
-    /// Whether the missed write is lost, so that reads stay stale until the key is written again.
+    /// Returns `true` if the missed write is permanently lost, leaving reads stale until the key's
+    /// next write.
     pub const fn is_loss(self) -> bool {
         matches!(
             self,
@@ -84,20 +83,20 @@ impl Cause {
     }
 }
 
-/// The cause of a stale read whose first missed commit was at `missed`.
+/// Determines why a read was stale. `missed_at` is the earliest missed commit time, and `source` is
+/// how `first_tier` served the request.
 ///
-/// The blame goes to a component that holds the old value when it is read. A cache that answers
-/// with an overwritten value has found that component, and named it in [`ReadResponse::kept_by`].
-///
-/// `source` is how the tier `first` has answered the request. Whatever made replicas return the old
-/// value after the commit counts as [`Cause::ReplicaBehind`] here.
+/// The read is attributed to a component that held the old value at read time. A cache that serves
+/// an overwritten value has already identified that component in [`ReadResponse::kept_by`]. This
+/// function reports any stale replica response as [`Cause::ReplicaBehind`], regardless of the
+/// underlying reason.
 pub(crate) fn cause(
     first_tier: Tier,
     source: ResponseSource,
     response: ReadResponse,
     missed_at: Time,
 ) -> Cause {
-    // A cached "not found" has a cause of its own, whichever cache held it.
+    // Negative caching is reported as a separate cause, regardless of tier.
     let unless_negative = |cause: Cause| {
         if response.is_not_found() {
             Cause::NegativeEntry
@@ -113,8 +112,8 @@ pub(crate) fn cause(
         (None, ResponseSource::Revalidating) => KeptBy::Revalidating,
         (None, ResponseSource::StaleIfError) => KeptBy::StaleIfError,
         (None, ResponseSource::Coalesced) => return Cause::Coalesced,
-        // A request's own fetch returns such an old value only if it was coalesced with an earlier
-        // fetch further up.
+        // The replica was read before the commit, so this fetch must have joined an earlier one
+        // upstream.
         (None, ResponseSource::Fetched) => return unless_negative(Cause::Coalesced),
     };
 

@@ -1,4 +1,4 @@
-//! The complete commits of a namespace, after all writes have been simulated.
+//! A frozen commit history, for checking reads after all writes have been simulated.
 
 use std::sync::Arc;
 
@@ -8,14 +8,13 @@ use super::commits::Commit;
 use super::ledger::Ledger;
 use super::read_check::{ReadCheck, check, newest_committed};
 
-/// Commit times of all versions of all keys, in one list that threads can share.
+/// Commit times for every version of every key, flattened into one array that threads can share.
 #[derive(Debug)]
 pub(crate) struct CommitHistory {
     written_keys: Arc<KeySet>,
-    /// For each written key, the index of its first commit. A last entry holds the length of
-    /// `commits`.
+    /// Each written key's offset into `commits`, followed by a sentinel equal to `commits.len()`.
     starts: Vec<u32>,
-    /// By key, and within a key by version.
+    /// Sorted by key, then by version.
     commits: Vec<Commit>,
 }
 
@@ -39,32 +38,33 @@ impl From<&Ledger> for CommitHistory {
 }
 
 impl CommitHistory {
-    /// The keys with at least one write, committed or not.
+    /// Returns the keys with at least one write, committed or not.
     pub(crate) fn written_keys(&self) -> Arc<KeySet> {
         Arc::clone(&self.written_keys)
     }
 }
 
-/// Checks reads against a commit history. Fastest if reads are checked roughly in order of time.
+/// Checks reads against a commit history. Per-key cursors make this fastest when reads are roughly
+/// chronological.
 #[derive(Clone, Debug)]
 pub(crate) struct CommitReader {
     history: Arc<CommitHistory>,
-    /// One for each written key, and one whose `start` marks the end of the last key's commits.
+    /// One cursor per written key, plus a sentinel whose `start` ends the last key's range.
     cursors: Vec<KeyCursor>,
 }
 
-/// A reader's position in the commits of one key.
+/// A reader's position within one key's commits.
 #[derive(Clone, Copy, Debug)]
 struct KeyCursor {
-    /// Where the commits of the key start. A copy, so that one memory access loads both fields.
+    /// The key's offset into the commit array, duplicated here so one memory access loads both
+    /// fields.
     start: u32,
-    /// The rank of the newest version that had committed at the last read. The next search starts
-    /// here.
+    /// Search hint: the rank of the newest committed version as of the previous read.
     newest: u32,
 }
 
 impl CommitReader {
-    /// Starts at the beginning of the history.
+    /// Creates a reader positioned at the start of `history`.
     pub(crate) fn new(history: Arc<CommitHistory>) -> CommitReader {
         let cursors = history
             .starts
@@ -74,15 +74,14 @@ impl CommitReader {
         CommitReader { history, cursors }
     }
 
-    /// Returns to the beginning of the history. This changes no verdict; it only speeds up the
-    /// searches for early reads.
+    /// Rewinds every cursor. This speeds up searches for early reads and never affects results.
     pub(crate) fn rewind(&mut self) {
         for cursor in &mut self.cursors {
             cursor.newest = 0;
         }
     }
 
-    /// Checks a read of `key` that begins at `invoked` and returns `version` at `now`.
+    /// Checks a read of `key` that started at `started_at` and returned `version` at `now`.
     #[inline]
     pub(crate) fn check(
         &mut self,
@@ -103,11 +102,10 @@ impl CommitReader {
         read_check
     }
 
-    /// Loads the data for checking a key into the processor's cache.
+    /// Warms the CPU cache for an upcoming check on `key`.
     ///
-    /// The result has no meaning; the caller uses it only to keep the compiler from removing the
-    /// load. No branch depends on the loaded value, so the processor can load the data of many keys
-    /// in parallel.
+    /// The return value is meaningless, but the caller must consume it so the load isn't optimized
+    /// away. Nothing branches on the loaded value, which lets the CPU overlap loads for many keys.
     pub(crate) fn prefetch(&self, key: KeyId) -> u64 {
         let cursor = self.cursors[self.history.written_keys.rank_or_zero(key)];
         let commits = &self.history.commits;
@@ -119,7 +117,7 @@ impl CommitReader {
             .map_or(0, |commit| commit.at.ordinal())
     }
 
-    /// The commits of the key with this index among the written keys.
+    /// Returns the commits for the `index`-th written key.
     #[inline]
     fn commits(&self, index: usize) -> &[Commit] {
         let start = self.cursors[index].start as usize;

@@ -1,24 +1,23 @@
-//! The commit times of a sequence of versions, prepared for binary searches by time.
+//! Makes commit times binary-searchable even though versions can commit out of order.
 
 use edgelag_base::Time;
 
-/// The commit of one version of a key. In a list of commits, the n-th version has index n − 1.
+/// One version's commit record. A key's n-th version is at index n − 1 in its commit list.
 ///
-/// Versions may commit out of order, so a list of commits is not sorted by `at`. It is sorted by
-/// `suffix_min` and by `prefix_max`, which allows binary searches. For example, if three versions
-/// commit at 30, 10 and 20, their `suffix_min` is 10, 10, 20 and their `prefix_max` is 30, 30, 30.
+/// Out-of-order commits leave `at` unsorted, so binary searches use `suffix_min` and `prefix_max`,
+/// which are monotonic. For commit times 30, 10, and 20, `suffix_min` is 10, 10, 20 and
+/// `prefix_max` is 30, 30, 30.
 ///
-/// A time that is not known yet is [`Time::NEVER`]. It compares as later than every other time, so
-/// searches need no special case.
+/// Times that aren't known yet are [`Time::NEVER`], which sorts last and needs no special handling.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Commit {
     /// When this version committed.
     pub(super) at: Time,
-    /// The earliest commit time of this and all later versions. From then on, all earlier versions
-    /// are outdated.
+    /// The minimum commit time over this and all later versions, which is when all earlier versions
+    /// become stale.
     pub(super) suffix_min: Time,
-    /// The latest commit time of this and all earlier versions. From then on, none of them is
-    /// pending.
+    /// The maximum commit time over this and all earlier versions, which is when the whole prefix
+    /// has committed.
     pub(super) prefix_max: Time,
 }
 
@@ -36,11 +35,11 @@ impl Commit {
     }
 }
 
-/// The commits of a sequence of versions that still grows.
+/// A growable list of commits in version order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommitLog {
     commits: Vec<Commit>,
-    /// Length of the prefix in which all versions have committed.
+    /// Length of the longest fully committed prefix.
     complete: usize,
 }
 
@@ -50,19 +49,18 @@ impl CommitLog {
         &self.commits
     }
 
-    /// Removes the first versions. Indices begin after them.
+    /// Removes the oldest `count` versions, shifting the remaining indices down.
     pub(super) fn remove_first(&mut self, count: usize) {
         self.commits.drain(..count);
         self.complete = self.complete.saturating_sub(count);
         self.extend_complete_prefix();
     }
 
-    /// Adds a pending version after all others.
     pub(super) fn push_pending(&mut self) {
         self.commits.push(Commit::PENDING);
     }
 
-    /// Adds a pending version before the one at `index`.
+    /// Inserts a pending version at `index`, shifting later versions up.
     pub(super) fn insert_pending(&mut self, index: usize) {
         let mut pending = Commit::PENDING;
         if let Some(next) = self.commits.get(index) {
@@ -70,19 +68,19 @@ impl CommitLog {
         }
         self.commits.insert(index, pending);
 
-        // Every prefix that contains the new version is incomplete again.
+        // Every prefix from here on now contains a pending version.
         for commit in &mut self.commits[index..] {
             commit.prefix_max = Time::NEVER;
         }
         self.complete = self.complete.min(index);
     }
 
-    /// Commits the version at `index`. `now` must not be earlier than previous commits.
+    /// Commits the version at `index`. Commit times must be nondecreasing.
     pub(super) fn commit(&mut self, index: usize, now: Time) {
         assert!(self.commits[index].is_pending(), "a write commits once");
         self.commits[index].at = now;
 
-        // Time only advances, so a minimum that is already set cannot fall.
+        // Time is monotonic, so stop at the first `suffix_min` that is already set.
         for commit in self.commits[..=index].iter_mut().rev() {
             if commit.suffix_min != Time::NEVER {
                 break;
@@ -108,8 +106,9 @@ impl CommitLog {
     }
 }
 
-/// Like [`slice::partition_point`], but faster if the result is near `guess`. Searches from there
-/// in doubling steps (Bentley, Yao: An almost optimal algorithm for unbounded searching, 1976).
+/// Computes [`slice::partition_point`] by galloping search from `guess`, which is faster when the
+/// guess is close. See Bentley and Yao, "An almost optimal algorithm for unbounded searching"
+/// (1976).
 #[inline]
 pub(super) fn partition_point_near(
     commits: &[Commit],
@@ -118,7 +117,7 @@ pub(super) fn partition_point_near(
 ) -> usize {
     let len = commits.len();
 
-    // Enclose the result between `low` and `high`.
+    // Double the step until `low` and `high` bracket the result.
     let mut low = guess.min(len);
     let mut high = low;
     let mut step = 1;
@@ -148,8 +147,7 @@ mod tests {
         Time::ZERO + Duration::from_nanos(nanos)
     }
 
-    /// Commits at 10, 20, …, 1000: at time t the first t / 10 versions have committed, for any
-    /// guess.
+    /// With commits at 10, 20, …, 1000, the first t / 10 versions have committed by time t.
     #[test]
     fn search_result_is_independent_of_guess() {
         let mut log = CommitLog::default();

@@ -1,4 +1,4 @@
-//! Session guarantees, and which of them an operation violated.
+//! Session guarantees and per-operation violation sets.
 
 edgelag_base::named! {
     /// A session guarantee (D. Terry et al., Session guarantees for weakly consistent replicated
@@ -7,11 +7,12 @@ edgelag_base::named! {
     pub enum Guarantee {
         /// Reads return the client's own writes or newer versions.
         ReadYourWrites = "read_your_writes",
-        /// Reads return nothing older than earlier reads of the client.
+        /// A client never reads an older version than one it has already read.
         MonotonicReads = "monotonic_reads",
-        /// Every reader sees the client's writes in their order.
+        /// Every reader sees a client's writes in the order they were issued.
         MonotonicWrites = "monotonic_writes",
-        /// Readers that see the client's write also see what it had read before.
+        /// A reader that sees a client's write also sees everything that client read before
+        /// writing.
         WritesFollowReads = "writes_follow_reads",
     }
 }
@@ -22,7 +23,7 @@ impl Guarantee {
     }
 }
 
-/// The set of guarantees that one operation violated; empty by default.
+/// A bitset of the guarantees that one operation violated. Empty by default.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ViolatedGuarantees(u8);
 
@@ -31,7 +32,7 @@ impl ViolatedGuarantees {
         self.0 |= guarantee.bit();
     }
 
-    /// Whether this guarantee was violated.
+    /// Returns `true` if the operation violated `guarantee`.
     pub fn contains(self, guarantee: Guarantee) -> bool {
         self.0 & guarantee.bit() != 0
     }

@@ -1,4 +1,4 @@
-//! The commits of a namespace during the simulation.
+//! Records a namespace's commits as they happen, so reads can be checked for staleness mid-trial.
 
 use edgelag_base::{Duration, KeyId, KeyMap, Time, Version};
 
@@ -6,32 +6,35 @@ use super::commits::{Commit, CommitLog};
 use super::read_check::{ReadCheck, check, newest_committed};
 use super::write_order::{Ordinal, WriteOrder};
 
-/// Commit times of all versions of all keys so far.
+/// The commit times recorded so far for every version of every key.
 ///
-/// A write is first *issued* its version, and *commits* later, or never.
+/// The ledger first *issues* a version to a write. The write is then pending until it *commits*,
+/// which may never happen.
 ///
-/// Old commits can be [freed](Ledger::free_before). Results for the remaining versions stay the
-/// same; all others are wrong, which [`Ledger::needs_freed`] reveals.
+/// Old commits can be [garbage collected](Ledger::free_before). Queries about retained versions are
+/// unaffected, but queries that depend on a freed commit return wrong results. Use
+/// [`Ledger::needs_freed`] to detect them.
 #[derive(Default)]
 pub(crate) struct Ledger {
     histories: KeyMap<KeyHistory>,
     order: WriteOrder,
-    /// The number of freed commits.
+    /// Total commits freed across all keys.
     freed: u64,
     has_freed_too_early: bool,
 }
 
-/// A version that a [`Ledger`] forgets.
+/// A version that was garbage collected from a [`Ledger`].
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FreedVersion {
     /// See [`Version::number`].
     pub(crate) number: u32,
-    /// When it committed; `None` if it has not, or if wrong clocks have discarded it.
+    /// The commit time, or `None` if the version was still pending or was discarded due to clock
+    /// skew.
     pub(crate) committed: Option<Time>,
 }
 
 impl Ledger {
-    /// Issues the next version of a key to a new write. `absent` marks a delete.
+    /// Allocates the next sequential version of `key` for a new write.
     pub(crate) fn issue(&mut self, key: KeyId, is_delete: bool) -> Version {
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
         history.log.push_pending();
@@ -42,11 +45,10 @@ impl Ledger {
         )
     }
 
-    /// Issues a version whose number is the timestamp `stamp`, to a write that its client has
-    /// `begun` at that time. If the key already has that number, the version gets the next free
-    /// number. `absent` marks a delete.
+    /// Allocates a version numbered by `timestamp`, or by the next unused number on a collision.
+    /// `started_at` is when the client started the write.
     ///
-    /// A key must get all its versions from [`Ledger::issue`], or none.
+    /// Don't mix this with [`Ledger::issue`] on the same key.
     pub(crate) fn issue_stamped(
         &mut self,
         key: KeyId,
@@ -72,7 +74,7 @@ impl Ledger {
         version
     }
 
-    /// Issues the version with this ordinal, such as one that another ledger has issued before.
+    /// Adds a pending version at a known ordinal, such as one assigned by another ledger.
     pub(crate) fn issue_at(&mut self, key: KeyId, ordinal: Ordinal) {
         self.order.insert(key, ordinal);
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
@@ -80,22 +82,21 @@ impl Ledger {
         history.insert(ordinal);
     }
 
-    /// The order of the versions so far.
+    /// Returns the ordering of the versions issued so far.
     #[inline]
     pub(crate) fn order(&self) -> &WriteOrder {
         &self.order
     }
 
-    /// Commits a version. `now` must not be earlier than previous commits.
+    /// Marks `version` as committed at `now`. Commit times must be nondecreasing.
     ///
     /// # Panics
-    ///
-    /// If the version was not issued, or has already committed.
+    /// Panics if the version was never issued or has already committed.
     pub(crate) fn commit(&mut self, key: KeyId, version: Version, now: Time) {
         let history = self.histories.get_mut(key).expect("the version was issued");
         let rank = history.rank(&self.order, key, version);
 
-        // Once a freed version has been needed, ranks can lead to the wrong commits.
+        // After a premature free, ranks may index the wrong commits, so stop recording.
         self.has_freed_too_early |= rank == 0 && history.freed > 0;
         if self.has_freed_too_early {
             return;
@@ -109,26 +110,26 @@ impl Ledger {
         }
     }
 
-    /// Whether a version has committed. The initial version always has.
+    /// Returns `true` if `version` has committed. The initial version always counts as committed.
     #[inline]
     pub(crate) fn has_committed(&self, key: KeyId, version: Version) -> bool {
         let Some(history) = self.histories.get(key) else {
             return true;
         };
 
-        // The usual case, the newest version, is decided without loading its commit.
+        // Fast path: the newest version is the common case and needs no log access.
         let rank = history.rank(&self.order, key, version);
         rank == 0 || rank == history.newest || !history.log.commits()[rank - 1].is_pending()
     }
 
-    /// Whether a later version than `version` has already committed.
+    /// Returns `true` if a version newer than `version` has committed.
     pub(crate) fn is_superseded(&self, key: KeyId, version: Version) -> bool {
         self.histories
             .get(key)
             .is_some_and(|history| history.newest > history.rank(&self.order, key, version))
     }
 
-    /// When the first later version than `version` committed; [`Time::NEVER`] if none has.
+    /// Returns when a newer commit first superseded `version`, or [`Time::NEVER`] if none has.
     pub(crate) fn superseded_at(&self, key: KeyId, version: Version) -> Time {
         let Some(history) = self.histories.get(key) else {
             return Time::NEVER;
@@ -136,7 +137,8 @@ impl Ledger {
         history.first_commit_after(history.rank(&self.order, key, version))
     }
 
-    /// When a written version or a later one first committed; [`Time::NEVER`] if none has.
+    /// Returns the earliest commit time among `version` and all newer versions, or [`Time::NEVER`]
+    /// if none has committed. `version` must come from a write.
     pub(crate) fn reached_at(&self, key: KeyId, version: Version) -> Time {
         let Some(history) = self.histories.get(key) else {
             return Time::NEVER;
@@ -144,8 +146,8 @@ impl Ledger {
         history.first_commit_after(history.rank(&self.order, key, version).saturating_sub(1))
     }
 
-    /// The number of the version that precedes the one with this number; 0 for the first write.
-    /// Versions that wrong clocks have discarded do not count.
+    /// Returns the version number preceding `number`, or 0 for the first write. Skips versions
+    /// discarded due to clock skew.
     pub(crate) fn number_before(&self, key: KeyId, number: u32) -> u32 {
         match self.histories.get(key) {
             Some(history) if !history.ordinals.is_empty() => {
@@ -182,8 +184,8 @@ impl Ledger {
             })
     }
 
-    /// The number of the first version that a stale read of `returned` has missed, which committed
-    /// `at` that time. `None` if it has missed only an expiry.
+    /// Returns the first version number that a stale read of `returned` missed, given that
+    /// version's commit time `at`. Returns `None` if the read only missed an expiration.
     pub(crate) fn first_missed(&self, key: KeyId, returned: Version, at: Time) -> Option<u32> {
         let history = self.histories.get(key)?;
         let rank = history.rank(&self.order, key, returned);
@@ -195,8 +197,8 @@ impl Ledger {
         Some(history.number_at(rank + skipped))
     }
 
-    /// Checks a read of `key` that begins at `invoked` and returns `version` at `now`. The ledger
-    /// must know all commits up to `now`.
+    /// Checks a read of `key` that started at `started_at` and returned `version` at `now`. All
+    /// commits up to `now` must already be recorded.
     pub(crate) fn check(
         &self,
         key: KeyId,
@@ -223,9 +225,9 @@ impl Ledger {
         check(commits, newest, returned_rank, started_at, now)
     }
 
-    /// Frees the versions before `oldest` that a commit has replaced, and calls `on_freed` with
-    /// each. Those that are still pending are taken to have failed. Returns the first commit time
-    /// of the remaining versions; `None` if nothing was freed.
+    /// Frees the superseded versions older than `oldest`, calling `on_freed` for each. Any that are
+    /// still pending are assumed to have failed. Returns the earliest remaining commit time, or
+    /// `None` if nothing was freed.
     pub(crate) fn free_before(
         &mut self,
         key: KeyId,
@@ -258,8 +260,7 @@ impl Ledger {
         Some(history.first_commit_after(0))
     }
 
-    /// Whether [`Ledger::check`] would need a freed commit for a read of `version` that began at
-    /// `invoked`.
+    /// Returns `true` if [`Ledger::check`] would depend on a freed commit for this read.
     #[inline]
     pub(crate) fn needs_freed(&self, key: KeyId, version: Version, started_at: Time) -> bool {
         if self.freed > 0
@@ -273,7 +274,7 @@ impl Ledger {
         false
     }
 
-    /// Whether the version, or one with a greater number, may have been freed.
+    /// Returns `true` if `version` or a higher-numbered version may have been freed.
     pub(crate) fn may_have_freed(&self, key: KeyId, version: Version) -> bool {
         let history = self.histories.get(key);
         history.is_some_and(|history| {
@@ -281,40 +282,41 @@ impl Ledger {
         })
     }
 
-    /// The number of commits that have been freed.
+    /// Returns the number of commits freed so far.
     pub(crate) fn freed(&self) -> u64 {
         self.freed
     }
 
-    /// Whether a write has needed a freed commit.
+    /// Returns `true` if issuing or committing a write depended on an already freed commit.
     pub(crate) fn has_freed_too_early(&self) -> bool {
         self.has_freed_too_early
     }
 
-    /// The written keys in ascending order, each with its commits in the order of versions.
+    /// Iterates over the written keys in ascending order, yielding each key's commits in version
+    /// order.
     pub(super) fn commits(&self) -> impl Iterator<Item = (KeyId, &[Commit])> {
         let histories = self.histories.iter_sorted();
         histories.map(|(key, history)| (key, history.log.commits()))
     }
 }
 
-/// The writes of one key. Ranks count only the versions that have not been freed.
+/// One key's write history. A version's *rank* is its 1-based position among the versions that
+/// haven't been freed.
 #[derive(Debug, Default)]
 struct KeyHistory {
-    /// The ordinals of the versions in ascending order, if their numbers are timestamps. If the
-    /// versions are simply numbered 1, 2, 3, …, the list stays empty.
+    /// Sorted ordinals for timestamped versions. Empty if versions are numbered sequentially.
     ordinals: Vec<Ordinal>,
     log: CommitLog,
     /// The rank of the newest committed version.
     newest: usize,
-    /// When that version committed. A copy, so that checking a fresh read does not load the log.
+    /// The commit time for `newest`, cached so that checking a fresh read doesn't touch the log.
     last_commit: Time,
-    /// The number of freed versions, which came before all others.
+    /// The number of versions freed from the front of the log.
     freed: u32,
 }
 
 impl KeyHistory {
-    /// The number of versions up to and including `version`.
+    /// Counts the retained versions up to and including `version`.
     #[inline]
     fn rank(&self, order: &WriteOrder, key: KeyId, version: Version) -> usize {
         if self.ordinals.is_empty() {
@@ -324,7 +326,7 @@ impl KeyHistory {
         }
     }
 
-    /// The number of versions up to and including an ordinal.
+    /// Counts the retained versions up to and including `ordinal`.
     fn ordinal_rank(&self, ordinal: Ordinal) -> usize {
         if self.ordinals.is_empty() {
             ordinal.number.saturating_sub(self.freed) as usize
@@ -333,19 +335,19 @@ impl KeyHistory {
         }
     }
 
-    /// The number of the version whose commit has this index.
+    /// Returns the version number at log position `index`.
     fn number_at(&self, index: usize) -> u32 {
         let ordinal = self.ordinals.get(index);
         ordinal.map_or(self.freed + index as u32 + 1, |ordinal| ordinal.number)
     }
 
-    /// The earliest commit of a version with a greater rank.
+    /// Returns the earliest commit time among versions ranked above `rank`.
     fn first_commit_after(&self, rank: usize) -> Time {
         let next = self.log.commits().get(rank);
         next.map_or(Time::NEVER, |next| next.suffix_min)
     }
 
-    /// Whether a freed version may have this time stamp, or a later one.
+    /// Returns `true` if a version at or after `timestamp` may have been freed.
     fn may_have_freed(&self, timestamp: u32) -> bool {
         self.freed > 0
             && self
@@ -363,7 +365,7 @@ impl KeyHistory {
         ordinal.is_some_and(|ordinal| ordinal.superseded_by().is_some())
     }
 
-    /// The newest version that had committed before a time.
+    /// Returns the newest version committed strictly before `time`.
     fn newest_before(&self, time: Time) -> Option<Ordinal> {
         let just_before = time.earlier_by(Duration::from_nanos(1));
         let rank = newest_committed(self.log.commits(), just_before, self.newest);
@@ -390,8 +392,9 @@ mod tests {
         Time::ZERO + Duration::from_nanos(nanos)
     }
 
-    /// Concurrent writes with timestamps 10, 30 and then 20 commit at 5, 6 and 7. A read of 10
-    /// misses one version at 6 and two at 7, the first at 6.
+    /// Concurrent writes with timestamps 10, 30, and 20 commit at times 5, 6, and 7. A read of
+    /// version 10 is one version behind at time 6 and two behind at time 7. Its earliest missed
+    /// commit is at 6.
     #[test]
     fn inserts_timestamp_between_existing_versions() {
         let mut ledger = Ledger::default();
@@ -412,12 +415,12 @@ mod tests {
         assert_eq!(ledger.check(KEY, between, at(7), at(7)).behind, 1);
         assert_eq!(ledger.check(KEY, last, at(7), at(7)).behind, 0);
 
-        // The timestamp is taken, so the next one is used.
+        // Timestamp 20 collides, so it is bumped to 21.
         assert_eq!(ledger.issue_stamped(KEY, 20, false, at(0)).number(), 21);
     }
 
-    /// Version 30 commits at 5. Writes that begin at 6 and 8 get the timestamps 20 and 10, and
-    /// commit at 7 and 9. In real time the order is 30, 20, 10, and then comes 40.
+    /// Version 30 commits at time 5. The next two writes run from 6 to 7 and from 8 to 9, but get
+    /// skewed timestamps 20 and 10. The real-time order is therefore 30, 20, 10, 40.
     #[test]
     fn discarded_write_orders_after_earlier_commits() {
         let mut ledger = Ledger::default();
@@ -439,9 +442,9 @@ mod tests {
         assert_eq!(ledger.issue_stamped(KEY, 20, false, at(12)).number(), 21);
     }
 
-    /// Six versions commit out of order, with and without time stamps. After garbage collection,
-    /// each read has the verdict of a ledger that keeps everything, or else the ledger notices. It
-    /// never complains about version 4 and later ones from 30 on, when the first of them committed.
+    /// Commits six versions out of order, with and without timestamps, then frees the first three.
+    /// Every read must either match an uncollected ledger or be flagged by `needs_freed`. Versions
+    /// 4 and up are never flagged from time 30 on, which is their earliest commit.
     #[test]
     fn gc_never_silently_changes_read_checks() {
         let build_ledger = |is_stamped: bool| {
@@ -479,7 +482,8 @@ mod tests {
         }
     }
 
-    /// Of four versions, the first and the third fail. If one commits after all, it is too late.
+    /// Versions 1 and 3 of four are freed while still pending. Committing one afterward must be
+    /// reported as a premature free.
     #[test]
     fn frees_uncommitted_writes() {
         let mut ledger = Ledger::default();

@@ -1,12 +1,12 @@
-//! Why replicas lose writes that they had stored.
+//! Causes of data loss at a replica.
 
-/// Why a replica drops versions.
+/// The reason a replica dropped versions it had already stored.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LossCause {
-    /// A fault has destroyed its disk.
+    /// A fault destroyed the replica's disk.
     Disk,
-    /// A backup that lacks them has been promoted, and the replica follows the new primary.
+    /// A failover promoted a backup that lacks the versions, and the replica now follows it.
     Promotion,
-    /// Its primary has returned without data, and the replica copies it (`wipes_backups`).
+    /// The primary restarted empty, and the replica resynced from it (`wipes_backups`).
     Wipe,
 }

@@ -1,9 +1,9 @@
-//! The oracle: actual commits, and the verdict on each read.
+//! Detects stale reads by checking each read against the true commit history.
 //!
-//! While a trial runs, a `Ledger` records the commits of a namespace, or a `CausalLedger` if
-//! its replicas merge writes. If all writes are simulated before the reads, the ledger becomes a
-//! `CommitHistory`. Each of them gives a read its [`ReadCheck`], and `cause` explains a stale
-//! one.
+//! During a trial, each namespace records its commits in a `Ledger`, or in a `CausalLedger` if its
+//! replicas merge writes. Partitioned execution simulates all writes first, then freezes the ledger
+//! into a `CommitHistory`. All three yield a [`ReadCheck`] per read, and `cause` determines why a
+//! read was stale.
 
 mod causal;
 mod cause;

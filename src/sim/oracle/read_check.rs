@@ -1,30 +1,31 @@
-//! The verdict on a read: how it compares with the commits of its key.
+//! Determines whether a read is stale, and by how much, from its key's commit history.
 //!
-//! This module identifies a version by its *rank*, which is its position among the versions of its
-//! key. The initial value has rank 0, and the first write has rank 1.
+//! Versions are identified by *rank*, their position in the key's version order: 0 for the initial
+//! value, 1 for the first write, and so on.
 
 use edgelag_base::{Duration, Time};
 
 use super::commits::{Commit, partition_point_near};
 
-/// The verdict on a read, compared with the actual commits.
+/// The result of checking a read against the commit history.
 ///
-/// Every read gets one, so its times use [`Time::NEVER`] for "none" instead of a larger `Option`.
+/// Every read produces one, so the time fields use [`Time::NEVER`] as a sentinel to avoid the size
+/// overhead of `Option`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadCheck {
-    /// Number of newer committed versions that the read missed; 0 if it is fresh.
+    /// The number of newer committed versions the read missed, or 0 for a fresh read.
     pub behind: u32,
-    /// Commit time of the first missed version; [`Time::NEVER`] if fresh.
+    /// The earliest commit time of any missed version, or [`Time::NEVER`] for a fresh read.
     pub(crate) first_missed: Time,
-    /// Commit time of the newest version that had committed when the read began, which is the
-    /// expected result. [`Time::NEVER`] if there is none.
+    /// The commit time of the expected version (the newest one committed when the read started), or
+    /// [`Time::NEVER`] if nothing had committed.
     pub(crate) last_commit: Time,
-    /// Whether the read returned a version that had not yet committed.
+    /// Whether the read returned an uncommitted version.
     pub(crate) ahead: bool,
 }
 
 impl ReadCheck {
-    /// The verdict on reads of a key that was never written. They are fresh.
+    /// The result for a key that was never written, where every read is fresh.
     pub(super) const UNWRITTEN: ReadCheck = ReadCheck {
         behind: 0,
         first_missed: Time::NEVER,
@@ -32,18 +33,19 @@ impl ReadCheck {
         ahead: false,
     };
 
-    /// Whether a newer version had committed when the read began.
+    /// Returns whether the read missed a newer version that had committed by the time it started.
     pub(crate) fn is_stale(&self) -> bool {
         self.behind > 0
     }
 
-    /// Time from the commit of the first missed version to the start of the read.
+    /// Returns how long the result had been out of date when the read started, or zero for a fresh
+    /// read.
     pub(crate) fn stale_by(&self, started_at: Time) -> Duration {
         started_at.since(self.first_missed)
     }
 
-    /// Time from [`ReadCheck::last_commit`] to the start of the read; `None` if no version had
-    /// committed by then.
+    /// Returns the time between [`ReadCheck::last_commit`] and the read's start, or `None` if
+    /// nothing had committed yet.
     #[inline]
     pub(crate) fn time_since_last_commit(&self, started_at: Time) -> Option<Duration> {
         if self.last_commit == Time::NEVER {
@@ -53,16 +55,16 @@ impl ReadCheck {
     }
 }
 
-/// The rank of the newest version that had committed at `time`. The search begins at `guess`.
+/// Returns the rank of the newest version committed by `time`, searching outward from `guess`.
 #[inline]
 pub(super) fn newest_committed(commits: &[Commit], time: Time, guess: usize) -> usize {
     partition_point_near(commits, guess, |commit| commit.suffix_min <= time)
 }
 
-/// Checks a read that begins at `invoked` and returns the version of rank `returned` at `now`.
+/// Checks a read that started at `started_at` and returns `returned_rank` at `now`.
 ///
-/// `newest` is the result of [`newest_committed`] for `invoked`. Commits after `now` may be known
-/// already and are ignored.
+/// `newest_rank` must be [`newest_committed`] as of `started_at`. `commits` may include commits
+/// later than `now`, which are ignored.
 #[inline]
 pub(super) fn check(
     commits: &[Commit],
@@ -76,8 +78,8 @@ pub(super) fn check(
         return read_check;
     }
 
-    // A search finds the prefix of the newer versions in which all had committed. Only the versions
-    // after that prefix, usually few, have to be counted one by one.
+    // Search for the fully committed prefix of the newer versions, so that only the tail (usually
+    // short) needs a linear scan.
     let newer = &commits[returned_rank..newest_rank];
     let prefix_len =
         partition_point_near(newer, newer.len(), |commit| commit.prefix_max <= started_at);
@@ -86,7 +88,7 @@ pub(super) fn check(
     read_check
 }
 
-/// The parts of a verdict that do not concern missed versions.
+/// Builds a `ReadCheck` assuming that the read missed no versions.
 #[inline]
 fn check_assuming_fresh(
     commits: &[Commit],

@@ -1,24 +1,24 @@
-//! Violations of the four session guarantees (D. Terry et al., Session guarantees for weakly
-//! consistent replicated data, PDIS 1994), found after all operations have completed.
+//! Checks a completed history against the four session guarantees (D. Terry et al., "Session
+//! guarantees for weakly consistent replicated data", PDIS 1994).
 //!
-//! Operation a of a client precedes its operation b if a had completed when b began. Versions of a
-//! key are ranked by their position in the order of writes. An operation on key k with a version of
-//! rank v violates:
+//! A client's operations may overlap, so one precedes another only if it completed by the time the
+//! other started. A version's *rank* is its position in the key's write order. An operation
+//! violates:
 //!
-//! - *read your writes*, if it is a read and the client had written a version of k with a higher
-//!   rank;
-//! - *monotonic reads*, if it is a read and the client had read a version of k with a higher rank;
-//! - *monotonic writes*, if it is a write and the client had written a version of k with a higher
-//!   rank. Also if it is a read, the client had read a write of another client, and that client had
-//!   earlier written k with a higher rank;
-//! - *writes follow reads*, if it is a write and the client had read a version of k with a higher
-//!   rank. Also if it is a read, the client had read a write of another client, and that client had
-//!   earlier read k with a higher rank.
+//! - *Read your writes* if it reads a lower rank than the client previously wrote to that key.
+//! - *Monotonic reads* if it reads a lower rank than the client previously read from that key.
+//! - *Monotonic writes* if it writes a lower rank than the client previously wrote to that key.
+//! - *Writes follow reads* if it writes a lower rank than the client previously read from that key.
 //!
-//! The search takes a time of n log n, plus that for the rules with another client. For these, a
-//! stale read is compared either with the operations that had seen a newer version, or with the
-//! writers that its client has seen since the first of them, whichever are fewer. The latter are no
-//! more than the reads of one client while one value is stale.
+//! The last two also apply across sessions. Suppose Alice writes rank 5 of key x and then writes
+//! key y. If Bob reads her write to y and then reads rank 4 of x, his second read violates
+//! monotonic writes. Had Alice read rank 5 instead of writing it, Bob's read would violate writes
+//! follow reads.
+//!
+//! The search takes O(n log n) time, plus the cross-session checks. Their cost per stale read is
+//! the shorter of two lists: the operations that had observed a newer version, and the writers that
+//! the reader has observed since the first such operation. The second list is bounded by the number
+//! of reads one client issues while one value is stale.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap};
@@ -30,29 +30,28 @@ use edgelag_base::{ClientGroupIx, KeyId, LocationIx, Time};
 
 use super::guarantees::{Guarantee, ViolatedGuarantees};
 
-/// A client that performs operations in sequence: a user with a session, or a client with a single
-/// operation.
+/// Identifies a client: either a user with a multi-operation session or a one-shot client.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub struct ClientId {
-    /// The population to which the client belongs.
+    /// The group this client belongs to.
     pub client_group: ClientGroupIx,
-    /// The location where it lives, even while it travels.
+    /// The client's home location, which doesn't change when the client travels.
     pub home: LocationIx,
-    /// Its number within that population and location.
+    /// The client's index within its group and home location.
     pub number: u32,
 }
 
-/// A completed read or write, as seen by its client.
+/// A completed read or write, from the client's point of view.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SessionOp {
-    /// The operations of one client form its session.
+    /// The issuing client. Operations with the same client form a session.
     pub client: ClientId,
-    /// Whether it is a write.
+    /// `true` for a write, `false` for a read.
     pub is_write: bool,
-    /// The key within the namespace.
+    /// The key that was read or written, scoped to its namespace.
     pub key: KeyId,
-    /// Rank of the version that it returned or wrote, in the key's order of writes; 0 is the
-    /// initial value.
+    /// The position in the key's write order of the version read or written. The initial value has
+    /// rank 0.
     pub rank: u32,
     /// When the client sent the request.
     pub started_at: Time,
@@ -60,22 +59,22 @@ pub struct SessionOp {
     pub ended_at: Time,
 }
 
-/// The result of a search that may have stopped early.
+/// The session guarantee violations found in a history, possibly by a truncated search.
 #[derive(Clone, Debug)]
 pub struct Violations {
-    /// The guarantees that each operation violated, in the order of the history.
+    /// The violated guarantees per operation, indexed like the history.
     pub(crate) violated: Vec<ViolatedGuarantees>,
-    /// Whether the search was finished. If not, there may be further violations.
+    /// `false` if the search ran out of comparisons and may have missed violations.
     pub is_complete: bool,
 }
 
-/// The guarantees that each operation of a history violated, in the order of the history.
+/// Returns the session guarantees violated by each operation, indexed like `history`.
 pub fn find_violations(history: &[SessionOp]) -> Vec<ViolatedGuarantees> {
     find_violations_within(history, usize::MAX).violated
 }
 
-/// Like [`find_violations`], but stops comparing reads with the operations of other clients after
-/// about `max_comparisons`. Only a contrived history needs many for each read.
+/// Runs [`find_violations`] with a budget, abandoning the cross-session checks after roughly
+/// `max_comparisons`. Only pathological histories need many comparisons per read.
 pub fn find_violations_within(history: &[SessionOp], max_comparisons: usize) -> Violations {
     let mut result = Violations {
         violated: vec![ViolatedGuarantees::default(); history.len()],
@@ -101,23 +100,23 @@ pub fn find_violations_within(history: &[SessionOp], max_comparisons: usize) -> 
     result
 }
 
-/// A [`SessionOp`] in the form that the checks need.
+/// The checker's internal representation of a [`SessionOp`].
 #[derive(Clone, Copy, Debug)]
 struct CompactOp {
     started_at: Time,
     ended_at: Time,
-    /// Its index in the history.
+    /// Index into the original history.
     index: u32,
-    /// Keys are numbered without gaps, so that they can index a list.
+    /// A dense key ID, usable as a `Vec` index.
     key: u32,
     rank: u32,
     is_write: bool,
-    /// Whether an operation with a higher rank of the key began earlier or at the same time. Only
-    /// then can this one violate a guarantee.
+    /// Whether a higher-ranked operation on the same key started no later than this one. This is a
+    /// necessary condition for any violation.
     is_behind: bool,
 }
 
-/// Converts the history to compact operations in order of their start. Also returns the number of
+/// Returns the history as compact operations sorted by start time, along with the number of
 /// distinct keys.
 fn to_compact_ops(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
     let mut key_numbers = FxHashMap::default();
@@ -139,8 +138,8 @@ fn to_compact_ops(history: &[SessionOp]) -> (Vec<CompactOp>, usize) {
     (operations, key_numbers.len())
 }
 
-/// Sets [`CompactOp::is_behind`] and [`KeyRecord::has_operation_behind`]. `operations` must be in
-/// order of their start.
+/// Flags potential violations by setting [`CompactOp::is_behind`] and
+/// [`KeyRecord::has_operation_behind`]. `operations` must be sorted by start time.
 fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) {
     let mut highest_ranks = vec![0; keys.len()];
 
@@ -160,8 +159,8 @@ fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) 
     }
 }
 
-/// Each client's operations in order. Omits clients with a single operation: they cannot violate a
-/// guarantee or cause a violation.
+/// Groups operations by client, preserving their order. Drops one-shot clients, which can neither
+/// observe nor cause a violation.
 fn group_by_session(history: &[SessionOp], operations: Vec<CompactOp>) -> Vec<Vec<CompactOp>> {
     let mut sessions: Vec<Vec<CompactOp>> = Vec::new();
     let mut session_by_client = FxHashMap::default();
@@ -178,46 +177,48 @@ fn group_by_session(history: &[SessionOp], operations: Vec<CompactOp>) -> Vec<Ve
     sessions
 }
 
-/// What the sessions have done with one key.
+/// Per-key checker state.
 #[derive(Clone, Debug, Default)]
 struct KeyRecord {
-    /// Whether [`CompactOp::is_behind`] holds for any operation on the key. If not, no operation on
-    /// the key can violate a guarantee, and the other fields stay empty.
+    /// Whether any operation on this key has [`CompactOp::is_behind`] set. If none does, the key
+    /// has no violations and the other fields stay empty.
     has_operation_behind: bool,
-    /// The highest rank that the session being checked has read so far.
+    /// The current session's high-water mark for ranks read.
     highest_read: u32,
-    /// The highest rank that the session being checked has written so far.
+    /// The current session's high-water mark for ranks written.
     highest_written: u32,
-    /// The dependencies on this key, sorted by session, then by `ended`.
+    /// Sorted by session, then by `ended_at`.
     dependencies: Vec<Dependency>,
-    /// The same dependencies sorted by `ended`, after [`KeyRecord::prepare_for_search`].
+    /// An index over `dependencies`, sorted by `ended_at`. Built by
+    /// [`KeyRecord::prepare_for_search`].
     by_end: Vec<DependencyByEnd>,
-    /// The entries of `by_end` with a higher rank than all before them. They are few, and ascend.
+    /// The few `by_end` entries that raise the running maximum rank, in ascending order.
     new_highs: Vec<NewHigh>,
-    /// The positions of the dependencies of each session. A binary search over all would miss the
-    /// processor's cache more often the more users there are.
+    /// Each session's range in `dependencies`. Binary searching the whole list instead would cause
+    /// more CPU cache misses as the user count grows.
     by_session: FxHashMap<u32, Range<u32>>,
 }
 
-/// An operation on which the later writes of its session depend.
+/// A causal dependency: an operation that later writes in the same session depend on.
 ///
-/// For example, Alice reads version 5 of key x, and then writes key y. Her read is a dependency of
-/// her write: once Bob has read that write, he must not read version 4 of x. Only operations that
-/// raise their session's highest read or written rank of a key are recorded.
+/// If Alice reads version 5 of key x and then writes key y, her write depends on her read. Once Bob
+/// has observed that write, he must not read version 4 of x. The checker only records operations
+/// that raise the session's read or write high-water mark for a key.
 #[derive(Clone, Copy, Debug)]
 struct Dependency {
     ended_at: Time,
     session: u32,
-    /// The position of the session's first operation that began after `ended`.
+    /// The position of the first operation in the session to start at or after `ended_at`.
     first_dependent: u32,
-    /// The highest rank that the session had read by then.
+    /// The highest rank the session had read as of `ended_at`.
     highest_read: u32,
-    /// The highest rank that the session had written by then.
+    /// The highest rank the session had written as of `ended_at`.
     highest_written: u32,
 }
 
 impl Dependency {
-    /// Checks a read whose client has seen a write that depends on this.
+    /// Records a violation if `read` is older than this dependency allows. The reader must already
+    /// have observed a dependent write.
     fn check(&self, read: &CompactOp, violated: &mut ViolatedGuarantees) {
         if read.rank < self.highest_read {
             violated.insert(Guarantee::WritesFollowReads);
@@ -228,25 +229,25 @@ impl Dependency {
     }
 }
 
-/// An entry of [`KeyRecord::by_end`].
+/// An entry in the [`KeyRecord::by_end`] index.
 #[derive(Clone, Copy, Debug)]
 struct DependencyByEnd {
     ended_at: Time,
-    /// The position in [`KeyRecord::dependencies`].
+    /// Index into [`KeyRecord::dependencies`].
     index: u32,
 }
 
-/// An entry of [`KeyRecord::new_highs`].
+/// A step up in the running maximum rank. See [`KeyRecord::new_highs`].
 #[derive(Clone, Copy, Debug)]
 struct NewHigh {
     rank: u32,
-    /// The position in [`KeyRecord::by_end`].
+    /// Index into [`KeyRecord::by_end`].
     position: u32,
 }
 
 impl KeyRecord {
-    /// Records a completed operation of the session being checked. It precedes the operations from
-    /// the position `first_dependent` on.
+    /// Records `completed_op` as a dependency if it raises one of the current session's high-water
+    /// marks. `first_dependent` is the position of the first operation it precedes.
     fn record(&mut self, completed_op: &CompactOp, session: u32, first_dependent: u32) {
         let highest = if completed_op.is_write {
             &mut self.highest_written
@@ -271,7 +272,7 @@ impl KeyRecord {
         });
     }
 
-    /// Compares an operation with what its own session has read and written before.
+    /// Checks `operation` against earlier reads and writes in the same session.
     fn check_session_history(&self, operation: &CompactOp, violated: &mut ViolatedGuarantees) {
         if operation.rank < self.highest_read {
             violated.insert(if operation.is_write {
@@ -311,9 +312,8 @@ impl KeyRecord {
         }
     }
 
-    /// Compares a read with the dependencies of the writes that its client has seen. Only
-    /// dependencies that had completed when the read began count. Returns the number of
-    /// comparisons.
+    /// Checks `read` against the dependencies of every write its client has observed, ignoring
+    /// those that completed after the read started. Returns the number of comparisons made.
     fn check_dependencies(
         &self,
         read: &CompactOp,
@@ -328,7 +328,8 @@ impl KeyRecord {
         };
         let candidates = &self.by_end[first_higher.position as usize..];
 
-        // Each of these lists leads to all violations, so the search ends with the shorter one.
+        // Either list alone finds every violation, so walk both in lockstep and stop when the
+        // shorter one runs out.
         let completed_entries = candidates
             .iter()
             .take_while(|entry| entry.ended_at <= read.started_at);
@@ -355,7 +356,7 @@ impl KeyRecord {
         comparisons
     }
 
-    /// The last dependency of a write on this key that had completed at `now`.
+    /// Returns `write`'s latest dependency on this key among those completed by `now`.
     fn latest_dependency(&self, write: WritePosition, now: Time) -> Option<&Dependency> {
         let positions = self.by_session.get(&write.session)?;
         let session_dependencies =
@@ -368,8 +369,8 @@ impl KeyRecord {
     }
 }
 
-/// Finds violations with regard to the client's own operations, and records these operations as
-/// dependencies in `keys`.
+/// Checks each operation against the session's own history, and records dependencies in `keys` for
+/// the cross-session pass.
 fn check_within_session(
     session: u32,
     operations: &[CompactOp],
@@ -390,7 +391,7 @@ fn check_within_session(
         }
     }
 
-    // The next session begins without a history.
+    // Reset the high-water marks for the next session.
     for operation in operations {
         let key = &mut keys[operation.key as usize];
         key.highest_read = 0;
@@ -398,7 +399,8 @@ fn check_within_session(
     }
 }
 
-/// Finds reads that miss what another client had done before a write that the reader has seen.
+/// Flags reads where the client has observed another session's write but misses one of that write's
+/// causal dependencies.
 fn check_across_sessions(
     sessions: &[Vec<CompactOp>],
     keys: &[KeyRecord],
@@ -439,7 +441,7 @@ fn check_across_sessions(
     }
 }
 
-/// Where a write stands in the sessions.
+/// Locates a write within its session. Sorts by start time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct WritePosition {
     started_at: Time,
@@ -466,10 +468,10 @@ fn writes_by_key_and_rank(sessions: &[Vec<CompactOp>]) -> FxHashMap<(u32, u32), 
     writes
 }
 
-/// The operations of one session that have begun and not yet completed.
+/// A session's in-flight operations.
 #[derive(Default)]
 struct InFlight {
-    /// Their ends and their positions in the session, the earliest end first.
+    /// A min-heap of `(end time, position in session)`.
     by_end: BinaryHeap<Reverse<(Time, usize)>>,
 }
 
@@ -478,7 +480,7 @@ impl InFlight {
         self.by_end.push(Reverse((ended_at, position)));
     }
 
-    /// Removes the next operation that has completed at `now`, and returns its position.
+    /// Pops the earliest-ending operation if it has completed by `now`, and returns its position.
     fn pop_completed(&mut self, now: Time) -> Option<usize> {
         let &Reverse((ended_at, position)) = self.by_end.peek()?;
         if ended_at > now {
@@ -494,10 +496,10 @@ impl InFlight {
     }
 }
 
-/// The last write of each other session that one client has seen.
+/// Tracks the latest write that a client has observed from every other session.
 struct SeenWrites {
     by_session: Vec<Option<WritePosition>>,
-    /// The same writes in order of their start.
+    /// The writes in `by_session`, sorted by start time.
     by_start: BTreeSet<WritePosition>,
 }
 
@@ -521,7 +523,7 @@ impl SeenWrites {
         self.by_start.insert(write);
     }
 
-    /// The writes that began at or after a time, the latest first.
+    /// Iterates over the writes that started at or after `time`, newest first.
     fn started_since(&self, time: Time) -> impl Iterator<Item = WritePosition> {
         self.by_start
             .iter()
@@ -530,7 +532,8 @@ impl SeenWrites {
             .take_while(move |write| write.started_at >= time)
     }
 
-    /// Whether the client has seen a write that came after the dependency in its session.
+    /// Returns whether the client has observed a write that follows `dependency` in the same
+    /// session.
     #[inline]
     fn has_write_after(&self, dependency: &Dependency) -> bool {
         let last = self.by_session[dependency.session as usize];

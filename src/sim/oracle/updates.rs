@@ -1,62 +1,65 @@
-//! Lost updates: updates that overwrite versions they have not read.
+//! Detects lost updates.
+//!
+//! An *update* is a read-modify-write. If two clients both read version 0 and then write versions 1
+//! and 2, version 2 overwrites version 1 without having seen it, and the first update is lost.
 
 use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
 use edgelag_base::{KeyId, LocationIx, Time, Version};
 
-/// Finds the lost updates of a namespace. It records every write, and for each update also its
-/// *base*: the version that the update has read.
+/// A per-namespace lost update detector. Tracks every write, along with each update's *base* (the
+/// version it read).
 #[derive(Debug, Default)]
 pub(crate) struct Updates {
-    /// For each key, its writes in the order of their versions.
+    /// Each key's writes, sorted by version.
     writes_by_key: FxHashMap<KeyId, Vec<IssuedWrite>>,
-    /// The number of committed updates that have been freed.
+    /// The number of committed updates garbage collected so far.
     freed_count: u64,
     has_freed_too_early: bool,
 }
 
-/// The effect of a commit on updates.
+/// The result of checking one commit for update conflicts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UpdateConflict {
-    /// Whether the write is an update.
+    /// Whether the committed write is a read-modify-write.
     pub(crate) is_update: bool,
-    /// Whether it was built on an outdated version.
+    /// Whether the update was based on a stale version.
     pub(crate) has_outdated_base: bool,
-    /// The measured updates lost through this commit: overwritten by an update that had not read
-    /// them. May include the write itself.
+    /// The measured updates that this commit caused to be lost, possibly including the committed
+    /// write itself.
     pub(crate) lost: Vec<LostUpdate>,
 }
 
-/// An update that another one has overwritten without having read it.
+/// An update overwritten by another update that never read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LostUpdate {
     pub(crate) committed_at: Time,
-    /// Location of its client.
+    /// The client's location.
     pub(crate) location: LocationIx,
-    /// How many updates it stands for.
+    /// The sampling weight: how many updates this one represents.
     pub(crate) weight: u64,
 }
 
-/// How many of the committed updates the final values include.
+/// Counts how many committed updates survive in the keys' final values.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeptUpdates {
-    /// The committed updates that the final values include.
+    /// The number of committed updates reflected in the final values.
     pub(crate) included: u64,
-    /// All committed updates.
+    /// The total number of committed updates.
     pub(crate) committed: u64,
 }
 
 impl KeptUpdates {
-    /// Numerator and denominator of the share that was kept.
+    /// Returns the surviving fraction as `(numerator, denominator)`.
     pub fn as_fraction(self) -> (u64, u64) {
         (self.included, self.committed)
     }
 }
 
 impl Updates {
-    /// Registers a write of a client at `location`. `base` is the version that an update has read;
-    /// `None` for a plain write.
+    /// Registers a pending write from a client at `location`. `base` is the version read by an
+    /// update, or `None` for a blind write.
     pub(crate) fn issue(
         &mut self,
         key: KeyId,
@@ -81,8 +84,8 @@ impl Updates {
         writes.insert(index, write);
     }
 
-    /// Commits a write that stands for `weight` writes. `measured_at` is `None` in the warm-up. A
-    /// write that was not registered has no effect.
+    /// Commits a write with sampling weight `weight` and returns the resulting conflicts.
+    /// `measured_at` is `None` during warm-up. Unregistered writes are ignored.
     pub(crate) fn commit(
         &mut self,
         key: KeyId,
@@ -102,8 +105,8 @@ impl Updates {
 
         writes[index].weight = weight;
         writes[index].state = measured_at.map_or(WriteState::WarmUp, WriteState::Measured);
-        // Versions may commit out of order. So an update with a higher version may have committed
-        // already, without having read this write.
+        // Commits can happen out of version order, so a newer update that never read this write may
+        // already have committed.
         let is_overwritten = writes[index + 1..]
             .iter()
             .any(|later| later.has_committed() && later.base.is_some_and(|base| base < version));
@@ -112,8 +115,7 @@ impl Updates {
             conflict.is_update = true;
             conflict.has_outdated_base = is_overwritten || writes[index].is_superseded;
 
-            // The update has not read the committed versions between its base and its own version,
-            // and overwrites them.
+            // This update clobbers every committed version between its base and itself.
             let mut unchecked = &mut writes[..index];
             while let [older @ .., earlier] = unchecked
                 && earlier.version > base
@@ -123,8 +125,8 @@ impl Updates {
                     conflict.has_outdated_base = true;
                     earlier.record_loss(&mut conflict);
 
-                    // That update has already recorded the losses since its own base. Visiting them
-                    // again would take quadratic time on a hot key with a long think time.
+                    // Skip back to `earlier`'s base, since it has already recorded the losses in
+                    // between. Rescanning would be quadratic on a hot key with a long think time.
                     if let Some(earlier_base) = earlier.base {
                         remaining = older.partition_point(|write| write.version <= earlier_base);
                     }
@@ -139,8 +141,8 @@ impl Updates {
         conflict
     }
 
-    /// Frees the writes before `oldest` that no pending write can overwrite. Those before `oldest`
-    /// that are still pending are taken to have failed.
+    /// Garbage collects writes older than `oldest`, except those that a pending write could still
+    /// overwrite. Assumes that pending writes older than `oldest` have failed.
     pub(crate) fn free_before(&mut self, key: KeyId, oldest: Version) {
         let Some(writes) = self.writes_by_key.get_mut(&key) else {
             return;
@@ -152,13 +154,13 @@ impl Updates {
             .map(IssuedWrite::oldest_needed);
         let oldest = needed_versions.fold(oldest, Version::min);
 
-        // The first write that remains has committed, so that the newest value does.
+        // Cut at a committed write, so that the newest committed value is always retained.
         let up_to_oldest = &writes[..writes.partition_point(|write| write.version <= oldest)];
         let Some(count @ 1..) = up_to_oldest.iter().rposition(IssuedWrite::has_committed) else {
             return;
         };
 
-        // Of a chain that leads into the freed writes, only the number of its updates remains.
+        // Collapse the freed part of each ancestor chain into an update count.
         let first_kept = writes[count].version;
         let is_final = |write: &IssuedWrite| write.has_committed() || write.version < first_kept;
         let mut chains = Vec::new();
@@ -179,12 +181,13 @@ impl Updates {
         writes[0].follows_freed = true;
     }
 
-    /// Whether a write has needed a freed one, so that conflicts may be wrong.
+    /// Returns whether any write needed history that was already freed, in which case the reported
+    /// conflicts may be wrong.
     pub(crate) fn has_freed_too_early(&self) -> bool {
         self.has_freed_too_early
     }
 
-    /// Counts the committed updates that the newest values include.
+    /// Counts the committed updates, and how many survive in each key's newest committed value.
     pub(crate) fn count_kept_updates(&self) -> KeptUpdates {
         let mut kept = KeptUpdates {
             included: 0,
@@ -201,58 +204,58 @@ impl Updates {
     }
 }
 
-/// Whether a version is older than all writes that have not been freed.
+/// Returns whether `version` falls in the garbage-collected prefix of `writes`.
 fn may_have_freed(writes: &[IssuedWrite], version: Version) -> bool {
     let first = writes.first();
     first.is_some_and(|first| first.follows_freed && version < first.version)
 }
 
-/// The write at `index`, its base, the base of that, and so on.
+/// Iterates over the write at `index` and its ancestors by following base links.
 fn ancestor_chain(writes: &[IssuedWrite], index: usize) -> impl Iterator<Item = &IssuedWrite> {
     std::iter::successors(Some(index), |&index| base_index(writes, index))
         .map(|index| &writes[index])
 }
 
-/// The number of committed updates that the value of the write at `index` includes.
+/// Counts the committed updates reflected in the value written by `writes[index]`.
 fn included_updates(writes: &[IssuedWrite], index: usize) -> u64 {
     ancestor_chain(writes, index)
         .map(|write| write.update_weight() + write.freed_ancestors)
         .sum()
 }
 
-/// The index of the write that the one at `index` has read.
+/// Returns the index of the write that `writes[index]` was based on, if it is in `writes`.
 fn base_index(writes: &[IssuedWrite], index: usize) -> Option<usize> {
     find_version(writes, writes[index].base?)
 }
 
-/// A plain write or an update.
+/// A blind write or an update, either pending or committed.
 #[derive(Clone, Copy, Debug)]
 struct IssuedWrite {
     version: Version,
-    /// Location of the client.
+    /// The client's location.
     location: LocationIx,
-    /// The version that an update had read; `None` for plain writes.
+    /// The version read by an update, or `None` for a blind write.
     base: Option<Version>,
-    /// Whether a later version had already committed when this one was issued. Possible if clocks
-    /// order versions.
+    /// Whether a higher version had already committed when this write was issued, which can happen
+    /// under timestamp ordering.
     is_superseded: bool,
     state: WriteState,
-    /// Whether the writes before it have been freed.
+    /// Whether earlier writes to the key have been garbage collected.
     follows_freed: bool,
-    /// If its base has been freed: the committed updates that the base includes.
+    /// The number of committed updates reflected in the base. Set when the base is freed.
     freed_ancestors: u64,
-    /// How many committed writes it stands for; 0 while it is pending.
+    /// The sampling weight, or 0 until the write commits.
     weight: u64,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum WriteState {
     Pending,
-    /// Committed during the warm-up, so its loss does not count.
+    /// Committed during warm-up, so never reported as lost.
     WarmUp,
-    /// Committed after the warm-up.
+    /// Committed at the given time, after warm-up.
     Measured(Time),
-    /// A measured update whose loss has been counted.
+    /// A measured update already reported as lost.
     Lost,
 }
 
@@ -261,19 +264,19 @@ impl IssuedWrite {
         self.state != WriteState::Pending
     }
 
-    /// The oldest version on which its conflicts depend.
+    /// Returns the oldest version needed to detect this write's conflicts.
     fn oldest_needed(&self) -> Version {
         self.base
             .map_or(self.version, |base| base.min(self.version))
     }
 
-    /// How many committed updates it stands for.
+    /// Returns the sampling weight if this write is a committed update, and 0 otherwise.
     fn update_weight(&self) -> u64 {
         if self.base.is_some() { self.weight } else { 0 }
     }
 
-    /// Records that an update has overwritten this write without having read it. Only measured
-    /// updates count as lost, and each only once.
+    /// Marks this write as lost and adds it to `conflict`. Does nothing unless the write is a
+    /// measured update that hasn't been reported yet.
     fn record_loss(&mut self, conflict: &mut UpdateConflict) {
         if self.base.is_some()
             && let WriteState::Measured(committed_at) = self.state
@@ -288,7 +291,8 @@ impl IssuedWrite {
     }
 }
 
-/// The index of the write with this version; `None` for the initial value.
+/// Returns the index of `version` in `writes`, or `None` if it has no entry (the initial value, for
+/// example).
 fn find_version(writes: &[IssuedWrite], version: Version) -> Option<usize> {
     writes
         .binary_search_by_key(&version, |write| write.version)
@@ -309,7 +313,7 @@ mod tests {
         LocationIx(location)
     }
 
-    /// Version 2 commits before version 1 without having read it. Version 1 is lost when it
+    /// Version 2 commits first and never read version 1, so version 1 is lost as soon as it
     /// commits.
     #[test]
     fn update_committing_after_newer_version_is_lost() {
@@ -337,7 +341,7 @@ mod tests {
         );
     }
 
-    /// Version 2 builds on version 1, but commits first. Neither update is lost.
+    /// Version 2 commits first but is based on version 1, so both updates survive.
     #[test]
     fn chained_updates_survive_out_of_order_commits() {
         let mut updates = Updates::default();
@@ -357,7 +361,7 @@ mod tests {
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
-    /// A slow clock gives an update the version 1 after version 2 has committed.
+    /// A slow clock assigns version 1 to an update issued after version 2 committed.
     #[test]
     fn superseded_update_has_outdated_base() {
         let mut updates = Updates::default();
@@ -373,8 +377,8 @@ mod tests {
         );
     }
 
-    /// A plain put cannot lose an update by itself. An update that overwrites it without having
-    /// read it has an outdated base.
+    /// A blind write never causes a lost update on its own, but an update that overwrites one
+    /// without reading it still has an outdated base.
     #[test]
     fn blind_writes_are_not_updates() {
         let mut updates = Updates::default();
@@ -398,8 +402,8 @@ mod tests {
         );
     }
 
-    /// Version 2 never commits because a replica is down, but version 3 builds on it. The value
-    /// contains both committed updates, 1 and 3.
+    /// Version 3 is based on version 2, which never commits because a replica is down. The final
+    /// value reflects both committed updates (1 and 3).
     #[test]
     fn pending_updates_do_not_count() {
         let mut updates = Updates::default();
@@ -412,7 +416,8 @@ mod tests {
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
-    /// As above, and version 2 is freed with version 1. Its late commit would change the count.
+    /// Version 2 stays pending and is freed along with version 1. Committing it afterward would
+    /// change the count, so the detector flags the premature free.
     #[test]
     fn abandoned_update_is_freed() {
         let mut updates = Updates::default();
@@ -431,8 +436,8 @@ mod tests {
         assert!(updates.has_freed_too_early());
     }
 
-    /// Version 1 commits during the warm-up and is overwritten later, so it is not counted as a
-    /// measured lost update.
+    /// Version 2 overwrites version 1, but the loss isn't reported because version 1 committed
+    /// during warm-up.
     #[test]
     fn warm_up_losses_are_not_reported() {
         let mut updates = Updates::default();

@@ -1,27 +1,27 @@
-//! The order of writes that reads are checked against.
+//! Defines which of two writes the oracle considers newer, even under clock skew.
 //!
-//! It is the order of the versions, in which replicas keep them, with one exception. A wrong clock
-//! can give a write an earlier time stamp than a version that had committed before the write began.
-//! Replicas then *discard* the write, although it is the newer one in real time. Its ordinal is
-//! after all versions that had committed when it began.
+//! The write order normally matches the version order that replicas use. But suppose a write with
+//! timestamp 100 commits, and a slow clock then stamps a new write with 90. Replicas *discard* the
+//! second write, even though it is newer in real time. The oracle orders it after every version
+//! that had committed when it started.
 
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, Version};
 
-/// The ordinal of a version among those of its key. A greater ordinal is newer.
+/// A version's sort key in the write order. Greater means newer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Ordinal {
-    /// The number of the version or, if it is discarded, that of the version that supersedes it.
+    /// The version's own number, or the superseding version's number if it was discarded.
     pub(super) anchor: u32,
-    /// 0, or for discarded versions a count that ascends in the order of their arrival.
+    /// A tiebreaker that sorts discarded versions by arrival. Zero for all other versions.
     arrival: u32,
-    /// The number of the version.
+    /// The version's own number.
     pub(super) number: u32,
 }
 
 impl Ordinal {
-    /// The ordinal of a version that is not discarded.
+    /// Returns the ordinal for a version that replicas did not discard.
     pub const fn from_version(version: Version) -> Ordinal {
         let number = version.number();
         Ordinal {
@@ -31,12 +31,13 @@ impl Ordinal {
         }
     }
 
-    /// The number of the version, which is its time stamp if clocks order writes.
+    /// Returns the version number, which is a timestamp when writes are ordered by clock.
     pub const fn number(self) -> u32 {
         self.number
     }
 
-    /// If the version is discarded: the number of an older version with a later time stamp.
+    /// Returns the number of the older write whose higher timestamp caused this version to be
+    /// discarded, or `None` if it wasn't discarded.
     pub const fn superseded_by(self) -> Option<u32> {
         if self.arrival > 0 {
             Some(self.anchor)
@@ -46,28 +47,29 @@ impl Ordinal {
     }
 }
 
-/// The order of the writes of a namespace.
+/// Maps a namespace's versions to their ordinals.
 #[derive(Clone, Debug, Default)]
 pub struct WriteOrder {
-    /// The ordinals of discarded versions, by key and number.
+    /// Ordinals for discarded versions, indexed by key and version number.
     discarded: FxHashMap<(KeyId, u32), Ordinal>,
 }
 
 impl WriteOrder {
-    /// Whether this order differs from that of the versions.
+    /// Returns whether any write was discarded, making the write order differ from version order.
     #[inline]
     pub(crate) fn has_discarded(&self) -> bool {
         !self.discarded.is_empty()
     }
 
-    /// Where a version stands in the order of its key. Only discarded versions need a record.
+    /// Returns the ordinal for `version` of `key`. Ordinals are stored for discarded versions and
+    /// derived for all others.
     #[inline]
     pub fn ordinal(&self, key: KeyId, version: Version) -> Ordinal {
         let discarded = self.discarded.get(&(key, version.number()));
         discarded.copied().unwrap_or(Ordinal::from_version(version))
     }
 
-    /// An ordinal for a new version that the version at `superseding` makes replicas discard.
+    /// Creates the ordinal for a new version that replicas discard in favor of `superseding`.
     pub(super) fn ordinal_after(&self, superseding: Ordinal, version: Version) -> Ordinal {
         Ordinal {
             anchor: superseding.anchor,
@@ -76,7 +78,7 @@ impl WriteOrder {
         }
     }
 
-    /// Adds a version of a key.
+    /// Stores `ordinal` if it belongs to a discarded version.
     pub(super) fn insert(&mut self, key: KeyId, ordinal: Ordinal) {
         if ordinal.superseded_by().is_some() {
             self.discarded.insert((key, ordinal.number), ordinal);

@@ -1,4 +1,4 @@
-//! The delays between clients and the location that serves them.
+//! Samples last-mile latency between clients and their location.
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, RngStream};
@@ -6,7 +6,7 @@ use edgelag_model::case::ClientGroup;
 
 use crate::trial::streams::StreamLabel;
 
-/// The access delay of a population; `None` if its clients reach their location immediately.
+/// A client group's one-way access delay distribution. `None` means no delay.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct AccessDelay<'a>(Option<&'a Dist<Duration>>);
 
@@ -21,13 +21,13 @@ impl<'a> AccessDelay<'a> {
         self.0.is_none()
     }
 
-    /// The time that the read with this stream takes from the client to the location.
+    /// Samples the client-to-location delay from a read's RNG stream.
     #[inline]
     pub(super) fn up(self, rng_stream: RngStream) -> Duration {
         self.draw(StreamLabel::AccessUp, rng_stream)
     }
 
-    /// The time that its response takes from the location to the client.
+    /// Samples the location-to-client delay from a read's RNG stream.
     #[inline]
     pub(super) fn down(self, rng_stream: RngStream) -> Duration {
         self.draw(StreamLabel::AccessDown, rng_stream)

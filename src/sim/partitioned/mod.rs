@@ -1,8 +1,9 @@
-//! Direct execution: splits a trial into independent parts, which threads can share. The results
-//! have the same bytes as those of the general execution.
+//! Partitioned execution speeds up a trial by splitting it into independent partitions that can run
+//! in parallel. Results are byte-identical to sequential execution.
 //!
-//! If nothing couples reads and writes, the parts are locations (`by_location/`). Otherwise they are
-//! groups of keys (`Case::key_groups`), each simulated with plain events. Often there is only one.
+//! When reads and writes are decoupled, the trial is partitioned by location (`by_location/`).
+//! Otherwise, it's partitioned into key groups (`Case::key_groups`), each running the regular event
+//! loop. Many cases have only one key group.
 
 mod access;
 pub(crate) mod by_location;
@@ -17,7 +18,7 @@ use crate::trial::{OnProgress, OpScope, Trial};
 use crate::trial_error::TrialError;
 use crate::world::World;
 
-/// Runs a trial. Returns `None` if a freed version was needed after all.
+/// Runs a trial. Returns `None` if it needed a version that had already been garbage collected.
 pub(crate) fn run(
     trial: &Trial,
     threads: usize,
@@ -34,7 +35,8 @@ pub(crate) fn run(
     run_key_groups(trial, group_count, on_progress)
 }
 
-/// Runs `count` groups of keys in parallel. Returns `None` if any group needed a freed version.
+/// Runs `count` key groups in parallel and merges their results. Returns `None` if any group needed
+/// a garbage-collected version.
 fn run_key_groups(
     trial: &Trial,
     count: u32,
@@ -64,13 +66,14 @@ fn run_key_groups(
     Ok(total)
 }
 
-/// What a world has measured and spent on its part of a trial.
+/// One partition's measurements and budget usage.
 struct PartitionOutput {
     result: TrialResult,
     budget_used: Budget,
 }
 
-/// Runs a world in order of time. Returns `None` if it needed a freed version.
+/// Runs one partition's event loop to completion. Returns `None` if it needed a garbage-collected
+/// version.
 fn run_partition(
     mut world: World,
     on_progress: &OnProgress,

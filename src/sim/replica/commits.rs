@@ -1,4 +1,4 @@
-//! Commits of writes. From its commit on, a read that misses a write is stale.
+//! Commits writes. Once a write commits, any later read that misses it is stale.
 
 use edgelag_base::{KeyId, Time, Version};
 use edgelag_model::replication::ReplicaOp;
@@ -14,7 +14,7 @@ use crate::requests::CommittedWrite;
 use crate::trace::StepKind;
 
 impl ReplicaHandler<'_, '_> {
-    /// Commits a write now.
+    /// Commits a write at the current time, updates the metrics, and emits `Effect::Committed`.
     pub(super) fn commit(&mut self, id: ReplicaOpId) {
         let now = self.context.now();
         let running = &self.replica_ops[id];
@@ -35,7 +35,8 @@ impl ReplicaHandler<'_, '_> {
             self.group.count_commit(self.meter, running, now, weight);
         }
 
-        // An update in the cooldown doesn't count, but the measured ones that it overwrites do.
+        // An update during cooldown isn't measured, but it can still cause measured updates to be
+        // lost.
         if let Some(conflict) = &conflict
             && (is_measured || !conflict.lost.is_empty())
         {
@@ -64,8 +65,8 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// From its commit in `source` on, a write is also the newest one here, although it arrives
-    /// later.
+    /// Records a write that just committed in the `source` namespace as committed here too, so
+    /// reads are stale until the change arrives.
     pub(crate) fn expect_change(
         &mut self,
         source: &ReplicaGroup,
@@ -83,8 +84,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Enters a commit in the record that reads are checked against. Returns how the write
-    /// conflicts with updates; `None` if the namespace keeps no account of them.
+    /// Adds a commit to the oracle's history. Returns its update conflicts, or `None` if the
+    /// namespace doesn't track them.
     fn record_commit(
         &mut self,
         write: &RunningReplicaOp,
@@ -99,7 +100,7 @@ impl ReplicaGroup<'_> {
             return Some(self.commit_merged(key, version, coordinator, write.base(), now));
         }
 
-        // The ledger has had a change since its commit in the source.
+        // `expect_change` already added this change to the ledger when it committed at the source.
         if let Some(received) = &mut self.commits.received {
             received.add(key, version, now);
             return None;
@@ -110,7 +111,7 @@ impl ReplicaGroup<'_> {
         Some(updates.commit(key, version, is_measured.then_some(now), weight))
     }
 
-    /// Counts a measured commit.
+    /// Updates the counters for a commit in the measurement window.
     fn count_commit(
         &mut self,
         meter: &mut Meter,
@@ -127,7 +128,7 @@ impl ReplicaGroup<'_> {
             self.count_superseded(key, version, now, weight, &mut meter.counters);
         }
 
-        // A change has no client, whose operation would be billed.
+        // Bill changes from another namespace here, since they have no client operation to charge.
         if self.commits.received.is_some() {
             meter.count_written_value(key, version.is_absent(), now, weight);
         }

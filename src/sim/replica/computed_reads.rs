@@ -1,8 +1,9 @@
-//! Computes reads at the replicas without messages, once all writes have been simulated.
+//! A fast path that computes replica reads without simulating their messages.
 //!
-//! Such a trial has no faults, timeouts or servers, so a read depends only on its network delays
-//! and the recorded history of the replicas. Each delay comes from the random stream that its
-//! message would use, so both executions find the same times.
+//! Partitioned execution simulates all writes first and has no faults, timeouts, or servers. A read
+//! therefore depends only on its network delays and the recorded replica history. Each delay is
+//! drawn from the RNG stream its message would have used, so timings match sequential execution
+//! exactly.
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, Time};
 use edgelag_model::cache::ReadResponse;
@@ -19,7 +20,7 @@ use crate::requests::Request;
 use crate::trial::Trial;
 use crate::trial::streams::StreamLabel;
 
-/// What a read at the replicas returns, and when.
+/// A computed read's response and completion time.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReadOutcome {
     pub(crate) response: ReadResponse,
@@ -28,18 +29,18 @@ pub(crate) struct ReadOutcome {
     pub(crate) is_from_leader: bool,
 }
 
-/// A replica's response to a read.
+/// The timing of one replica's read response.
 #[derive(Clone, Copy, Debug)]
 struct ReplicaResponse {
-    /// When it reaches the coordinator.
+    /// When the response reaches the coordinator.
     arrives_at: Time,
-    /// When the replica reads its version.
+    /// When the replica performs its local read.
     read_at: Time,
     replica: ReplicaIx,
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Computes a read and schedules its result.
+    /// Computes a read, counts it if it is measured, and schedules delivery of its response.
     pub(super) fn schedule_computed(&mut self, read: &ReplicaRead, rank: u32) {
         let trial = self.context.trial;
         let outcome =
@@ -75,22 +76,22 @@ impl ReplicaHandler<'_, '_> {
     }
 }
 
-/// The computed reads whose results are on their way.
+/// Holds computed read responses until their delivery time.
 #[derive(Default)]
 pub(crate) struct ComputedReads {
     pending: IdSlab<ComputedReadId, (Requester, ReadResponse)>,
-    /// A reusable buffer.
+    /// A scratch buffer, reused to avoid allocations.
     responses: Vec<ReplicaResponse>,
 }
 
 impl ComputedReads {
-    /// The result of a read reaches its requester.
+    /// Delivers a pending response to its requester.
     pub(crate) fn deliver(&mut self, id: ComputedReadId, effects: &mut Effects) {
         let (requester, response) = self.pending.remove(id);
         effects.emit(Effect::FromReplicas(requester, response));
     }
 
-    /// Computes a read that is sent at `begun`, without counting it.
+    /// Computes the outcome of a read sent at `started_at`. Updates no counters.
     pub(crate) fn compute(
         &mut self,
         trial: &Trial,
@@ -113,14 +114,14 @@ impl ComputedReads {
                 started_at + request_delay,
             ));
         });
-        // Stable, because responses of the same instant arrive in the order of their requests.
+        // The sort must be stable: simultaneous responses arrive in request order.
         responses.sort_by_key(|response| (response.arrives_at, response.read_at));
 
         let (last, earlier) = responses[..usize::from(quorum)]
             .split_last()
             .expect("a read waits for at least one replica");
 
-        // The response has the newest version, as of the earliest time at which one was read.
+        // Report the quorum's newest version and its earliest read time.
         let replicas = &group.replicas;
         let mut version = replicas.read(last.replica, request.key, last.read_at);
         let mut read_at = last.read_at;
@@ -137,7 +138,7 @@ impl ComputedReads {
     }
 }
 
-/// The network delays from the requester to the coordinator, and back.
+/// Returns the `(request, response)` network delays between the requester and the coordinator.
 #[inline]
 fn coordinator_delays(
     trial: &Trial,
@@ -166,7 +167,7 @@ fn coordinator_delays(
     (up.unwrap_or_default(), down.unwrap_or_default())
 }
 
-/// The response of a replica that the coordinator asks at `sent`.
+/// Computes the response timing for a query that the coordinator sends to `replica` at `sent_at`.
 #[inline]
 fn query_replica(
     trial: &Trial,

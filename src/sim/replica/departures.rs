@@ -1,6 +1,7 @@
-//! Messages that wait at their sender: for a lag, a retransmission or earlier messages. A node that
-//! is down sends nothing, so its outage delays or destroys them. So does a link that fails
-//! before they leave.
+//! Applies faults to messages that haven't left their sender yet.
+//!
+//! Replication lag, retransmission, and head-of-line blocking all keep a message queued at its
+//! sender. A node outage or link failure during that time delays or drops the message.
 
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::faults::{DiskState, FaultEffect};
@@ -12,7 +13,8 @@ use crate::group::channels::Channel;
 use crate::group::transit::OutgoingMessage;
 
 impl ReplicaGroup<'_> {
-    /// The lag of the receiver of a message, if that is a replica and the message enters its log.
+    /// Returns the receiver's replication lag for a log message (one sent in order to a replica),
+    /// or zero for any other message.
     #[inline]
     pub(super) fn replication_lag(
         &mut self,
@@ -31,9 +33,11 @@ impl ReplicaGroup<'_> {
         self.receive_lag(context, source, follower)
     }
 
-    /// How long a message waits at its sender if the policy lets it wait for `wait`, and its
-    /// connection then keeps it for `held`, which the result does not include. `None` if it never
+    /// Returns a message's wait at the sender after accounting for faults, or `None` if it never
     /// leaves.
+    ///
+    /// `wait` is the delay imposed by the policy. `hold_time` is the additional time the connection
+    /// buffers the message, and is excluded from the result.
     #[inline]
     pub(super) fn wait_at_sender(
         &mut self,
@@ -68,8 +72,8 @@ impl ReplicaGroup<'_> {
             Some(_) => None,
         };
 
-        // Later messages must not overtake this one, even if it is destroyed. Nothing waits for a
-        // commit notice.
+        // Block the channel to preserve FIFO order, even if this message is dropped. Commit notices
+        // never block other messages.
         if delivery == Delivery::InOrder && trip.message != Message::Apply && due_at > now {
             let until = departs_at.or(outage).unwrap_or(due_at);
             self.channels.hold_until(channel, until);
@@ -82,8 +86,8 @@ impl ReplicaGroup<'_> {
         Some(departs_at.since(now + hold_time))
     }
 
-    /// Whether the sender of a message still has it after a restart. A write that a coordinator
-    /// sends only once is in its memory.
+    /// Returns whether a message survives a sender restart. Only queued or retransmittable writes
+    /// do; fire-and-forget writes live in the coordinator's memory.
     fn is_durable(&self, outgoing: OutgoingMessage, wait: Duration) -> bool {
         let is_write = matches!(
             outgoing.trip.message,
@@ -93,8 +97,8 @@ impl ReplicaGroup<'_> {
         is_write && (is_queued || self.spec.policy.resends_writes())
     }
 
-    /// When a write that is due at `due` leaves the disk of a location: as soon as its node is up.
-    /// `None` if the disk is lost before.
+    /// Returns the first time at or after `due_at` when the node at `location` is up to send a
+    /// write from disk, or `None` if it loses the disk first.
     pub(crate) fn durable_departure_time(
         &self,
         context: &Context,

@@ -1,4 +1,4 @@
-//! Runs the replication policy of an exchange, and carries out its effects.
+//! Steps the replication policy and executes the effects it emits.
 
 use edgelag_model::cache::ReadResponse;
 use edgelag_model::replication::{
@@ -17,7 +17,7 @@ use crate::trial::streams::StreamLabel;
 use crate::trial::{MemberMessage, OpScope};
 
 impl ReplicaHandler<'_, '_> {
-    /// Calls `step` with the policy of an exchange, then carries out the effects.
+    /// Runs one policy `step` for a replica op, then executes the resulting effects in order.
     pub(super) fn run_policy(
         &mut self,
         id: ReplicaOpId,
@@ -27,7 +27,7 @@ impl ReplicaHandler<'_, '_> {
         let mut effects = std::mem::take(&mut self.replica_ops.policy_effects);
         let running = &mut self.replica_ops[id];
 
-        // The current step has one of the holds.
+        // Exclude the hold owned by the current step.
         let other_holds = running.holds.count() - 1;
         let replicas = if running.is_probe {
             ReplicaAccess::ReadOnly(&self.group.replicas, &mut self.group.probe_joins)
@@ -38,8 +38,8 @@ impl ReplicaHandler<'_, '_> {
             placement: &self.group.placement,
             replicas,
             now,
-            // The count of pulls wraps if their period is tiny compared with the delay of a
-            // message.
+            // Compare as `u16`, because the pull counter wraps when the pull interval is tiny
+            // relative to the message delay.
             no_other_delivery: other_holds as u16 == running.replica_op.pulls,
             contacts: &mut self.group.contacts,
             read_latencies: &self.group.read_latencies,
@@ -83,7 +83,7 @@ impl ReplicaHandler<'_, '_> {
             PolicyEffect::AwaitLog { replica, target } => {
                 self.wait_at(id, replica, WaitCondition::Log(target));
             }
-            // A probe has read-only access, so nothing was stored.
+            // Probes are read-only, so there is nothing to replay, apply, or commit.
             PolicyEffect::StartReplay { .. }
             | PolicyEffect::AwaitReplay { .. }
             | PolicyEffect::Applied { .. }
@@ -112,8 +112,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Processes a version that a replica has received: wakes the exchanges that wait for it, and
-    /// updates the clock of the replica, the trace and the observers.
+    /// Handles a replica applying a version: wakes blocked replica ops, advances the replica's
+    /// clock, and notifies the tracer and observers.
     pub(super) fn on_applied(&mut self, applied: AppliedVersion) {
         self.wake_after(&applied);
         self.group.record_in_journal(&applied);

@@ -1,4 +1,4 @@
-//! Messages between the participants of an exchange: its coordinator and the replicas.
+//! Sends and delivers protocol messages among the coordinator and the replicas.
 
 use edgelag_base::{Duration, ReplicaIx, Time};
 use edgelag_model::replication::{Delivery, Message, Participant, ReplicaOpKind};
@@ -17,7 +17,8 @@ use crate::trace::Payload;
 use crate::trial::MemberMessage;
 
 impl ReplicaHandler<'_, '_> {
-    /// Sends a message, which first waits for `wait` at its sender. Faults can prevent or lose it.
+    /// Sends a message after queuing it at the sender for `wait`. A fault may block the send or
+    /// drop the message.
     pub(super) fn send(
         &mut self,
         id: ReplicaOpId,
@@ -37,7 +38,7 @@ impl ReplicaHandler<'_, '_> {
         let Some(send_result) = self.group.transmit(self.context, outgoing) else {
             return;
         };
-        // A probe's message waits for earlier ones, but no later one waits for it.
+        // Probe messages queue behind earlier traffic but must not delay later traffic.
         if tag.is_probe {
             outgoing.delivery = Delivery::Independent;
         }
@@ -80,7 +81,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Keeps catch-ups from overtaking the write in a message, even if the message is lost.
+    /// Records a write's send delay so that a catch-up can't deliver the write early, even if this
+    /// message is lost.
     fn record_write_delay(&mut self, id: ReplicaOpId, trip: MemberMessage, wait: Duration) {
         let policy = &self.group.spec.policy;
         if policy.delays_writes()
@@ -93,7 +95,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Records the wait of a write for a replica, and for those that get the write through it.
+    /// Records a write's delay for `replica` and, recursively, for every replica it relays to.
     fn record_downstream_delay(&mut self, id: ReplicaOpId, replica: ReplicaIx, wait: Duration) {
         let write = self.write_at(id, replica);
         self.group.record_lagging(write, self.context.now(), wait);
@@ -116,8 +118,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Lets the link of the sender transfer the value in a message, if it has one, and adds the
-    /// time that this takes to `transit`.
+    /// Queues the message's value, if any, on the sender's link and adds the transfer time to
+    /// `transit`.
     #[inline]
     fn add_transfer_time(
         &mut self,
@@ -141,7 +143,7 @@ impl ReplicaHandler<'_, '_> {
         })
     }
 
-    /// Lets the messages of the keys that a sample lacks enter the channel before this one.
+    /// Injects background traffic for unsampled keys into the channel ahead of `outgoing`.
     fn inject_background_traffic(
         &mut self,
         outgoing: OutgoingMessage,
@@ -166,8 +168,8 @@ impl ReplicaHandler<'_, '_> {
         self.group.inject_background_traffic(self.context, message);
     }
 
-    /// Queues a message behind the earlier ones of its channel, as far as its kind of delivery
-    /// demands. Returns when it arrives.
+    /// Enqueues a message on its channel and returns its arrival time. Only in-order messages are
+    /// subject to head-of-line blocking.
     #[inline]
     fn enter_channel(
         &mut self,
@@ -189,7 +191,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Counts a message as in flight, and lets it reach its receiver at `arrival`.
+    /// Marks a message as in flight and schedules its delivery for `arrival`.
     #[inline]
     fn schedule_message(&mut self, id: ReplicaOpId, outgoing: OutgoingMessage, arrival: Time) {
         let MemberMessage { from, to, message } = outgoing.trip;
@@ -202,7 +204,8 @@ impl ReplicaHandler<'_, '_> {
             && matches!(outgoing.delivery, Delivery::Independent)
             && let Participant::Replica(voter) = from
         {
-            // Simultaneous confirmations arrive in request order, like the responses to reads.
+            // Break ties between simultaneous confirmations by request order, as for read
+            // responses.
             let rank = priority::confirmation_rank(running.rank, voter);
             self.context.schedule_ranked(arrival, priority, rank, event);
         } else {
@@ -210,8 +213,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Delivers a message to a participant of an exchange. A participant that is down, or in
-    /// another term than a write, does not respond.
+    /// Delivers a message to `receiver`, which ignores it if it is down or if the message belongs
+    /// to a write from a different term.
     pub(crate) fn deliver(&mut self, id: ReplicaOpId, receiver: Participant, message: Message) {
         let running = &mut self.replica_ops[id];
         if self
@@ -246,7 +249,7 @@ impl ReplicaHandler<'_, '_> {
     }
 }
 
-/// The value that a message of an exchange carries, if any.
+/// Returns the value carried by `message`, if any.
 fn payload_value(message: Message, running: &RunningReplicaOp) -> Option<SentValue> {
     let is_absent = match message {
         Message::ReadReply { version, .. } => version.is_absent(),

@@ -1,12 +1,13 @@
-//! Reads and writes at the replicas.
+//! Drives replica ops: reads and writes running through the replication policy.
 //!
-//! `exchange` takes a request to its coordinator and the response back. At the coordinator, the
-//! request may wait: in `parked_requests` during an outage, in `shared_confirmations` for the
-//! leader, in `session_tokens` for its replica. `versions` rejects it, or numbers a write. Then the
-//! replication policy takes over, and `effects` does what it says, with `messages` between the
-//! participants, `waiting` for replicas that are behind, and `commits` of writes. `departures`
-//! decides whether a message leaves before its sender fails, and `replay` when a follower applies a
-//! write. `responses` hands the result to its requester.
+//! 1. `replica_op` sends the request to its coordinator.
+//! 2. The request may block on an outage (`parked_requests`), a leader confirmation
+//!    (`shared_confirmations`), or a lagging replica (`session_tokens`).
+//! 3. `versions` may reject the request, and assigns each accepted write a version.
+//! 4. `effects` runs the policy, which sends `messages`, blocks on lagging replicas (`waiting`),
+//!    and `commits` writes. `departures` determines whether a message gets out before its sender
+//!    fails, and `replay` determines when a follower applies a write.
+//! 5. `responses` returns the result to the requester.
 
 mod availability;
 mod commits;
@@ -43,7 +44,7 @@ use crate::server::station::Stations;
 use computed_reads::ComputedReads;
 use running::RunningReplicaOp;
 
-/// The replica group of one namespace at work, with everything that it may read and change.
+/// Handles events for one namespace's replica group, borrowing all the simulation state it needs.
 pub(crate) struct ReplicaHandler<'w, 'a> {
     pub(crate) group: &'w mut ReplicaGroup<'a>,
     pub(crate) replica_ops: &'w mut ReplicaOps,
@@ -55,14 +56,15 @@ pub(crate) struct ReplicaHandler<'w, 'a> {
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Takes the next step of an exchange, and releases the hold that has kept it for that step.
+    /// Runs `step` on a replica op, then releases the hold that kept the op alive for it.
     #[inline(always)]
     pub(crate) fn resume(&mut self, hold: Hold, step: impl FnOnce(&mut Self, ReplicaOpId)) {
         step(self, hold.id());
         self.release(hold);
     }
 
-    /// Removes the exchange if this was its last hold and its requester has a result.
+    /// Releases `hold`, and frees the replica op if no holds remain and the requester has its
+    /// result.
     #[inline]
     fn release(&mut self, hold: Hold) {
         let id = hold.id();
@@ -84,7 +86,7 @@ impl ReplicaHandler<'_, '_> {
         self.replica_ops.running.remove(id);
     }
 
-    /// Schedules an event of an exchange `delay` from now.
+    /// Schedules an event to fire after `delay`, with a hold that keeps the replica op alive.
     #[inline]
     fn schedule(&mut self, id: ReplicaOpId, delay: Duration, event: impl FnOnce(Hold) -> Event) {
         let priority = self.replica_ops[id].priority();
@@ -93,14 +95,14 @@ impl ReplicaHandler<'_, '_> {
     }
 }
 
-/// The exchanges in progress in all namespaces. An exchange is one read or write at the replicas.
+/// The in-flight replica reads and writes across all namespaces.
 #[derive(Default)]
 pub(crate) struct ReplicaOps {
-    /// The number of requests so far, including computed reads; wraps.
+    /// A wrapping counter that includes computed reads.
     request_count: u32,
     running: IdSlab<ReplicaOpId, RunningReplicaOp>,
     pub(crate) computed: ComputedReads,
-    /// A reusable buffer.
+    /// A scratch buffer, reused to avoid allocations.
     policy_effects: replication::Effects,
 }
 
@@ -110,8 +112,10 @@ impl ReplicaOps {
         self[id].namespace
     }
 
-    /// Exchanges can outlast a trial if a replica waits for a write that never arrives, but their
-    /// requesters cannot.
+    /// Returns whether any requester is still waiting for a result.
+    ///
+    /// No requester may outlive the trial. A replica op may, if a replica is waiting for a write
+    /// that never arrives.
     pub(crate) fn has_waiting_requester(&self) -> bool {
         self.running.iter().any(|(_, running)| !running.has_result)
     }

@@ -1,4 +1,4 @@
-//! Requests whose coordinator is down.
+//! Parks requests while their coordinator is unavailable, and resends them later.
 
 use edgelag_base::{Failure, LocationIx};
 use edgelag_model::replication::Participant;
@@ -8,8 +8,8 @@ use crate::event::Requester;
 use crate::hold::ReplicaOpId;
 
 impl ReplicaHandler<'_, '_> {
-    /// Parks a request whose coordinator is down, or is a leader whose lease has expired or that is
-    /// handing off. Returns whether it did.
+    /// Parks a request if its coordinator is down, has an expired lease, or is handing off
+    /// leadership. Returns `true` if it was parked.
     #[inline]
     pub(super) fn park_if_unavailable(&mut self, id: ReplicaOpId) -> bool {
         let running = &mut self.replica_ops[id];
@@ -28,15 +28,17 @@ impl ReplicaHandler<'_, '_> {
         true
     }
 
-    /// Sends all parked requests to their current coordinators.
+    /// Resends parked requests to their current coordinators, dropping any that already have a
+    /// result.
     pub(super) fn resend_parked(&mut self) {
-        // Some arrive at once, and must find the log at its present leader.
+        // Some requests arrive immediately, so move the log to the current leader first.
         self.update_log();
 
         for hold in self.group.membership.take_parked() {
             let running = &self.replica_ops[hold.id()];
             if !running.has_result {
-                // On its way to the same dead node, it would miss a failover.
+                // Keep the request parked if it would go to the same dead node. It could miss a
+                // failover while in flight.
                 let coordinator = self.group.retry_route(&running.replica_op).coordinator();
                 if coordinator == running.replica_op.coordinator
                     && !self.group.is_up(Participant::Coordinator, coordinator)
@@ -50,7 +52,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Fails all operations that wait at a site for a response of the replicas.
+    /// Fails every operation at `location` that is waiting for a response from this replica group.
     pub(crate) fn fail_waiting(&mut self, location: LocationIx) {
         let mut holds = Vec::new();
         for (id, running) in self.replica_ops.running.iter_mut() {
@@ -58,7 +60,7 @@ impl ReplicaHandler<'_, '_> {
                 continue;
             }
 
-            // A read that waited for a fetch has failed with its cache.
+            // A read blocked on a fetch has already failed along with its cache.
             running.token_holder = None;
             if matches!(
                 running.requester,
@@ -68,8 +70,8 @@ impl ReplicaHandler<'_, '_> {
             }
         }
 
-        // Ids depend on the execution. The order decides which operations may still retry within
-        // their budget.
+        // Failure order determines which operations get the remaining retry budget. Sort by RNG
+        // stream, since IDs vary with the execution mode.
         holds.sort_by_key(|hold| self.replica_ops[hold.id()].rng_stream.bits());
         for hold in holds {
             self.fail(hold.id(), Failure::Unavailable);

@@ -1,4 +1,4 @@
-//! Replay: a follower with a `replay_lag` applies the writes that it has received later, in order.
+//! Models `replay_lag`: a follower queues the writes it receives and applies them later, in order.
 
 use edgelag_base::ReplicaIx;
 use edgelag_model::replication::{AppliedVersion, Message, Participant, Timer};
@@ -11,7 +11,7 @@ use crate::priority;
 use crate::trace::StepKind;
 
 impl ReplicaHandler<'_, '_> {
-    /// Lets the replay lag of a write begin, although the follower may not apply it yet.
+    /// Starts the clock on a write's replay lag before the follower is allowed to apply it.
     pub(super) fn start_replay(&mut self, id: ReplicaOpId, replica: ReplicaIx) {
         let write = self.write_at(id, replica);
         self.trace_received(write);
@@ -20,7 +20,8 @@ impl ReplicaHandler<'_, '_> {
         self.group.unapplied.start_early_replay(write, ready_at);
     }
 
-    /// Delivers [`Timer::Replayed`] to a follower when the write of an exchange has its turn.
+    /// Queues the replica op's write for replay. The follower receives [`Timer::Replayed`] when the
+    /// write is due.
     pub(super) fn await_replay(&mut self, id: ReplicaOpId, replica: ReplicaIx) {
         let write = self.write_at(id, replica);
         let hold = self.replica_ops.hold(id);
@@ -44,7 +45,8 @@ impl ReplicaHandler<'_, '_> {
             });
     }
 
-    /// Queues a write at its follower. Without an `exchange`, the follower applies it by itself.
+    /// Adds a write to its follower's replay queue. If `replica_op` is `None`, the follower will
+    /// apply the write without involving the policy.
     pub(crate) fn queue_for_replay(&mut self, write: ReceivedWrite, replica_op: Option<Hold>) {
         self.trace_received(write);
 
@@ -59,7 +61,8 @@ impl ReplicaHandler<'_, '_> {
         self.context.schedule_at(due_at, priority::WRITE, event);
     }
 
-    /// Lets a follower apply the writes that are due. One that is down does so when it returns.
+    /// Applies all due writes in a follower's replay queue. A follower that is down defers them
+    /// until it recovers.
     pub(crate) fn replay_due_writes(&mut self, replica: ReplicaIx) {
         if !self.group.membership[replica].is_up() {
             return;
@@ -67,8 +70,8 @@ impl ReplicaHandler<'_, '_> {
 
         let now = self.context.now();
         while let Some(entry) = self.group.unapplied.pop_due(replica, now) {
-            // The exchange of an earlier term no longer takes part in the protocol, but its write
-            // is in the log.
+            // A replica op from an earlier term has dropped out of the protocol, but its write is
+            // in the log and must still be applied.
             let term = self.group.replica_term(replica);
             if let Some(hold) = &entry.replica_op
                 && entry.write.is_some()
@@ -86,7 +89,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Lets a replica apply a write now, outside of any exchange.
+    /// Applies a write to its replica immediately, bypassing the replication policy.
     pub(crate) fn apply_received(&mut self, write: ReceivedWrite) {
         let ReceivedWrite {
             replica,

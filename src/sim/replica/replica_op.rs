@@ -1,4 +1,5 @@
-//! Exchanges with the replicas: a request on its way to the replication policy.
+//! Starts replica ops and routes them to their coordinator, where the replication policy takes
+//! over.
 
 use edgelag_base::{Duration, Failure, KeyId, LocationIx, ReplicaIx, RngStream, Version};
 use edgelag_model::cache::ReadResponse;
@@ -20,7 +21,7 @@ use crate::trial::OpScope;
 use crate::trial::streams::StreamLabel;
 
 impl ReplicaHandler<'_, '_> {
-    /// Starts a read.
+    /// Starts a replica read. Partitioned execution computes the result without sending messages.
     pub(crate) fn read(&mut self, read: ReplicaRead) {
         let rank = self.next_rank();
         if !read.request.is_probe {
@@ -51,7 +52,7 @@ impl ReplicaHandler<'_, '_> {
         self.start(running, self.group.spec.timeout);
     }
 
-    /// Starts a client's write.
+    /// Starts a replica write for the client operation `op`.
     pub(crate) fn write(&mut self, op: OpId) {
         let write = self.operations.get(op);
         let kind = write.client.kind;
@@ -68,7 +69,7 @@ impl ReplicaHandler<'_, '_> {
         self.start(running, self.group.spec.write_timeout);
     }
 
-    /// Starts to write a change, which keeps the version that it got in its source.
+    /// Starts writing a change from another namespace, preserving its source version.
     pub(crate) fn write_change(&mut self, id: ChangeId, request: Request, version: Version) {
         let mut running = self.new_write(Requester::Change(id), request);
         running.replica_op.version = version;
@@ -87,7 +88,8 @@ impl ReplicaHandler<'_, '_> {
         self.replica_ops.request_count
     }
 
-    /// Sends a new request to its coordinator, unless it must first wait for a confirmation.
+    /// Registers a replica op, arms its timeout, and sends it to the coordinator unless it has to
+    /// wait for a leader confirmation.
     #[inline]
     fn start(&mut self, running: RunningReplicaOp, timeout: Option<Duration>) {
         let RunningReplicaOp {
@@ -113,7 +115,7 @@ impl ReplicaHandler<'_, '_> {
             .count_origin_request(read.measured_at, self.context.now(), weight);
     }
 
-    /// How many requests of the full traffic a requester stands for now.
+    /// Returns the requester's current sampling weight: the number of real requests it represents.
     #[inline]
     pub(super) fn weight(&self, requester: Requester, key: KeyId) -> u64 {
         match requester {
@@ -127,7 +129,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Routes a request that has waited again, and sends it to its coordinator.
+    /// Refreshes the route for a request that was blocked, then sends it to the current
+    /// coordinator.
     pub(super) fn send_to_coordinator(&mut self, id: ReplicaOpId) {
         let running = &mut self.replica_ops[id];
         let route = self.group.retry_route(&running.replica_op);
@@ -139,7 +142,7 @@ impl ReplicaHandler<'_, '_> {
         self.send_request(id, from, rng_stream);
     }
 
-    /// Sends a request, with the value of a write, from `sender` to the coordinator of its route.
+    /// Sends a request from `sender` to its coordinator. Writes also pay the value's transfer time.
     #[inline]
     fn send_request(&mut self, id: ReplicaOpId, sender: LocationIx, stream: RngStream) {
         let running = &self.replica_ops[id];
@@ -175,8 +178,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Sends a read from its coordinator back to its requester, and from there to the location of
-    /// another replica.
+    /// Redirects a read to `replica`, bouncing it from the current coordinator through the
+    /// requester.
     pub(super) fn redirect_read(&mut self, id: ReplicaOpId, replica: ReplicaIx, stream: RngStream) {
         let running = &mut self.replica_ops[id];
         let old = running.replica_op.coordinator;
@@ -203,16 +206,16 @@ impl ReplicaHandler<'_, '_> {
         self.schedule(id, delay, Event::AtCoordinator);
     }
 
-    /// Handles a request that has reached its coordinator, or has waited there for a confirmation.
+    /// Processes a request at its coordinator, either on arrival or after a leader confirmation.
     pub(super) fn coordinate(&mut self, id: ReplicaOpId) {
         let running = &mut self.replica_ops[id];
 
-        // If the requester has given up, a read is pointless, but a write still takes effect.
+        // Drop reads that the requester has abandoned. Abandoned writes still take effect.
         if running.has_result && running.replica_op.kind == ReplicaOpKind::Read {
             return;
         }
 
-        // Each of these steps can take the request over.
+        // Any of the checks below may intercept the request.
         if self.park_if_unavailable(id) || self.forward_if_replaced(id) {
             return;
         }
@@ -228,7 +231,7 @@ impl ReplicaHandler<'_, '_> {
         self.start_policy(id);
     }
 
-    /// Sends a request on if it has reached a former coordinator. Returns whether it did.
+    /// Forwards a request whose coordinator has been replaced. Returns `true` if it was forwarded.
     #[inline]
     fn forward_if_replaced(&mut self, id: ReplicaOpId) -> bool {
         let running = &mut self.replica_ops[id];
@@ -243,8 +246,8 @@ impl ReplicaHandler<'_, '_> {
         true
     }
 
-    /// Lets the coordinator accept a request, or respond with a failure. Returns whether it
-    /// accepts.
+    /// Runs the coordinator's admission checks. Returns `true` if the request is accepted, and
+    /// otherwise replies with a failure.
     #[inline]
     fn accept(&mut self, id: ReplicaOpId) -> bool {
         let now = self.context.now();
@@ -264,8 +267,8 @@ impl ReplicaHandler<'_, '_> {
         true
     }
 
-    /// Begins the work on an accepted request: a write gets its version, and the policy decides the
-    /// rest.
+    /// Starts the replication policy on an accepted request, first assigning a version if it is a
+    /// client write.
     #[inline]
     fn start_policy(&mut self, id: ReplicaOpId) {
         let running = &mut self.replica_ops[id];

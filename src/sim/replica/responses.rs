@@ -1,4 +1,4 @@
-//! Responses on their way from the coordinator to the requester.
+//! Returns responses from the coordinator to the requester.
 
 use edgelag_base::{Duration, Failure};
 use edgelag_model::cache::ReadResponse;
@@ -18,7 +18,7 @@ use crate::trace::{Payload, StepKind};
 use crate::trial::streams::StreamLabel;
 
 impl ReplicaHandler<'_, '_> {
-    /// Sends the response of the coordinator to the requester.
+    /// Sends `response` from the coordinator to the requester. A fault may drop it in transit.
     #[inline(always)]
     pub(super) fn reply(&mut self, id: ReplicaOpId, response: ReadResponse) {
         let running = &mut self.replica_ops[id];
@@ -63,8 +63,8 @@ impl ReplicaHandler<'_, '_> {
         self.schedule_reply(id, delay);
     }
 
-    /// Puts a response on the network and returns its delay; `None` within one location. The
-    /// `value` in it, if any, occupies the link of the coordinator.
+    /// Transmits a response and returns its delay, or `None` if both endpoints are at the same
+    /// location. Any `value` consumes bandwidth on the coordinator's link.
     #[inline]
     fn transmit_reply(
         &mut self,
@@ -91,14 +91,15 @@ impl ReplicaHandler<'_, '_> {
             .add_transfer(self.context, endpoints, delay, value)
     }
 
-    /// Lets a response reach the requester after `delay`.
+    /// Delivers the response to the requester after `delay`. Local writes complete synchronously.
     #[inline]
     fn schedule_reply(&mut self, id: ReplicaOpId, delay: Option<Duration>) {
         let running = &self.replica_ops[id];
         match (running.replica_op.kind, delay) {
             (ReplicaOpKind::Write, None) => self.receive_response(id),
             (ReplicaOpKind::Write, Some(delay)) => self.schedule(id, delay, Event::AtRequester),
-            // Computed reads are scheduled earlier, so the order must not depend on that.
+            // Break ties by rank. Scheduling order won't do, because computed reads are scheduled
+            // earlier than simulated ones.
             (ReplicaOpKind::Read, _) => {
                 let at = self.context.now() + delay.unwrap_or_default();
                 let priority = running.priority();
@@ -116,13 +117,13 @@ impl ReplicaHandler<'_, '_> {
         self.return_to_requester(id, response);
     }
 
-    /// Gives the requester a failure at once, without a message from the coordinator.
+    /// Fails the request immediately, without a response from the coordinator.
     #[inline]
     pub(crate) fn fail(&mut self, id: ReplicaOpId, failure: Failure) {
         self.return_to_requester(id, ReadResponse::failed(failure, self.context.now()));
     }
 
-    /// Passes a result to the requester, unless it already has one.
+    /// Completes the request with `result`. Only the first result is delivered.
     #[inline]
     fn return_to_requester(&mut self, id: ReplicaOpId, result: ReadResponse) {
         let running = &mut self.replica_ops[id];
@@ -138,7 +139,7 @@ impl ReplicaHandler<'_, '_> {
         self.effects.emit(Effect::FromReplicas(requester, result));
     }
 
-    /// Counts where a measured read has ended, and how long it has waited there.
+    /// Records where a measured read was served and how long it waited for the replica to catch up.
     #[inline]
     fn count_response(&mut self, id: ReplicaOpId, result: ReadResponse) {
         let read = &self.replica_ops[id];

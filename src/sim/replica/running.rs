@@ -1,4 +1,4 @@
-//! The state of one exchange with the replicas.
+//! Per-request state for replica ops.
 
 use edgelag_base::{LocationIx, NamespaceIx, RngStream, Time, Version};
 use edgelag_model::cache::ReadResponse;
@@ -14,49 +14,52 @@ use crate::request_record::WriteTags;
 use crate::requests::{NewValue, Request};
 use crate::session::tokens::TokenRequirement;
 
-/// An exchange in progress.
+/// An in-flight read or write running through the replication policy.
 #[derive(Debug)]
 pub(crate) struct RunningReplicaOp {
-    /// The state that the replication policy keeps.
+    /// Protocol state owned by the replication policy.
     pub(super) replica_op: ReplicaOp,
     pub(super) namespace: NamespaceIx,
-    /// The location of the requester.
+    /// The requester's location.
     pub(super) from: LocationIx,
-    /// Its ID is no longer valid once the exchange `is_answered`.
+    /// The recipient of the result. The ID inside is invalid once `has_result` is set.
     pub(super) requester: Requester,
-    /// The number of earlier requests. Responses that arrive at the same instant come in this order.
+    /// The request's sequence number, used to break ties between simultaneous responses.
     pub(super) rank: u32,
     pub(super) rng_stream: RngStream,
     /// See [`Request::thinning`].
     pub(super) thinning: u32,
     pub(super) is_probe: bool,
     pub(super) holds: Holds,
-    /// Whether the coordinator has accepted the request. Forwarded requests are not checked again.
+    /// Whether a coordinator has accepted the request. If so, forwarding doesn't repeat the checks.
     pub(super) is_accepted: bool,
-    /// The response, once the coordinator has sent one.
+    /// The coordinator's response, once sent.
     pub(super) response: Option<ReadResponse>,
-    /// Whether the requester has received a response or has timed out.
+    /// Whether the requester has received a response or a failure, such as a timeout.
     pub(super) has_result: bool,
 
-    /// The term in which the coordinator began a write.
+    /// The coordinator's term when it started the write. Not set for reads.
     pub(super) term: Term,
-    /// What a client writes. A change from another namespace already has its version instead.
+    /// The value for a client write. `None` for reads, and for changes from another namespace,
+    /// which already have a version.
     pub(super) value: Option<NewValue>,
     pub(super) tags: Option<Box<WriteTags>>,
 
-    /// The location that counts a read; `None` for writes and unmeasured reads.
+    /// The location this read's metrics are attributed to, or `None` for writes and unmeasured
+    /// reads.
     pub(super) measured_at: Option<LocationIx>,
-    /// Set if the client asked for a fresher read than the policy gives by default.
+    /// Set if the client requested stronger read consistency than the policy's default.
     pub(super) strong: Option<StrongRead>,
-    /// When it first had to wait for a replica to catch up.
+    /// When the request first blocked on a lagging replica.
     pub(super) waiting_since: Option<Time>,
-    /// The operation whose session token the exchange carries, as long as it waits for the result.
+    /// The client operation whose session token this request carries. Cleared once that operation
+    /// stops waiting.
     pub(super) token_holder: Option<OpId>,
     pub(super) token_requirement: Option<TokenRequirement>,
 }
 
 impl RunningReplicaOp {
-    /// A request before it reaches the coordinator of its route.
+    /// Creates the state for a request that hasn't reached its coordinator yet.
     #[inline]
     pub(super) fn new(
         requester: Requester,
@@ -88,7 +91,7 @@ impl RunningReplicaOp {
         }
     }
 
-    /// The request that started this exchange.
+    /// Reconstructs the original request.
     #[inline]
     pub(super) fn request(&self) -> Request {
         Request {
@@ -101,7 +104,7 @@ impl RunningReplicaOp {
         }
     }
 
-    /// The key of the exchange and the request that it belongs to, for traces.
+    /// Returns the tag that ties this op's messages to their key and request in traces.
     pub(super) fn message_tag(&self) -> MessageTag {
         MessageTag {
             namespace: self.namespace,
@@ -111,7 +114,7 @@ impl RunningReplicaOp {
         }
     }
 
-    /// The priority of its events.
+    /// Returns the scheduling priority for this op's events.
     #[inline]
     pub(super) fn priority(&self) -> Priority {
         match self.replica_op.kind {
@@ -120,13 +123,13 @@ impl RunningReplicaOp {
         }
     }
 
-    /// Whether a write deletes its key.
+    /// Returns whether this write is a delete.
     pub(super) fn is_delete(&self) -> bool {
         self.value
             .map_or(self.replica_op.version.is_absent(), |value| value.is_delete)
     }
 
-    /// The version that an update has read.
+    /// Returns the version that a read-modify-write was based on.
     pub(super) fn base(&self) -> Option<Version> {
         self.value?.base
     }

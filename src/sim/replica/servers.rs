@@ -1,4 +1,5 @@
-//! Requests and messages that need a server at the replica that they reach.
+//! Models limited replica capacity: requests and messages queue for a server, and a full queue
+//! sheds load.
 
 use edgelag_base::{Failure, LocationIx, ReplicaIx};
 use edgelag_model::cache::ReadResponse;
@@ -23,8 +24,8 @@ use crate::trial::sample::SampleWeightKey;
 use crate::trial::streams::StreamLabel;
 
 impl ReplicaHandler<'_, '_> {
-    /// A request reaches its coordinator. This takes service time if the coordinator reads or
-    /// stores locally.
+    /// Handles a request arriving at its coordinator. The request queues for a server if the
+    /// coordinator reads or writes locally.
     pub(crate) fn reach_coordinator(&mut self, id: ReplicaOpId) {
         let Some(task) = self.coordinator_task(id) else {
             self.coordinate(id);
@@ -45,7 +46,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// The coordinator's own work; `None` if it needs no server.
+    /// Returns the coordinator's local task, or `None` if the request needs no server.
     fn coordinator_task(&self, id: ReplicaOpId) -> Option<Task> {
         if !self.uses_stations(id) {
             return None;
@@ -73,8 +74,8 @@ impl ReplicaHandler<'_, '_> {
         })
     }
 
-    /// A message reaches a member of an exchange. This takes service time if a replica reads or
-    /// stores.
+    /// Handles a message arriving at `node`. The message queues for a server if it makes a replica
+    /// read or write.
     #[inline(always)]
     pub(crate) fn reach_participant(
         &mut self,
@@ -107,7 +108,7 @@ impl ReplicaHandler<'_, '_> {
             return;
         }
 
-        // The entries of a log don't overtake those that the replica has missed.
+        // Preserve log order by queuing new entries behind the replica's catch-up backlog.
         let location = self.group.placement.at[replica];
         if let Some(write) = write
             && self.group.spec.policy.orders_writes()
@@ -140,7 +141,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// The write in a message, if gossip or a catch-up may offer it to the receiver a second time.
+    /// Returns the write carried by `message` if gossip or a catch-up could deliver a duplicate.
     #[inline]
     fn repeatable_write(
         &self,
@@ -164,7 +165,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// The work that a message causes at a replica; `None` if it needs no server.
+    /// Returns the task that `message` creates at `replica`, or `None` if it needs no server.
     fn replica_task(&self, id: ReplicaOpId, replica: ReplicaIx, message: Message) -> Option<Task> {
         let work = match message {
             Message::Store
@@ -201,9 +202,11 @@ impl ReplicaHandler<'_, '_> {
         })
     }
 
-    /// The queue of a replica is full. The replica ignores the message, as if it were down, with
-    /// two exceptions: writes to followers are sent again later, and a read that asks no other
-    /// replica receives a rejection.
+    /// Sheds a message because the replica's queue is full.
+    ///
+    /// The message is dropped as if the replica were down, with two exceptions: writes to followers
+    /// are retransmitted if the policy resends writes, and single-replica reads get an explicit
+    /// rejection.
     fn shed_message(&mut self, id: ReplicaOpId, replica: ReplicaIx, message: Message) {
         let node = Participant::Replica(replica);
         let running = &mut self.replica_ops[id];
@@ -211,7 +214,8 @@ impl ReplicaHandler<'_, '_> {
         let kind = running.replica_op.kind;
 
         if message == Message::Store && spec.policy.resends_writes() {
-            // Waiting as long as the exchange has lasted doubles the timeout each time.
+            // Exponential backoff: waiting for the op's current age doubles the timeout on each
+            // retry.
             let now = self.context.now();
             let ReplicaOp {
                 started_at,
@@ -243,7 +247,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Sends the rejection of a read from a replica through the coordinator to the requester.
+    /// Sends an overload error from `replica` back to the requester via the coordinator.
     fn reject_read(&mut self, id: ReplicaOpId, replica: ReplicaIx) {
         self.replica_ops[id].response = Some(self.overloaded_response());
 
@@ -297,7 +301,7 @@ impl ReplicaHandler<'_, '_> {
         self.schedule(id, delay, Event::AtRequester);
     }
 
-    /// Whether an exchange may put load on servers and links.
+    /// Returns whether a replica op can consume server and link capacity. Probes never do.
     #[inline]
     pub(super) fn uses_stations(&self, id: ReplicaOpId) -> bool {
         self.stations.is_enabled() && !self.replica_ops[id].is_probe
@@ -319,8 +323,8 @@ impl ReplicaHandler<'_, '_> {
         })
     }
 
-    /// Lets the idle servers of a replica store missed writes, which were sent in `term`. Returns how
-    /// many of them take time.
+    /// Queues catch-up writes sent in `term` as background work for the replica's idle servers.
+    /// Returns the number queued, which is 0 if the replica has no write station.
     pub(crate) fn submit_missed(
         &mut self,
         replica: ReplicaIx,
@@ -362,7 +366,7 @@ impl ReplicaHandler<'_, '_> {
         writes.len()
     }
 
-    /// Continues after a server has done its part.
+    /// Resumes processing once a server has completed `job`.
     pub(crate) fn finish_job(&mut self, job: ReplicaJob) {
         match job {
             ReplicaJob::StoreMissed(write, term) => self.finish_missed_write(write, term),
@@ -375,7 +379,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Drops a job whose server went down. The sender gets no response.
+    /// Aborts a job whose server went down, without notifying the sender.
     pub(crate) fn abort_job(&mut self, job: ReplicaJob) {
         match job {
             ReplicaJob::StoreMissed(write, _) => self.end_missed_write(write.replica),
@@ -390,13 +394,14 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// The response to a request that finds the queue full.
+    /// Builds the response for a request rejected by a full queue.
     fn overloaded_response(&self) -> ReadResponse {
         ReadResponse::failed(Failure::Overloaded, self.context.now())
     }
 }
 
-/// Whether a read asks exactly one replica, by a message.
+/// Returns whether a read queries exactly one replica by message, as opposed to reading locally or
+/// fanning out.
 fn queries_single_replica(spec: &Namespace, replica_op: &ReplicaOp) -> bool {
     let mut replica_count = 0;
     spec.policy

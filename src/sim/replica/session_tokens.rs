@@ -1,5 +1,8 @@
-//! Reads with a session token. If a replica is behind the token, the read waits or goes to another
-//! replica. Responses carry the position in the log that the token takes over.
+//! Enforces session tokens, so a lagging replica can't serve data older than the user has already
+//! seen.
+//!
+//! A read with a token at log position 12 can't be served at position 10, so it waits or is
+//! redirected. Each response carries a log position that advances the token.
 
 use edgelag_base::{ReplicaIx, Time};
 use edgelag_model::case::WhenBehind;
@@ -25,8 +28,8 @@ impl From<RequiredState> for WaitCondition {
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Defers a read if its replica is behind the session token: the read then waits, or goes to
-    /// another replica. Returns whether it was deferred.
+    /// Blocks or redirects a read whose replica is behind the session token. Returns `false` if the
+    /// read can proceed now.
     #[inline]
     pub(super) fn defer_for_token(&mut self, id: ReplicaOpId) -> bool {
         let now = self.context.now();
@@ -45,7 +48,7 @@ impl ReplicaHandler<'_, '_> {
             .group
             .alternative_replica(running, requirement, lagging_replica);
 
-        // Bounds refer to the arrival of the read.
+        // Staleness bounds are measured from when the read arrives.
         self.replica_ops[id].replica_op.started_at = now;
         if !requirement.was_redirected() {
             self.start_token_timeout(id, requirement);
@@ -57,8 +60,8 @@ impl ReplicaHandler<'_, '_> {
         true
     }
 
-    /// Continues a read with a token after a wait. If it has waited for bounds, they are checked
-    /// again.
+    /// Resumes a blocked read that carries a session token. The policy starts over, so it rechecks
+    /// any staleness bounds.
     pub(super) fn resume_with_token(&mut self, id: ReplicaOpId) {
         match self.old_term_wait_condition(&self.replica_ops[id]) {
             Some((lagging_replica, condition)) => {
@@ -74,15 +77,18 @@ impl ReplicaHandler<'_, '_> {
         lagging_replica: ReplicaIx,
         condition: WaitCondition,
     ) {
-        // This is the token's last demand, so later writes of the user cannot starve the read.
+        // Make this the token's final wait, so the user's later writes can't starve the read.
         if let WaitCondition::VersionOfTerm(_) = condition {
             self.replica_ops[id].token_requirement = None;
         }
         self.wait_at(id, lagging_replica, condition);
     }
 
-    /// The replica of a read and what it lacks, if it follows a replaced primary. The writes of
-    /// that have no position, so a token requires the user's version of the key instead.
+    /// Returns the serving replica and its wait condition if the replica follows a deposed primary
+    /// and has yet to apply the user's version from it.
+    ///
+    /// A deposed primary's writes have no log position, so the token falls back to comparing key
+    /// versions.
     fn old_term_wait_condition(
         &self,
         read: &RunningReplicaOp,
@@ -118,8 +124,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Adds a position in the log to the response that a replica is about to send to a user with a
-    /// token: that of the user's write, or else that of the replica.
+    /// Attaches a log position to the response if the user holds a session token. Uses the write's
+    /// position if there is one, and the serving replica's otherwise.
     #[inline]
     pub(super) fn attach_position(&mut self, id: ReplicaOpId) {
         let running = &self.replica_ops[id];
@@ -142,7 +148,8 @@ impl ReplicaHandler<'_, '_> {
         self.effects.emit(Effect::AttachPosition(op, position));
     }
 
-    /// Limits the time for which a read waits and moves on, if its client's token has a timeout.
+    /// Starts the token's timeout, if configured, which caps the total time spent on waits and
+    /// redirects.
     fn start_token_timeout(&mut self, id: ReplicaOpId, requirement: TokenRequirement) {
         let client_group = &self.context.trial.case.client_groups[requirement.client_group];
         if let Some(token) = client_group.token
@@ -152,7 +159,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Sends a read to another replica, and counts the try.
+    /// Redirects a read to replica `to` and counts the attempt.
     fn redirect_for_token(
         &mut self,
         id: ReplicaOpId,
@@ -171,7 +178,7 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// The replica that serves a read, if it is behind the token.
+    /// Returns the read's serving replica if it hasn't caught up to the token.
     fn replica_behind(
         &self,
         read: &RunningReplicaOp,
@@ -186,15 +193,14 @@ impl ReplicaGroup<'_> {
         Some(replica)
     }
 
-    /// The replica that a read tries next, because the one that it has asked is `behind`; `None` if
-    /// it waits there.
+    /// Picks a redirect target, or returns `None` if the read should wait at `lagging_replica`.
     fn alternative_replica(
         &self,
         read: &RunningReplicaOp,
         requirement: TokenRequirement,
         lagging_replica: ReplicaIx,
     ) -> Option<ReplicaIx> {
-        // Prevents an overflow of `tried`.
+        // Another redirect would overflow `tried`.
         if requirement.redirects == u8::MAX {
             return None;
         }

@@ -1,13 +1,13 @@
-//! Reads that wait at a member of a consensus group until they can share the next confirmation of
-//! the leadership.
+//! Batches leadership confirmations for consensus reads. Reads that reach a member during a
+//! confirmation queue up and share the next one.
 
 use super::ReplicaHandler;
 use crate::group::confirmations::{EntryPoint, WaitingReads};
 use crate::hold::{Hold, ReplicaOpId};
 
 impl ReplicaHandler<'_, '_> {
-    /// Whether a request that has reached `entry` must wait there until the confirmation in
-    /// progress ends.
+    /// Queues a read at `entry` if it must wait for an in-flight confirmation to end. Returns
+    /// `true` if the read was queued.
     pub(super) fn defer_for_confirmation(&mut self, id: ReplicaOpId, entry: EntryPoint) -> bool {
         let running = &mut self.replica_ops[id];
         if running.is_probe
@@ -24,23 +24,25 @@ impl ReplicaHandler<'_, '_> {
             .join(entry, id, &mut running.holds, self.context.now())
     }
 
-    /// Ends the confirmation that a read has requested, when its response leaves the confirming
-    /// member or has timed out. The reads that have waited share the next one: each is simulated as
-    /// an exchange of its own, but the response to the first ends the confirmation.
+    /// Ends the confirmation that read `id` requested. Call this when the response leaves the
+    /// confirming member or times out.
+    ///
+    /// The queued reads form the next batch. Each runs as a separate replica op, but the first
+    /// read's response ends the confirmation for the whole batch.
     #[inline]
     pub(super) fn end_confirmation(&mut self, id: ReplicaOpId) {
         if !self.group.shares_confirmations() {
             return;
         }
 
-        // Two, if the member of the requester has become the leader since.
+        // A read can own two confirmations if its member has since become the leader.
         while let Some(waiting) = self.group.confirmations.complete(id) {
             self.start_next_confirmation(waiting);
         }
     }
 
-    /// Lets the reads that have waited for a confirmation move on, except those that have timed
-    /// out. The first one requests the next confirmation.
+    /// Drops timed-out reads from the batch and resumes the rest. The first remaining read requests
+    /// the next confirmation.
     fn start_next_confirmation(&mut self, waiting: WaitingReads) {
         let WaitingReads { entry, mut reads } = waiting;
         let timed_out: Vec<Hold> = reads

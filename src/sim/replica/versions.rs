@@ -1,4 +1,4 @@
-//! Versions of writes, and the rejection of requests.
+//! Admission control and write versioning at the coordinator.
 
 use edgelag_base::{Duration, Failure, Time, Version};
 use edgelag_model::case::Case;
@@ -18,8 +18,10 @@ use crate::trace::StepKind;
 use crate::trial::streams::StreamLabel;
 
 impl ReplicaGroup<'_> {
-    /// Why the coordinator rejects a request: a quota, too few available replicas, fencing or a
-    /// failed compare-and-set. `None` if it accepts the request.
+    /// Runs admission control, charging the request against its quota.
+    ///
+    /// Returns the failure if the request is over quota, has too few available replicas, is fenced,
+    /// or fails a compare-and-set.
     pub(super) fn check_admission(
         &mut self,
         context: &Context,
@@ -63,8 +65,8 @@ impl ReplicaGroup<'_> {
         None
     }
 
-    /// Gives a write an ordinal within its key, if replicas do not merge. Its client has
-    /// `begun` it at that time.
+    /// Assigns a per-key version number to a write that the client started at `started_at`. Applies
+    /// only to replicas that don't merge values.
     fn next_version(
         &mut self,
         write: &RunningReplicaOp,
@@ -74,7 +76,8 @@ impl ReplicaGroup<'_> {
     ) -> Version {
         let key = write.replica_op.key;
 
-        // The owner applies an update to what it has, not to what the client has read.
+        // An owner-side update builds on the owner's latest version, regardless of what the client
+        // read.
         let mut base = value.base;
         if value.is_update && matches!(self.spec.updates, UpdatesSpec::AtOwner) {
             base = Some(self.newest_at_owner(write.replica_op.coordinator, key, now));
@@ -103,7 +106,7 @@ impl ReplicaGroup<'_> {
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Issues the version of a client's write that its coordinator has accepted.
+    /// Assigns a version to a client write once the coordinator accepts it.
     pub(super) fn issue_version(&mut self, id: ReplicaOpId, value: NewValue) {
         let now = self.context.now();
         let running = &mut self.replica_ops[id];
@@ -118,7 +121,7 @@ impl ReplicaHandler<'_, '_> {
         let version = if self.group.replicas.merges() {
             self.group.write_merged(key, coordinator, value)
         } else {
-            // A client that has given up cannot rely on any order.
+            // A client that gave up gets no ordering guarantee.
             self.group
                 .next_version(running, value, started_at.unwrap_or(Time::MIN), now)
         };
@@ -151,8 +154,8 @@ impl ReplicaHandler<'_, '_> {
     }
 }
 
-/// How long a written value lives from its acceptance on: what its request says, or else a draw for
-/// its population. `None` if it doesn't expire.
+/// Returns the value's TTL, measured from when the write is accepted, or `None` if it never
+/// expires. A TTL on the request overrides the client group's distribution.
 fn value_ttl(case: &Case, write: &RunningReplicaOp, value: NewValue) -> Option<Duration> {
     if let Some(ttl) = write.tags.as_ref().and_then(|tags| tags.ttls.value) {
         return Some(ttl);

@@ -1,4 +1,5 @@
-//! Exchanges that wait until a replica has caught up, and what faults do to the log.
+//! Blocks replica ops until a replica catches up, and reevaluates those waits when a fault affects
+//! the log.
 
 use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
 use edgelag_model::replication::{
@@ -12,18 +13,21 @@ use crate::group::ReplicaGroup;
 use crate::group::version_waiters::VersionWaiter;
 use crate::hold::{Hold, ReplicaOpId};
 
-/// What a replica must have before an exchange continues. It is fixed when the wait begins.
+/// The state a replica must reach to unblock a replica op. The target is fixed when the wait
+/// starts.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum WaitCondition {
     Log(LogTarget),
-    /// This version of the exchange's key or a newer one.
+    /// The replica has at least this version of the key.
     Version(Version),
-    /// The same, or the end of the replica's term, with which the version is lost.
+    /// Like `Version`, but the wait also ends with the replica's term, since the version is then
+    /// lost.
     VersionOfTerm(Version),
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Delivers [`Message::CaughtUp`] to a replica as soon as it has what an exchange awaits.
+    /// Blocks the replica op until `replica` satisfies `condition`, then delivers
+    /// [`Message::CaughtUp`] there.
     pub(super) fn wait_at(
         &mut self,
         id: ReplicaOpId,
@@ -58,7 +62,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Wakes the exchanges that have waited for a write which a replica has now applied.
+    /// Wakes the replica ops that a newly applied write unblocks.
     #[inline]
     pub(super) fn wake_after(&mut self, applied: &AppliedVersion) {
         self.wake_log_waiters(applied.replica);
@@ -72,8 +76,10 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Tells the log, if there is one, who leads and who hears from the leader. Either can end
-    /// waits. Call it whenever a fault or its consequences have changed the replicas.
+    /// Updates the log, if any, with the current leader and the replicas in contact with it, and
+    /// wakes any waiters this unblocks.
+    ///
+    /// Call this whenever a fault or its aftermath changes replica state.
     pub(crate) fn update_log(&mut self) {
         self.release_version_waiters();
 
@@ -84,7 +90,8 @@ impl ReplicaHandler<'_, '_> {
             return;
         };
 
-        // What a leader without a disk lacks is decided only when it has been rebuilt or replaced.
+        // If the leader lost its disk, we won't know which writes survived until it's rebuilt or
+        // replaced.
         if self.group.membership[leader].is_up() {
             self.group.replicas.set_log_leader(leader);
         }
@@ -103,7 +110,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Wakes the reads that wait for a version which will never come.
+    /// Wakes reads blocked on a version that can no longer arrive.
     fn release_version_waiters(&mut self) {
         let mut waiters = std::mem::take(&mut self.group.version_waiters);
         let stranded_waiters = waiters.take_if(|key, waiter| match waiter.term {
@@ -117,7 +124,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Wakes the throttled writes that wait for a replica on which their primary no longer counts.
+    /// Wakes throttled writes blocked on `replica` if it's known to be down or follows a different
+    /// primary.
     fn release_throttled_writes(&mut self, replica: ReplicaIx) {
         if self.group.spec.policy.coupling() != Some(Coupling::Waits) {
             return;
@@ -132,7 +140,7 @@ impl ReplicaHandler<'_, '_> {
                     .is_active_follower(replica_op.coordinator, replica)
         });
         for hold in released {
-            // The awaited replica would not respond.
+            // Wake the write at the primary, since `replica` wouldn't respond.
             let coordinator = self.replica_ops[hold.id()].replica_op.coordinator;
             let primary = self.group.leader_for(coordinator);
             self.wake(hold, primary.unwrap_or(replica));
@@ -150,8 +158,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Notifies a replica that it has what an exchange awaits, after the events that are already
-    /// due at this instant.
+    /// Schedules an immediate `CaughtUp` message for `replica`, behind the events that are already
+    /// due.
     fn wake(&mut self, hold: Hold, replica: ReplicaIx) {
         let priority = self.replica_ops[hold.id()].priority();
         let event = Event::AtMember(hold, Participant::Replica(replica), Message::CaughtUp);
@@ -160,7 +168,8 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// Whether a replica has what an exchange of `key` awaits.
+    /// Returns `true` if `replica` satisfies `condition` for `key`, or if the required version is
+    /// lost for good.
     pub(super) fn satisfies_wait(
         &self,
         replica: ReplicaIx,
@@ -180,16 +189,16 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Whether a version was lost with a leader, so that a replica will never get it. One that
-    /// still follows the replaced leader can.
+    /// Returns `true` if `version` was lost with a leader and can never reach `replica`. A replica
+    /// that still follows the deposed leader may yet receive it.
     fn is_lost_for(&self, replica: ReplicaIx, key: KeyId, version: Version) -> bool {
         self.commits.lost_writes.contains(key, version)
             && self.leader().is_some()
             && self.replica_term(replica) == self.terms.current()
     }
 
-    /// Whether heartbeats of the leader reach a replica. Those of a leader without a majority prove
-    /// nothing, not even to itself.
+    /// Returns `true` if `replica` is receiving `leader`'s heartbeats. Heartbeats from a leader
+    /// without a majority don't count, even at the leader itself.
     fn receives_heartbeats(
         &self,
         context: &Context,

@@ -1,4 +1,4 @@
-//! Egress: the link of a location sends one value after another.
+//! Models transmission delay on a location's egress link, which sends one value at a time.
 
 use edgelag_base::{Duration, Failure, LocationIx, Time};
 use edgelag_model::cache::ReadResponse;
@@ -11,19 +11,19 @@ use crate::requests::{Phase, Response, SentValue};
 use crate::server::station::Stations;
 use crate::trial::sample::SampleWeightKey;
 
-/// The sender of a value goes down before its link has sent it.
+/// The sender crashes before the transmission completes.
 struct SenderDown {
     at: Time,
 }
 
 impl Stations<'_> {
-    /// The bytes that each location has sent in the measured time.
+    /// Returns the bytes sent per location during the measurement window.
     pub(crate) fn egress(&self) -> Vec<Segmented<u128>> {
         self.links.iter().map(|link| link.egress.clone()).collect()
     }
 
-    /// Sends a value from one location to another. Returns the time until the link has sent it,
-    /// which adds to the network delay. The value is lost if its sender goes down before.
+    /// Sends a value between locations and returns its queueing and transmission time, which adds
+    /// to the network delay. Fails if the sender crashes first.
     #[inline]
     pub(crate) fn send_value(
         &mut self,
@@ -38,8 +38,8 @@ impl Stations<'_> {
             .map_err(|SenderDown { .. }| Dropped)
     }
 
-    /// Sends a value with a message, and adds the time of [`Stations::send_value`] to the message's
-    /// delay. A message within one location has no delay and does not use the link.
+    /// Sends `value` as a message payload, adding the [`Stations::send_value`] time to `delay`. A
+    /// local message has a delay of `None` and bypasses the link.
     #[inline]
     pub(crate) fn add_transfer(
         &mut self,
@@ -55,8 +55,7 @@ impl Stations<'_> {
         Ok(Some(delay + transfer))
     }
 
-    /// Sends a value to another location or to a client. Returns the time until the link has sent
-    /// it.
+    /// Queues a value on `from`'s egress link and returns the time until it's fully transmitted.
     fn transfer(
         &mut self,
         context: &Context,
@@ -101,9 +100,8 @@ impl Stations<'_> {
         Ok(link.busy_until.max(now).since(now))
     }
 
-    /// Sends the result of a read to the client. Returns the delay of the response, increased by
-    /// the time until the link has sent it. If the location goes down before, the operation fails
-    /// at that time.
+    /// Sends a read's value to the client and returns `delay` plus the transfer time. If the
+    /// location crashes before the transfer completes, the read fails at the time of the crash.
     pub(crate) fn transfer_to_client(
         &mut self,
         context: &Context,

@@ -1,4 +1,4 @@
-//! The state of a location's outgoing link.
+//! Queue state for a location's egress link.
 
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::case::{QueueRules, Resource};
@@ -9,16 +9,16 @@ use crate::trial::Trial;
 use crate::trial::sample::SampleWeightKey;
 
 pub(super) struct Link<'a> {
-    /// When it finishes sending the last value that it accepted.
+    /// When the link finishes transmitting the last queued value.
     pub(super) busy_until: Time,
-    /// Bytes sent in the measured time.
+    /// Bytes sent during the measurement window.
     pub(super) egress: Segmented<u128>,
     /// `None` unless the trial is sampled and the bandwidth is limited.
     pub(super) sampled: Option<SampledQueue<'a>>,
 }
 
 impl<'a> Link<'a> {
-    /// Creates an idle link. Only sampled trials have `rules`.
+    /// Creates an idle link. `rules` is `Some` only in sampled trials.
     pub(super) fn new(
         trial: &'a Trial<'a>,
         rules: Option<&QueueRules>,
@@ -32,7 +32,7 @@ impl<'a> Link<'a> {
         }
     }
 
-    /// Accepts a value that takes this long to transmit.
+    /// Queues a value for transmission and updates `busy_until`.
     pub(super) fn enqueue(
         &mut self,
         trial: &Trial,

@@ -1,4 +1,4 @@
-//! Servers and links of locations: queues, service times, bandwidth.
+//! Models each location's finite capacity: server queues, service times, and link bandwidth.
 
 mod egress;
 pub(crate) mod link;

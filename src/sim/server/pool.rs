@@ -1,4 +1,4 @@
-//! One station: a pool of machines, each with its own FIFO queue.
+//! Models a single station as a pool of machines, each with its own FIFO queue.
 
 use std::collections::VecDeque;
 
@@ -20,7 +20,7 @@ pub(super) struct Station<'a> {
     trial: &'a Trial<'a>,
     pub(super) index: StationIx,
     pub(super) spec: &'a StationSpec,
-    /// With a sampled queue, there's only one, and only background work waits in it.
+    /// A sampled station has a single machine, which queues only background work.
     machines: Vec<Machine>,
     /// `None` unless the trial is sampled and the concurrency is limited.
     pub(super) sampled: Option<SampledQueue<'a>>,
@@ -33,12 +33,13 @@ pub(super) struct Station<'a> {
 struct Machine {
     busy: u32,
     waiting: VecDeque<QueuedTask>,
-    /// Work that runs only while no request waits. It takes no queue slot.
+    /// Low-priority work that starts only when no request is waiting. It doesn't count toward the
+    /// queue limit.
     background: VecDeque<(Task, Job)>,
     queue_changed_at: Time,
 }
 
-/// Whether a task competes for a server, or runs only in spare capacity.
+/// Foreground tasks compete for servers, while background tasks use only spare capacity.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum TaskClass {
     Foreground,
@@ -52,9 +53,10 @@ struct QueuedTask {
 }
 
 struct InService {
-    /// `None` if a crash aborted it.
+    /// `None` if a crash aborted the task.
     job: Option<Job>,
-    /// A sampled request knows its wait in advance, so it's scheduled before its service begins.
+    /// When the task was scheduled. This can precede `starts_at`, since a sampled queue computes
+    /// the wait up front.
     scheduled_at: Time,
     starts_at: Time,
     class: TaskClass,
@@ -62,7 +64,7 @@ struct InService {
 }
 
 impl<'a> Station<'a> {
-    /// Creates an idle station. Only sampled trials have `rules`.
+    /// Creates an idle station. `rules` is `Some` only in sampled trials.
     pub(super) fn new(
         trial: &'a Trial<'a>,
         rules: Option<&QueueRules>,
@@ -163,7 +165,8 @@ impl<'a> Station<'a> {
         !self.machines[self.machine_for(key)].background.is_empty()
     }
 
-    /// Ends a service and starts the next one. Returns its job, unless that was aborted.
+    /// Completes a task and starts the next one. Returns the completed task's job, or `None` if it
+    /// was aborted.
     pub(super) fn end_service(&mut self, context: &mut Context, id: JobId) -> Option<Job> {
         let mut service = self.in_service.remove(id.0 as usize);
         let job = service.job.take()?;
@@ -209,7 +212,7 @@ impl<'a> Station<'a> {
         lost_jobs
     }
 
-    /// Lets waiting tasks use the servers that a crash has freed.
+    /// Starts queued tasks on the servers that a crash freed.
     pub(super) fn resume(&mut self, context: &mut Context) {
         for machine in 0..self.machines.len() {
             self.serve_waiting(context, machine);
@@ -262,7 +265,8 @@ impl<'a> Station<'a> {
             return;
         };
 
-        // A sampled write stands for enough others to fill all spare capacity by itself.
+        // Run one sampled write at a time, since each represents enough writes to use all spare
+        // capacity.
         if queue.background.is_none()
             && let Some((task, job)) = self.machines[machine].background.pop_front()
         {
@@ -274,7 +278,8 @@ impl<'a> Station<'a> {
         }
     }
 
-    /// Gives a task a server at `begins`. Faults that start later don't change its service time.
+    /// Assigns a server to `task` from `starts_at`. The service time is drawn now, so later faults
+    /// don't affect it.
     fn start_service(
         &mut self,
         context: &mut Context,
@@ -325,7 +330,7 @@ impl<'a> Station<'a> {
     }
 }
 
-/// Measurements.
+/// Metrics collection.
 impl Station<'_> {
     fn reject(&mut self, now: Time, task: Task) -> Submission {
         self.counters
@@ -372,7 +377,8 @@ impl Station<'_> {
             .stratum_weight(weight_key, scheduled_at, batch_size)
             .factor;
 
-        // A window's work belongs to its own period, even if a backlog delays it into the next one.
+        // Attribute a sampled window's work to its own period, even if a backlog pushes it into the
+        // next one.
         let times = if requests > batch_size {
             scheduled_at..scheduled_at + now.since(starts_at)
         } else {
@@ -390,7 +396,7 @@ impl Station<'_> {
         }
     }
 
-    /// Counts a queue's length up to now. Call this before changing the queue.
+    /// Records the queue length since the last change. Call this before modifying the queue.
     #[inline]
     fn count_queue(&mut self, machine: usize, now: Time) {
         let since = std::mem::replace(&mut self.machines[machine].queue_changed_at, now);
@@ -402,7 +408,7 @@ impl Station<'_> {
         }
     }
 
-    /// Weights the requests at one machine so that the tally describes the busiest machine.
+    /// Weights one machine's requests so that the counters reflect the busiest machine.
     #[inline]
     fn machine_weight(&self, machine: u32, requests: u64) -> LoadWeight {
         let scaled = requests.saturating_mul(self.spec.sharding.machines.into());
@@ -415,8 +421,8 @@ impl Station<'_> {
         LoadWeight { factor, machine }
     }
 
-    /// Like [`Station::machine_weight`], but spreads a sampled request over all machines of its
-    /// stratum, which has less variance.
+    /// Weights requests like [`Station::machine_weight`], but spreads a sampled request across its
+    /// stratum's machines to reduce variance.
     #[inline]
     fn stratum_weight(&self, weight_key: SampleWeightKey, at: Time, requests: u64) -> LoadWeight {
         let sharding = self.spec.sharding;

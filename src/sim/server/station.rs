@@ -1,4 +1,4 @@
-//! Pools of servers and their queues.
+//! Dispatches tasks to stations and enforces the trial-wide limit on queued requests.
 
 use std::cmp::Reverse;
 
@@ -15,17 +15,17 @@ use crate::server::task::{Job, Submission, Task};
 use crate::trial::Trial;
 use crate::trial_error::{ExceededLimit, TrialError};
 
-/// All stations, and the links of all locations.
+/// All stations and egress links in a trial.
 #[derive(Default)]
 pub(crate) struct Stations<'a> {
-    /// By [`StationIx`].
+    /// Indexed by [`StationIx`].
     all: Vec<Station<'a>>,
-    /// By location; empty if the case has neither stations nor limited links.
+    /// Indexed by location. Empty if the case has no stations or bandwidth limits.
     pub(super) links: Vec<Link<'a>>,
     quorum_waits: QuorumWaits,
-    /// Number of waiting requests at all stations together.
+    /// Total queue length across all stations.
     waiting: u64,
-    /// Set as soon as more requests wait than the case allows.
+    /// Set when `waiting` first exceeds the case's limit.
     overflow: Option<TrialError>,
 }
 
@@ -50,13 +50,13 @@ impl<'a> Stations<'a> {
         }
     }
 
-    /// Whether there are any stations or limited links.
+    /// Returns `true` if the case has any stations or bandwidth limits.
     #[inline]
     pub(crate) fn is_enabled(&self) -> bool {
         !self.links.is_empty()
     }
 
-    /// Submits a task to a station; without one, the task takes no time.
+    /// Submits `task` to `station`. Returns `Submission::Immediate` if there is no station.
     #[inline]
     pub(crate) fn submit(
         &mut self,
@@ -76,7 +76,7 @@ impl<'a> Stations<'a> {
         self.all[index].has_background_work(key)
     }
 
-    /// Submits a replica's task that gives way to all requests, and is never rejected.
+    /// Submits a low-priority replica task, which yields to all requests and is never rejected.
     pub(crate) fn submit_in_background(
         &mut self,
         context: &mut Context,
@@ -105,7 +105,7 @@ impl<'a> Stations<'a> {
         submission
     }
 
-    /// Changes a station, and keeps the total number of waiting requests up to date.
+    /// Applies `change` to a station, keeping the total queue length in sync.
     #[inline]
     fn update<T>(&mut self, index: StationIx, change: impl FnOnce(&mut Station<'a>) -> T) -> T {
         let station = &mut self.all[index];
@@ -123,7 +123,7 @@ impl<'a> Stations<'a> {
             .collect()
     }
 
-    /// Ends a service and starts the next one. Returns the job of the finished task; `None` if it
+    /// Completes a task and starts the next one. Returns the completed task's job, or `None` if it
     /// was aborted.
     pub(crate) fn end_service(
         &mut self,
@@ -134,15 +134,15 @@ impl<'a> Stations<'a> {
         self.update(index, |station| station.end_service(context, id))
     }
 
-    /// Lets waiting tasks use the servers that a crash at a location has freed.
+    /// Starts a location's queued tasks on the servers that a crash freed.
     pub(crate) fn resume_at(&mut self, context: &mut Context, at: LocationIx) {
         for index in self.indices_at(at) {
             self.update(index, |station| station.resume(context));
         }
     }
 
-    /// Removes and returns the jobs of a site that goes down; with `caches_only`, only those of its
-    /// caches.
+    /// Aborts and returns the jobs at a crashed location. If `caches_only` is set, replica jobs
+    /// survive.
     pub(crate) fn abort_jobs(&mut self, at: LocationIx, now: Time, caches_only: bool) -> Vec<Job> {
         if !caches_only && let Some(link) = self.links.get_mut(at.index()) {
             link.busy_until = now;
@@ -155,7 +155,7 @@ impl<'a> Stations<'a> {
         aborted
     }
 
-    /// Returns an error if more requests have waited at once than the case allows.
+    /// Returns an error if the total queue length has exceeded the case's limit.
     pub(crate) fn check_limit(&mut self) -> Result<(), TrialError> {
         match self.overflow.take() {
             Some(overflow) => Err(overflow),
@@ -174,8 +174,8 @@ impl<'a> Stations<'a> {
         }))
     }
 
-    /// Checks the loads that a sample measured against the allow-list, and returns the failing queue
-    /// that affects the most metrics.
+    /// Checks a sampled trial's measured loads against the allowlist of queue models. Returns the
+    /// unmodeled queue that affects the most metrics, if any.
     pub(crate) fn unmodeled_queue(
         &self,
         trial: &Trial,
@@ -208,7 +208,6 @@ impl<'a> Stations<'a> {
         unmodeled_queues.min_by_key(|queue| Reverse(queue.reach))
     }
 
-    /// The measurements of each station.
     pub(crate) fn into_counters(self) -> Vec<Segmented<StationCounters>> {
         self.all.into_iter().map(Station::into_counters).collect()
     }

@@ -1,4 +1,4 @@
-//! The work that stations do, and what happens when it's done.
+//! Station tasks and their continuations.
 
 use edgelag_base::{NamespaceIx, RngStream};
 use edgelag_model::cache::ReadResponse;
@@ -17,15 +17,15 @@ use crate::trial::sample::SampleWeightKey;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Task {
     pub(crate) work: ServiceKind,
-    /// The random stream of the service time.
+    /// The RNG stream used to draw the service time.
     pub(crate) rng_stream: RngStream,
-    /// The priority of the event that ends the service.
+    /// The completion event's priority.
     pub(crate) priority: Priority,
 
     pub(crate) weight_key: SampleWeightKey,
 }
 
-/// What happens when a server has finished a task.
+/// The continuation to run when a server finishes a task.
 #[derive(Debug)]
 pub(crate) enum Job {
     Cache(NamespaceIx, CacheJob),
@@ -34,24 +34,25 @@ pub(crate) enum Job {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum CacheJob {
-    /// A cache serves a hit.
+    /// Serves a cache hit.
     Hit(Waiter, ReadResponse, ResponseSource),
-    /// A cache stores the result of a fetch.
+    /// Stores a fetch result in the cache.
     Fill(FetchId, ReadResponse),
 }
 
 #[derive(Debug)]
 pub(crate) enum ReplicaJob {
-    /// A replica carries out a request that it coordinates.
+    /// Runs a request at its coordinator.
     Coordinate(Hold),
-    /// A member of an exchange handles a message.
+    /// Delivers a message to a replica op participant.
     Deliver(Hold, Participant, Message),
-    /// A replica stores a write that it has missed, and that was sent in this term.
+    /// Stores a catch-up write that was sent in the given term.
     StoreMissed(ReceivedWrite, Term),
 }
 
 impl Job {
-    /// Whether the job is lost if its site goes down, or with `caches_only` the caches of its site.
+    /// Returns `true` if a crash at the job's location aborts it. A `caches_only` crash spares
+    /// replica jobs.
     pub(super) fn is_lost_in_crash(&self, caches_only: bool) -> bool {
         match self {
             Job::Cache(..) => true,
@@ -63,9 +64,9 @@ impl Job {
 /// The result of submitting a task.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Submission {
-    /// The task takes no time at this location. The caller carries out the job itself.
+    /// The task has no service time at this location, so the caller must run the job inline.
     Immediate,
-    /// The task waits or is in service. Its job is carried out later.
+    /// The task is queued or in service, and its job will run on completion.
     Accepted,
     /// The queue is full.
     Rejected,

@@ -1,4 +1,4 @@
-//! The history of a trial: a record of each operation, and of each flow that failed.
+//! Stores a trial's operations and failed flows for analysis after the run.
 
 use std::collections::BTreeMap;
 
@@ -10,75 +10,80 @@ use crate::oracle::{
     Cause, ClientId, Ordinal, SessionOp, ViolatedGuarantees, WriteOrder, find_violations,
 };
 
-/// The operations of one trial in order of their start, except that a retry is recorded when the
-/// previous attempt fails.
+/// A log of one trial's operations.
+///
+/// Records are in start order, except that a retry is logged as soon as the previous attempt fails.
 #[derive(Clone, Debug, Default)]
 pub struct History {
-    /// One for each attempt; see [`Record`] for updates.
+    /// One record per attempt. See [`Record`] for how updates are logged.
     pub records: Vec<Record>,
-    /// Namespaces whose replicas merge, so that their versions have no single order; ascending.
+    /// A sorted list of the namespaces whose replicas merge writes, leaving versions only partially
+    /// ordered.
     pub unordered: Vec<NamespaceIx>,
-    /// The order of writes in each namespace. Where it is missing, it is that of the versions.
+    /// The write order per namespace. A namespace without an entry uses version order.
     pub orders: Vec<WriteOrder>,
-    /// The measured flows that failed, in the order of their end. The history of one key has none.
+    /// Measured flows that failed, sorted by end time. Empty in a single-key history.
     pub failed_flows: Vec<FailedFlow>,
-    /// For each record of a sampled trial, see [`History::weight`]; empty for other trials.
+    /// The sample weight per record, or empty if the trial isn't sampled. See [`History::weight`].
     pub weights: Vec<u64>,
 }
 
-/// One operation of a client. An update has two records: a read, and a write that begins after the
-/// response to the read. An update that the owner applies has only the write.
+/// One attempt at a client operation.
+///
+/// An update produces two records: a read, then a write that starts after the read returns. An
+/// update applied by the key's owner produces only the write.
 #[derive(Clone, Copy, Debug)]
 pub struct Record {
-    /// Who began the operation. A client without a session has only this one.
+    /// The client that issued the operation. A sessionless client isn't reused for unrelated
+    /// operations.
     pub client: ClientId,
-    /// The namespace of the key.
+    /// The key's namespace.
     pub namespace: NamespaceIx,
-    /// The location at which the operation entered.
+    /// The location where the operation entered the system.
     pub location: LocationIx,
     /// The key that was read or written.
     pub key: KeyId,
-    /// A read, a write or a delete.
+    /// Whether this is a read, write, or delete.
     pub kind: OpKind,
-    /// Whether this is the get or the put of a get-modify-put.
+    /// Whether this record is one half of a read-modify-write.
     pub is_part_of_update: bool,
-    /// Whether the operation, or the update that it belongs to, began after the warm-up.
+    /// Whether the operation, or its enclosing update, started after the warm-up.
     pub measured: bool,
     /// When the client sent this attempt.
     pub started_at: Time,
-    /// How far the operation has progressed, and its result.
+    /// The operation's progress and result.
     pub state: RecordState,
 }
 
 const _: () = assert!(size_of::<Record>() <= 64);
 
-/// The result of an operation as its client knows it.
+/// An operation's outcome from the client's point of view.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Status {
     /// The operation succeeded.
     Done,
     /// The operation failed and had no effect.
     Failed,
-    /// The client received no response to a write, which may have been stored or may still be
-    /// stored.
+    /// The write is indeterminate: the client got no response, but the write may have taken effect
+    /// or may do so later.
     Unknown,
 }
 
-/// The state of an operation.
+/// The lifecycle state of a recorded operation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RecordState {
     /// The client is waiting for a response.
     Pending {
-        /// What a write has done so far.
+        /// The replica-side progress, if the operation is a write.
         progress: WriteProgress,
     },
     /// The operation failed or timed out.
     Failed {
         /// When the client received the error or stopped waiting.
         at: Time,
-        /// The reason.
+        /// Why the operation failed.
         failure: Failure,
-        /// What a write has done anyway. It can still commit after the client has given up.
+        /// The replica-side progress. A write can still commit after the client gives up.
         progress: WriteProgress,
     },
     /// A read succeeded.
@@ -94,12 +99,12 @@ pub enum RecordState {
     Written {
         /// When the client received the response.
         at: Time,
-        /// Its version and commit time.
+        /// The write's version and commit time.
         progress: WriteProgress,
     },
 }
 
-/// How far a write has gotten at the replicas, regardless of what its client knows.
+/// A write's progress at the replicas, which the client may not know about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum WriteProgress {
     /// Nothing has been written. Reads stay in this state.
@@ -115,24 +120,25 @@ pub enum WriteProgress {
     },
 }
 
-/// What a stale read missed, and why.
+/// How far behind a stale read was, and why.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Staleness {
     /// The number of newer committed versions; at least 1.
     pub behind: u32,
     /// The commit time of the first missed version.
     pub first_missed: Time,
-    /// Why the read missed it.
+    /// Why the read was stale.
     pub cause: Cause,
 }
 
 impl Record {
-    /// Whether the client is still waiting for a response.
+    /// Returns `true` if the client is still waiting for a response.
     pub fn is_pending(&self) -> bool {
         matches!(self.state, RecordState::Pending { .. })
     }
 
-    /// When the client stopped waiting. A pending operation sorts last, with [`Time::NEVER`].
+    /// Returns when the client stopped waiting. Pending operations return [`Time::NEVER`], so they
+    /// sort last.
     pub fn ended_at(&self) -> Time {
         match self.state {
             RecordState::Pending { .. } => Time::NEVER,
@@ -142,7 +148,7 @@ impl Record {
         }
     }
 
-    /// The reason, if the operation failed.
+    /// Returns the failure reason, if the operation failed.
     pub fn failure(&self) -> Option<Failure> {
         match self.state {
             RecordState::Failed { failure, .. } => Some(failure),
@@ -152,7 +158,7 @@ impl Record {
         }
     }
 
-    /// The version that the operation returned or wrote, if it got that far.
+    /// Returns the version that the operation read or wrote, if it got that far.
     pub fn known_version(&self) -> Option<Version> {
         if let RecordState::Read { version, .. } = self.state {
             return Some(version);
@@ -165,13 +171,13 @@ impl Record {
         }
     }
 
-    /// Like [`Record::known_version`], but an operation without a version sorts before all writes,
-    /// like a read of a key that was never written.
+    /// Returns [`Record::known_version`], defaulting to the version of a never-written key, which
+    /// sorts before all writes.
     pub fn version(&self) -> Version {
         self.known_version().unwrap_or(Version::absent(0))
     }
 
-    /// The commit time, if the operation is a write that has committed.
+    /// Returns the commit time, if this is a committed write.
     pub fn committed_at(&self) -> Option<Time> {
         match self.progress() {
             WriteProgress::Committed { at, .. } => Some(at),
@@ -188,7 +194,7 @@ impl Record {
         }
     }
 
-    /// What the operation missed, if it is a stale read.
+    /// Returns the staleness details, if this is a stale read.
     pub fn staleness(&self) -> Option<Staleness> {
         match self.state {
             RecordState::Read { staleness, .. } => staleness,
@@ -198,28 +204,28 @@ impl Record {
         }
     }
 
-    /// The number of committed versions that the operation missed; 0 unless it is a stale read.
+    /// Returns how many committed versions a stale read missed, or 0 for any other operation.
     pub fn versions_behind(&self) -> u32 {
         self.staleness().map_or(0, |stale| stale.behind)
     }
 
-    /// The cause, if the operation is a stale read.
+    /// Returns why the read was stale, or `None` if this isn't a stale read.
     pub fn cause(&self) -> Option<Cause> {
         self.staleness().map(|stale| stale.cause)
     }
 
-    /// The time from the first missed commit to the start of the operation, if it is a stale read.
+    /// Returns the time from the first missed commit to the read's start, if this is a stale read.
     pub fn stale_by(&self) -> Option<Duration> {
         self.staleness()
             .map(|stale| self.started_at.since(stale.first_missed))
     }
 
-    /// Whether the operation is a write or a delete.
+    /// Returns `true` for writes and deletes.
     pub fn is_write(&self) -> bool {
         self.kind != OpKind::Read
     }
 
-    /// The result as the client knows it.
+    /// Returns the outcome from the client's point of view.
     pub fn status(&self) -> Status {
         match self.failure() {
             None => Status::Done,
@@ -230,8 +236,8 @@ impl Record {
         }
     }
 
-    /// The operation as part of its client's session; `None` if it had no effect. A write with an
-    /// unknown result never completes.
+    /// Converts the record for the session guarantee checker, or returns `None` if the operation
+    /// had no effect. An indeterminate write is treated as never completing.
     fn session_op(&self) -> Option<SessionOp> {
         let ended = match self.status() {
             Status::Done => self.ended_at(),
@@ -250,75 +256,80 @@ impl Record {
     }
 }
 
-/// A measured flow that failed. Of steps with several keys, it has the key that made it fail.
+/// A measured flow that failed. For multi-key steps, only the key that caused the failure is
+/// recorded.
 #[derive(Clone, Debug)]
 pub struct FailedFlow {
-    /// Its position in the case.
+    /// The flow's index in the case.
     pub flow: FlowIx,
-    /// Why it failed.
+    /// Why the flow failed.
     pub cause: FlowFailure,
-    /// For how many flows it stands; 1 unless the trial is sampled.
+    /// The number of flows that this one represents. Always 1 in an unsampled trial.
     pub weight: u64,
-    /// The attempts at each step, up to the step that failed. No list is empty. If the client has
-    /// repeated an operation within an attempt, this is the last one. An update appears as its
-    /// put, or as its get if that made the flow fail.
+    /// A nonempty list of attempts per step, up to and including the failed step.
+    ///
+    /// If the client retried an operation within an attempt, only the last try is kept. An update
+    /// appears as its put, unless its get caused the failure.
     pub attempts: Vec<Vec<Record>>,
-    /// If it found too new a version: for how long the required one had been replaced.
+    /// How much longer the required version would have had to be retained after it was replaced.
+    /// Set only if the flow read a version that was too new.
     pub required_retention: Option<Duration>,
-    /// Whether the required value had been deleted or had expired, rather than been replaced.
+    /// Whether the required value was deleted or expired, as opposed to overwritten.
     pub was_removed: bool,
-    /// If its last step is held against another key: the change that only one of the two steps saw.
+    /// The change that only one of two steps observed, if the last step is checked against an
+    /// earlier step's read of a different key.
     pub change: Option<ChangeVersions>,
 }
 
-/// What one change has written to two keys. A write that was repeated has several versions, and
-/// one that reached no replica has none.
+/// The versions that one change wrote to a pair of keys.
+///
+/// A retried write has several versions, and a write that never reached a replica has none.
 #[derive(Clone, Debug)]
 pub struct ChangeVersions {
-    /// Of the key against which the last step is held.
+    /// Versions written to the key that the last step is checked against.
     pub earlier_key: Vec<Version>,
-    /// Of the key of the last step.
+    /// Versions written to the last step's key.
     pub last_key: Vec<Version>,
 }
 
 impl FailedFlow {
-    /// The position of the step that failed, from 0.
+    /// Returns the zero-based index of the failed step.
     pub fn last_step(&self) -> usize {
         self.attempts.len() - 1
     }
 
-    /// The operation with which it began.
+    /// Returns the flow's first operation.
     pub fn first(&self) -> &Record {
         &self.attempts[0][0]
     }
 
-    /// The operation with which it failed.
+    /// Returns the operation on which the flow failed.
     pub fn last(&self) -> &Record {
         self.last_attempt(self.last_step())
     }
 
-    /// The last attempt at a step.
+    /// Returns the last attempt at `step`.
     ///
     /// # Panics
-    /// If the flow did not reach the step.
+    /// Panics if the flow never reached `step`.
     pub fn last_attempt(&self, step: usize) -> &Record {
         self.attempts[step].last().expect("a step has an attempt")
     }
 }
 
 impl History {
-    /// Whether it is that of a weighted sample.
+    /// Returns `true` if the records carry sample weights.
     pub fn is_weighted(&self) -> bool {
         !self.weights.is_empty()
     }
 
-    /// For how many operations of the whole traffic the record at this position stands; 0 outside
-    /// of the time that a sample measures.
+    /// Returns how many real operations the record at `index` represents, or 0 if it falls outside
+    /// the sample's measurement windows.
     pub fn weight(&self, index: usize) -> u64 {
         self.weights.get(index).copied().unwrap_or(1)
     }
 
-    /// Drops all operations on other keys.
+    /// Keeps only the operations on `key`, along with their weights.
     pub(crate) fn retain_key(&mut self, namespace: NamespaceIx, key: KeyId) {
         let is_kept = |record: &Record| record.namespace == namespace && record.key == key;
         let mut records = self.records.iter();
@@ -326,7 +337,7 @@ impl History {
         self.records.retain(is_kept);
     }
 
-    /// All operations on a key.
+    /// Returns all operations on `key`.
     pub fn records_for_key(&self, namespace: NamespaceIx, key: KeyId) -> Vec<&Record> {
         self.records
             .iter()
@@ -334,7 +345,8 @@ impl History {
             .collect()
     }
 
-    /// The ordinal of an operation's version in the order of writes that reads are checked against.
+    /// Returns the position of the record's version in the write order that reads are checked
+    /// against.
     pub fn ordinal(&self, record: &Record) -> Ordinal {
         match self.orders.get(record.namespace.index()) {
             Some(order) => order.ordinal(record.key, record.version()),
@@ -342,8 +354,10 @@ impl History {
         }
     }
 
-    /// The session guarantees that each operation violated, in the order of the records. Operations
-    /// without effect violate none. Operations in unordered namespaces are not checked.
+    /// Returns the session guarantees that each operation violated, in record order.
+    ///
+    /// The set is empty for operations that had no effect and for those in unordered namespaces,
+    /// which this method skips.
     pub fn violations(&self) -> Vec<ViolatedGuarantees> {
         let mut violations = vec![ViolatedGuarantees::default(); self.records.len()];
         for (namespace, indices) in self.by_namespace() {
@@ -354,12 +368,12 @@ impl History {
         violations
     }
 
-    /// Whether the versions of a namespace have one order.
+    /// Returns `true` if the namespace's versions are totally ordered.
     pub(super) fn is_ordered(&self, namespace: NamespaceIx) -> bool {
         self.unordered.binary_search(&namespace).is_err()
     }
 
-    /// The indices of the records of each namespace that has any.
+    /// Groups record indices by namespace, omitting namespaces without records.
     pub(super) fn by_namespace(&self) -> BTreeMap<NamespaceIx, Vec<usize>> {
         let mut indices: BTreeMap<NamespaceIx, Vec<usize>> = BTreeMap::new();
         for (index, record) in self.records.iter().enumerate() {
@@ -368,8 +382,8 @@ impl History {
         indices
     }
 
-    /// Checks the operations of a namespace whose versions have one order. `indices` are those of
-    /// its records, and `violations` has the order of all records.
+    /// Checks session guarantees in a totally ordered namespace. `indices` selects the namespace's
+    /// records, and `violations` is parallel to `self.records`.
     fn check_by_order(
         &self,
         namespace: NamespaceIx,
@@ -387,8 +401,9 @@ impl History {
             violations[index] = violated;
         }
 
-        // A write violates a guarantee if replicas put it before an earlier one, so its version
-        // counts. A read violates one if it misses what is newer in real time.
+        // Version order is right for writes, which violate a guarantee when replicas order them
+        // before an earlier write. Reads violate one by missing a write that is newer in real time,
+        // so recheck them if the two orders differ.
         let order = self.orders.get(namespace.index());
         if order.is_some_and(WriteOrder::has_discarded) {
             self.rank_by_ordinal(&indices, &mut operations);
@@ -400,7 +415,7 @@ impl History {
         }
     }
 
-    /// Ranks the operations of the records at these indices in the order of writes.
+    /// Re-ranks `operations` by write order. `indices` holds each operation's record index.
     fn rank_by_ordinal(&self, indices: &[usize], operations: &mut [SessionOp]) {
         let ordinal_at = |&index: &usize| self.ordinal(&self.records[index]);
         let mut ordinals: Vec<Ordinal> = indices.iter().map(ordinal_at).collect();

@@ -1,12 +1,13 @@
-//! Session guarantees if replicas merge. The versions of a key then have no single order, so reads
-//! are checked by inclusion: whether one version includes all writes of another.
+//! Checks session guarantees when replicas merge writes.
 //!
-//! Operation a of a client precedes its operation b if a had been answered when b began. A read
-//! violates *read your writes* if its result does not include everything that the client had
-//! written to the key before. It violates *monotonic reads* if its result does not include
-//! everything that the client had read from the key before. The other two guarantees concern the
-//! order of writes. Inclusion defines this order in the same way for all readers, so these
-//! guarantees are not checked.
+//! Merged versions are only partially ordered, so the check uses set inclusion: a version covers
+//! another if it contains all of the other's writes. For a given client and key, a read must cover:
+//!
+//! - Every earlier write, to satisfy *read your writes*.
+//! - Every earlier read, to satisfy *monotonic reads*.
+//!
+//! An operation is earlier if it had completed when the read started. The other two guarantees
+//! constrain write order. They aren't checked, because inclusion gives every reader the same order.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -17,12 +18,12 @@ use edgelag_model::replication::Replicas;
 use crate::oracle::{ClientId, Guarantee, ViolatedGuarantees};
 use crate::session::history::{History, Record, Status};
 
-/// The guarantees that are checked by inclusion.
+/// The guarantees that apply to partially ordered versions.
 pub(super) const INCLUSION_GUARANTEES: [Guarantee; 2] =
     [Guarantee::ReadYourWrites, Guarantee::MonotonicReads];
 
-/// Checks each answered read among the records of a namespace, which have these indices. Stores the
-/// guarantees that it violated in `violations`, which has the order of the history.
+/// Checks each successful read in `record_indices`, which must all belong to one namespace. Stores
+/// the results in `violations`, which is parallel to `history.records`.
 pub(super) fn check_by_inclusion(
     history: &History,
     record_indices: &[usize],
@@ -62,12 +63,12 @@ pub(super) fn check_by_inclusion(
     }
 }
 
-/// What a client has seen of one key.
+/// The versions of one key that a client has observed.
 #[derive(Clone, Copy, Default)]
 struct SeenVersions {
-    /// The join of all versions that it has written.
+    /// The join (least upper bound) of all versions that the client has written.
     written: Option<Version>,
-    /// The join of all versions that it has read.
+    /// The join of all versions that the client has read.
     read: Option<Version>,
 }
 
@@ -84,7 +85,7 @@ impl SeenVersions {
         };
     }
 
-    /// The guarantees that a read violates if it returns `version`.
+    /// Returns the guarantees that a read would violate by returning `version`.
     fn check_read(&self, version: Version, replicas: &Replicas) -> ViolatedGuarantees {
         let requirements = [
             (Guarantee::ReadYourWrites, self.written),

@@ -1,4 +1,4 @@
-//! Sessions of users: recorded operations, violations of session guarantees, and session tokens.
+//! User sessions: operation histories, session guarantee checks, and session tokens.
 
 pub(crate) mod history;
 mod inclusion;

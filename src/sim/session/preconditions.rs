@@ -1,8 +1,8 @@
-//! Which operations test a session guarantee.
+//! Decides which operations count toward a session guarantee's violation rate.
 //!
-//! A read of a key that its session has never written cannot violate *read your writes*, whatever
-//! the store does. Counting it would make any store look good. So an operation counts for a
-//! guarantee only if an operation of its session had been answered before it began:
+//! A read can't violate *read your writes* if its session never wrote the key. Counting such
+//! vacuous passes would make any store look good. An operation therefore tests a guarantee only if
+//! it starts after a qualifying operation in the same session has completed:
 //!
 //! | guarantee | a read tests it after | a write tests it after |
 //! |---|---|---|
@@ -11,7 +11,7 @@
 //! | monotonic writes | a read of any key | a write of the key |
 //! | writes follow reads | a read of any key | a read of the key |
 //!
-//! An earlier read counts only if it returned a write: nothing is older than the initial value.
+//! A read that returned the initial value doesn't qualify, because no later result can be older.
 
 use std::hash::Hash;
 
@@ -22,7 +22,7 @@ use edgelag_base::{KeyId, NamespaceIx, Time};
 use crate::oracle::{ClientId, Guarantee};
 use crate::session::history::{History, Record, Status};
 
-/// When each session first wrote a key, or read a write.
+/// The completion times of each session's first qualifying reads and writes.
 #[derive(Default)]
 pub(super) struct Preconditions {
     writes_by_key: FirstResponses<(Session, KeyId)>,
@@ -57,7 +57,7 @@ impl Preconditions {
         preconditions
     }
 
-    /// Whether the operation at this index of the history tests a guarantee.
+    /// Returns `true` if `record`, at `index` in the history, could have violated `guarantee`.
     pub(super) fn are_met(&self, guarantee: Guarantee, record: &Record, index: usize) -> bool {
         let session = Session::from_record(record);
         let session_key = (session, record.key);
@@ -84,7 +84,7 @@ impl Preconditions {
     }
 }
 
-/// The operations of a client in one namespace.
+/// Identifies one client's operations in one namespace.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct Session {
     client: ClientId,
@@ -100,8 +100,8 @@ impl Session {
     }
 }
 
-/// The start or the end of an operation. Its index in the history orders equal times, so that an
-/// operation that takes no time does not precede itself.
+/// An operation's start or end time. The history index breaks ties, so a zero-duration operation
+/// doesn't precede itself.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Moment {
     time: Time,
@@ -123,7 +123,7 @@ impl<Group: Eq + Hash> FirstResponses<Group> {
         *first = response.min(*first);
     }
 
-    /// Whether an operation of the group had been answered before `start`.
+    /// Returns `true` if any operation in `group` completed before `start`.
     fn precedes(&self, group: &Group, start: Moment) -> bool {
         self.0.get(group).is_some_and(|&response| response < start)
     }

@@ -1,4 +1,4 @@
-//! Assigns operations to users, and writes the history of a trial while it runs.
+//! Assigns operations to users and builds the history as a trial runs.
 
 use rustc_hash::FxHashMap;
 
@@ -20,28 +20,29 @@ const SENT: RecordState = RecordState::Pending {
     progress: WriteProgress::Unwritten,
 };
 
-/// The history so far, and the users whose operations it contains.
+/// Accumulates a trial's history and tracks per-user state.
 pub(crate) struct Recorder {
-    /// For each population.
+    /// Indexed by client group.
     scopes: Vec<RecordingScope>,
     records: Vec<Record>,
-    /// The records of reads that stand for several; see `RequestRecord::thinning`.
+    /// The thinning factor of each thinned read, keyed by record index. See
+    /// `RequestRecord::thinning`.
     thinnings: FxHashMap<u32, u64>,
     pub(crate) users: Users,
 }
 
-/// The operations of a population that are recorded.
+/// Selects which of a client group's operations to record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum RecordingScope {
     Everything,
-    /// Only updates. Users with sessions can observe whether the write of an update follows its
-    /// read.
+    /// Only updates. These matter even from sessionless clients, because session users can observe
+    /// whether an update's write follows its read.
     Updates,
     Nothing,
 }
 
 impl Recorder {
-    /// Creates a recorder of the operations that are needed to check session guarantees; `None` if
+    /// Creates a recorder for the operations that session guarantee checks need. Returns `None` if
     /// no client has a session.
     pub(crate) fn for_sessions(case: &Case) -> Option<Box<Recorder>> {
         if case
@@ -64,13 +65,13 @@ impl Recorder {
         }))
     }
 
-    /// Creates a recorder of all operations.
+    /// Creates a recorder that logs every operation.
     pub(crate) fn for_all_operations(case: &Case) -> Box<Recorder> {
         Recorder::new(case, |_| RecordingScope::Everything)
     }
 
-    /// Creates a recorder of the operations from outside the simulation, and of those whose users
-    /// act on earlier responses.
+    /// Creates a recorder for a live simulation. It logs external clients, plus client groups whose
+    /// reads depend on earlier responses.
     pub(crate) fn for_external_clients(case: &Case) -> Box<Recorder> {
         Recorder::new(case, |client_group| {
             if client_group.is_external() || Users::depend_on_responses(client_group) {
@@ -90,12 +91,12 @@ impl Recorder {
         })
     }
 
-    /// The records so far, in the order of [`History::records`].
+    /// Returns the records so far, in [`History::records`] order.
     pub(crate) fn records(&self) -> &[Record] {
         &self.records
     }
 
-    /// Notes that a read stands for this many reads of its key.
+    /// Marks the read at `index` as representing `thinning` reads of its key.
     pub(crate) fn record_thinning(&mut self, index: HistoryIx, thinning: u64) {
         self.thinnings.insert(index.0, thinning);
     }
@@ -117,7 +118,7 @@ impl Recorder {
         }
     }
 
-    /// Whether operations of this kind by this population are recorded.
+    /// Returns `true` if this kind of operation is recorded for `client_group`.
     pub(crate) fn is_in_scope(&self, client_group: ClientGroupIx, kind: OpKind) -> bool {
         match self.scopes[client_group] {
             RecordingScope::Everything => true,
@@ -126,8 +127,8 @@ impl Recorder {
         }
     }
 
-    /// The user of an operation that arrives at `home`; `None` if it has no session and is not
-    /// recorded.
+    /// Picks the user for an operation arriving at `home`. Returns `None` for a sessionless
+    /// operation that isn't recorded.
     pub(crate) fn choose_user(
         &mut self,
         case: &Case,
@@ -148,8 +149,8 @@ impl Recorder {
         }
     }
 
-    /// Records the start of an operation. Returns its new request record, which knows the user and
-    /// the position in the history.
+    /// Records an operation's start. Returns the ID of a new request record that holds the user and
+    /// history index.
     pub(crate) fn record_start(
         &mut self,
         case: &Case,
@@ -184,7 +185,7 @@ impl Recorder {
         id
     }
 
-    /// Adds a record for the put of an update.
+    /// Starts the record for an update's put, copying the details from its `get`.
     pub(crate) fn record_put(&mut self, get: HistoryIx, started_at: Time) -> HistoryIx {
         self.push(Record {
             kind: OpKind::Write,
@@ -194,7 +195,7 @@ impl Recorder {
         })
     }
 
-    /// Adds a record for a retry.
+    /// Starts the record for a retry, which inherits the previous attempt's thinning factor.
     pub(crate) fn record_retry(&mut self, previous: HistoryIx, retry: &Operation) -> HistoryIx {
         if let Some(&thinning) = self.thinnings.get(&previous.0) {
             self.thinnings.insert(self.records.len() as u32, thinning);
@@ -213,7 +214,7 @@ impl Recorder {
         })
     }
 
-    /// Records the response to a read. Stale reads have a `cause`.
+    /// Records a successful read. `cause` must be `Some` exactly when the read is stale.
     pub(crate) fn record_read(
         &mut self,
         index: HistoryIx,
@@ -237,7 +238,7 @@ impl Recorder {
         self.users.record_response(record);
     }
 
-    /// Records the response to a write.
+    /// Records that the client received a write acknowledgment.
     pub(crate) fn record_write_ack(&mut self, index: HistoryIx, now: Time, version: Version) {
         let record = &mut self.records[index.0 as usize];
         debug_assert!(record.is_pending());
@@ -259,8 +260,8 @@ impl Recorder {
         };
     }
 
-    /// Records the version that the coordinator assigns to a write. The client may never receive
-    /// it.
+    /// Records the version that the coordinator assigned to a write, even though the client may
+    /// never learn it.
     pub(crate) fn record_version(&mut self, index: HistoryIx, version: Version) {
         let record = &mut self.records[index.0 as usize];
         let new_progress = progress_with_version(record, version);
@@ -269,8 +270,8 @@ impl Recorder {
         }
     }
 
-    /// Records the commit of a write. The client usually receives the response later. Returns the
-    /// record so far; `None` if it was complete before.
+    /// Records a write's commit, which usually precedes the client's response. Returns the updated
+    /// record, or `None` if the record was already final.
     pub(crate) fn record_commit(&mut self, index: HistoryIx, now: Time) -> Option<Record> {
         let record = &mut self.records[index.0 as usize];
         let version = record
@@ -280,7 +281,8 @@ impl Recorder {
         Some(*record)
     }
 
-    /// Records a committed write also as one of a namespace that receives it later.
+    /// Copies a committed write's record into the downstream namespace `to`, which receives the
+    /// write later. The copy isn't measured.
     pub(crate) fn record_downstream_write(&mut self, write: Record, to: NamespaceIx, now: Time) {
         self.push(Record {
             namespace: to,
@@ -304,7 +306,7 @@ impl Recorder {
     }
 }
 
-/// The progress of a write once it has this version. An earlier commit still counts.
+/// Returns the write's progress with its version set to `version`, preserving any commit time.
 fn progress_with_version(write: &Record, version: Version) -> WriteProgress {
     match write.committed_at() {
         Some(at) => WriteProgress::Committed { version, at },
@@ -312,7 +314,8 @@ fn progress_with_version(write: &Record, version: Version) -> WriteProgress {
     }
 }
 
-/// The progress of a write, unless it is final: its client has a result and it has committed.
+/// Returns the write's progress for updating, or `None` if it's final. Progress is final once the
+/// write has committed and the client has a result.
 fn progress_mut(write: &mut Record) -> Option<&mut WriteProgress> {
     let is_uncommitted = write.committed_at().is_none();
     match &mut write.state {

@@ -1,13 +1,14 @@
-//! Session tokens: a read must not return an older state than its user has read or written.
+//! Session tokens keep a user from reading state older than what they have already read or written.
 //!
-//! A replica that follows a log must have reached the user's position in it. Caches and other
-//! replicas have no position, so they must have the newest version of the key that the user knows.
+//! A log-based replica satisfies a token once it reaches the user's log position. Caches and other
+//! replicas have no log position, so they need at least the newest version of the key that the user
+//! has seen.
 
 use edgelag_base::{ClientGroupIx, Version};
 use edgelag_model::case::WhenBehind;
 use edgelag_model::replication::LogPosition;
 
-/// What a replica must have to answer a read with a token.
+/// The minimum state that a replica needs to serve a read with a session token.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum RequiredState {
     Position(LogPosition),
@@ -15,19 +16,19 @@ pub(crate) enum RequiredState {
     Version(Version),
 }
 
-/// The requirement of a session token for a replica that answers a read.
+/// The constraint that a session token places on the replica serving a read.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TokenRequirement {
     pub(crate) required: RequiredState,
-    /// The population of the user.
+    /// The user's client group.
     pub(crate) client_group: ClientGroupIx,
     pub(crate) when_behind: WhenBehind,
-    /// How often the read was sent to another replica because of the token.
+    /// The number of times the token has forced a redirect to another replica.
     pub(crate) redirects: u8,
 }
 
 impl TokenRequirement {
-    /// Whether the read was sent to another replica than the policy selected.
+    /// Returns `true` if the read was redirected away from the replica that the policy chose.
     pub(crate) const fn was_redirected(self) -> bool {
         self.redirects > 0
     }

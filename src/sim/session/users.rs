@@ -1,4 +1,4 @@
-//! What users remember between their operations: where they are, and what they have seen.
+//! Tracks each user's location and observed versions across operations.
 
 use rand::RngExt;
 use rustc_hash::FxHashMap;
@@ -13,33 +13,33 @@ use crate::session::history::Record;
 use crate::trial::arrival::Arrival;
 use crate::trial::streams::StreamLabel;
 
-/// The user of an operation, and the location at which the operation enters.
+/// The user who issues an operation and the location where it enters the system.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct UserAt {
     pub(crate) client: ClientId,
     pub(crate) location: LocationIx,
 }
 
-/// The state of all users. There can be millions, so only those that differ from a new user are
-/// stored.
+/// Per-user state. A trial can have millions of users, so the maps are sparse and omit users who
+/// are still in their initial state.
 pub(crate) struct Users {
-    /// The current location of each user who has left the home location.
+    /// The current location of each user who has had a sticky route change.
     current_locations: FxHashMap<ClientId, LocationIx>,
-    /// Whether any population has session tokens. If not, `seen` stays empty.
+    /// Whether any client group uses session tokens. If none does, `seen_versions` stays empty.
     uses_tokens: bool,
     /// The newest version of each key that a user has read or written.
     seen_versions: FxHashMap<(ClientId, NamespaceIx, KeyId), Version>,
-    /// For each population: for how long after a write its users read from the primary.
+    /// How long a write pins a user's reads to the primary, indexed by client group.
     primary_after_write: Vec<Option<Duration>>,
-    /// Until when each user who has written reads from the primary.
+    /// When each user's pin to the primary expires.
     primary_until: FxHashMap<ClientId, Time>,
-    /// The latest position in each namespace's log that a user with a token has seen or written.
+    /// The highest log position that each token holder has read or written, per namespace.
     positions: FxHashMap<(ClientId, NamespaceIx), LogPosition>,
-    /// The number of clients without a session so far. Each has a single operation or flow.
+    /// The number of sessionless clients created so far. Each runs a single operation or flow.
     anonymous_counts: FxHashMap<AnonymousGroup, u32>,
 }
 
-/// Clients without a session that are numbered together.
+/// A set of sessionless clients that share an ID sequence.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct AnonymousGroup {
     client_group: ClientGroupIx,
@@ -63,13 +63,13 @@ impl Users {
         }
     }
 
-    /// Whether the reads of these clients depend on the responses that their user has received.
+    /// Returns `true` if reads in this client group depend on the user's earlier responses.
     pub(super) fn depend_on_responses(client_group: &ClientGroup) -> bool {
         client_group.token.is_some() || primary_after_write(client_group).is_some()
     }
 
-    /// Draws which user of a population with sessions begins an operation, and where.
-    /// `locations` are those of the population.
+    /// Draws the user and entry location for an operation from a client group with sessions.
+    /// `locations` lists the group's locations.
     pub(super) fn draw(
         &mut self,
         client_group: ClientGroupIx,
@@ -99,14 +99,15 @@ impl Users {
         UserAt { client, location }
     }
 
-    /// A new client without a session, for an operation or a flow that begins at `at`.
+    /// Allocates a sessionless client for an operation or flow that starts at `at`.
     pub(crate) fn anonymous(
         &mut self,
         client_group: ClientGroupIx,
         home: LocationIx,
         at: Time,
     ) -> UserAt {
-        // Numbers after time zero must not depend on the length of the period before it.
+        // Count down from `u32::MAX` before time zero, so that later IDs don't depend on how early
+        // the trial started.
         let is_before_zero = at < Time::ZERO;
         let group = AnonymousGroup {
             client_group,
@@ -131,7 +132,7 @@ impl Users {
         }
     }
 
-    /// Where a user is now: at home, or where the last change of route led.
+    /// Returns the user's home location, or the destination of their last sticky route change.
     pub(crate) fn current_location(&self, client: ClientId) -> LocationIx {
         self.current_locations
             .get(&client)
@@ -139,7 +140,7 @@ impl Users {
             .unwrap_or(client.home)
     }
 
-    /// The newest version of a key that a user with a token has read or written.
+    /// Returns the newest version of `key` that a token holder has read or written.
     pub(crate) fn seen_version(
         &self,
         client: ClientId,
@@ -149,13 +150,13 @@ impl Users {
         self.seen_versions.get(&(client, namespace, key)).copied()
     }
 
-    /// The position in the log that the token of a user names.
+    /// Returns the log position in the user's session token.
     pub(crate) fn position(&self, client: ClientId, namespace: NamespaceIx) -> LogPosition {
         let position = self.positions.get(&(client, namespace));
         position.copied().unwrap_or(LogPosition::START)
     }
 
-    /// Moves the token of a user to a position, unless it is further already.
+    /// Advances the user's session token to `position`. A token never moves backward.
     pub(crate) fn advance(
         &mut self,
         client: ClientId,
@@ -169,14 +170,14 @@ impl Users {
         *current = position.max(*current);
     }
 
-    /// Whether a user has written so recently that the primary answers the user's reads.
+    /// Returns `true` if a recent write still pins the user's reads to the primary.
     pub(crate) fn reads_from_primary(&self, client: ClientId, now: Time) -> bool {
         self.primary_until
             .get(&client)
             .is_some_and(|&until| now < until)
     }
 
-    /// A user receives the response to a read or a write that has succeeded.
+    /// Updates the user's primary pin and seen versions after a successful read or write.
     pub(super) fn record_response(&mut self, response: &Record) {
         if response.kind != OpKind::Read
             && let Some(window) = self.primary_after_write[response.client.client_group]
@@ -199,9 +200,9 @@ fn primary_after_write(client_group: &ClientGroup) -> Option<Duration> {
     client_group.sessions.as_ref()?.primary_after_write
 }
 
-/// Draws uniformly among the `locations` other than `current`.
+/// Draws uniformly from `locations`, excluding `current`.
 fn draw_other(locations: &[LocationIx], current: LocationIx, rng: &mut Rng) -> LocationIx {
-    // The last location takes the place of the current one.
+    // Draw from all but the last location, and substitute the last if the draw hits `current`.
     let last = locations.len() - 1;
     let candidate = locations[rng.random_range(0..last)];
     if candidate == current {

@@ -1,4 +1,4 @@
-//! Counts how often session guarantees were tested and violated, at the end of a trial.
+//! Computes session guarantee metrics from a finished trial's history.
 
 use edgelag_model::case::Case;
 
@@ -10,8 +10,8 @@ use crate::session::inclusion::{INCLUSION_GUARANTEES, check_by_inclusion};
 use crate::session::preconditions::Preconditions;
 use crate::trial::Trial;
 
-/// Counts, for each guarantee, the operations of users with sessions that tested it, and those that
-/// violated it.
+/// Counts how many session operations tested each guarantee and how many violated it, and adds the
+/// counts to `meters`.
 pub(crate) fn count_session_violations(
     trial: &Trial,
     groups: &mut [ReplicaGroup],
@@ -42,7 +42,8 @@ pub(crate) fn count_session_violations(
 
         let counters = &mut meters[record.namespace].counters;
         for &guarantee in checked_guarantees(case, history, record) {
-            // A violation always counts, in whichever order the operations of one instant are.
+            // Always count a violation, even if the precondition check orders simultaneous
+            // operations differently.
             if violated.contains(guarantee) || preconditions.are_met(guarantee, record, index) {
                 counters.record(record.started_at, |counters| {
                     let sessions = &mut counters.location(record.location).sessions;
@@ -64,7 +65,8 @@ fn is_counted(case: &Case, record: &Record) -> bool {
 }
 
 fn checked_guarantees(case: &Case, history: &History, record: &Record) -> &'static [Guarantee] {
-    // A read violates the other two because of reads of other keys, which a sample lacks.
+    // Checking a read for the other two guarantees requires the session's reads of other keys,
+    // which sampling omits.
     if case.sample.is_some() && !record.is_write() {
         &[Guarantee::ReadYourWrites, Guarantee::MonotonicReads]
     } else if history.is_ordered(record.namespace) {

@@ -1,5 +1,4 @@
-//! Traces: everything that happens to one key in one trial, step by step. Tracing does not change
-//! the trial.
+//! Traces every event that affects one key in a trial. Tracing never changes the trial's behavior.
 
 pub(crate) mod step;
 
@@ -12,20 +11,20 @@ pub use step::{Payload, ReplicaChange, StepKind, TraceId, TraceStep};
 /// Everything that happened to one key in a trial.
 #[derive(Clone, Debug)]
 pub struct KeyTrace {
-    /// The steps in order of time.
+    /// The steps in chronological order.
     pub steps: Vec<TraceStep>,
 }
 
-/// The result of a read that has not failed.
+/// The result of a successful read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadResult {
     /// The version that the read returned.
     pub version: Version,
-    /// Whether that version was stale.
+    /// The oracle's staleness check for this read.
     pub check: ReadCheck,
 }
 
-/// Records the steps of one key.
+/// Collects trace steps for one key.
 pub(crate) struct Tracer {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
@@ -33,7 +32,6 @@ pub(crate) struct Tracer {
 }
 
 impl Tracer {
-    /// Creates a tracer that records all steps of a key.
     pub(crate) const fn new(namespace: NamespaceIx, key: KeyId) -> Tracer {
         Tracer {
             namespace,
@@ -42,22 +40,22 @@ impl Tracer {
         }
     }
 
-    /// Whether this is the traced key.
+    /// Returns `true` if `key` in `namespace` is the traced key.
     pub(crate) fn traces_key(&self, namespace: NamespaceIx, key: KeyId) -> bool {
         self.namespace == namespace && self.key == key
     }
 
-    /// Whether the traced key belongs to a namespace.
+    /// Returns `true` if the traced key belongs to `namespace`.
     pub(crate) fn traces_namespace(&self, namespace: NamespaceIx) -> bool {
         self.namespace == namespace
     }
 
-    /// Appends a step. The caller has checked that it concerns the traced key.
+    /// Appends a step. The caller must ensure that the step involves the traced key.
     pub(crate) fn record(&mut self, step: TraceStep) {
         self.steps.push(step);
     }
 
-    /// The recorded steps, in order of time.
+    /// Returns the recorded steps in chronological order.
     pub(crate) fn into_steps(self) -> Vec<TraceStep> {
         self.steps
     }

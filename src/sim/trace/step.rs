@@ -1,4 +1,4 @@
-//! The steps of a trace.
+//! The event types that make up a key trace.
 
 use edgelag_base::{Failure, LocationIx, ReplicaIx, RngStream, Time, Version};
 use edgelag_model::cache::{ReadResponse, Tier};
@@ -6,9 +6,10 @@ use edgelag_model::replication::Message;
 
 use crate::oracle::{LossCause, ReadCheck, ResponseSource};
 
-/// The identity of a request: an operation of a client, or a refresh in the background. All fetches
-/// and messages that the request causes have the same identity. It does not change when the trial
-/// is run again.
+/// A correlation ID for a client operation or background refresh.
+///
+/// Every fetch and message that the request triggers carries the same ID. IDs are stable across
+/// reruns of a trial.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct TraceId(u64);
 
@@ -18,59 +19,60 @@ impl TraceId {
     }
 }
 
-/// Something that happened to the traced key.
+/// A timestamped event that involves the traced key.
 #[derive(Clone, Copy, Debug)]
 pub struct TraceStep {
-    /// When it happened.
+    /// When the event occurred.
     pub at: Time,
-    /// What happened.
+    /// The event type and details.
     pub kind: StepKind,
 }
 
-/// What happens in a step. A `trace_id` names the request to which the step belongs.
+/// A trace event's type and details. Each `trace_id` identifies the request that the event belongs
+/// to.
 #[derive(Clone, Copy, Debug)]
 pub enum StepKind {
-    /// A client receives the response to a read, or to the read of an update.
+    /// A client receives a read response, either for a plain read or as part of an update.
     ReadCompleted {
         /// The read.
         trace_id: TraceId,
-        /// The location of the client.
+        /// The client's location.
         location: LocationIx,
-        /// Which cache of the first tier at that location the read used, from 0.
+        /// The zero-based index of the first-tier sub-cache that the read used.
         sub_cache: u16,
-        /// When the read began.
+        /// When the read started.
         started_at: Time,
-        /// How the read was answered.
+        /// Where the response came from.
         source: ResponseSource,
-        /// The version that it returns, and when that was read from a replica.
+        /// The returned version and the time it was read from a replica.
         response: ReadResponse,
-        /// Whether that version was stale.
+        /// The oracle's staleness check for this read.
         check: ReadCheck,
     },
-    /// An attempt of an operation fails.
+    /// One attempt at an operation fails.
     Failed {
         /// The attempt.
         trace_id: TraceId,
-        /// Why it has no response.
+        /// Why the attempt failed.
         failure: Failure,
     },
-    /// A client sends a hedged read: a copy of a read that has no response yet.
+    /// A client hedges an outstanding read by sending a duplicate.
     Hedged {
         /// The original read.
         trace_id: TraceId,
         copy: TraceId,
-        /// The location of the client.
+        /// The client's location.
         from: LocationIx,
-        /// The location that the copy is sent to.
+        /// The duplicate's destination.
         to: LocationIx,
     },
-    /// The response to a copy is the first one that reaches the client.
+    /// A hedged read's duplicate is the first to return a response to the client.
     HedgeWon {
         /// The original read.
         trace_id: TraceId,
         copy: TraceId,
     },
-    /// An operation enters at a location that is down, and fails over to another one.
+    /// An operation fails over because its entry location is down.
     Redirected {
         /// The operation.
         trace_id: TraceId,
@@ -78,62 +80,61 @@ pub enum StepKind {
         from: LocationIx,
         /// The location that serves the operation instead.
         to: LocationIx,
-        /// The fault: its index in the list of the case.
+        /// The fault's index in the case.
         fault: u16,
-        /// Start of the fault.
+        /// When the fault started.
         since: Time,
     },
     /// An operation reaches the location that serves it.
     Entered {
         /// The operation.
         trace_id: TraceId,
-        /// The client's location, or the one that it was redirected to.
+        /// The client's location, or the failover location after a redirect.
         at: LocationIx,
     },
     /// A location responds to an operation.
     Served {
         /// The operation.
         trace_id: TraceId,
-        /// The location that the response leaves.
+        /// The responding location.
         at: LocationIx,
     },
-    /// A request waits for a fetch that is already in progress.
+    /// A request joins an in-flight fetch (request coalescing).
     Joined {
         /// The waiting request.
         trace_id: TraceId,
         /// The request that caused the fetch.
         fetch: TraceId,
-        /// The tier of the cache that fetches the key.
+        /// The fetching cache's tier.
         tier: Tier,
     },
-    /// A cache receives a value, and stores it if its rules allow that.
+    /// A cache receives a value and stores it if the caching rules allow.
     Filled {
-        /// The request that caused the fetch; `None` if the value comes from a write that passes
-        /// the cache.
+        /// The request that caused the fetch, or `None` for a write-through fill.
         trace_id: Option<TraceId>,
-        /// The tier of the cache.
+        /// The cache's tier.
         tier: Tier,
-        /// The location of the cache.
+        /// The cache's location.
         at: LocationIx,
-        /// Which of the caches of that tier and location it is, from 0.
+        /// The zero-based sub-cache index within the tier and location.
         sub_cache: u16,
-        /// The version that it receives, and when that was read from a replica.
+        /// The received version and the time it was read from a replica.
         response: ReadResponse,
-        /// When the entry expires; `None` if the value is not stored.
+        /// When the entry expires, or `None` if the cache didn't store the value.
         expires: Option<Time>,
     },
-    /// A fetch fails, and the cache responds with its expired entry instead (`stale_if_error`).
+    /// A cache serves an expired entry because its fetch failed (`stale_if_error`).
     StaleIfError {
         /// The request that caused the fetch.
         trace_id: TraceId,
-        /// The tier of the cache.
+        /// The cache's tier.
         tier: Tier,
     },
     /// A purge removes the key from the caches at a location.
     Purged {
-        /// The tier of the caches.
+        /// The purged tier.
         tier: Tier,
-        /// The location of the caches.
+        /// The purged location.
         at: LocationIx,
     },
     /// An outage empties all caches at a location.
@@ -143,119 +144,120 @@ pub enum StepKind {
     },
     /// A cache evicts the key to make room for another entry.
     Evicted {
-        /// The tier of the cache.
+        /// The cache's tier.
         tier: Tier,
-        /// The location of the cache.
+        /// The cache's location.
         at: LocationIx,
-        /// Which of the caches of that tier and location it is, from 0.
+        /// The zero-based sub-cache index within the tier and location.
         sub_cache: u16,
     },
     /// A message is sent.
     Sent {
-        /// The request that causes the message.
+        /// The request that caused the message.
         trace_id: TraceId,
-        /// The location of the sender.
+        /// The sender's location.
         from: LocationIx,
-        /// The location of the receiver.
+        /// The receiver's location.
         to: LocationIx,
-        /// When the message will arrive; `None` if it will be lost.
+        /// The arrival time, or `None` if the message will be lost.
         arrives: Option<Time>,
-        /// What it asks for, or carries.
+        /// The message contents.
         payload: Payload,
     },
     /// A fault drops a message.
     Lost {
         /// The request that caused the message.
         trace_id: TraceId,
-        /// The location of the sender.
+        /// The sender's location.
         from: LocationIx,
-        /// The location of the receiver.
+        /// The receiver's location.
         to: LocationIx,
     },
-    /// The coordinator of a write assigns its version.
+    /// A coordinator assigns a version to a write.
     Issued {
         /// The write.
         trace_id: TraceId,
-        /// The location of the coordinator.
+        /// The coordinator's location.
         at: LocationIx,
-        /// The version that the write creates.
+        /// The assigned version.
         version: Version,
     },
     /// A write commits.
     Committed {
-        /// The version that the write has created.
+        /// The committed version.
         version: Version,
     },
     /// A coordinator responds to the requester.
     Replied {
         trace_id: TraceId,
-        /// The location of the coordinator.
+        /// The coordinator's location.
         at: LocationIx,
         /// The version that was read or written.
         response: ReadResponse,
     },
-    /// A follower with a replay lag has a version in its log, and applies it later.
+    /// A follower appends a version to its log, but won't apply it until the replay lag has passed.
     Received {
         /// The follower.
         replica: ReplicaIx,
         version: Version,
     },
-    /// A replica receives a version. It may already store this version or a newer one.
+    /// A replica applies an incoming version, unless it already has that version or a newer one.
     Applied {
-        /// The receiver.
+        /// The receiving replica.
         replica: ReplicaIx,
         /// The version that the replica stores afterward.
         stored_version: Version,
     },
-    /// A replica drops its version, and returns to an older one.
+    /// A replica rolls back to an older version.
     RolledBack {
         replica: ReplicaIx,
-        /// The version that it stores afterward.
+        /// The replica's version after the rollback.
         stored_version: Version,
-        /// Why it drops the version.
+        /// Why the newer version was lost.
         loss: LossCause,
     },
-    /// A backup becomes the primary. The old primary may continue until it learns of this.
+    /// A backup is promoted to primary. The old primary may keep serving until it learns of the
+    /// promotion.
     Promoted {
         /// The new primary.
         replica: ReplicaIx,
-        /// The old primary.
+        /// The primary being replaced.
         old_primary: ReplicaIx,
     },
-    /// The state of a replica changes.
+    /// A replica changes state.
     Changed {
         replica: ReplicaIx,
-        /// Its new state.
+        /// The state transition.
         change: ReplicaChange,
     },
 }
 
-/// The content of a message.
+/// The contents of a traced message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Payload {
-    /// The request of an edge cache to the upper tier.
+    /// A request from an edge cache to the upper tier.
     ToUpper,
-    /// The response of the upper tier.
+    /// A response from the upper tier.
     FromUpper(Version),
     /// A request to a coordinator.
     ToCoordinator,
-    /// The response of a coordinator.
+    /// A response from a coordinator.
     FromCoordinator(Version),
-    /// A message between participants of an exchange.
+    /// A protocol message between participants in a replica op.
     Member(Message),
-    /// A purge of the key from the caches of this tier.
+    /// A request to purge the key from this cache tier.
     Purge(Tier),
 }
 
-/// A change of the state of a replica.
+/// A replica state transition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReplicaChange {
     /// The replica goes down.
     Down,
-    /// The replica is up again.
+    /// The replica comes back up.
     Up,
-    /// The replica has received the writes that it had missed.
+    /// The replica finishes catching up on missed writes.
     CaughtUp,
-    /// The replica has been elected leader.
+    /// The replica wins a leader election.
     Elected,
 }

@@ -1,4 +1,4 @@
-//! An operation before it begins, as clients and samples draw it.
+//! Arrivals: operations that a client or sample has generated but not yet started.
 
 use rand::RngExt;
 
@@ -10,20 +10,21 @@ use crate::event_queue::Priority;
 use crate::priority;
 use crate::trial::streams::StreamLabel;
 
-/// An operation that is about to begin. Its kind, key and sub-cache are drawn from its own random
-/// stream.
+/// An operation that is about to start. Each arrival has its own RNG stream, which determines its
+/// kind, key, and sub-cache.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Arrival {
     pub(crate) at: Time,
     pub(crate) rng_stream: RngStream,
     pub(crate) key: KeyId,
-    /// The sub-cache of the first tier that it uses.
+    /// The index of the first-tier sub-cache that handles the operation.
     pub(crate) sub_cache: u16,
     pub(crate) kind: OpKind,
 }
 
 impl Arrival {
-    /// The priority at its instant: writes begin before reads.
+    /// Returns the priority that breaks ties between simultaneous events. Writes start before
+    /// reads.
     pub(crate) fn priority(&self) -> Priority {
         match self.kind {
             OpKind::Write | OpKind::Delete => priority::WRITE_STARTS,
@@ -32,7 +33,7 @@ impl Arrival {
     }
 }
 
-/// An operation that begins soon, with its population and location.
+/// An upcoming arrival, tagged with its client group and location.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct NextArrival {
     pub(crate) arrival: Arrival,
@@ -44,7 +45,7 @@ const _: () = assert!(size_of::<Arrival>() <= 24);
 const _: () = assert!(size_of::<NextArrival>() <= 32);
 
 impl NextArrival {
-    /// Whether both are of the same population and use the same edge cache.
+    /// Returns `true` if both arrivals belong to the same client group and use the same edge cache.
     #[inline]
     pub(crate) fn shares_cache_with(&self, other: &NextArrival) -> bool {
         self.client_group == other.client_group
@@ -53,7 +54,7 @@ impl NextArrival {
     }
 }
 
-/// Draws the sub-cache of the first tier for a read that is not an arrival, such as a probe.
+/// Draws a first-tier sub-cache for a read that has no `Arrival`, such as a probe.
 pub(crate) fn sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
     draw_sub_cache(
         namespace,
@@ -61,7 +62,7 @@ pub(crate) fn sub_cache(namespace: &Namespace, rng_stream: RngStream) -> u16 {
     )
 }
 
-/// Draws the sub-cache of the first tier for a read.
+/// Picks a first-tier sub-cache uniformly at random.
 #[inline]
 pub(crate) fn draw_sub_cache(namespace: &Namespace, rng: &mut Rng) -> u16 {
     match namespace.first_tier_spec() {

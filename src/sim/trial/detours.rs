@@ -1,21 +1,25 @@
-//! Where reads that require a version can leave the usual path. Any write that such a read could
-//! miss keeps its staleness window open.
+//! Determines where a session token can divert a read from the normal read path.
+//!
+//! Staleness tracking needs this, because a write's staleness window stays open as long as a
+//! diverted read could still miss the write.
 
 use rustc_hash::FxHashSet;
 
 use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::case::{Case, ClientGroup, WhenBehind};
 
-/// A way for a read to leave the path through all tiers to the replicas that the policy chooses.
+/// A deviation from the normal read path, which runs through every cache tier to the replicas that
+/// the policy selects.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) enum Detour {
-    /// After a miss in the first tier, it goes straight to the replicas.
+    /// The read goes straight to the replicas after a first-tier miss.
     BypassLaterTiers,
-    /// Its replica redirects it to any other, which may lack a write that the first one has.
+    /// A replica can redirect the read to any other replica, which may lack a write that the first
+    /// one has.
     ToAnyReplica,
 }
 
-/// The detours that the reads of each location can take.
+/// The possible read detours per namespace and location.
 pub(crate) struct Detours(FxHashSet<(NamespaceIx, LocationIx, Detour)>);
 
 impl Detours {
@@ -43,7 +47,8 @@ fn detours_for(case: &Case, clients: &ClientGroup) -> Vec<Detour> {
         detours.push(Detour::BypassLaterTiers);
     }
 
-    // If writes arrive in order, a replica that is further along in the log has all of them.
+    // With in-order delivery, a redirect can't lose a write: a replica further along in the log has
+    // every earlier write.
     let tries_others = clients
         .token
         .is_some_and(|token| token.when_behind == WhenBehind::OtherReplica);

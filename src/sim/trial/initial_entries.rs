@@ -1,12 +1,12 @@
-//! The expiry of the first entries in caches.
+//! Staggers the first cache expirations so that caches start in a steady state.
 //!
-//! A trial begins with empty caches, before time zero. All popular keys would be fetched at once,
-//! and would then always expire in step. Therefore the first entry of each key expires early,
-//! together with an imagined *initial entry*: the entry that the cache would hold at the beginning
-//! if it had run for a long time.
+//! A trial starts before time zero with empty caches, so all popular keys are fetched at once. With
+//! a 60 s TTL, they would then expire in lockstep every 60 s. To avoid that, each key's first entry
+//! expires early. It inherits the expiration time of a hypothetical *initial entry*, which a
+//! long-running cache would have held at the start.
 //!
-//! Keys that are only read together share that entry's draw. The same holds before each sampling
-//! window.
+//! Keys that are always read together share one draw. The same staggering applies before each
+//! sampling window.
 
 use rand::RngExt;
 
@@ -19,8 +19,8 @@ use crate::trial::read_together::{LeadingKey, leading_key};
 use crate::trial::streams::StreamLabel;
 
 impl Trial<'_> {
-    /// What a cache needs to draw the initial entry of a key. `None` unless caches are filling
-    /// `now`.
+    /// Returns the parameters for drawing a key's initial entry, or `None` if caches aren't warming
+    /// up at `now`.
     #[inline]
     pub(crate) fn warm_start(
         &self,
@@ -40,7 +40,7 @@ impl Trial<'_> {
         let cache_stream = self.cache_stream(cache, StreamLabel::InitialExpiry);
         let mut rng_stream = cache_stream.substream(u64::from(key.0));
         if let Some(sample) = &self.sample {
-            // Otherwise the entry would expire at the same point of all windows.
+            // Vary the draw per window, or the entry would expire at the same offset in each one.
             rng_stream = rng_stream.substream(sample.measurement_start(now).label());
         }
 
@@ -66,8 +66,8 @@ impl Trial<'_> {
             < leading.in_phase_probability(self.case, cache, rate)
     }
 
-    /// The random stream of a cache for a purpose. All locations that an upper cache serves get the
-    /// same one.
+    /// Returns the cache's RNG stream for `label`. Locations that share an upper-tier cache get the
+    /// same stream.
     pub(crate) fn cache_stream(&self, id: CacheId, label: StreamLabel) -> RngStream {
         let namespace = &self.case.namespaces[id.namespace];
         let location = id.host(namespace);

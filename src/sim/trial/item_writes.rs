@@ -1,4 +1,7 @@
-//! Draws the writes of one item in some windows of time, in place of the arrivals of its clients.
+//! Pre-draws an item's writes for a set of time windows.
+//!
+//! Oversampling has to control whether a window contains a write, so these writes replace the ones
+//! that clients would generate.
 
 use std::mem;
 use std::ops::Range;
@@ -13,16 +16,16 @@ use edgelag_model::case::{Item, SamplingPlan, occurrence_probability};
 use crate::trial::arrival::NextArrival;
 use crate::trial::writers::{ExpectedArrivals, Writers, draw_weighted_index};
 
-/// An item of a group of namespaces.
+/// Identifies an item (a run of keys sampled together) within a namespace group.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct GroupItem {
-    /// The position in [`SamplingPlan::strata_index`].
+    /// Index into [`SamplingPlan::strata_index`].
     pub(super) group: usize,
     pub(super) item: Item,
 }
 
 impl GroupItem {
-    /// A random stream of its own.
+    /// Derives this item's RNG substream from `parent`.
     pub(super) fn stream(self, parent: RngStream) -> RngStream {
         parent
             .substream(self.group as u64)
@@ -30,7 +33,7 @@ impl GroupItem {
     }
 }
 
-/// The arrivals that all writers expect in each of some windows.
+/// Expected arrival counts per writer and time window.
 pub(super) struct WriteWindows<'a> {
     plan: &'a SamplingPlan,
     writers: Vec<WindowedWriters<'a>>,
@@ -41,13 +44,15 @@ struct WindowedWriters<'a> {
     expected: Vec<ExpectedArrivals>,
 }
 
-/// The writes of one item in one or more windows, as a Poisson process. A periodic writer has at most
-/// one write in a window, so only the first of its events counts.
+/// A Poisson process that generates one item's writes over one or more windows.
+///
+/// A periodic writer writes at most once per window, so any further events drawn for it are
+/// discarded.
 pub(super) struct ItemWrites<'a> {
     sources: Vec<Source<'a>>,
 }
 
-/// The writes of one key by one population in one window.
+/// One component of the process: a client group writing a single key in a single window.
 struct Source<'a> {
     writers: &'a Writers<'a>,
     expected: &'a ExpectedArrivals,
@@ -56,7 +61,8 @@ struct Source<'a> {
 }
 
 impl<'a> WriteWindows<'a> {
-    /// Leaves out the writers whose keys shift during the day; their arrivals are drawn as usual.
+    /// Computes the expected arrivals in each of `times`. Skips writers whose keys shift during the
+    /// day, which keep generating their own arrivals.
     pub(super) fn new(
         plan: &'a SamplingPlan,
         all_writers: &[Writers<'a>],
@@ -78,7 +84,7 @@ impl<'a> WriteWindows<'a> {
         }
     }
 
-    /// The mean writes of an item per second.
+    /// Returns the item's mean write rate, in writes per second.
     pub(super) fn write_rate(&self, item: GroupItem) -> f64 {
         let rates = self
             .writer_key_pairs(item)
@@ -86,7 +92,7 @@ impl<'a> WriteWindows<'a> {
         rates.sum()
     }
 
-    /// The writes of an item in the windows at these positions.
+    /// Returns the item's write process over a range of window indices.
     pub(super) fn item_writes(&self, item: GroupItem, windows: Range<usize>) -> ItemWrites<'_> {
         let mut sources = Vec::new();
         for (WindowedWriters { writers, expected }, key) in self.writer_key_pairs(item) {
@@ -101,7 +107,7 @@ impl<'a> WriteWindows<'a> {
         ItemWrites { sources }
     }
 
-    /// Each key of an item, with each population that writes to its namespace.
+    /// Pairs each of the item's keys with every writer in that key's namespace.
     fn writer_key_pairs(
         &self,
         item: GroupItem,
@@ -121,19 +127,19 @@ impl<'a> WriteWindows<'a> {
 }
 
 impl ItemWrites<'_> {
-    /// The probability that there is any.
+    /// Returns the probability of at least one write.
     pub(super) fn probability(&self) -> f64 {
         occurrence_probability(self.mean())
     }
 
-    /// Draws them, in order of time.
+    /// Draws the writes and returns them in time order.
     pub(super) fn draw(&self, rng_stream: RngStream) -> Vec<NextArrival> {
         let mut rng = rng_stream.named("count").rng();
         let first = standard_exponential(&mut rng);
         self.draw_arrivals(count_from(first, self.mean(), &mut rng), rng_stream)
     }
 
-    /// Draws them, given that there is at least one.
+    /// Draws the writes, conditioned on at least one occurring.
     pub(super) fn draw_nonempty(&self, rng_stream: RngStream) -> Vec<NextArrival> {
         let mut rng = rng_stream.named("count").rng();
         self.draw_arrivals(draw_positive_count(self.mean(), &mut rng), rng_stream)
@@ -169,8 +175,9 @@ impl ItemWrites<'_> {
     }
 }
 
-/// The mean of a [`Source`] that expects these writes. For a periodic one, they are the probability of
-/// any event.
+/// Converts an expected write count to a [`Source`]'s Poisson mean.
+///
+/// For a periodic writer, the mean is chosen so that P(at least one event) equals `writes`.
 fn poisson_mean(writers: &Writers, writes: f64) -> f64 {
     if writers.is_periodic() {
         -ln_1p(-writes)
@@ -179,13 +186,13 @@ fn poisson_mean(writers: &Writers, writes: f64) -> f64 {
     }
 }
 
-/// Draws a Poisson count with this mean, given that it is not zero.
+/// Samples a zero-truncated Poisson distribution. `mean` is the mean before truncation.
 pub(super) fn draw_positive_count(mean: f64, rng: &mut Rng) -> u64 {
     let first = -ln_1p(-rng.random::<f64>() * occurrence_probability(mean));
     count_from(first, mean, rng)
 }
 
-/// Counts the events from `first` until `end`, in a Poisson process with one event per unit.
+/// Counts the events before `end` in a unit-rate Poisson process whose first event is at `first`.
 fn count_from(first: f64, end: f64, rng: &mut Rng) -> u64 {
     let mut position = first;
     let mut count = 0;
@@ -196,7 +203,7 @@ fn count_from(first: f64, end: f64, rng: &mut Rng) -> u64 {
     count
 }
 
-/// Rounds a weight up or down at random, so that its mean stays the same.
+/// Converts `weight` to an integer by stochastic rounding, which preserves its expected value.
 pub(super) fn round_randomly(weight: f64, rng: &mut Rng) -> u64 {
     (weight + rng.random::<f64>()) as u64
 }

@@ -1,28 +1,28 @@
-//! How the clients of a population choose keys in one trial.
+//! Selects the key for each client operation.
 
 use edgelag_base::{KeyId, LocationIx, Rng, RngStream, Time};
 use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::workload::{HomeKeys, KeyFraction, OpKind, Popularity, Shuffle};
 
-/// The choice of keys of one population.
+/// A client group's key distributions for reads and writes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClientKeys<'a> {
     reads: KeyChoice<'a>,
     writes: KeyChoice<'a>,
 }
 
-/// A popularity, and the order in which the keys are popular.
+/// A key distribution: a popularity curve plus this trial's mapping from ranks to keys.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct KeyChoice<'a> {
     popularity: &'a Popularity,
-    /// `None` for the order of their numbers.
+    /// Maps ranks to keys. `None` means that a key's ID is its rank.
     order: Option<Shuffle>,
-    /// The keys of each location, if operations use mostly those.
+    /// Per-location home keys, if the workload has geographic locality.
     home: Option<&'a HomeKeys>,
 }
 
 impl<'a> ClientKeys<'a> {
-    /// `trial` is the root of all random streams of the trial.
+    /// Builds the group's distributions, seeding any shuffles from the root RNG stream `trial`.
     pub(super) fn new(
         case: &'a Case,
         clients: &'a ClientGroup,
@@ -34,7 +34,7 @@ impl<'a> ClientKeys<'a> {
         }
     }
 
-    /// The choice for operations of this kind.
+    /// Returns the key distribution for `kind`. Everything but a read uses the write distribution.
     #[inline]
     pub(crate) fn for_kind(&self, kind: OpKind) -> &KeyChoice<'a> {
         if kind == OpKind::Read {
@@ -71,7 +71,7 @@ impl<'a> KeyChoice<'a> {
         }
     }
 
-    /// Draws the key of an operation that begins at `now` at a location.
+    /// Draws the key for an operation that starts at `location` at time `now`.
     #[inline]
     pub(crate) fn sample(&self, location: LocationIx, now: Time, rng: &mut Rng) -> KeyId {
         if let Some(home) = self.home {
@@ -81,21 +81,21 @@ impl<'a> KeyChoice<'a> {
         self.key_at(self.popularity.sample(now, rng).0)
     }
 
-    /// The key with this rank in the order of popularity, from 0.
+    /// Returns the key with the given zero-based popularity rank.
     #[inline]
     pub(super) fn key_at(&self, rank: u32) -> KeyId {
         KeyId(self.order.as_ref().map_or(rank, |order| order.at(rank)))
     }
 
-    /// The inverse of [`KeyChoice::key_at`].
+    /// Returns the key's popularity rank, inverting [`KeyChoice::key_at`].
     pub(super) fn rank(&self, key: KeyId) -> u32 {
         self.order
             .as_ref()
             .map_or(key.0, |order| order.position(key.0))
     }
 
-    /// Draws the keys of several operations at a location, as [`KeyChoice::sample`] does. Each has
-    /// its own time and generator.
+    /// Fills `keys` with a batch of draws, equivalent to calling [`KeyChoice::sample`] once per
+    /// time and RNG.
     pub(crate) fn sample_each(
         &self,
         location: LocationIx,
@@ -118,7 +118,7 @@ impl<'a> KeyChoice<'a> {
         }
     }
 
-    /// The share of a key among the operations of all locations together, at time zero.
+    /// Returns the fraction of operations that use `key` at time zero, across all locations.
     pub(crate) fn mean_fraction(&self, key: KeyId) -> f64 {
         match self.home {
             Some(home) => home.mean_fraction(key),
@@ -126,7 +126,7 @@ impl<'a> KeyChoice<'a> {
         }
     }
 
-    /// The share of a key among the operations at `now`.
+    /// Returns the fraction of operations that use `key` at time `now`.
     pub(crate) fn fraction(&self, key: KeyId, now: Time) -> KeyFraction {
         if let Some(home) = self.home {
             return home.fraction(key, now);

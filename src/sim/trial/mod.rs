@@ -1,5 +1,4 @@
-//! The constant data of a trial: its case, random streams and network. All simulations of the trial
-//! share it.
+//! The immutable context shared by all simulations in a trial: the case, RNG streams, and network.
 
 pub(crate) mod arrival;
 pub(crate) mod detours;
@@ -37,62 +36,64 @@ use crate::trial::streams::{StreamLabel, Streams};
 use crate::trial_error::{ExceededLimit, Overrun, TrialError};
 use value_sizes::ValueSizes;
 
-/// Number of events between two checks whether the trial has been canceled.
+/// The number of events between cancellation checks.
 pub(crate) const CANCEL_CHECK_INTERVAL: u64 = 1 << 14;
 
-/// Progress callback. Receives the newly completed share of the work; the shares add up to 1.
-/// Returns whether to continue.
+/// A progress callback that returns `false` to cancel.
+///
+/// The argument is the fraction of the work completed since the previous call. The fractions sum to
+/// 1.
 pub type OnProgress<'a> = dyn Fn(f64) -> bool + Sync + 'a;
 
-/// The operations of a trial that are simulated.
+/// Selects which of a trial's operations a simulation runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum OpScope {
     Everything,
-    /// Only writes; reads cannot influence them.
+    /// Only writes. Reads must not be able to affect them.
     Writes,
-    /// Only reads, based on the log of the writes.
+    /// Only reads, which run against the recorded write log.
     Reads,
 }
 
-/// One trial of a case.
+/// The immutable context for one trial of a case.
 pub(crate) struct Trial<'a> {
     pub(crate) case: &'a Case,
     pub(crate) number: u32,
-    /// [`Case::starts_at`], which reads all namespaces.
+    /// Cached from [`Case::starts_at`], which scans every namespace.
     pub(crate) starts_at: Time,
-    /// The root of all random streams of the trial.
+    /// The root from which all of the trial's RNG streams derive.
     pub(crate) rng_stream: RngStream,
     pub(crate) streams: Streams,
-    /// The network of the case, which each message looks up.
+    /// A shortcut to the case's network, since every message needs it.
     pub(crate) network: &'a Network,
-    /// How each population chooses keys.
+    /// The key distribution per client group.
     pub(crate) keys: Vec<ClientKeys<'a>>,
-    /// The part of the traffic that is simulated; all of it if `None`.
+    /// The traffic subset to simulate, or `None` to simulate all traffic.
     pub(crate) sample: Option<DrawnSample<'a>>,
-    /// The weight of all keys if there is no sample: 1, except in tests of the counts.
+    /// Every key's weight in an unsampled trial. Always 1, except in tests of the counters.
     pub(crate) default_weight: u64,
-    /// How each population chooses among the keys of the sample; empty without one.
+    /// Each client group's distribution over the sampled keys. Empty in an unsampled trial.
     pub(crate) sampled_keys: Vec<SampledKeys>,
-    /// The keys whose reads some population thins.
+    /// Keys whose reads are thinned by at least one client group.
     hot_keys: FxHashSet<(NamespaceIx, KeyId)>,
-    /// By namespace.
+    /// Indexed by namespace.
     read_rates: Vec<ReadRates>,
-    /// By namespace.
+    /// Indexed by namespace.
     pub(crate) sizes: Vec<ValueSizes<'a>>,
     pub(crate) detours: Detours,
-    /// By station; see [`read_times::slowest_reads`].
+    /// The worst-case read latency per station. See [`read_times::slowest_reads`].
     pub(crate) slowest_reads: Vec<Duration>,
-    /// The occurrences of all faults, sorted by fault, then by time.
+    /// All fault occurrences, sorted by fault and then by time.
     pub(crate) faults: Vec<Occurrence>,
     pub(crate) grid: Arc<TimeGrid>,
     pub(crate) garbage_collection: GarbageCollection,
-    /// [`Case::max_timers`], which reads all streams.
+    /// Cached from [`Case::max_timers`], which scans every traffic stream.
     pub(crate) max_timers: u64,
     on_progress: &'a OnProgress<'a>,
 }
 
 impl<'a> Trial<'a> {
-    /// Prepares the trial with this number, from 0.
+    /// Sets up a trial, drawing its faults and sample. `number` is zero-based.
     pub(crate) fn new(case: &'a Case, number: u32, on_progress: &'a OnProgress<'a>) -> Trial<'a> {
         let rng_stream = RngStream::for_trial(case.seed, number);
         let faults = draw_faults(case, rng_stream);
@@ -146,20 +147,21 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// Whether any reads of a key may be thinned.
+    /// Returns `true` if reads of `key` may be thinned.
     #[inline]
     pub(crate) fn thins_reads(&self, namespace: NamespaceIx, key: KeyId) -> bool {
         !self.hot_keys.is_empty() && self.hot_keys.contains(&(namespace, key))
     }
 
-    /// Whether the caller has canceled the trial. Long loops within one event or draw check this
-    /// every [`CANCEL_CHECK_INTERVAL`] rounds. They then end early, and the main loop reports the
-    /// cancellation.
+    /// Returns `true` if the caller has canceled the trial.
+    ///
+    /// A long loop inside a single event or draw polls this every [`CANCEL_CHECK_INTERVAL`]
+    /// iterations and exits early. The main loop then reports the cancellation.
     pub(crate) fn is_canceled(&self) -> bool {
         !(self.on_progress)(0.0)
     }
 
-    /// The error that stops this trial.
+    /// Builds the error that aborts this trial when it exceeds a limit.
     #[cold]
     pub(crate) fn overrun(&self, excess: ExceededLimit) -> TrialError {
         let case = match self.case.label.as_str() {
@@ -173,18 +175,19 @@ impl<'a> Trial<'a> {
         }))
     }
 
-    /// The random stream of a namespace, for draws that belong to no operation.
+    /// Returns the namespace's RNG stream, for draws that aren't tied to an operation.
     pub(crate) fn stream(&self, namespace: &Namespace) -> RngStream {
         namespace_stream(self.rng_stream, namespace)
     }
 
-    /// The random stream that decides which keys exist at the start. A namespace that is fed by a
-    /// change stream uses its source's, so that both start with the same values.
+    /// Returns the RNG stream that decides which keys exist initially. A namespace fed by a change
+    /// stream shares its source's RNG stream, so both start with the same values.
     pub(crate) fn existence_stream(&self, index: NamespaceIx) -> RngStream {
         self.stream(&self.case.namespaces[self.case.ultimate_source(index)])
     }
 
-    /// The network delay of a request or a response; `None` within one location.
+    /// Draws the one-way network delay for a request or response. Returns `None` if `from` and `to`
+    /// are the same location.
     #[inline]
     pub(crate) fn hop(
         &self,
@@ -196,8 +199,10 @@ impl<'a> Trial<'a> {
         (from != to).then(|| self.network.delay(leg, from, to, rng_stream))
     }
 
-    /// The purpose of the draw for the delay of a response: that of its request, if both take half
-    /// of one round trip.
+    /// Returns the RNG stream label for a response's delay.
+    ///
+    /// If the network models each direction as half of one round trip, this is the request's label,
+    /// so both halves use the same draw.
     #[inline]
     pub(crate) fn response_label(
         &self,
@@ -217,7 +222,7 @@ impl<'a> Trial<'a> {
         }
     }
 
-    /// The network delay from the coordinator of an exchange to a replica.
+    /// Draws the network delay from a replica op's coordinator to `replica`.
     #[inline]
     pub(crate) fn delay_to_replica(
         &self,
@@ -232,7 +237,7 @@ impl<'a> Trial<'a> {
         self.network.delay(leg, coordinator, at, rng_stream)
     }
 
-    /// The network delay from a replica to the coordinator of an exchange.
+    /// Draws the network delay from `replica` back to the replica op's coordinator.
     #[inline]
     pub(crate) fn delay_from_replica(
         &self,
@@ -248,7 +253,7 @@ impl<'a> Trial<'a> {
         self.network.delay(leg, at, coordinator, rng_stream)
     }
 
-    /// The network delay of a message between two participants of an exchange.
+    /// Draws the network delay for a message between two participants in a replica op.
     #[inline]
     pub(crate) fn member_delay(
         &self,
@@ -281,7 +286,7 @@ impl<'a> Trial<'a> {
     }
 }
 
-/// The random stream of a fault in the trial with the stream `root`.
+/// Derives a fault's RNG stream from the trial's `root` stream.
 pub(crate) fn fault_stream(case: &Case, root: RngStream, fault: &Fault) -> RngStream {
     let stream = root.named("fault").named(&fault.name);
     match fault.location {
@@ -290,14 +295,15 @@ pub(crate) fn fault_stream(case: &Case, root: RngStream, fault: &Fault) -> RngSt
     }
 }
 
-/// Draws when the faults occur in a trial, sorted by fault, then by time.
+/// Draws a trial's fault occurrences, sorted by fault and then by time.
 fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
     if case.faults.is_empty() {
         return Vec::new();
     }
 
-    // The last operations must not see a fault heal. A namespace's timeout starts only when the
-    // request reaches its location, hence the factor of two.
+    // Extend the period so that the last operations don't see a fault heal just because the trial
+    // ends. Double the margin, since a namespace's timeout starts only once the request reaches its
+    // location.
     let delays = case
         .namespace_indices()
         .map(|index| Delays::planned(case, index));
@@ -317,7 +323,7 @@ fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
     occurrences
 }
 
-/// A message between two participants of an exchange.
+/// A protocol message between two participants in a replica op.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct MemberMessage {
     pub(crate) from: Participant,
@@ -326,7 +332,7 @@ pub(crate) struct MemberMessage {
 }
 
 impl MemberMessage {
-    /// The kind of trip, which selects the distribution of the delay.
+    /// Returns the message's network leg, which selects its delay distribution.
     #[inline]
     pub(crate) fn leg(self) -> Leg {
         match self.message {
@@ -349,15 +355,15 @@ impl MemberMessage {
         }
     }
 
-    /// The random stream that decides whether the message is lost.
+    /// Returns the RNG stream that decides whether the message is lost.
     pub(crate) fn loss_stream(self, replica_op: RngStream) -> RngStream {
         self.delay_stream(replica_op)
             .substream(self.leg() as u64)
             .substream(stream_label(self.from) << 32 | stream_label(self.to))
     }
 
-    /// The random stream for the delay. It differs between messages that travel the same way in one
-    /// exchange.
+    /// Returns the RNG stream for the message's delay. Apply and leader confirmation messages get
+    /// separate streams, because they share a route with other messages in the same replica op.
     #[inline]
     fn delay_stream(self, replica_op: RngStream) -> RngStream {
         match self.message {

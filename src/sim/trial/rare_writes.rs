@@ -1,5 +1,8 @@
-//! Draws in which windows the items of a sample have their rare writes and lost purges, and what
-//! their windows weigh then. [`RareWrites`] explains the method.
+//! Oversamples rare writes and lost purges, which most sampling windows would otherwise miss.
+//!
+//! Periods are paired up, and a *split* forces a write into one of the two windows while keeping
+//! the other quiet. Reweighting removes the bias: if 1% of windows really contain a write and every
+//! pair is split, the weights are scaled by 0.02 and 1.98. See [`RareWrites`] for the method.
 
 use std::ops::Range;
 
@@ -15,20 +18,22 @@ use crate::trial::arrival::NextArrival;
 use crate::trial::item_writes::{GroupItem, WriteWindows, draw_positive_count, round_randomly};
 use crate::trial::writers::draw_weighted_index;
 
-/// The items of one trial that are rarely written, or rarely lose a purge.
+/// A trial's pre-drawn outcomes for items with rare writes or rare purge losses.
 #[derive(Default)]
 pub(super) struct RareItems {
     items: FxHashSet<GroupItem>,
-    /// All their writes outside of the gaps.
+    /// Every write to these items, except during traffic gaps.
     pub(super) writes: Vec<NextArrival>,
-    /// Their weights where those are not the usual ones, by the position of the period.
+    /// Weight overrides, keyed by item and period index.
     weights: FxHashMap<(GroupItem, usize), u64>,
-    /// For the items that rarely lose a [`LossyPurge`]: all that they lose.
+    /// Every lost [`LossyPurge`], for each item whose losses are rare.
     losses: FxHashMap<GroupItem, Vec<PurgeLoss>>,
 }
 
-/// A purge that is lost for the commits of an item in some time. That lasts from one of its writes
-/// to the next, so it usually has one commit, and each commit has the true probability of a loss.
+/// A time range in which an item's commits lose `purge`.
+///
+/// The range runs from one write to the next, so it usually covers a single commit, and every
+/// commit keeps its true loss probability.
 struct PurgeLoss {
     purge: LossyPurge,
     times: Range<Time>,
@@ -40,14 +45,14 @@ impl RareItems {
         self.items.contains(&item)
     }
 
-    /// The weight of an item in the window of a period, unless it is the usual one.
+    /// Returns the item's weight override for `period`, or `None` if the default weight applies.
     #[inline]
     pub(super) fn weight(&self, item: GroupItem, period: usize) -> Option<u64> {
         self.weights.get(&(item, period)).copied()
     }
 
-    /// Whether a [`LossyPurge`] for a commit `at` some time is lost; `None` if that is left to
-    /// chance.
+    /// Returns whether a commit at time `at` loses its [`LossyPurge`], or `None` if the item's
+    /// losses weren't pre-drawn.
     pub(super) fn is_lost(
         &self,
         item: GroupItem,
@@ -62,29 +67,30 @@ impl RareItems {
     }
 }
 
-/// Draws the [`RareItems`] of a trial, one item after the other.
+/// Builds a trial's [`RareItems`] one item at a time.
 pub(super) struct Splitter<'a> {
     plan: &'a SamplingPlan,
     rule: RareWrites,
-    /// The time of traffic in each period.
+    /// Each period's sampling window, including margins.
     times: &'a [Range<Time>],
     windows: WriteWindows<'a>,
-    /// By group.
+    /// Lossy purges, indexed by namespace group.
     purges: Vec<Vec<LossyPurge>>,
     rng_stream: RngStream,
     rare_items: RareItems,
 }
 
-/// What an item does in the window of one period.
+/// The outcome drawn for one item in one period's window.
 struct WindowDraw {
     period: usize,
     writes: Vec<NextArrival>,
-    /// The factor on the weight of its window.
+    /// Multiplier for the window's default weight.
     factor: f64,
 }
 
 impl<'a> Splitter<'a> {
-    /// `times` has the padded window of each period, which are also those of `windows`.
+    /// Creates a splitter. `times` holds each period's padded window, and `windows` must be built
+    /// from the same ranges.
     pub(super) fn new(
         case: &Case,
         plan: &'a SamplingPlan,
@@ -109,7 +115,8 @@ impl<'a> Splitter<'a> {
         }
     }
 
-    /// Decides about an item that stands for `stratum` items.
+    /// Pre-draws the outcomes for `item`, which represents `stratum_size` items. Does nothing
+    /// unless its writes or purge losses are rare.
     pub(super) fn add(&mut self, item: GroupItem, stratum_size: u64) {
         let rate = self.windows.write_rate(item);
         let hazard = self.purges[item.group]
@@ -127,7 +134,8 @@ impl<'a> Splitter<'a> {
         for first in (0..self.times.len()).step_by(2) {
             let mut pair = self.draw_writes(item, split_probability, first, &mut rng);
             if has_rare_losses {
-                // At most one of the two loses a purge, so that their weights still add up.
+                // Use antithetic variates so that at most one window loses a purge and the pair
+                // keeps its total weight.
                 let variate: f64 = rng.random();
                 for (draw, variate) in pair.iter_mut().zip([variate, 1.0 - variate]) {
                     losses.extend(self.draw_losses(item, draw, variate, &mut rng));
@@ -159,8 +167,8 @@ impl<'a> Splitter<'a> {
         self.rare_items
     }
 
-    /// Draws the writes of an item in the pair that begins with the period `first`. Without a
-    /// chance of a split, they are not rare.
+    /// Draws the item's writes for periods `first` and `first + 1`. A `split_probability` of zero
+    /// means that writes aren't rare, so they're drawn at their natural rate.
     fn draw_writes(
         &self,
         item: GroupItem,
@@ -188,13 +196,13 @@ impl<'a> Splitter<'a> {
             return pair;
         }
 
-        // At the peak of a day, a write can be likelier than the mean rate suggests.
+        // The mean rate can underestimate the write probability during the daily peak.
         let write_probabilities = periods.map(|period| writes_in(period).probability());
         let split_probability = split_probability
             .max(write_probabilities[0])
             .max(write_probabilities[1]);
         if rng.random::<f64>() < split_probability {
-            // Each period has the write in only half of the splits.
+            // Scale by 2 because a given period gets the write in only half of all splits.
             let [written, quiet] = &mut pair;
             written.writes = writes_in(written.period).draw_nonempty(stream_for(written.period));
             written.factor = 2.0 * write_probabilities[0] / split_probability;
@@ -203,7 +211,8 @@ impl<'a> Splitter<'a> {
         pair
     }
 
-    /// Draws the lost purges of a visit, and corrects its weight. `luck` is uniform from 0 to 1.
+    /// Draws a window's lost purges by importance sampling and reweights `draw` to match. `variate`
+    /// must be uniform on [0, 1].
     fn draw_losses(
         &self,
         item: GroupItem,
@@ -215,7 +224,7 @@ impl<'a> Splitter<'a> {
         let hazards = purges.iter().map(|purge| purge.hazard);
         let expected_losses = draw.writes.len() as f64 * hazards.clone().sum::<f64>();
 
-        // As with writes, a loss is at most so likely that it counts once.
+        // As with writes, stop oversampling once a loss's weight drops to 1.
         let true_probability = occurrence_probability(expected_losses);
         let windows = draw.factor * self.rule.windows;
         let boosted_probability = (windows * true_probability).min(0.5).max(true_probability);

@@ -1,4 +1,4 @@
-//! How long a station can hold up a read at a replica.
+//! Bounds the queueing and service time of replica reads.
 
 use std::collections::BTreeSet;
 
@@ -7,11 +7,11 @@ use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
 
-/// A delay that only one request in this many exceeds counts as impossible.
+/// The tail cutoff: the bounds ignore the slowest one in this many requests.
 pub(crate) const RARE_DELAY: f64 = 1e6;
 
-/// The longest time from the arrival of a read until its response, for each of [`Case::stations`].
-/// [`Duration::MAX`] if the queue may grow without bound. Faults are not included.
+/// Returns an upper bound on read response time for each of [`Case::stations`], ignoring faults.
+/// The bound is [`Duration::MAX`] if the queue may be unstable.
 pub(super) fn slowest_reads(case: &Case) -> Vec<Duration> {
     case.stations
         .iter()
@@ -19,7 +19,7 @@ pub(super) fn slowest_reads(case: &Case) -> Vec<Duration> {
         .collect()
 }
 
-/// Returns the peak operations per second of all clients whose requests may reach a station.
+/// Sums the peak rates, in operations per second, of all clients that may reach `station`.
 fn max_rate_at(case: &Case, station: &StationSpec) -> f64 {
     let namespaces: BTreeSet<NamespaceIx> = case
         .namespace_indices()
@@ -29,7 +29,8 @@ fn max_rate_at(case: &Case, station: &StationSpec) -> f64 {
         .flat_map(|index| case.with_sources(index))
         .collect();
 
-    // Only a flow's first step knows its peak rate, so all steps count if one does.
+    // Only a flow's first step carries its peak rate, so include the whole flow if any step may
+    // reach the station.
     let may_reach = |clients: &&ClientGroup| match clients.step {
         Some(step) => case.flows[step.flow]
             .steps
@@ -45,8 +46,8 @@ fn max_rate_at(case: &Case, station: &StationSpec) -> f64 {
     streams.map(|stream| stream.process.max_rate()).sum()
 }
 
-/// Errs on the high side: it assumes that every operation needs every kind of service here, as a
-/// Poisson process of `max_rate` per second.
+/// Bounds a read's response time at `station`, given Poisson arrivals at `max_rate` per second.
+/// Conservatively assumes that every operation uses every service the station offers.
 fn slowest_read(station: &StationSpec, max_rate: f64) -> Duration {
     let Some(read) = station.service.get(ServiceKind::ReplicaRead) else {
         return Duration::ZERO;
@@ -71,8 +72,9 @@ fn slowest_read(station: &StationSpec, max_rate: f64) -> Duration {
         return Duration::MAX;
     }
 
-    // In an M/M/c queue with service time s, P(wait > t) ≤ exp(−t (c − λs) / s); see L. Kleinrock,
-    // Queueing Systems, vol. 1, 1975. Requests that take at most s wait less.
+    // For an M/M/c queue with mean service time s, P(wait > t) ≤ exp(−t (c − λs) / s) (L.
+    // Kleinrock, Queueing Systems, vol. 1, 1975). Waits are shorter when service times never exceed
+    // s.
     let wait = tail_work * (1.0 + ln(RARE_DELAY) / spare_servers);
     slowest_service + Duration::from_secs_f64(wait)
 }

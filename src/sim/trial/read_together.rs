@@ -1,9 +1,11 @@
-//! Keys that a location only ever reads together, in the steps of flows.
+//! Finds keys whose cache entries expire in phase because flows always read them together.
 //!
-//! The same visitor fills their entries, so with equal TTLs they also expire together. Entries with
-//! independent ages would need thousands of TTLs to fall into step, and would mix old and new
-//! values until then. But if the second key takes longer to fetch, its expiry slips a little with
-//! every TTL, and eventually passes through all phases.
+//! One visitor fills both entries, so equal TTLs keep them synchronized. If we gave them
+//! independent initial ages, they would serve a mix of old and new values for the thousands of TTLs
+//! it takes to converge.
+//!
+//! The phase lock can break if the second key is slower to fetch. With a 60 s TTL and an extra 10
+//! ms per fetch, its expiry drifts through a full cycle in 6,000 TTLs.
 
 use edgelag_base::{Duration, KeyId, NamespaceIx};
 use edgelag_model::cache::Tier;
@@ -15,22 +17,23 @@ use edgelag_model::workload::OpKind;
 
 use crate::event::CacheId;
 
-/// The key with whose entry that of another key is always filled.
+/// The earlier of two keys whose cache entries are always filled together.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LeadingKey {
     pub(super) namespace: NamespaceIx,
     pub(super) key: KeyId,
-    /// How much earlier flows read it.
+    /// Delay between a flow's read of this key and its read of the trailing key.
     pub(super) lead: Duration,
 }
 
 impl LeadingKey {
-    /// Returns the long-run probability that an entry of `cache` expires together with this key's,
-    /// if both are read `rate` times per second.
+    /// Returns the steady-state probability that the trailing key's entry in `cache` expires in
+    /// phase with this key's. Both keys get λ = `rate` reads per second.
     ///
-    /// Say its fetch takes δ longer. A visitor refills only the leading key with probability δλ, and
-    /// the entry then escapes for good with about the same probability. So it stays in step for
-    /// 1 / (δλ)² TTLs, and then needs TTL / δ of them to drift all the way around.
+    /// Suppose the trailing fetch takes δ longer. With probability δλ, a visitor refills only the
+    /// leading key, and with roughly that probability again, the entries fail to resynchronize.
+    /// They therefore stay in phase for 1 / (δλ)² TTLs, then spend TTL / δ TTLs drifting through a
+    /// full cycle.
     pub(super) fn in_phase_probability(&self, case: &Case, cache: CacheId, rate: f64) -> f64 {
         let leading = CacheId {
             namespace: self.namespace,
@@ -44,7 +47,7 @@ impl LeadingKey {
     }
 }
 
-/// Estimates how long a cache takes to fetch a key.
+/// Estimates the cache's fetch latency.
 fn fetch_seconds(case: &Case, cache: CacheId) -> f64 {
     let namespace = &case.namespaces[cache.namespace];
     let from = cache.host(namespace);
@@ -76,7 +79,8 @@ fn fetch_seconds(case: &Case, cache: CacheId) -> f64 {
     seconds
 }
 
-/// The first key that is read whenever `key` is read through this cache, and never without it.
+/// Finds the earliest key that flows read before `key`, such that neither is ever read through
+/// `cache` without the other.
 pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<LeadingKey> {
     for flow in &case.flows {
         for (index, step) in flow.steps.iter().enumerate() {
@@ -102,7 +106,7 @@ pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<Lea
     None
 }
 
-/// The sum of the waits before these steps; `None` if any is random.
+/// Sums the delays before each of `steps`, or returns `None` if any delay is random.
 fn constant_wait(steps: &[FlowStep]) -> Option<Duration> {
     let mut sum = Duration::ZERO;
     for after in steps.iter().filter_map(|step| step.after.as_ref()) {
@@ -111,7 +115,8 @@ fn constant_wait(steps: &[FlowStep]) -> Option<Duration> {
     Some(sum)
 }
 
-/// Whether two steps read different keys where the user is, through single caches with one TTL.
+/// Returns true if both steps read different keys of the same item at the user's location, with
+/// equal TTLs and a single sub-cache each.
 fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
     let ttl_for = |step: &FlowStep| {
         let rules = case.namespaces[step.namespace].tier(cache.tier)?;
@@ -129,7 +134,8 @@ fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> 
         && ttl_for(a) == ttl_for(b)
 }
 
-/// Whether all clients at the location of a cache that read the key of either step read both.
+/// Returns true if no client group at the cache's location reads one step's key without the
+/// other's.
 fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
     let reads_both = |flow: &Flow| {
         [a, b].into_iter().all(|target| {
@@ -151,7 +157,8 @@ fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowSte
     })
 }
 
-/// Whether these clients read the key of a step. Those without `steps` use all keys.
+/// Returns true if `clients` may read `target`'s key. A client group without `steps` uses every key
+/// in its namespace.
 fn reads_key(case: &Case, clients: &ClientGroup, target: &FlowStep) -> bool {
     let has_gets = clients
         .streams

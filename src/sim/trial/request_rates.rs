@@ -1,5 +1,5 @@
-//! How often caches are asked for a key, on average and without peaks. The initial entries of the
-//! caches depend on it.
+//! Estimates the per-key request rates needed to prewarm caches. Rates are averages and exclude
+//! peaks.
 
 use std::collections::BTreeMap;
 
@@ -10,21 +10,21 @@ use edgelag_model::workload::{KeyFraction, OpKind};
 
 use crate::trial::Trial;
 
-/// The kinds of operations that ask caches for a value.
+/// Operation kinds that perform a cache lookup.
 const READING_KINDS: [OpKind; 2] = [OpKind::Read, OpKind::Update];
 
-/// Reads per second of all keys of a namespace.
+/// A namespace's read rates, in reads per second summed over all keys.
 #[derive(Clone)]
 pub(super) struct ReadRates {
-    /// By location, the reads that follow the popularity of the namespace.
+    /// Per-location rates for client groups that use the namespace's key distribution.
     common: Vec<f64>,
-    /// The reads of populations that choose keys in their own way.
+    /// Rates for client groups with a custom key distribution.
     custom: Vec<ClientGroupRates>,
-    /// The shortest interval at each location that polls.
+    /// The shortest polling interval per location, for locations that poll.
     poll_intervals: BTreeMap<LocationIx, Duration>,
 }
 
-/// Operations per second of one kind and one population.
+/// A client group's rates for one operation kind, in operations per second.
 #[derive(Clone)]
 struct ClientGroupRates {
     client_group: ClientGroupIx,
@@ -33,7 +33,7 @@ struct ClientGroupRates {
 }
 
 impl ReadRates {
-    /// The rates of each namespace.
+    /// Computes the read rates for every namespace, in index order.
     pub(super) fn for_namespaces(case: &Case) -> Vec<ReadRates> {
         let no_reads = ReadRates {
             common: vec![0.0; case.locations.len()],
@@ -86,16 +86,16 @@ impl ReadRates {
     }
 }
 
-/// The share of one key in each of the [`ReadRates`] of its namespace.
+/// One key's read rates, stored as fractions of its namespace's [`ReadRates`].
 pub(super) struct KeyReads<'a> {
     rates: &'a ReadRates,
     common_fraction: f64,
-    /// In the order of [`ReadRates::custom`].
+    /// Parallel to `ReadRates::custom`.
     custom_fractions: Vec<KeyFraction>,
 }
 
 impl KeyReads<'_> {
-    /// Reads of the key per second at a location.
+    /// Returns the key's reads per second at `location`.
     pub(super) fn at(&self, location: LocationIx) -> f64 {
         let mut custom_rate = 0.0;
         for (rates, fraction) in self.rates.custom.iter().zip(&self.custom_fractions) {
@@ -106,7 +106,8 @@ impl KeyReads<'_> {
 }
 
 impl Trial<'_> {
-    /// Returns a location's polling interval if that accounts for nearly all of `request_rate`.
+    /// Returns the polling interval at `location` if polling alone explains `request_rate` to
+    /// within 10%.
     pub(super) fn poll_interval(
         &self,
         namespace: NamespaceIx,
@@ -120,7 +121,7 @@ impl Trial<'_> {
         ((requests_per_poll - 1.0).abs() < TOLERANCE).then_some(interval)
     }
 
-    /// How often a key is read when the simulation of its namespace begins.
+    /// Returns the key's read rates as of its namespace's start time.
     pub(super) fn key_reads(&self, namespace: NamespaceIx, key: KeyId) -> KeyReads<'_> {
         let spec = &self.case.namespaces[namespace];
         let rates = &self.read_rates[namespace];
@@ -141,7 +142,8 @@ impl Trial<'_> {
         }
     }
 
-    /// Requests per second for a key at one of the sub-caches of the tier that serves a location.
+    /// Returns the requests per second for `key` that reach each sub-cache of the `tier` cache
+    /// serving `location`.
     pub(super) fn request_rate(
         &self,
         namespace: NamespaceIx,
@@ -155,7 +157,7 @@ impl Trial<'_> {
         };
         let reads = self.key_reads(namespace, key);
 
-        // The requests of one location that have missed all tiers in front.
+        // A location's requests only get here by missing in every earlier tier.
         let arriving_from = |location| {
             let earlier_tiers = Tier::ALL.into_iter().take_while(|&other| other != tier);
             earlier_tiers
@@ -178,8 +180,11 @@ impl Trial<'_> {
     }
 }
 
-/// Fetches per second of the caches of a tier at one location, which share `rate` requests per
-/// second for a key. Each has one fetch per cycle.
+/// Returns a tier's fetches per second for one key at one location, given `rate` requests per
+/// second spread over its sub-caches.
+///
+/// Each sub-cache fetches once per renewal cycle: an entry's lifetime plus the wait for the next
+/// request.
 fn miss_rate(rate: f64, rules: &TierSpec) -> f64 {
     let caches = f64::from(rules.sub_caches);
     let lifetime = rules.lifetimes().mean_until_renewal();

@@ -1,5 +1,7 @@
-//! The items and the windows of time that one trial draws from the plan of its case, and their
-//! weights.
+//! Picks the keys and time windows that a trial simulates when the full workload is too expensive.
+//!
+//! Each trial draws a stratified sample from its case's plan and weights events to compensate. If a
+//! key represents 500 keys and a window covers a tenth of its period, each read counts 5,000 times.
 
 use std::ops::Range;
 
@@ -18,43 +20,45 @@ use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::rare_writes::{RareItems, Splitter};
 use crate::trial::writers::{Writers, may_predraw_arrival};
 
-/// The sample of one trial.
+/// The items and time windows that one trial simulates, with their weights.
 pub(crate) struct DrawnSample<'a> {
     pub(crate) plan: &'a SamplingPlan,
-    /// In the order of [`SamplingPlan::items`].
+    /// Parallel to [`SamplingPlan::items`].
     items: Vec<DrawnItems>,
-    /// One for each period.
+    /// One window per period.
     windows: Vec<SamplingWindow>,
-    /// When operations arrive, in order of time.
+    /// The spans during which operations arrive, in time order.
     pub(crate) traffic: Vec<ArrivalSpan>,
     rare: RareItems,
     rare_events: Vec<RareEvent<'a>>,
 }
 
-/// The drawn items of namespaces that share them.
+/// The sampled items for one namespace group.
 #[derive(Default)]
 struct DrawnItems {
     in_order: Vec<Item>,
     by_item: FxHashMap<Item, DrawnItem>,
-    /// The arrivals that make the [`RareEvent`]s happen.
+    /// Arrivals injected to trigger [`RareEvent`]s.
     forced_arrivals: Vec<NextArrival>,
 }
 
 #[derive(Clone, Copy)]
 struct DrawnItem {
-    /// How many items it represents. That's less than one if few windows have its rare flow.
+    /// The number of items represented. Can be below 1 if the item's rare flow occurs in few
+    /// windows.
     weight: f64,
-    /// A random offset below one, which makes rounding the weight unbiased.
+    /// A random offset in [0, 1) for unbiased rounding of `weight`.
     dither: f64,
-    /// How many of the leading [`RareEvent`]s were decided in advance. The rest is left to chance.
+    /// The first `decided_events` [`RareEvent`]s are forced or suppressed for this item. The rest
+    /// occur naturally.
     decided_events: usize,
     stratum: Stratum,
 }
 
-/// The items that a drawn item represents.
+/// The set of items that one sampled item represents.
 #[derive(Clone, Copy)]
 struct Stratum {
-    /// The first item, or `None` if a shuffle scatters them.
+    /// The first item, or `None` if shuffling makes the stratum noncontiguous.
     first: Option<u32>,
     width: u32,
 }
@@ -72,16 +76,17 @@ impl DrawnItem {
     }
 }
 
-/// Arrivals that matter, but that hardly any randomly drawn item would have.
+/// A class of arrivals that affects the results but that a plain random sample would almost always
+/// miss.
 ///
-/// Each stratum gets one item with the event and one without, weighted by their probabilities
-/// (stratified sampling). If 1% of 500 keys see a signup, they count as 5 keys and as 495.
+/// We stratify on the event: each stratum contributes one item with it and one without, weighted by
+/// probability. If 1% of 500 keys see a signup, the two items get weights 5 and 495.
 struct RareEvent<'a> {
-    /// The rare flow, or `None` for all other writes that are in flight when a fault starts.
+    /// The oversampled flow. `None` covers all other writes in flight at the start of a fault.
     flow: Option<FlowIx>,
     times: Vec<Range<Time>>,
     arrivals: WriteWindows<'a>,
-    /// The largest weight of the windows that contain `times`.
+    /// The maximum weight among the sampling windows that contain `times`.
     time_weight: f64,
 }
 
@@ -127,30 +132,32 @@ fn rare_flow_for(case: &Case, clients: &ClientGroup) -> Option<FlowIx> {
         .filter(|&flow| case.oversamples(flow))
 }
 
-/// The measured part of a period.
+/// The slice of a period in which metrics are recorded.
 struct SamplingWindow {
     times: Range<Time>,
     weight: u64,
 }
 
-/// A time without a gap in the arrivals: one or more windows with their margins.
+/// A stretch of uninterrupted traffic, covering one or more sampling windows plus their margins.
 pub(crate) struct ArrivalSpan {
-    /// It can exceed the time in which a namespace's clients are active; see [`ArrivalSpan::within`].
+    /// The full span, which may extend beyond a namespace's active time. Clip it with
+    /// [`ArrivalSpan::within`].
     times: Range<Time>,
-    /// The start of its first window. Until then, caches fill.
+    /// The time when cache warm-up ends and the first window starts.
     measured_from: Time,
 }
 
 impl ArrivalSpan {
-    /// Returns the part of its time in which clients are `active`.
+    /// Clips the span to the range in which clients are `active`.
     pub(crate) fn within(&self, active: &Range<Time>) -> Range<Time> {
         self.times.start.max(active.start)..self.times.end.min(active.end)
     }
 }
 
 impl<'a> DrawnSample<'a> {
-    /// Draws the sample of a trial; `None` if the case is simulated in full. `keys` has the choices
-    /// of all populations, and `trial` is the root of all random streams of the trial.
+    /// Draws a trial's sample, or returns `None` if the case doesn't use sampling.
+    ///
+    /// `keys` is indexed by client group, and `trial` is the trial's root RNG stream.
     pub(super) fn draw(
         case: &'a Case,
         keys: &[ClientKeys<'a>],
@@ -197,18 +204,18 @@ impl<'a> DrawnSample<'a> {
         Some(sample)
     }
 
-    /// Returns the measured arrivals that are drawn in advance.
+    /// Returns the pre-drawn arrivals for the measured traffic: rare writes and forced events.
     pub(crate) fn drawn_writes(&self) -> impl Iterator<Item = &NextArrival> {
         let forced = self.items.iter().flat_map(|items| &items.forced_arrivals);
         self.rare.writes.iter().chain(forced)
     }
 
-    /// Whether [`DrawnSample::drawn_writes`] takes the place of the periodic writes of a key.
+    /// Returns true if [`DrawnSample::drawn_writes`] replaces the key's periodic writes.
     pub(crate) fn replaces_periodic_writes(&self, namespace: NamespaceIx, key: KeyId) -> bool {
         self.rare.contains(self.item_for(namespace, key))
     }
 
-    /// Returns true if [`DrawnSample::drawn_writes`] takes the place of this Poisson arrival.
+    /// Returns true if [`DrawnSample::drawn_writes`] replaces this Poisson arrival.
     pub(crate) fn replaces_arrival(
         &self,
         case: &Case,
@@ -232,8 +239,8 @@ impl<'a> DrawnSample<'a> {
             || self.rare_events[..decided_events].iter().any(covers)
     }
 
-    /// Whether the [`LossyPurge`](edgelag_model::case::LossyPurge) for a commit is lost; `None` if
-    /// that is left to chance.
+    /// Returns whether a commit at time `at` loses its
+    /// [`LossyPurge`](edgelag_model::case::LossyPurge), or `None` if the outcome wasn't pre-drawn.
     pub(crate) fn loses_purge(
         &self,
         namespace: NamespaceIx,
@@ -245,7 +252,7 @@ impl<'a> DrawnSample<'a> {
             .is_lost(self.item_for(namespace, key), namespace, caches, at)
     }
 
-    /// The drawn keys of a namespace.
+    /// Returns the sampled keys in `namespace`.
     pub(crate) fn keys(&self, namespace: NamespaceIx) -> impl Iterator<Item = KeyId> {
         let namespace_plan = self.plan.namespaces[namespace];
         self.items[namespace_plan.strata_index]
@@ -254,7 +261,7 @@ impl<'a> DrawnSample<'a> {
             .flat_map(move |&item| namespace_plan.item_keys(item))
     }
 
-    /// The share of the time with traffic that has passed at `now`.
+    /// Returns the fraction of `active` that has elapsed by `now`, not counting gaps.
     pub(crate) fn elapsed_fraction(&self, active: &Range<Time>, now: Time) -> f64 {
         let mut elapsed = Duration::ZERO;
         let mut total = Duration::ZERO;
@@ -266,7 +273,7 @@ impl<'a> DrawnSample<'a> {
         elapsed.as_secs_f64() / total.as_secs_f64()
     }
 
-    /// The times without arrivals before each traffic.
+    /// Returns the idle gaps that precede the arrival spans, starting from `active.start`.
     pub(crate) fn gaps(&self, active: &Range<Time>) -> Vec<Range<Time>> {
         let mut gaps = Vec::new();
         let mut gap_start = active.start;
@@ -312,7 +319,7 @@ impl<'a> DrawnSample<'a> {
         })
     }
 
-    /// The position of the period in whose window an instant is measured, if any.
+    /// Returns the index of the period whose window covers `at`, or `None` if `at` isn't measured.
     fn measuring_period(&self, at: Time) -> Option<usize> {
         let started_count = self
             .windows
@@ -320,20 +327,20 @@ impl<'a> DrawnSample<'a> {
         let period = started_count.saturating_sub(1);
         let window = &self.windows[period];
 
-        // If all of the first or last period is measured, so is what precedes or follows it, as far
-        // as a full trial would.
+        // A fully measured first or last period also covers the time before or after it, matching
+        // an unsampled trial.
         let is_outside =
             started_count == 0 || (started_count == self.windows.len() && at >= window.times.end);
         let is_measured = window.times.contains(&at) || (is_outside && window.weight == 1);
         is_measured.then_some(period)
     }
 
-    /// The start of the first window of the traffic that runs at `at`.
+    /// Returns when measurement starts in the arrival span that is current at `at`.
     pub(super) fn measurement_start(&self, at: Time) -> Time {
         self.span_at(at).measured_from
     }
 
-    /// The last traffic that has begun at `at`, or else the first.
+    /// Returns the latest span to have started by `at`, falling back to the first span.
     fn span_at(&self, at: Time) -> &ArrivalSpan {
         &self.traffic[self.span_index(at)]
     }
@@ -343,9 +350,10 @@ impl<'a> DrawnSample<'a> {
         started_count.saturating_sub(1)
     }
 
-    /// Returns how many keys a key represents around this time, if its rare writes are oversampled.
+    /// Returns how many keys `key` represents at time `at`, or `None` if rare-write oversampling
+    /// hasn't reweighted it.
     fn split_key_weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> Option<f64> {
-        // With rare writes, each period has its own stretch of traffic.
+        // Rare-write plans have one span per period, so the span index is also the period index.
         self.plan.rare_writes?;
         let period = self.span_index(at);
         let weight = self.rare.weight(self.item_for(namespace, key), period)?;
@@ -354,8 +362,8 @@ impl<'a> DrawnSample<'a> {
 }
 
 impl Trial<'_> {
-    /// For how many events of the full traffic an event of this key at this time counts: 1 without
-    /// a sample, and 0 outside of the measured windows.
+    /// Returns how many real events a simulated event on `key` represents at time `at`. The weight
+    /// is 1 without sampling and 0 outside the measured windows.
     #[inline]
     pub(crate) fn weight(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u64 {
         match &self.sample {
@@ -364,8 +372,10 @@ impl Trial<'_> {
         }
     }
 
-    /// Returns the measured nanoseconds. Sampling windows land at random, so a short segment gets
-    /// more than its length in some trials and nothing in others.
+    /// Returns the weighted measurement time per segment, in nanoseconds.
+    ///
+    /// Windows are placed at random, so a short segment is overrepresented in some trials and
+    /// missed in others.
     pub(crate) fn exposure(&self) -> Segmented<u128> {
         let Case {
             warmup, duration, ..
@@ -392,7 +402,7 @@ impl Trial<'_> {
         exposure
     }
 
-    /// For how many keys a key stands; 0 if it is not in the sample.
+    /// Returns how many keys `key` represents, or 0 if it wasn't sampled.
     #[inline]
     pub(crate) fn key_weight(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         match &self.sample {
@@ -401,8 +411,10 @@ impl Trial<'_> {
         }
     }
 
-    /// For how many keys a key takes room or time, where a model makes up for the absent ones. It
-    /// is its weight, except that a weight which a test forces changes only counts.
+    /// Returns the factor by which models scale a key's space or time usage to account for
+    /// unsampled keys.
+    ///
+    /// Unlike `key_weight`, this ignores weights forced by tests, which must only affect counters.
     #[inline]
     pub(crate) fn stratum_size(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         match &self.sample {
@@ -411,7 +423,8 @@ impl Trial<'_> {
         }
     }
 
-    /// The end of the traffic that runs at `at`, without the cooldown. In a gap, that lies in the past.
+    /// Returns when the current arrival span ends, excluding the cooldown. If `at` falls in a gap,
+    /// the result is in the past.
     pub(crate) fn traffic_until(&self, at: Time) -> Time {
         match &self.sample {
             Some(sample) => sample.span_at(at).times.end.min(self.case.duration),
@@ -419,7 +432,8 @@ impl Trial<'_> {
         }
     }
 
-    /// See [`SamplingPlan::unsampled_until`].
+    /// Returns the time when sampling takes over from full simulation. See
+    /// [`SamplingPlan::unsampled_until`].
     #[inline]
     pub(crate) fn unsampled_until(&self) -> Time {
         self.sample
@@ -427,8 +441,10 @@ impl Trial<'_> {
             .map_or(Time::MIN, |sample| sample.plan.unsampled_until)
     }
 
-    /// Returns the time in which queues settled before the current window. Returns `None` in a gap,
-    /// and while empty caches would flood the queues after one.
+    /// Returns the queue warm-up interval that precedes the current window.
+    ///
+    /// Returns `None` without sampling, during a gap, and just after a gap, when cold caches would
+    /// flood the queues.
     pub(crate) fn queue_warm_up(&self, now: Time) -> Option<Range<Time>> {
         let sample = self.sample.as_ref()?;
         let ArrivalSpan {
@@ -445,7 +461,7 @@ impl Trial<'_> {
         is_open.then_some(start..*measured_from)
     }
 
-    /// Returns when a namespace's traffic stops for good.
+    /// Returns when the namespace's final stretch of traffic ends.
     pub(crate) fn last_arrival_time(&self, namespace: NamespaceIx) -> Time {
         let end = self.case.traffic_times(namespace).end;
         self.sample
@@ -453,8 +469,8 @@ impl Trial<'_> {
             .map_or(end, |sample| sample.span_at(end).times.end.min(end))
     }
 
-    /// If the caches of a namespace are still filling at `now`, before time zero or before a
-    /// window: when that began.
+    /// Returns when the namespace's current cache warm-up started, or `None` if it's over. Caches
+    /// warm up before time zero or before a sampling window.
     #[inline]
     pub(super) fn filling_since(&self, namespace: NamespaceIx, now: Time) -> Option<Time> {
         let Some(sample) = &self.sample else {
@@ -467,17 +483,18 @@ impl Trial<'_> {
     }
 }
 
-/// The requests of the full traffic for which a simulated one stands.
+/// The inputs needed to look up how many real requests a simulated request represents.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct SampleWeightKey {
     pub(crate) namespace: NamespaceIx,
     pub(crate) key: KeyId,
-    /// For how many requests of the same key it stands; at least 1.
+    /// The number of same-key requests that this request represents. At least 1.
     pub(crate) thinning: u64,
 }
 
 impl SampleWeightKey {
-    /// Returns how many of them happen at the same instant, which is 1 without a sample.
+    /// Returns how many simultaneous requests this one represents, leaving out the window weight.
+    /// Returns 1 without sampling.
     #[inline]
     pub(crate) fn concurrent_weight(self, trial: &Trial, at: Time) -> u64 {
         if at < trial.unsampled_until() {
@@ -486,9 +503,10 @@ impl SampleWeightKey {
         trial.key_weight(self.namespace, self.key) * self.thinning
     }
 
-    /// Returns how many of them load a queue, which discounts oversampled writes and their effects.
+    /// Returns the request's weight as queue load, correcting for oversampled writes and their
+    /// effects.
     ///
-    /// Reads of a key that represents only itself keep their weight. Such a key may be hot, and
+    /// Reads skip the correction if their key represents only itself. That key may be hot, and
     /// reweighting would double its load in every other window.
     pub(crate) fn queue_weight(self, trial: &Trial, at: Time, is_write: bool) -> f64 {
         if let Some(sample) = &trial.sample
@@ -500,7 +518,8 @@ impl SampleWeightKey {
         self.concurrent_weight(trial, at) as f64
     }
 
-    /// Returns the keys of these requests if those are consecutive, and otherwise the simulated key.
+    /// Returns the key range that this request represents, or just its own key if the stratum isn't
+    /// contiguous.
     pub(crate) fn stratum(self, trial: &Trial, at: Time) -> Range<u32> {
         if let Some(sample) = &trial.sample
             && at >= sample.plan.unsampled_until
@@ -512,7 +531,7 @@ impl SampleWeightKey {
         self.key.0..self.key.0 + 1
     }
 
-    /// How often the request counts if it happens at this time.
+    /// Returns the request's weight in metrics recorded at time `at`.
     #[inline]
     pub(crate) fn weight(self, trial: &Trial, at: Time) -> u64 {
         trial.weight(self.namespace, self.key, at) * self.thinning
@@ -520,7 +539,7 @@ impl SampleWeightKey {
 }
 
 impl DrawnItems {
-    /// Draws the items of a group.
+    /// Draws a stratified sample of items for one namespace group.
     fn draw(
         plan: &SamplingPlan,
         group: usize,
@@ -536,7 +555,8 @@ impl DrawnItems {
         let mut rng = parent.substream(group as u64).rng();
         let mut drawn = DrawnItems::default();
         for (position, order) in orders.iter().enumerate() {
-            // Each item must have exactly one chance to be drawn.
+            // An item appears in every ranking but must be eligible only once, so the ranking with
+            // the narrowest stratum owns it.
             let owned_at = |rank| {
                 let item = order.item_at(rank);
                 let owner = (0..orders.len()).min_by_key(|&other| orders[other].width_at(item));
@@ -551,7 +571,7 @@ impl DrawnItems {
                     width,
                 };
 
-                // Each event needs an item of its own, and one more item has none of them.
+                // The stratum must supply one item per event, plus one item with no events.
                 let events = &events[..events.len().min(width as usize - 1)];
                 for nth in 0..=events.len() {
                     if let Some(item) = owned_at(stratum.start + (offset + nth as u32) % width) {
@@ -570,8 +590,8 @@ impl DrawnItems {
         drawn
     }
 
-    /// Adds an item that has none of the `absent` events, but has the `forced` one. It represents
-    /// all such items in its `stratum`.
+    /// Adds `item` to represent the members of `stratum` that have the `forced` event and none of
+    /// the `absent` events.
     fn add(
         &mut self,
         item: GroupItem,
@@ -589,7 +609,7 @@ impl DrawnItems {
             decided_events: absent.len() + usize::from(forced.is_some()),
         };
 
-        // Rounding drops the items that would count for less than one operation.
+        // Stochastic rounding prunes items worth less than one operation (Russian roulette).
         if drawn.decided_events > 0 {
             let probability = forced.map_or(1.0, event_probability)
                 * absent
@@ -614,7 +634,8 @@ impl DrawnItems {
     }
 }
 
-/// A ranking with the shuffle that it has in this trial. Shuffled items have one key each.
+/// A popularity ranking combined with this trial's shuffle. In a shuffled ranking, every item is a
+/// single key.
 struct ItemOrder<'a> {
     ranking: &'a Ranking,
     shuffled_by: Option<&'a KeyChoice<'a>>,
@@ -650,7 +671,8 @@ fn draw_windows(plan: &SamplingPlan, rng_stream: RngStream) -> Vec<SamplingWindo
     let mut windows = Vec::new();
     for period in &plan.periods {
         let length = period.window_length();
-        // The padded windows of rare writes must not reach into other periods.
+        // With rare writes, skip the first and last slots so that the padded window stays inside
+        // its period.
         let reserved_slots = u64::from(plan.rare_writes.is_some());
         let slot = rng.random_range(reserved_slots..period.weight - reserved_slots);
         let start = period.times.start + Duration::from_nanos(slot * length.as_nanos());
@@ -662,8 +684,8 @@ fn draw_windows(plan: &SamplingPlan, rng_stream: RngStream) -> Vec<SamplingWindo
     windows
 }
 
-/// The traffic that the windows need. It has no gap that is shorter than the margin, because old
-/// entries would survive it.
+/// Pads each window by `margin` to form the arrival spans. Merges spans at most `margin` apart,
+/// because old cache entries would outlive such a short gap.
 fn arrival_spans(windows: &[SamplingWindow], margin: Duration) -> Vec<ArrivalSpan> {
     let mut spans: Vec<ArrivalSpan> = Vec::new();
     for window in windows {

@@ -1,5 +1,5 @@
-//! How the clients of a population choose among the keys of a sample, so that each of these keys
-//! has its true rates.
+//! Restricts client traffic to the sampled keys while preserving each key's true read and write
+//! rates.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,59 +15,62 @@ use edgelag_model::workload::{KeyFraction, OpKind};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::sample::DrawnSample;
 
-/// Thinning pays for keys that have this multiple of the thinned rate.
+/// Thinning is only worthwhile when a key's read rate is at least this many times the thinned rate.
 const HOT_FACTOR: f64 = 2.0;
 
-/// The keys of a sample that one population uses.
+/// A client group's key distributions, restricted to the sample.
 #[derive(Default)]
 pub(crate) struct SampledKeys {
-    /// Without the hot keys.
+    /// The read distribution, excluding hot keys.
     reads: Arc<SampledChoice>,
     writes: Arc<SampledChoice>,
-    /// The keys whose reads are thinned.
     pub(crate) hot: Vec<HotKey>,
 }
 
-/// A key whose reads are thinned.
+/// A key that is read so often that only a weighted subset of its reads is simulated (thinning).
 pub(crate) struct HotKey {
     pub(crate) key: KeyId,
-    /// Its share of the reads of the population.
+    /// The fraction of the client group's reads that go to this key.
     pub(crate) fraction: KeyFraction,
 }
 
-/// The keys for one kind of operations.
+/// A distribution over sampled keys for either reads or writes.
 #[derive(Default)]
 pub(crate) struct SampledChoice {
     everywhere: Option<KeyTable>,
-    /// What keys have in addition at their home.
+    /// The extra probability mass that keys get at their home location.
     at_home: BTreeMap<LocationIx, KeyTable>,
 }
 
-/// Keys that are drawn in proportion to their shares.
+/// An alias table that draws keys in proportion to their traffic.
 struct KeyTable {
     keys: Vec<KeyId>,
     alias_index: WeightedAliasIndex<f64>,
-    /// The sum of their shares.
+    /// The combined traffic fraction of `keys`.
     fraction: f64,
 }
 
-/// The keys of a [`KeyTable`] with their shares, while they are collected.
+/// Collects keys and their traffic fractions for a [`KeyTable`].
 #[derive(Default)]
 struct KeyTableBuilder {
     keys: Vec<KeyId>,
     fractions: Vec<f64>,
 }
 
-/// The keys of a sample with their shares under one popularity, and the choices made of them.
+/// Each sampled key's traffic fraction under one key distribution, plus the tables built from those
+/// fractions.
 struct Candidates {
     fractions: Vec<(KeyId, KeyFraction)>,
-    /// By the number of hot keys that they lack. Those are always the most popular ones.
+    /// Memoized by the number of excluded hot keys. The count identifies the set, because hot keys
+    /// are always the most popular.
     choices: BTreeMap<usize, Arc<SampledChoice>>,
 }
 
 impl SampledKeys {
-    /// Those of each population. A choice takes memory for every key of the sample, so populations
-    /// with the popularity of their namespace share theirs.
+    /// Builds the distributions for every client group.
+    ///
+    /// Table size is linear in the sample size, so groups that use their namespace's key
+    /// distribution share tables.
     pub(super) fn for_client_groups(
         case: &Case,
         keys: &[ClientKeys],
@@ -90,7 +93,8 @@ impl SampledKeys {
     ) -> SampledKeys {
         let mut sampled = SampledKeys::default();
         if case.draws_own_item(clients) {
-            // All background reads go through `HotReads`, since the step has no arrivals.
+            // This step generates no arrivals, so mark every key hot to route all background reads
+            // through `HotReads`.
             let mut candidates =
                 Candidates::new(sample.keys(clients.namespace), keys.for_kind(OpKind::Read));
             (sampled.hot, _) = candidates.split(&|_| true);
@@ -140,13 +144,14 @@ impl SampledKeys {
         sampled
     }
 
-    /// Returns the fraction of a location's operations of this kind that use a sampled key.
+    /// Returns the fraction of `kind` operations at `location` that use a sampled key, including
+    /// hot keys.
     pub(crate) fn fraction_at(&self, kind: OpKind, location: LocationIx) -> f64 {
         let hot: f64 = self.hot.iter().map(|hot| hot.fraction.at(location)).sum();
         self.for_kind(kind).fraction_at(location) + if kind == OpKind::Read { hot } else { 0.0 }
     }
 
-    /// The choice for operations of this kind.
+    /// Returns the key distribution for `kind`. Everything but a read uses the write distribution.
     pub(crate) fn for_kind(&self, kind: OpKind) -> &SampledChoice {
         if kind == OpKind::Read {
             &self.reads
@@ -165,7 +170,7 @@ impl Candidates {
         }
     }
 
-    /// The hot keys, and the choice among all others.
+    /// Partitions the keys into a list of hot keys and a distribution over the rest.
     fn split(&mut self, is_hot: &dyn Fn(KeyFraction) -> bool) -> (Vec<HotKey>, Arc<SampledChoice>) {
         let mut hot = Vec::new();
         for &(key, fraction) in &self.fractions {
@@ -211,13 +216,13 @@ impl SampledChoice {
         }
     }
 
-    /// The share of all operations at a location that use one of these keys, 0 to 1.
+    /// Returns the fraction of operations at `location` that this distribution covers, from 0 to 1.
     pub(crate) fn fraction_at(&self, location: LocationIx) -> f64 {
         let tables = self.everywhere.iter().chain(self.at_home.get(&location));
         tables.map(|table| table.fraction).sum()
     }
 
-    /// Draws the key of an operation at a location; `None` if [`SampledChoice::fraction_at`] is 0.
+    /// Draws the key for an operation at `location`. Returns `None` if `fraction_at` is 0 there.
     pub(crate) fn draw(&self, location: LocationIx, rng: &mut Rng) -> Option<KeyId> {
         let table = match (&self.everywhere, self.at_home.get(&location)) {
             (Some(everywhere), Some(home)) => {
@@ -240,7 +245,7 @@ impl KeyTableBuilder {
         self.fractions.push(fraction);
     }
 
-    /// `None` if no key has a share.
+    /// Builds the table, or returns `None` if no key has a positive fraction.
     fn into_table(self) -> Option<KeyTable> {
         Some(KeyTable {
             keys: self.keys,

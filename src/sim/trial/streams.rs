@@ -1,126 +1,127 @@
-//! The random streams of a trial. Each draw has its own stream, so that it does not depend on other
-//! draws.
+//! Gives every random decision its own RNG stream, so that adding or reordering draws doesn't
+//! disturb any others.
 
 use edgelag_base::{LocationIx, RngStream};
 use edgelag_model::case::Case;
 
-/// The purpose of a draw, as a label below the stream of an operation. Do not renumber: this would
-/// change all results.
+/// Selects the substream for one random decision, typically within an operation's stream.
+///
+/// Don't renumber the variants. The discriminants seed the streams, so all results would change.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum StreamLabel {
-    /// Kind, key and sub-cache of the operation.
+    /// The operation's kind, key, and sub-cache.
     OpParams = 1,
-    /// Delay from the client to its location.
+    /// Client-to-location delay.
     AccessUp = 2,
-    /// Delay from the location to the client.
+    /// Location-to-client delay.
     AccessDown = 3,
     /// Delay from the edge cache to the upper cache.
     UpperUp = 4,
     /// Delay from the upper cache to the edge cache.
     UpperDown = 5,
-    /// Delay from the requester to the coordinator.
+    /// Requester-to-coordinator delay.
     CoordinatorUp = 6,
-    /// Delay from the coordinator to the requester.
+    /// Coordinator-to-requester delay.
     CoordinatorDown = 7,
-    /// Random choices of the replication policy.
+    /// Replication policy decisions.
     Policy = 8,
-    /// The sub-cache of the upper tier.
+    /// Sub-cache selection in the upper tier.
     UpperSub = 9,
-    /// A background refresh that the operation starts.
+    /// A background refresh triggered by the operation.
     Refresh = 10,
-    /// The write of an update.
+    /// The write half of a read-modify-write update.
     Put = 11,
-    /// Whether a write stores its value in a cache of the writer.
+    /// Whether a write also populates the writer's cache.
     WriteThrough = 12,
-    /// Whether a write is probed, and whether it is followed.
+    /// Whether a write is selected for probing or tracking.
     Sample = 13,
-    /// The probes of a write.
+    /// A write's visibility probes.
     Probe = 14,
-    /// The read whose visibility threshold is computed.
+    /// The read used to compute time to visibility.
     TimeToVisibility = 15,
-    /// Delay from the coordinator to a replica, by replica.
+    /// Coordinator-to-replica delay, per replica.
     ToReplica = 16,
-    /// Delay from a replica to the coordinator, by replica.
+    /// Replica-to-coordinator delay, per replica.
     FromReplica = 17,
 
-    /// The user of an operation, and the location where it enters.
+    /// The operation's user and entry location.
     User = 19,
-    /// The next step of a flow.
+    /// A flow's next step.
     NextStep = 20,
-    /// The time between the get and the put of an update.
+    /// Think time between an update's get and put.
     Think = 21,
-    /// Another attempt at the step of a flow.
+    /// A repeat attempt at a flow step.
     RepeatedStep = 22,
-    /// Delay between two replicas, by sender and receiver.
+    /// Replica-to-replica delay, per sender and receiver.
     BetweenReplicas = 30,
-    /// The notice that a write has committed and can be applied.
+    /// Delay of the commit notification that lets a replica apply a write.
     Applied = 31,
-    /// The confirmation that a leader still leads.
+    /// Delay of leadership confirmation messages.
     Confirmed = 32,
-    /// Messages that travel in one batch.
+    /// The delay shared by all messages in a batch.
     MessageBatch = 33,
     /// A retry of the operation.
     Retry = 34,
-    /// The wait before a retry.
+    /// Backoff time before a retry.
     Backoff = 35,
-    /// A request that is forwarded to another coordinator or replica.
+    /// A request forwarded to another coordinator or replica.
     Rerouted = 37,
-    /// Whether a purge is lost, by tier and location.
+    /// Whether a purge is lost, per tier and location.
     PurgeLoss = 40,
-    /// Network delay of a purge.
+    /// A purge's network delay.
     PurgeTransit = 41,
-    /// Additional delay of a purge.
+    /// Extra purge delay on top of the network delay.
     PurgeDelay = 42,
-    /// Whether a fault loses a message.
+    /// Whether a fault drops a message.
     Loss = 43,
-    /// Delay from the client's location, which is down, to the location that serves the operation
-    /// instead.
+    /// Delay from the client's failed location to the failover location.
     ToFailover = 44,
-    /// Delay from that location to the client's location.
+    /// Delay from the failover location back to the client's location.
     FromFailover = 45,
-    /// A purge that is sent again.
+    /// A resent purge.
     RepeatedPurge = 47,
-    /// When collected purges are sent, and the draws of their batches.
+    /// Flush timing and per-batch draws for batched purges.
     PurgeBatch = 48,
-    /// Whether a fault makes the store answer a request with an error.
+    /// Whether a fault causes the store to return an error.
     StoreError = 49,
     /// Service time at a server.
     Service = 50,
     /// A hedged read.
     Hedge = 51,
-    /// The location of an operation, if its trace row has none or its step has several.
+    /// Location selection, when a trace row has no location or a flow step lists several.
     Location = 60,
-    /// Expiry of the entries that caches hold when the trial begins, by tier.
+    /// Expiration times for prewarmed cache entries, per tier.
     InitialExpiry = 71,
-    /// The sub-cache of an edge tier behind local caches.
+    /// Sub-cache selection in an edge tier that sits behind local caches.
     EdgeSub = 72,
-    /// The time to live of a written value.
+    /// A written value's TTL.
     Expiry = 73,
-    /// A further key of a request for several keys.
+    /// An additional key in a multi-key request.
     ExtraKey = 74,
-    /// Delay of a change on its way to another namespace.
+    /// Change stream lag between namespaces.
     ChangeLag = 75,
-    /// When a stream of changes sends those that it has collected.
+    /// Flush timing for change stream batches.
     ChangeBatch = 76,
-    /// The times to live of the entries of a cache, by tier.
+    /// Cache entry TTLs, per tier.
     Ttl = 77,
-    /// The phase of the timer of a cache, and the fetches that it starts, by tier.
+    /// A cache's poll timer phase and the resulting fetches, per tier.
     Poll = 90,
 }
 
 impl StreamLabel {
-    /// The stream for this purpose below another stream.
+    /// Derives this label's substream from `parent`.
     pub(crate) const fn stream(self, parent: RngStream) -> RngStream {
         parent.substream(self as u64)
     }
 
-    /// One of several streams for this purpose below another stream.
+    /// Derives an indexed substream from `parent`, for labels that need several (such as one per
+    /// replica).
     pub(crate) const fn nth(self, parent: RngStream, index: u16) -> RngStream {
         parent.substream(self as u64 | (index as u64 + 1) << 8)
     }
 }
 
-/// The random streams of populations, and the labels of locations.
+/// Precomputed RNG streams for client groups and substream labels for locations.
 pub(crate) struct Streams {
     locations: Vec<u64>,
     client_groups: Vec<RngStream>,
@@ -128,7 +129,7 @@ pub(crate) struct Streams {
 
 impl Streams {
     pub(crate) fn new(case: &Case, trial: RngStream) -> Streams {
-        // The labels are the same in all trials.
+        // Use a fixed seed so that labels are stable across trials.
         let labels = RngStream::for_trial(0, 0);
         let locations = case
             .locations
@@ -149,17 +150,17 @@ impl Streams {
         }
     }
 
-    /// The label of a location for substreams. It depends only on the name of the location.
+    /// Returns the location's substream label, which depends only on its name.
     pub(crate) fn location(&self, location: LocationIx) -> u64 {
         self.locations[location]
     }
 
-    /// The stream for the trace that a population replays.
+    /// Returns the RNG stream for a client group's trace replay.
     pub(crate) fn trace_replay(&self, client_group: usize) -> RngStream {
         self.client_groups[client_group].named("trace")
     }
 
-    /// The stream for the clients of a population at a location.
+    /// Returns the RNG stream for a client group's traffic at `location`.
     pub(crate) fn clients(&self, client_group: usize, location: LocationIx) -> RngStream {
         self.client_groups[client_group].substream(self.location(location))
     }

@@ -1,9 +1,9 @@
-//! The sizes of a namespace's values.
+//! Looks up value sizes by key, caching them for the hottest keys.
 
 use edgelag_base::{Bytes, KeyId, RngStream};
 use edgelag_model::case::Namespace;
 
-/// How many of the first keys, which are read most, have their sizes drawn in advance.
+/// The number of sizes to precompute, starting at key 0. Low-numbered keys get the most reads.
 const PRECOMPUTED: usize = 1024;
 
 pub(crate) struct ValueSizes<'a> {

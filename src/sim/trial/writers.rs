@@ -1,4 +1,4 @@
-//! The arrivals that lead to writes, where a sample draws them for each key in advance.
+//! Describes each client group's write traffic so that sampling can pre-draw writes per key.
 
 use std::ops::Range;
 
@@ -11,13 +11,15 @@ use edgelag_model::workload::{Mix, OpKind};
 use crate::trial::arrival::{Arrival, NextArrival, sub_cache};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 
-/// A rate that follows the day counts as constant for a quarter of an hour.
+/// Diurnal rates are approximated as piecewise constant over 15-minute steps.
 const DIURNAL_STEP: Duration = Duration::from_secs(900);
-/// Times of more than ten days have longer steps.
+/// Caps the step count. Ranges longer than about ten days use coarser steps.
 const MAX_STEPS: u64 = 1_000;
 
-/// Clients whose regular arrivals include writes, or flows that write. They are either all Poisson
-/// arrivals of a population, or its periodic ones at one location.
+/// Regular client traffic that produces writes, either directly or through a flow.
+///
+/// Each instance covers either all of a client group's Poisson streams or one periodic stream at a
+/// single location.
 #[derive(Clone)]
 pub(crate) struct Writers<'a> {
     client_group: ClientGroupIx,
@@ -25,14 +27,14 @@ pub(crate) struct Writers<'a> {
     namespace: &'a Namespace,
     streams: Vec<&'a TrafficStream>,
     choice: KeyChoice<'a>,
-    /// The share of their arrivals that lead to a write.
+    /// The fraction of arrivals that produce a write.
     write_fraction: f64,
-    /// The kinds of those arrivals.
+    /// The operation mix among write-producing arrivals.
     kinds: Mix,
 }
 
 impl<'a> Writers<'a> {
-    /// Those of a case with Poisson arrivals. `keys` has the choices of all populations.
+    /// Returns the case's Poisson writers. `keys` is indexed by client group.
     pub(crate) fn poisson(case: &'a Case, keys: &[ClientKeys<'a>]) -> Vec<Writers<'a>> {
         let is_poisson =
             |stream: &&TrafficStream| stream.is_regular() && stream.process.is_poisson();
@@ -51,7 +53,7 @@ impl<'a> Writers<'a> {
         writers
     }
 
-    /// Those of a case with periodic arrivals.
+    /// Returns the case's periodic writers, one per stream.
     pub(crate) fn periodic(case: &'a Case, keys: &[ClientKeys<'a>]) -> Vec<Writers<'a>> {
         let is_periodic = |stream: &&TrafficStream| stream.process.period().is_some();
 
@@ -105,7 +107,7 @@ impl<'a> Writers<'a> {
         self.streams[0].process.period().is_some()
     }
 
-    /// The share of all their arrivals that lead to a write of this key.
+    /// Returns the fraction of all arrivals that produce a write to `key`.
     pub(crate) fn key_write_fraction(&self, key: KeyId) -> f64 {
         let fraction = self.choice.fraction(key, Time::ZERO);
         if fraction.at_home.is_none() {
@@ -120,12 +122,13 @@ impl<'a> Writers<'a> {
         self.write_fraction * rate / self.per_second()
     }
 
-    /// Their mean arrivals per second, of all kinds and keys.
+    /// Returns the mean arrivals per second across all operation kinds and keys.
     pub(crate) fn per_second(&self) -> f64 {
         self.streams.iter().map(|stream| stream.per_second).sum()
     }
 
-    /// Draws the kind and the location of an arrival that leads to a write.
+    /// Creates a write-producing arrival for `key` at time `at`, drawing its operation kind and
+    /// location.
     pub(crate) fn draw(
         &self,
         key: KeyId,
@@ -153,7 +156,7 @@ impl<'a> Writers<'a> {
         }
     }
 
-    /// Their arrivals of all kinds and keys in a time.
+    /// Integrates the arrival rate over `times`, across all operation kinds and keys.
     pub(crate) fn expected_in(&self, times: Range<Time>) -> ExpectedArrivals {
         let nanos = times.end.since(times.start).as_nanos();
         let steps = if self
@@ -189,8 +192,8 @@ impl<'a> Writers<'a> {
     }
 }
 
-/// Returns true if a sample may draw such an arrival in advance: a write, a flow with a write, or
-/// a rare flow.
+/// Returns true if sampling may pre-draw this arrival, which holds for writes, flows that write,
+/// and rare flows.
 pub(crate) fn may_predraw_arrival(case: &Case, clients: &ClientGroup, kind: OpKind) -> bool {
     match clients.step {
         Some(step) => {
@@ -200,7 +203,7 @@ pub(crate) fn may_predraw_arrival(case: &Case, clients: &ClientGroup, kind: OpKi
     }
 }
 
-/// Draws a position with a probability in proportion to its weight; 0 if all weights are zero.
+/// Draws an index with probability proportional to its weight. Returns 0 if all weights are zero.
 pub(super) fn draw_weighted_index(
     weights: impl Iterator<Item = f64> + Clone,
     rng: &mut Rng,
@@ -213,12 +216,12 @@ pub(super) fn draw_weighted_index(
     weights.into_iter().position(is_reached).unwrap_or(0)
 }
 
-/// The expected arrivals in a time, counted back from its end.
+/// Cumulative expected arrivals over a time range, measured backward from `end`.
 pub(crate) struct ExpectedArrivals {
     pub(crate) end: Time,
-    /// The length of the steps in which the rate counts as constant.
+    /// The step size of the piecewise-constant rate approximation.
     step: Duration,
-    /// The expected arrivals in the last 0, 1, 2, … steps.
+    /// Element `i` is the expected arrival count in the last `i` steps.
     arrivals: Vec<f64>,
 }
 
@@ -227,7 +230,8 @@ impl ExpectedArrivals {
         self.arrivals[self.arrivals.len() - 1]
     }
 
-    /// The time after which this number of arrivals is expected; `None` if there are fewer.
+    /// Returns the time `t` such that `t..end` has an expected count of `arrivals`, or `None` if
+    /// `arrivals` is at least the total.
     pub(crate) fn time_before(&self, arrivals: f64) -> Option<Time> {
         let next = self.arrivals.partition_point(|&sum| sum <= arrivals);
         let whole_steps = next.checked_sub(1)?;

@@ -1,4 +1,4 @@
-//! Routes faults. They concern several subsystems, each of which reacts in turn.
+//! Propagates faults to each affected subsystem in turn.
 
 use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::cache::Tier;
@@ -10,7 +10,7 @@ use crate::server::task::{CacheJob, Job};
 use crate::trace::StepKind;
 
 impl World<'_> {
-    /// Routes the beginning, the detection or the end of the occurrence with this index.
+    /// Handles the start, detection, or end of the fault occurrence at `index`.
     pub(super) fn handle_fault_phase(&mut self, index: u32, phase: FaultPhase) {
         let case = self.context.trial.case;
         let Some(faults) = &mut self.context.faults else {
@@ -45,7 +45,8 @@ impl World<'_> {
         self.adapt_to_faults();
     }
 
-    /// With `caches_only`, replicas stay up, and so do the clients of namespaces without edge caches.
+    /// Crashes the caches at `location` and fails the requests waiting there. With `caches_only`,
+    /// replicas stay up, as do clients in namespaces with no edge cache.
     fn crash_caches(&mut self, location: LocationIx, caches_only: bool) {
         for namespace in self.context.trial.case.namespace_indices() {
             let is_unavailable = !caches_only || self.groups[namespace].spec.edge.is_some();
@@ -70,7 +71,8 @@ impl World<'_> {
             .stations
             .abort_jobs(location, self.context.now(), caches_only);
 
-        // The order decides who may still retry within a budget, so it must not depend on the execution.
+        // Abort order determines which operations get the remaining retry budget, so sort to make
+        // it independent of the execution mode.
         let operations = self.clients.operations(self.context.trial);
         aborted.sort_by_key(|job| match job {
             Job::Cache(_, CacheJob::Hit(Waiter::Read(op), ..)) => {
@@ -97,7 +99,7 @@ impl World<'_> {
         self.adapt_to_faults();
     }
 
-    /// Connections transmit again after the link fault with this index.
+    /// Resumes the connections that were stalled by the link fault at index `fault`.
     pub(super) fn resume_connections(&mut self, fault: u16) {
         let case = self.context.trial.case;
         if let FaultEffect::Link { ends, .. } = &case.faults[usize::from(fault)].effect {
@@ -108,7 +110,7 @@ impl World<'_> {
         self.adapt_to_faults();
     }
 
-    /// Updates what depends on the state of faults and replicas, after an event has changed it.
+    /// Refreshes derived state after a fault or replica state change.
     fn adapt_to_faults(&mut self) {
         for namespace in self.context.trial.case.namespace_indices() {
             self.replicas(namespace).update_log();

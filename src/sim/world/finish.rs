@@ -1,4 +1,4 @@
-//! The end of a trial: collects its measurements.
+//! Collects a finished trial's measurements into a `TrialResult`.
 
 use super::World;
 use crate::counters::TrialResult;
@@ -10,8 +10,8 @@ use crate::trial::OnProgress;
 use crate::trial_error::TrialError;
 
 impl World<'_> {
-    /// Runs the trial and returns its measurements, or `None` if a freed version was needed after
-    /// all.
+    /// Runs the trial to completion. Returns `Ok(None)` if it needed a garbage-collected version
+    /// and must be rerun.
     pub(crate) fn run_to_end(
         mut self,
         on_progress: &OnProgress,
@@ -20,13 +20,13 @@ impl World<'_> {
         Ok((!self.needs_rerun()).then(|| self.finish()))
     }
 
-    /// Returns all measurements of the trial.
+    /// Consumes the world and returns the trial result.
     pub(crate) fn finish(mut self) -> TrialResult {
         let history = self.take_history();
         self.finish_with(&history)
     }
 
-    /// Returns the recorded operations, if any.
+    /// Takes the operation history, which has no records if recording was off.
     pub(crate) fn take_history(&mut self) -> History {
         let mut history = match self.clients.recorder.take() {
             Some(recorder) => recorder.into_history(self.context.trial),
@@ -50,7 +50,7 @@ impl World<'_> {
         history
     }
 
-    /// Returns all measurements; `history` is the result of [`World::take_history`].
+    /// Builds the trial result using a `history` already obtained from [`World::take_history`].
     pub(crate) fn finish_with(mut self, history: &History) -> TrialResult {
         assert!(self.clients.is_idle());
         assert!(self.caches.is_idle());

@@ -1,5 +1,7 @@
-//! The world: owns the subsystems of a trial and runs the event loop. `routing` hands them their
-//! events and each other's effects. No rule of the model is written here.
+//! Connects a trial's subsystems and drives them from a single event loop.
+//!
+//! `World` owns the subsystems, and `routing` dispatches events and effects among them. Model logic
+//! belongs in the subsystems, not here.
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
 
@@ -28,7 +30,7 @@ mod faults;
 mod finish;
 mod routing;
 
-/// The state of a trial. The lists have one element per namespace.
+/// A running trial's mutable state. `groups` and `meters` are indexed by namespace.
 pub(crate) struct World<'a> {
     pub(crate) context: Context<'a>,
     pub(crate) clients: Clients,
@@ -43,21 +45,20 @@ pub(crate) struct World<'a> {
     effects: Effects,
 }
 
-/// Whether events or arrivals may remain after a batch of them.
+/// Whether the event loop may have work left after a batch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum BatchStatus {
     Pending,
     Done,
 }
 
-/// Construction.
 impl<'a> World<'a> {
     pub(crate) fn new(trial: &'a Trial<'a>, scope: OpScope) -> World<'a> {
         World::with_filter(trial, scope, OpFilter::Scope(scope))
     }
 
-    /// Creates a world in which everything that happens to one key is the same as in the whole
-    /// trial. Leaves out the reads of all other keys if they cannot influence it.
+    /// Creates a world that reproduces exactly what happens to `key` in the full trial. Skips reads
+    /// of other keys when they can't affect it.
     pub(crate) fn for_key(trial: &'a Trial<'a>, namespace: NamespaceIx, key: KeyId) -> World<'a> {
         if !trial.case.keys_are_independent() {
             return World::new(trial, OpScope::Everything);
@@ -65,7 +66,7 @@ impl<'a> World<'a> {
         World::with_key_reads(trial, namespace, key)
     }
 
-    /// Creates a world with all writes, and the reads of one key.
+    /// Creates a world that simulates every write but only the reads of `key`.
     pub(crate) fn with_key_reads(
         trial: &'a Trial<'a>,
         namespace: NamespaceIx,
@@ -105,7 +106,7 @@ impl<'a> World<'a> {
         world
     }
 
-    /// A world without arrivals, servers, faults or observers, in which no location has caches yet.
+    /// Creates a bare world with no arrivals, stations, faults, observers, or caches.
     pub(crate) fn idle(
         trial: &'a Trial<'a>,
         scope: OpScope,
@@ -131,9 +132,8 @@ impl<'a> World<'a> {
     }
 }
 
-/// The event loop.
 impl World<'_> {
-    /// Runs until no events and no arrivals remain, or until the world gives up.
+    /// Runs the event loop until all events and arrivals are drained or `needs_rerun` becomes true.
     pub(crate) fn run(&mut self, on_progress: &OnProgress) -> Result<(), TrialError> {
         let mut last_progress = 0.0;
         loop {
@@ -144,7 +144,7 @@ impl World<'_> {
                 }
             }
 
-            // The queues of an execution that has given up mean nothing.
+            // Skip the limit checks for an abandoned run, since its queue state is meaningless.
             let needs_rerun = self.needs_rerun();
             if !needs_rerun {
                 self.check_limits()?;
@@ -162,15 +162,15 @@ impl World<'_> {
         }
     }
 
-    /// Returns an error if the world has exceeded a limit of the trial.
+    /// Returns an error if the trial has exceeded its queue limit or budget.
     pub(crate) fn check_limits(&mut self) -> Result<(), TrialError> {
         self.stations.check_limit()?;
         let context = &self.context;
         context.budget.check(context.trial, context.now())
     }
 
-    /// Whether a freed version was needed, so that the trial has to be repeated without garbage
-    /// collection.
+    /// Returns true if the trial needed a version that was already freed, and so must be rerun
+    /// without garbage collection.
     pub(crate) fn needs_rerun(&self) -> bool {
         self.groups
             .iter()
@@ -188,7 +188,7 @@ impl World<'_> {
         BatchStatus::Pending
     }
 
-    /// The share of the simulated time that has passed, at most 1.
+    /// Returns the elapsed fraction of simulated time, capped at 1.
     fn progress(&self) -> f64 {
         let trial = self.context.trial;
         if let Some(sample) = &trial.sample {
@@ -227,12 +227,12 @@ impl World<'_> {
         true
     }
 
-    /// The time and the priority of the next arrival, to compare with those of the next event.
+    /// Returns the next arrival's time and priority, for ordering it against the next event.
     #[inline(always)]
     fn next_arrival(&self) -> Option<(Time, Priority)> {
         let (at, priority) = self.clients.arrivals.peek()?;
-        // Rows of a trace with the same time begin in order, so a write waits for the read in the
-        // row before it.
+        // Trace rows with equal timestamps must start in row order, so don't let a write overtake
+        // the preceding read.
         if at == self.context.reads_started_at {
             return Some((at, priority::READ_STARTS));
         }
@@ -248,10 +248,10 @@ impl World<'_> {
         self.route_effects();
     }
 
-    /// Prefetches the cache entries for the arrivals that have just been drawn.
+    /// Prefetches cache entries for the latest batch of arrivals.
     fn prefetch(&mut self) {
         let arrivals = self.clients.arrivals.just_merged();
-        // Most often, all of them use the same cache.
+        // The whole batch usually targets one cache, so look it up once per run.
         for run in arrivals.chunk_by(NextArrival::shares_cache_with) {
             let first = &run[0];
             let namespace = self.context.trial.case.client_groups[first.client_group].namespace;

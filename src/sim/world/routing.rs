@@ -1,4 +1,4 @@
-//! Hands each event and effect to its subsystems.
+//! Dispatches events and effects to the subsystems that handle them.
 
 use edgelag_base::{Failure, NamespaceIx};
 use edgelag_model::cache::ReadResponse;
@@ -19,7 +19,7 @@ use crate::server::task::Job;
 use crate::session::history::Record;
 use crate::trace::{StepKind, TraceId};
 
-/// What each subsystem may touch.
+/// Split borrows that give each subsystem only the state it may access.
 impl<'a> World<'a> {
     #[inline(always)]
     pub(crate) fn clients(&mut self) -> ClientHandler<'_, 'a> {
@@ -66,7 +66,8 @@ impl<'a> World<'a> {
         self.replicas(self.replica_ops.namespace(replica_op.id()))
     }
 
-    /// Lets the observers, if there are any, look at the trial.
+    /// Calls `notify` with a read-only view of the trial, then flushes the observers' output. Does
+    /// nothing if there are no observers.
     #[inline]
     pub(crate) fn observe(&mut self, notify: impl FnOnce(&mut Observers, &TrialView)) {
         let Some(observers) = &mut self.observers else {
@@ -128,7 +129,8 @@ impl World<'_> {
         }
     }
 
-    /// Routes effects until none are left. Whoever calls a subsystem must call this afterward.
+    /// Dispatches pending effects until none remain. This must run after every call into a
+    /// subsystem.
     pub(crate) fn route_effects(&mut self) {
         while let Some(effect) = self.effects.pop() {
             match effect {
@@ -215,7 +217,8 @@ impl World<'_> {
         self.caches(commit.namespace).send_purges(commit.write);
         let record = self.clients().record_commit(commit);
 
-        // A change was announced when it committed in its source.
+        // Writes from a change stream were already announced when they committed in the source
+        // namespace.
         if self.groups[commit.namespace].spec.change_stream.is_none() {
             self.observe(|observers, view| observers.on_commit(view, commit));
             self.announce(commit, record);
@@ -224,7 +227,7 @@ impl World<'_> {
             .send(&mut self.context, &self.groups, commit);
     }
 
-    /// Tells all namespaces that will receive a write, directly or not, that it has committed.
+    /// Recursively notifies every downstream namespace that a write has committed.
     fn announce(&mut self, commit: &Commit, record: Option<Record>) {
         let Commit {
             namespace,

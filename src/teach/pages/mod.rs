@@ -1,4 +1,4 @@
-//! The pages of `edgelag play`, and their server.
+//! Builds and serves the `edgelag play` web pages.
 
 mod engine;
 mod game;

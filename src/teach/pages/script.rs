@@ -1,8 +1,8 @@
-//! Links ES modules into the one script of a page.
+//! A minimal ES module bundler.
 //!
-//! A page must work as a single file under a strict Content Security Policy, and building edgelag
-//! must not need Node.js. So this hoists all modules into one scope, as bundlers do. It supports
-//! named imports without `as`, and `export` in front of a declaration.
+//! Each page has to work as a single file under a strict Content Security Policy, and the edgelag
+//! build can't depend on Node.js. The bundler therefore concatenates all modules into one scope
+//! (scope hoisting). It only supports named imports without `as`, and `export` on declarations.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ macro_rules! modules {
     ($($path:literal,)*) => { &[$(($path, include_str!($path)),)*] };
 }
 
-/// The path and the source of each module.
+/// Every JavaScript module, as `(path, source)`.
 const MODULES: &[(&str, &str)] = modules![
     "game/cache.js",
     "game/chart.js",
@@ -75,7 +75,7 @@ const MODULES: &[(&str, &str)] = modules![
     "playback/world.js",
 ];
 
-/// The module at a path and all that it imports, in the order in which a browser would run them.
+/// Bundles `entry` and its transitive imports into one script, in ES module evaluation order.
 pub(super) fn bundle(entry: &str) -> String {
     let mut script = "\"use strict\";\n".to_owned();
     append_module(entry, &mut BTreeSet::new(), &mut script);
@@ -103,7 +103,8 @@ fn append_module(path: &str, visited: &mut BTreeSet<String>, script: &mut String
     script.push_str(&body);
 }
 
-/// The path that a relative specifier, such as `../common/dom.js`, has in a module.
+/// Resolves a relative import specifier, such as `../common/dom.js`, against the importing module's
+/// path.
 fn resolve(importer: &str, specifier: &str) -> String {
     let mut parts: Vec<&str> = importer.split('/').collect();
     parts.pop();
@@ -123,8 +124,8 @@ mod tests {
 
     use super::bundle;
 
-    /// In one scope, a second function would silently replace the first. Browsers reject all other
-    /// duplicate names.
+    /// After scope hoisting, a function silently overrides an earlier one with the same name.
+    /// Browsers report every other name collision as an error.
     #[test]
     fn bundled_function_names_are_unique() {
         for entry in ["game/main.js", "play/main.js"] {

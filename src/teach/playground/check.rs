@@ -1,4 +1,4 @@
-//! Checks a scenario while it is edited.
+//! Validates a scenario as the user types.
 
 use serde::Serialize;
 
@@ -9,7 +9,7 @@ use edgelag_scenario::text::{Diagnostic, SourceMap};
 use crate::playground::builder::{Control, controls};
 use crate::playground::scenario_text::ScenarioText;
 
-/// What is known of a scenario before it runs.
+/// The result of validating a scenario without running it.
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
 pub(crate) enum CheckResult {
@@ -17,24 +17,24 @@ pub(crate) enum CheckResult {
     Invalid { errors: Vec<EditorDiagnostic> },
 }
 
-/// A valid scenario.
+/// A summary of a valid scenario.
 #[derive(Debug, Serialize)]
 pub(crate) struct Overview {
     title: String,
-    /// The expected number of simulated operations in one trial of all cases.
+    /// Expected simulated operations per trial, summed over all cases.
     operations: f64,
     controls: Vec<Control>,
 }
 
-/// An error with its span.
+/// A diagnostic to display in the editor.
 #[derive(Debug, Serialize)]
 pub(crate) struct EditorDiagnostic {
     message: String,
     /// A short label for the span; may be empty.
     label: String,
     help: Vec<String>,
-    /// Start and end in the text of the page, in the UTF-16 units of JavaScript; `None` if the
-    /// error is in another text.
+    /// Start and end offsets into the editor's text, in UTF-16 code units to match JavaScript
+    /// strings. `None` if the error is in another file.
     span: Option<[usize; 2]>,
 }
 
@@ -64,7 +64,7 @@ impl Overview {
 }
 
 impl EditorDiagnostic {
-    /// `file` is the name that `sources` have for the text of the page.
+    /// Converts a loader diagnostic. `file` is the name of the editor's text in `sources`.
     fn new(error: &Diagnostic, sources: &SourceMap, file: &str) -> EditorDiagnostic {
         let span = match sources.locate(&error.primary.span) {
             Some(source) if source.name == file => {

@@ -1,16 +1,16 @@
-//! Why a request of the page has no response.
+//! The error type for playground requests.
 
 use edgelag_scenario::text::LoadError;
 use edgelag_sim::TrialError;
 
 use crate::recording::RecordingError;
 
-/// The page shows the message instead of the result.
+/// A request failure. The page displays its message in place of the result.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RequestError {
     #[error("invalid request: {0}")]
     Invalid(#[from] serde_json::Error),
-    /// A choice of the builder, with the reason.
+    /// The builder rejected a change for the given reason.
     #[error("{0}")]
     Impossible(String),
     #[error("no read is stale")]

@@ -1,4 +1,4 @@
-//! The moving world, and explanations of the stale reads in it.
+//! Records the animated replay and explains the stale reads it shows.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +17,7 @@ use crate::playground::lessons::lessons;
 use crate::playground::scenario_text::ScenarioText;
 use crate::recording::{Recording, RecordingSelector, record};
 
-/// A stale read, as the moving world names it.
+/// A request to explain one stale read from the replay.
 #[derive(Debug, Deserialize)]
 pub(super) struct ExplainRequest {
     #[serde(flatten)]
@@ -27,31 +27,33 @@ pub(super) struct ExplainRequest {
     namespace: String,
     key: u32,
     location: String,
-    /// The start of the read, in nanoseconds since the start of the trial.
+    /// The read's start time, in nanoseconds from the start of the trial.
     begun_ns: u64,
-    /// Whether to test fixes, too, which takes longer.
+    /// Whether to also evaluate candidate fixes, which is slower.
     #[serde(default)]
     with_fixes: bool,
 }
 
-/// The explanation of a read.
+/// An explanation of a stale read, rendered for the page.
 #[derive(Debug, Serialize)]
 pub(super) struct ExplainedRead {
     heading: String,
     sentences: Vec<String>,
-    /// The chart of the read.
+    /// A chart illustrating the read.
     svg: String,
-    /// The best fix, if fixes were tested.
+    /// A one-line summary of the best fix. `None` unless fixes were evaluated.
     verdict: Option<String>,
-    /// A sentence with the results of each fix.
+    /// One sentence per fix, describing its results.
     fixes: Vec<String>,
 }
 
-/// Records the first trial of the first case that has something to show; of a lesson, the read that
-/// it explains. With other settings, a lesson shows the same key at the same time.
+/// Records trial 0 for the replay, using the only case or the first one with a read to feature.
+///
+/// A lesson features the read that its narrative explains. If the student has changed the settings,
+/// the replay still covers the same key and time window.
 ///
 /// # Errors
-/// No case can be recorded.
+/// Fails if the scenario is invalid or no case yields a recording.
 pub(super) fn record_replay(scenario: &ScenarioText) -> Result<Recording, RequestError> {
     let selector = match lessons().iter().find(|lesson| lesson.name == scenario.name) {
         Some(lesson) if lesson.scenario == scenario.text => lesson.selector(),
@@ -60,7 +62,8 @@ pub(super) fn record_replay(scenario: &ScenarioText) -> Result<Recording, Reques
     };
     let cases = scenario.load()?.cases;
 
-    // A link can give any scenario the name of a lesson.
+    // The lesson's key may not exist, because a shared link can attach a lesson's name to any
+    // scenario.
     if let Some((namespace, key)) = selector.key
         && !cases.iter().all(|case| {
             case.namespace_indices().any(|index| index == namespace)
@@ -89,10 +92,10 @@ fn find_namespace(case: &Case, name: &str) -> Option<NamespaceIx> {
     Some(NamespaceIx::from_position(position))
 }
 
-/// Explains a stale read.
+/// Reruns the read's trial to explain why it was stale, and optionally evaluates fixes.
 ///
 /// # Errors
-/// The scenario has no such read.
+/// Fails if the scenario can't be run or doesn't produce this stale read.
 pub(super) fn explain(read: &ExplainRequest) -> Result<ExplainedRead, RequestError> {
     let scenario = read.scenario.load()?;
     let mut labels = scenario.cases.iter().map(|case| &case.label);

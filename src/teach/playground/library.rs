@@ -1,4 +1,4 @@
-//! The scenarios that the page offers.
+//! The playground's built-in scenarios.
 
 use serde::Serialize;
 
@@ -6,42 +6,43 @@ use super::lessons::{Lesson, lessons};
 use edgelag_scenario::presets;
 use edgelag_scenario::text::Document;
 
-/// All scenarios, by kind. No two have the same name, which is their address in the page.
+/// The built-in scenarios, grouped by kind. Names must be unique because the page uses them in
+/// URLs.
 #[derive(Debug, Serialize)]
 pub struct Library {
-    /// What the builder opens with.
+    /// The builder's default scenario, as TOML.
     start: &'static str,
     lessons: &'static [Lesson],
     examples: Vec<Entry>,
-    /// The name and the description of each preset, for completion in the editor.
+    /// Each preset's `[name, description]`, for editor autocompletion.
     presets: Vec<[&'static str; 2]>,
 }
 
-/// A scenario to start from.
+/// An example scenario.
 #[derive(Debug, Serialize)]
 struct Entry {
     name: &'static str,
     title: String,
-    /// Its question.
+    /// The question that the scenario investigates, from its header comment.
     about: String,
     text: String,
 }
 
-/// The name and the text of each of these files in a folder.
+/// Embeds the named TOML files from a directory as `(name, contents)` pairs.
 macro_rules! scenario_files {
     ($folder:literal: $($name:literal),*) => {
         &[$(($name, include_str!(concat!($folder, $name, ".toml")))),*]
     };
 }
 
-/// Examples that run within seconds, and need no files.
+/// The examples to offer. Each must finish in seconds and need no input files.
 const EXAMPLES: &[(&str, &str)] = scenario_files!(
     "../../../scenarios/":
     "quickstart", "user-preferences", "quorum-n-r-w", "partition", "two-namespaces",
     "quorum-or-cache", "chunk-load-error", "job-cannot-find-row"
 );
 
-/// All scenarios that the page offers.
+/// Returns the built-in lessons, examples, and presets.
 pub fn library() -> Library {
     Library {
         start: super::builder::DEFAULT_SCENARIO,

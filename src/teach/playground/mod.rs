@@ -1,7 +1,7 @@
-//! Answers the requests of the playground, the page of `edgelag play`: JSON in, JSON out.
+//! The JSON request/response API behind the `edgelag play` pages.
 //!
-//! The server of the page runs this, or the page itself as WebAssembly (`tools/wasm`). All texts
-//! come from the page, which contains the files that its scenario names.
+//! The same code runs on the server or in the browser as WebAssembly (`tools/wasm`). It needs no
+//! file system, because the page sends each scenario along with the files it references.
 
 mod builder;
 mod check;
@@ -27,32 +27,33 @@ pub use lessons::{
 pub use library::{Library, library};
 pub(crate) use scenario_text::ScenarioText;
 
-/// A request of the page.
+/// A request from the browser, tagged by its `request` field.
 #[derive(Debug, Deserialize)]
 #[serde(tag = "request", rename_all = "kebab-case")]
 enum Request {
-    /// Checks a scenario; lists its errors, or its controls.
+    /// Validates a scenario and returns either its errors or its builder controls.
     Check(ScenarioText),
-    /// Applies a choice of the builder to the text of a scenario.
+    /// Edits a scenario's TOML to reflect a change to a builder control.
     Change(builder::Change),
     /// Searches for the TTL or machine count that meets the builder's SLO.
     Solve(builder::SolveRequest),
     /// Runs a scenario.
     Run(run::RunRequest),
-    /// Records what happens to one key, for the moving world.
+    /// Records one key's events for the animated replay.
     Record(ScenarioText),
-    /// Simulates the readers of "Catch the old value".
+    /// Simulates the game's reads ("Catch the old value").
     Reads(reads::ReadsRequest),
-    /// Explains a stale read of the moving world.
+    /// Explains a stale read selected in the replay.
     Explain(explain::ExplainRequest),
     /// Grades a student's prediction.
     Predict(lessons::Guess),
-    /// Runs a lesson with the settings that a student has chosen.
+    /// Runs a lesson with the student's settings.
     Try(lessons::Attempt),
 }
 
-/// Answers a request with a JSON object, which is a `failure` if the request fails. To stop it,
-/// the caller ends its process, or the worker of the page.
+/// Handles a JSON request and returns the JSON response. Errors are reported in a `failure` field.
+///
+/// To cancel a request, the caller must terminate the process or web worker that runs it.
 pub fn handle_request(request: &[u8]) -> Vec<u8> {
     dispatch(request).unwrap_or_else(|error| error_response(&error))
 }
@@ -72,7 +73,7 @@ fn dispatch(request: &[u8]) -> Result<Vec<u8>, RequestError> {
     Ok(response)
 }
 
-/// The response to a request that has failed: a JSON object whose only field is `failure`.
+/// Serializes `reason` as `{"failure": "..."}`.
 pub(crate) fn error_response(reason: &impl Display) -> Vec<u8> {
     #[derive(Serialize)]
     struct Failure {
@@ -84,8 +85,8 @@ pub(crate) fn error_response(reason: &impl Display) -> Vec<u8> {
     })
 }
 
-/// The `limits.memory` of the scenario that a request simulates; `None` for other requests, and for
-/// invalid ones.
+/// Returns `limits.memory` from the request's scenario, or `None` if the request is invalid or
+/// doesn't supply a scenario to simulate.
 pub fn memory_limit(request: &[u8]) -> Option<Bytes> {
     let scenario = match serde_json::from_slice(request).ok()? {
         Request::Solve(request) => request.scenario,

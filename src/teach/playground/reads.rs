@@ -1,4 +1,4 @@
-//! The responses to the readers of "Catch the old value".
+//! Simulates reads for the "Catch the old value" game.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,24 +7,23 @@ use edgelag_sim::record_trial;
 use crate::playground::error::RequestError;
 use crate::playground::scenario_text::ScenarioText;
 
-/// The time to live in seconds, and the CSV trace of the changes and the readers.
+/// A request to replay a CSV `trace` of writes and reads, with a cache TTL of `ttl` seconds.
 #[derive(Debug, Deserialize)]
 pub(super) struct ReadsRequest {
     ttl: u8,
     trace: String,
 }
 
-/// The reads in the order of their start: the version that each one returned, and its latency in
-/// nanoseconds.
+/// Each read's `(returned version, latency in nanoseconds)`, ordered by start time.
 #[derive(Debug, Serialize)]
 pub(super) struct ReadsResponse {
     reads: Vec<(u32, u64)>,
 }
 
-/// Simulates one trial with these readers.
+/// Replays the request's trace in a single trial.
 ///
 /// # Errors
-/// The trace is invalid, or exceeds a limit.
+/// Fails if the trace is invalid or exceeds a limit.
 pub(super) fn simulate(request: ReadsRequest) -> Result<ReadsResponse, RequestError> {
     let ttl = format!("\"{}s\"", request.ttl);
     let scenario = ScenarioText {

@@ -1,4 +1,4 @@
-//! Runs a scenario for the page.
+//! Runs a scenario and renders its results for the playground.
 
 use std::collections::BTreeMap;
 
@@ -11,36 +11,36 @@ use super::builder;
 use super::error::RequestError;
 use super::scenario_text::ScenarioText;
 
-/// What to run.
 #[derive(Debug, Deserialize)]
 pub(super) struct RunRequest {
     #[serde(flatten)]
     pub(super) scenario: ScenarioText,
-    /// The number of trials; that of the scenario by default.
+    /// Overrides the scenario's trial count.
     trials: Option<u32>,
-    /// What the page showed before the last change.
+    /// The visuals from before the latest edit, used to highlight what changed.
     baseline: Option<Visuals>,
-    /// Whether to show the builder's fixed tiles, and its cities even if they're empty.
+    /// Whether to use the builder's layout: a fixed set of tiles, and a map that includes unused
+    /// cities.
     #[serde(default)]
     is_editable: bool,
-    /// The result files to return. Those that the run does not have are omitted.
+    /// Names of the output files to return. Files that the run doesn't produce are skipped.
     #[serde(default)]
     files: Vec<String>,
 }
 
-/// What the page shows of a run.
+/// A run's rendered report and requested output files.
 #[derive(Debug, Serialize)]
 pub(super) struct RunResults {
     report: Excerpt,
-    /// For the request after the next change.
+    /// This run's visuals, which the page sends back as the `baseline` after the next edit.
     baseline: Visuals,
     files: BTreeMap<String, String>,
 }
 
-/// Runs a scenario as `edgelag run` does.
+/// Runs a scenario the same way as `edgelag run`.
 ///
 /// # Errors
-/// The scenario is invalid, or a trial exceeds its limits.
+/// Fails if the scenario is invalid or a trial exceeds its limits.
 pub(super) fn run(request: &RunRequest) -> Result<RunResults, RequestError> {
     let results = edgelag_api::run(&request.scenario.text, &request.options())?;
 

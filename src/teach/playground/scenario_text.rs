@@ -1,4 +1,4 @@
-//! A scenario as the page sends it.
+//! The wire format for scenarios in playground requests.
 
 use std::collections::BTreeMap;
 
@@ -9,20 +9,20 @@ use edgelag_base::SourceFile;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::LoadError;
 
-/// A scenario with the files that it names. The engine reads nothing else.
+/// A scenario bundled with its input files, which are the only files that the engine can read.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct ScenarioText {
-    /// The name of its results, such as `quickstart`.
+    /// The name used to label results, such as `quickstart`.
     pub(crate) name: String,
-    /// The scenario in TOML.
+    /// The TOML source.
     pub(crate) text: String,
-    /// The texts of the files that the page contains, by the names that the scenario uses.
+    /// Input file contents, keyed by the file name used in the scenario.
     #[serde(default)]
     pub(crate) inputs: BTreeMap<String, String>,
 }
 
 impl ScenarioText {
-    /// How errors name the text.
+    /// Returns the file name to show in diagnostics.
     pub(crate) fn file_name(&self) -> String {
         format!("{}.toml", self.name)
     }
@@ -41,7 +41,8 @@ impl ScenarioText {
         options
     }
 
-    /// Opens a file that the scenario names. The loader puts the error into its own message.
+    /// Opens a bundled input file. The error is a sentence fragment that the loader includes in its
+    /// diagnostic.
     pub(crate) fn open(&self, name: &str) -> Result<SourceFile, String> {
         const MISSING: &str = "the page does not contain it; run the scenario with `edgelag run`";
 

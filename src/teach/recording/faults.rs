@@ -1,4 +1,4 @@
-//! The faults during a recording.
+//! Collects the faults that are active during a recording.
 
 use std::collections::BTreeMap;
 
@@ -12,22 +12,23 @@ use edgelag_sim::counters::FaultPeriod;
 
 use super::period::Period;
 
-/// A period of a fault.
+/// One occurrence of a fault.
 #[derive(Clone, Debug, Serialize)]
 pub struct RecordedFault {
-    /// What happens, such as `FRA down`.
+    /// A short description, such as `FRA down`.
     pub label: String,
-    /// Whether the locations are down.
+    /// Whether the fault takes its locations down.
     pub is_outage: bool,
-    /// The affected locations; for links, those at one end. Empty if all are affected.
+    /// The affected locations, or empty for all locations. A link fault lists only one side of the
+    /// link.
     pub(crate) locations: Vec<u16>,
-    /// When the fault begins, which can be before the recording.
+    /// The start time, which may precede the recording.
     pub(crate) from_ns: i64,
-    /// When the fault ends, which can be after the recording.
+    /// The end time, which may be past the end of the recording.
     pub(crate) until_ns: i64,
 }
 
-/// The faults that affect a namespace during the recorded period.
+/// Returns the fault occurrences that affect namespace `index` and overlap `period`.
 pub(super) fn faults(
     case: &Case,
     index: NamespaceIx,

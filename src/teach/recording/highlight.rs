@@ -1,5 +1,7 @@
-//! Chooses the part of a trial that a recording shows by default: a write, and the reads that miss
-//! it elsewhere.
+//! Picks the default key and time window for a recording.
+//!
+//! A whole trial is too long to animate, so this module looks for a short excerpt with one write
+//! and the remote reads that miss it.
 
 use itertools::Itertools;
 
@@ -9,17 +11,17 @@ use edgelag_sim::{FailedFlow, History, Record};
 
 use super::period::Period;
 
-/// A part of a trial, seen from one key.
+/// The key and time window to record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Highlight {
     pub(super) namespace: NamespaceIx,
     pub(super) key: KeyId,
     pub(super) period: Period,
-    /// The read to show first.
+    /// The read that the replay features initially.
     pub(super) read: Option<FeaturedRead>,
 }
 
-/// Identifies a read among the operations of a recording.
+/// Identifies a recorded read by its location and start time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct FeaturedRead {
     pub(super) location: LocationIx,
@@ -49,15 +51,17 @@ impl Highlight {
     }
 }
 
-/// The preferred number of operations: enough to see the normal case too, and few enough to follow
-/// each one.
+/// The target operation count for a highlight. This is enough to show normal behavior for contrast,
+/// while a viewer can still follow every operation.
 const PREFERRED_OPERATIONS: usize = 24;
-/// The recording starts and ends with a pause of its length divided by this number.
+/// A window is padded on each side by `1 / MARGIN_DIVISOR` of its length.
 const MARGIN_DIVISOR: u64 = 24;
-/// The length of a story without stale reads: one second, so that its messages are seen.
+/// The minimum distance to search for surrounding reads. One second leaves room to show messages
+/// even when no read is stale.
 const MIN_SEARCH_RADIUS: Duration = Duration::from_secs(1);
 
-/// Frames a typical stale read, or else the first measured write. Returns `None` without either.
+/// Picks a highlight around a typical stale read, falling back to the first measured write that
+/// committed. Returns `None` if there is neither.
 pub(super) fn choose(history: &History) -> Option<Highlight> {
     let by_key = history
         .records
@@ -66,7 +70,7 @@ pub(super) fn choose(history: &History) -> Option<Highlight> {
     let history_for =
         |record: &Record| KeyHistory::new(by_key[&(record.namespace, record.key)].clone());
 
-    // A map shows most if the write comes from elsewhere, and the reader gets it in the end.
+    // The map is most informative when the write is remote and the reader eventually sees it.
     let penalty = |read: &Record| {
         let key_history = history_for(read);
         let write = key_history
@@ -99,13 +103,14 @@ pub(super) fn choose(history: &History) -> Option<Highlight> {
     Some(Highlight::new(write, frame.period, None))
 }
 
-/// Frames a read and the first write that it missed, or else the last write before it.
+/// Builds a highlight that spans `read` and the first write it missed. For a fresh read, uses the
+/// preceding write instead.
 pub(super) fn around(history: &History, read: &Record) -> Option<Highlight> {
     KeyHistory::new(history.records_for_key(read.namespace, read.key))
         .highlight(read, read.ended_at())
 }
 
-/// Frames the last stale read of a failed flow, if it has one.
+/// Builds a highlight around a failed flow's last stale read, if any.
 pub(super) fn around_flow(history: &History, flow: &FailedFlow) -> Option<Highlight> {
     let read = flow
         .attempts
@@ -115,26 +120,27 @@ pub(super) fn around_flow(history: &History, flow: &FailedFlow) -> Option<Highli
     around(history, read)
 }
 
-/// When the first write that a stale read missed had committed; `None` for other operations.
+/// Returns the commit time of the first write that `record` missed, or `None` if it isn't a stale
+/// read.
 fn first_missed_commit(record: &Record) -> Option<Time> {
     record.staleness().map(|stale| stale.first_missed)
 }
 
-/// The time around a write.
+/// A time window around a write.
 struct Frame {
     period: Period,
-    /// Whether it includes a read that returns the write at last.
+    /// Whether the window ends with a fresh read.
     ends_fresh: bool,
 }
 
-/// The operations on one key, in the order of their start.
+/// One key's operations, sorted by start time.
 struct KeyHistory<'a> {
     records: Vec<&'a Record>,
 }
 
 impl<'a> KeyHistory<'a> {
     fn new(mut records: Vec<&'a Record>) -> KeyHistory<'a> {
-        // A retry can be recorded before an earlier operation.
+        // Retries can appear out of order in the history.
         records.sort_by_key(|record| record.started_at);
         KeyHistory { records }
     }
@@ -158,7 +164,8 @@ impl<'a> KeyHistory<'a> {
             })
     }
 
-    /// Returns the end of the last read that missed the same write as this stale one.
+    /// Returns the latest end time among stale reads whose first missed write is the same as
+    /// `read`'s.
     fn last_miss(&self, read: &Record) -> Time {
         let misses = self
             .records
@@ -174,9 +181,11 @@ impl<'a> KeyHistory<'a> {
             .partition_point(|record| record.started_at < time)
     }
 
-    /// The time from the read that probably brought the old version to the cache of the `featured`
-    /// read, to the first fresh read there after `last_stale`. Either is left out if it is further
-    /// away than the staleness lasted.
+    /// Computes a window from `write` to `last_stale`, extended to show one read on each side.
+    ///
+    /// Both reads come from `featured`'s location: the last read before the write, which probably
+    /// cached the old version, and the first fresh read after `last_stale`. The search in each
+    /// direction is limited to the staleness duration or `MIN_SEARCH_RADIUS`, whichever is longer.
     fn frame(&self, write: &Record, featured: Option<&Record>, last_stale: Time) -> Frame {
         let radius = last_stale.since(write.started_at).max(MIN_SEARCH_RADIUS);
         let earliest = write.started_at.earlier_by(radius);

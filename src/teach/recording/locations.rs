@@ -1,4 +1,4 @@
-//! The locations of a recording.
+//! Provides the names, coordinates, and roles needed to draw locations on the map.
 
 use serde::Serialize;
 
@@ -7,22 +7,23 @@ use edgelag_base::{LocationIx, NamespaceIx};
 use edgelag_model::case::Case;
 use edgelag_model::topology::{edge_cities, find};
 
-/// A location as the map shows it.
+/// A location on the replay map.
 #[derive(Clone, Debug, Serialize)]
 pub struct RecordedLocation {
-    /// Its name in the scenario.
+    /// The name used in the scenario.
     pub name: String,
-    /// The city of a built-in location.
+    /// The city name, if `name` matches a built-in location or city.
     pub(crate) city: Option<&'static str>,
-    /// North is positive; `None` without coordinates.
+    /// Degrees north, or `None` if the location has no coordinates.
     pub(crate) latitude: Option<f64>,
-    /// East is positive; `None` without coordinates.
+    /// Degrees east, or `None` if the location has no coordinates.
     pub(crate) longitude: Option<f64>,
-    /// What the namespace has there: `clients`, `upper`, and `primary` or `replica`.
+    /// The location's roles in the recorded namespace: any of `clients`, `upper`, and either
+    /// `primary` or `replica`.
     pub(crate) roles: Vec<&'static str>,
 }
 
-/// All locations of a case, with their roles for a namespace.
+/// Lists every location in `case`, along with its roles in namespace `index`.
 pub(super) fn locations(case: &Case, index: NamespaceIx) -> Vec<RecordedLocation> {
     let mut locations = Vec::new();
     for (position, location) in case.locations.iter().enumerate() {
@@ -63,8 +64,8 @@ fn roles(case: &Case, index: NamespaceIx, location: LocationIx) -> Vec<&'static 
     roles
 }
 
-/// The city of a built-in location, or the city after which a location is named: `LHR` and `london`
-/// are London.
+/// Looks up a city by built-in location name or case-insensitive city name. For example, both `LHR`
+/// and `london` resolve to London.
 pub(crate) fn city(name: &str) -> Option<&'static str> {
     let find_by_city = || edge_cities().find(|location| location.city.eq_ignore_ascii_case(name));
     let location = find(name).or_else(find_by_city)?;

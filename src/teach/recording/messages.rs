@@ -1,4 +1,7 @@
-//! The messages of a recording.
+//! Reconstructs network messages from a trace so that the map can animate them.
+//!
+//! Most messages correspond to a single trace step. Redirected and hedged requests, and their
+//! responses, have to be pieced together from separate departure and arrival events.
 
 use std::collections::BTreeMap;
 
@@ -11,21 +14,22 @@ use edgelag_sim::{History, Payload, StepKind, TraceId, TraceStep};
 /// A message from one location to another.
 #[derive(Clone, Debug, Serialize)]
 pub struct RecordedMessage {
-    /// What the sender wants with it, which decides how it is drawn.
+    /// The message's purpose, which determines how the map draws it.
     pub kind: MessageKind,
-    /// The location of the sender.
+    /// The sender's location index.
     pub from: u16,
-    /// The location of the receiver.
+    /// The receiver's location index.
     pub to: u16,
-    /// When it is sent.
+    /// The send time.
     pub sent_ns: i64,
-    /// When it arrives; `None` if it is lost, or still under way at the end of the recording.
+    /// The arrival time, or `None` if the message was lost or its arrival is still unknown when the
+    /// recording ends.
     pub arrives_ns: Option<i64>,
-    /// Whether a fault or chance drops it.
+    /// Whether the message was dropped by a fault or random packet loss.
     pub(crate) is_lost: bool,
-    /// The version that it carries or purges, if any.
+    /// The version that the message carries or purges, if any.
     pub version: Option<u32>,
-    /// The number of the request that caused it, which is also that of the operation.
+    /// The originating request's number, which matches `RecordedOperation::request`.
     pub(crate) request: u32,
 }
 
@@ -35,21 +39,21 @@ pub struct RecordedMessage {
 pub enum MessageKind {
     /// Requests a value.
     Request,
-    /// Returns a value to a reader or to a cache.
+    /// Returns a value to a client or cache.
     Answer,
-    /// Brings a new value to a coordinator or replica.
+    /// Carries a new value to a coordinator or replica.
     Write,
-    /// Spreads a value between replicas.
+    /// Propagates a value between replicas.
     Gossip,
-    /// Confirms a write or the leadership of a replica.
+    /// Acknowledges a write or confirms a replica's leadership.
     Confirmation,
     /// Invalidates cache entries.
     Purge,
-    /// Lost before its content was known.
+    /// A lost message whose payload isn't in the trace.
     Unknown,
 }
 
-/// Numbers for requests, in the order of their first message.
+/// Maps trace IDs to sequential request numbers, assigned on each request's first message.
 #[derive(Debug, Default)]
 pub(super) struct RequestNumbers(BTreeMap<TraceId, u32>);
 
@@ -59,14 +63,14 @@ impl RequestNumbers {
         *self.0.entry(request).or_insert(next)
     }
 
-    /// `None` if the request caused no message.
+    /// Returns the number assigned to `request`, or `None` if it sent no messages.
     pub(super) fn get(&self, request: TraceId) -> Option<u32> {
         self.0.get(&request).copied()
     }
 }
 
-/// The messages between different locations that arrive at `from` or later, and the numbers of all
-/// requests.
+/// Extracts the cross-location messages that are in flight at or after `from`, sorted by send time.
+/// Also returns the request numbering for the whole trace.
 pub(super) fn messages(
     steps: &[TraceStep],
     history: &History,
@@ -87,23 +91,23 @@ pub(super) fn messages(
     (messages, reader.requests)
 }
 
-/// Where and when a message is sent or received.
+/// The location and time of a send or receive event.
 #[derive(Clone, Copy)]
 struct Endpoint {
     location: LocationIx,
     time: Time,
 }
 
-/// What becomes of a message.
+/// A message's delivery status.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Delivery {
     At(Time),
-    /// A later step may tell when it arrives.
+    /// The message is in flight. A later trace step may supply its arrival time.
     Pending,
     Lost,
 }
 
-/// The way of a message.
+/// A message's route and timing.
 #[derive(Clone, Copy)]
 struct Transit {
     from: LocationIx,
@@ -112,7 +116,7 @@ struct Transit {
     delivery: Delivery,
 }
 
-/// What a message says.
+/// A message payload, reduced to the parts that the animation needs.
 #[derive(Clone, Copy)]
 struct Content {
     kind: MessageKind,
@@ -132,27 +136,27 @@ impl MessageKind {
     }
 }
 
-/// Reads messages from the steps of a trace.
+/// Accumulates messages while scanning a trace.
 #[derive(Default)]
 struct MessageReader {
     messages: Vec<RecordedMessage>,
     requests: RequestNumbers,
-    /// The versions that writes received from their coordinators.
+    /// The coordinator-assigned version for each write.
     write_versions: BTreeMap<TraceId, Version>,
-    /// Operations on their way to another location than that of their client: the positions of
-    /// their messages.
+    /// The index in `messages` of each redirected or hedged request that hasn't arrived yet.
     pending_redirects: BTreeMap<TraceId, usize>,
-    /// Where and when operations were served.
+    /// The location and time at which each operation was served.
     served_at: BTreeMap<TraceId, Endpoint>,
-    /// The hedged copies that were answered first, by the original read.
+    /// Maps a read to its hedged copy, if the copy won the race.
     hedge_winners: BTreeMap<TraceId, TraceId>,
-    /// The last request that a coordinator refused.
+    /// The request that got the most recent coordinator reply, if that reply was a rejection.
     rejected_request: Option<TraceId>,
 }
 
 impl MessageReader {
     fn new(steps: &[TraceStep]) -> MessageReader {
-        // A write travels to its coordinator before it gets its version, so look ahead.
+        // Collect versions up front. A write's message to the coordinator appears in the trace
+        // before the step that assigns its version.
         let mut reader = MessageReader::default();
         for step in steps {
             if let StepKind::Issued {
@@ -277,7 +281,8 @@ impl MessageReader {
         });
     }
 
-    /// The content of an operation that goes to another location.
+    /// Classifies a forwarded operation as a write if it was assigned a version, and as a plain
+    /// request otherwise.
     fn forwarded_content(&self, request: TraceId) -> Content {
         match self.write_versions.get(&request) {
             Some(&version) => MessageKind::Write.with_version(version),
@@ -324,7 +329,7 @@ impl MessageReader {
         }
     }
 
-    /// Adds the response to an operation served away from its client's location.
+    /// Records the response to `client` if `request` was served at a different location.
     fn push_response(&mut self, request: TraceId, client: Endpoint, content: Content) {
         let Some(server) = self.served_at.remove(&request) else {
             return;
@@ -342,8 +347,8 @@ impl MessageReader {
         self.push(request, transit, content);
     }
 
-    /// Adds the responses to writes served at another location. The trace has only those to
-    /// reads.
+    /// Records acknowledgments for remotely served writes. Their arrival times come from `history`,
+    /// because the trace only has read responses.
     fn push_write_acks(&mut self, history: &History) {
         let mut writers: BTreeMap<Version, Endpoint> = BTreeMap::new();
         for record in &history.records {

@@ -1,7 +1,7 @@
-//! Recordings: everything that happens to one key during a part of a trial, as data for an
-//! animation.
+//! Turns a trace into animation data. A recording holds every operation, message, and stored
+//! version for one key during part of a trial.
 //!
-//! All times are nanoseconds since the start of the trial, and locations are positions in
+//! Timestamps are nanoseconds since the trial started. Locations are indices into
 //! [`Recording::locations`].
 
 mod faults;
@@ -31,41 +31,41 @@ use edgelag_sim::{
 use highlight::{FeaturedRead, Highlight};
 use period::Period;
 
-/// A recording has at most this many steps of the trace. If a part of a trial has more, the
-/// recording ends earlier.
+/// The maximum number of trace steps per recording. Longer recordings are truncated.
 pub const MAX_STEPS: usize = 5_000;
 
-/// What happened to one key during a part of a trial.
+/// All activity on one key during part of a trial.
 #[derive(Clone, Debug, Serialize)]
 pub struct Recording {
-    /// The label of the case; empty if the scenario has only one case.
+    /// The case label, which is empty for a single-case scenario.
     pub(crate) case: String,
-    /// The number of the trial, from 0.
+    /// The zero-based trial index.
     pub(crate) trial: u32,
-    /// The name of the namespace.
+    /// The namespace that contains the key.
     pub(crate) namespace: String,
-    /// The number of the key in its namespace, from 0.
+    /// The zero-based key index within the namespace.
     pub(crate) key: u32,
-    /// The first instant of the recording.
+    /// The start time (inclusive).
     pub(crate) from_ns: i64,
-    /// The first instant after the recording.
+    /// The end time (exclusive).
     pub(crate) until_ns: i64,
-    /// Whether the recording ends early, because it has [`MAX_STEPS`] steps.
+    /// Whether the recording was truncated at [`MAX_STEPS`] steps.
     pub is_cut: bool,
-    /// All locations of the case.
+    /// Every location in the case.
     pub locations: Vec<RecordedLocation>,
-    /// The replicas, and all caches that held the key.
+    /// Every replica, plus every cache that held the key.
     pub stores: Vec<Store>,
-    /// The messages between different locations, in the order of sending.
+    /// Cross-location messages, sorted by send time.
     pub messages: Vec<RecordedMessage>,
-    /// The operations of clients, in the order of their start.
+    /// Client operations, sorted by start time.
     pub operations: Vec<RecordedOperation>,
-    /// The newest committed version and the time since which it is the newest. The first entry can
-    /// be older than the recording.
+    /// The latest committed version over time, as `(version, commit time)` pairs. The first entry
+    /// may predate the recording.
     pub commits: Vec<(u32, i64)>,
     /// The faults that affect the namespace.
     pub faults: Vec<RecordedFault>,
-    /// The position of the selected read, or of a stale read that shows well why reads are stale.
+    /// The index in `operations` of the read to highlight: either the selected read or a
+    /// representative stale one.
     pub featured: Option<usize>,
     takeovers: Vec<Takeover>,
 }
@@ -74,42 +74,43 @@ pub struct Recording {
 #[derive(Clone, Debug, Serialize)]
 struct Takeover {
     at_ns: i64,
-    /// The new primary's position in [`Recording::locations`].
+    /// The new primary, as an index into [`Recording::locations`].
     location: u16,
 }
 
 /// The part of a trial to record.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct RecordingSelector {
-    /// The key; by default, a key with an instructive stale read.
+    /// The key to record. Defaults to one with a representative stale read.
     pub key: Option<(NamespaceIx, KeyId)>,
-    /// Start and end; by default, they enclose an instructive stale read of the key.
+    /// The start and end times. Defaults to a window around a representative stale read of the key.
     pub period: Option<(Time, Time)>,
-    /// The read to show instead of an instructive one, selected as by `edgelag why`. Given a
-    /// key and a period, its location and start time must match exactly.
+    /// Overrides the featured read, using the same matching rules as `edgelag why`. If `key` and
+    /// `period` are both set, the read's location and start time must match exactly.
     pub read: Option<ReadSelector>,
 }
 
-/// The reason why a trial cannot be recorded.
+/// An error that prevents recording a trial.
 #[derive(Clone, PartialEq, Eq, Debug, Error)]
 pub enum RecordingError {
-    /// The trial ended early.
+    /// The trial was aborted.
     #[error("{0}")]
     Trial(#[from] TrialError),
     /// No write committed after the warm-up.
     #[error("no write committed after the warm-up, so there is nothing to show")]
     NoWrites,
-    /// Replicas merge concurrent versions, so there is no newest version.
+    /// The named namespace merges concurrent versions, so its versions aren't totally ordered.
     #[error(
         "the replicas of namespace `{0}` merge concurrent versions, so no version is the newest one"
     )]
     Unordered(String),
 }
 
-/// Records a part of a trial.
+/// Runs `trial` with tracing and records the part that `selector` describes.
 ///
 /// # Errors
-/// If the trial exceeds a limit, has no writes, or its versions have no order.
+/// Fails if any namespace merges concurrent versions. If `selector` omits the key or period, also
+/// fails if the trial exceeds a limit or has no writes to show.
 pub fn record(
     case: &Case,
     trial: u32,
@@ -134,7 +135,8 @@ pub fn record(
     Ok(Recording::new(case, trial, &highlight, &traced_key))
 }
 
-/// Completes what the selector leaves open, which takes a run of the trial.
+/// Resolves `selector` to a concrete key, period, and featured read. This costs an extra trial run
+/// unless the selector specifies both the key and the period.
 fn select_highlight(
     case: &Case,
     trial: u32,
@@ -173,7 +175,8 @@ fn select_highlight(
     Ok(highlight)
 }
 
-/// The story around the first read that matches; `None` without such a read or a write before it.
+/// Builds a highlight around the first read that matches `selector`. Returns `None` if no read
+/// matches or no write precedes it.
 fn highlight_for_read(history: &History, selector: &ReadSelector) -> Option<Highlight> {
     let position = match pick(history, selector) {
         SelectedReads::Stale(reads) => reads[0].record,
@@ -236,7 +239,8 @@ impl Recording {
     }
 }
 
-/// The duration, or the instant after the last step if operations end later.
+/// Returns the trial's exclusive end time: the configured duration, or just past the last step if
+/// operations run longer.
 fn trial_end(case: &Case, steps: &[TraceStep]) -> Time {
     match steps.last() {
         Some(last) => case.duration.max(last.at + Duration::from_nanos(1)),
@@ -244,14 +248,15 @@ fn trial_end(case: &Case, steps: &[TraceStep]) -> Time {
     }
 }
 
-/// Where a period must end to have at most [`MAX_STEPS`] steps; `None` if it has no more.
+/// Returns the end time that limits `period` to [`MAX_STEPS`] steps, or `None` if it already fits.
 fn truncation_time(steps: &[TraceStep], period: Period) -> Option<Time> {
     let first = steps.partition_point(|step| step.at < period.from);
     let first_excess_step = steps.get(first + MAX_STEPS)?;
     (first_excess_step.at < period.until).then_some(first_excess_step.at)
 }
 
-/// The newest committed version over time: the one at `from`, and each later one.
+/// Returns `(version, commit time)` for the latest committed version as of `from`, and for each
+/// later commit that advances it.
 fn commits(steps: &[TraceStep], from: Time) -> Vec<(u32, i64)> {
     let mut commits: Vec<(u32, i64)> = Vec::new();
     for step in steps {

@@ -1,4 +1,4 @@
-//! The operations of clients in a recording.
+//! Builds a recording's client operations by joining the history with the trace.
 
 use std::collections::BTreeMap;
 
@@ -11,41 +11,42 @@ use edgelag_sim::{History, Record, StepKind, TraceId, TraceStep};
 use super::messages::RequestNumbers;
 use super::period::Period;
 
-/// An operation of a client. An update has two: a read, and a write after the response.
+/// A client operation. An update appears as two operations: a read, and then a write once the read
+/// returns.
 #[derive(Clone, Debug, Serialize)]
 pub struct RecordedOperation {
-    /// `read`, `write` or `delete`.
+    /// One of `read`, `write`, or `delete`.
     pub kind: &'static str,
-    /// The location of the client.
+    /// The client's location index.
     pub location: u16,
-    /// When it starts.
+    /// The start time.
     pub begun_ns: i64,
-    /// When the client gets the response or stops waiting; `None` if that is after the end of the
-    /// recording.
+    /// The time the client got a response or gave up, or `None` if it's still waiting when the
+    /// recording ends.
     pub(crate) ended_ns: Option<i64>,
-    /// The version that it returned or wrote, if known.
+    /// The version read or written, if known.
     pub version: Option<u32>,
-    /// Whether it returned "not found" or deleted the key.
+    /// Whether the operation is a delete or a read that returned "not found".
     pub(crate) is_absent: bool,
-    /// The reason, if it failed.
+    /// The failure reason, if the operation failed.
     pub(crate) failure: Option<&'static str>,
-    /// When a write committed.
+    /// The commit time, for a write that commits before the recording ends.
     pub committed_ns: Option<i64>,
-    /// How a read was answered.
+    /// The source of a read's response, such as `hit` or `fetched`.
     pub(crate) source: Option<&'static str>,
-    /// The number of newer committed versions that a read missed; 0 if it was fresh.
+    /// The number of committed versions that a read missed, or 0 for a fresh read.
     pub behind: u32,
-    /// When the first version that a stale read missed had committed.
+    /// The commit time of the first version that a stale read missed.
     pub missed_ns: Option<i64>,
-    /// The cause of a stale read, as in tables.
+    /// A stale read's cause, under the name that the output tables use.
     pub cause: Option<&'static str>,
-    /// Whether it started after the warm-up, so that results include it.
+    /// Whether the operation started after the warm-up and therefore counts toward the results.
     pub is_measured: bool,
-    /// The number of its request among the messages, if it caused any.
+    /// The request number that links this operation to its messages, or `None` if it sent none.
     pub(crate) request: Option<u32>,
 }
 
-/// What identifies a read both in the history and in the trace, which share no number.
+/// A composite key for joining reads between the history and the trace, which have no ID in common.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct ReadJoinKey {
     started_at: Time,
@@ -54,13 +55,13 @@ struct ReadJoinKey {
     version: Version,
 }
 
-/// What only the trace knows about a read.
+/// Read details that the trace has but the history lacks.
 struct TracedRead {
     request: TraceId,
     source: ResponseSource,
 }
 
-/// The operations of a trace, by what the history knows about them.
+/// An index for finding the traced operation that matches a history record.
 #[derive(Default)]
 struct TracedOperations {
     reads: BTreeMap<ReadJoinKey, TracedRead>,
@@ -115,7 +116,7 @@ impl TracedOperations {
     }
 }
 
-/// The operations that overlap a period, in the order of their start.
+/// Returns the operations that overlap `period`, sorted by start time.
 pub(super) fn operations(
     history: &History,
     steps: &[TraceStep],
@@ -147,11 +148,12 @@ pub(super) fn operations(
 }
 
 impl RecordedOperation {
-    /// The operation without what happens at `until` or later.
+    /// Converts a history record, omitting any response or commit at or after `until`.
     fn from_record(record: &Record, until: Time) -> RecordedOperation {
         let if_known = |time: Time| (time < until).then_some(time.signed_nanos());
         let has_ended = record.ended_at() < until;
-        // A write has its version as soon as the coordinator issues it, a read only on response.
+        // A write's version is known once the coordinator assigns it. A read's version isn't known
+        // until the response arrives.
         let version = if record.is_write() || has_ended {
             record.known_version()
         } else {
@@ -183,7 +185,7 @@ impl RecordedOperation {
     }
 }
 
-/// How a read was answered, for scripts.
+/// Returns the machine-readable name for `source`.
 const fn source_name(source: ResponseSource) -> &'static str {
     match source {
         ResponseSource::Hit => "hit",

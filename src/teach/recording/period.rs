@@ -1,8 +1,8 @@
-//! The part of a trial that a recording covers.
+//! The time window that a recording covers.
 
 use edgelag_base::Time;
 
-/// The time from `from` until just before `until`.
+/// The half-open time interval `[from, until)`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Period {
     pub(super) from: Time,

@@ -1,4 +1,4 @@
-//! The versions that replicas and caches hold during a recording.
+//! Tracks which version each replica and cache holds over the course of a recording.
 
 use serde::Serialize;
 
@@ -8,50 +8,51 @@ use edgelag_sim::Tier;
 
 use super::period::Period;
 
-/// A replica or a cache.
+/// A replica or cache, with its version history for the recorded key.
 #[derive(Clone, Debug, Serialize)]
 pub struct Store {
-    /// Whether it is a replica or a cache, and of which tier.
+    /// Identifies the store as a replica or gives its cache tier.
     pub kind: StoreKind,
-    /// The position of its location in the recording.
+    /// An index into `Recording::locations`.
     pub location: u16,
-    /// The number of the replica, or of the cache among those of its type at the location.
+    /// The replica index, or the cache's index within its tier and location.
     pub(crate) number: u16,
-    /// What it holds, in order of time.
+    /// The stored versions, in chronological order.
     pub held: Vec<HeldVersion>,
-    /// When the replica is down: start and end.
+    /// The replica's downtime, as `(start, end)` pairs.
     pub(crate) outages: Vec<(i64, i64)>,
 }
 
-/// The type of a store.
+/// A store's position in the read path.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum StoreKind {
     /// A replica.
     Replica,
-    /// A cache of the upper tier.
+    /// An upper-tier cache.
     Upper,
     /// An edge cache.
     Edge,
-    /// The cache of a process.
+    /// An in-process cache.
     Local,
 }
 
-/// A version in a store.
+/// An interval during which a store holds one version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 pub struct HeldVersion {
-    /// The version; 0 is the initial value.
+    /// The version number, where 0 is the key's initial value.
     pub version: u32,
-    /// When the store received it.
+    /// The time the store received this version.
     pub from_ns: i64,
-    /// When it was replaced or removed, or the end of the recording.
+    /// The time this version was replaced or removed, clamped to the end of the recording.
     pub until_ns: i64,
-    /// When the cache entry expires. Until it is replaced, it may still be served in some cases.
+    /// The cache entry's expiration time, if any. Some caches can serve an expired entry until it's
+    /// replaced.
     pub expires_ns: Option<i64>,
 }
 
-/// Returns all replicas, and the caches that hold the key during a period. Initial values date
-/// from `start`.
+/// Returns every replica, plus each cache that holds the key during `period`. Initial values get
+/// `start` as their timestamp.
 pub(super) fn stores(timeline: &KeyTimeline, start: Time, period: Period) -> Vec<Store> {
     let mut stores: Vec<Store> = timeline
         .nodes

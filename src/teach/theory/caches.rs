@@ -1,4 +1,5 @@
-//! Edge caches with a TTL in front of a single replica, with or without purges.
+//! Predicts hit ratio and staleness for TTL edge caches in front of a single replica, with optional
+//! purging.
 
 use edgelag_base::{NamespaceIx, Time};
 use edgelag_experiment::Scope;
@@ -50,7 +51,8 @@ const PURGED_STALE: Formula = Formula {
     ..PURGED_HITS
 };
 
-/// The values of a namespace; `None` if the formulas do not describe it.
+/// Predicts cache metrics for namespace `index`. Returns `None` if the TTL cache model doesn't
+/// apply.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let caches = EdgeCaches::new(case, index)?;
     let starts_warm = caches.namespace.starts_at < Time::ZERO;
@@ -61,13 +63,15 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
 
     match caches.clients.read_backs()[..] {
         [] => Some(predict_independent_reads(&caches)),
-        // Reads that follow writes are no random sample, so they have a formula of their own.
+        // A read-back is correlated with its write, so it doesn't see time averages and needs a
+        // separate formula.
         [flow] => Some(vec![predict_missed_writes(&caches, flow)?]),
         _ => None,
     }
 }
 
-/// Hits, staleness and fetches, if reads are independent of writes.
+/// Predicts the hit ratio and stale rate, assuming that reads are independent of writes. Without
+/// purges, also predicts version lag and the fetch rate.
 fn predict_independent_reads(caches: &EdgeCaches) -> Vec<Expected> {
     let mut cycles = Vec::new();
     for readers in caches.clients.readers() {
@@ -107,7 +111,8 @@ fn predict_independent_reads(caches: &EdgeCaches) -> Vec<Expected> {
     ]
 }
 
-/// The share of its cycle that `time` takes, averaged over all reads.
+/// Returns the fraction of each cycle spent in a state, averaged over `cycles` and weighted by read
+/// rate.
 fn read_weighted_fraction(cycles: &[Cycle], time_in_state: fn(&Cycle) -> f64) -> f64 {
     let mut weighted_sum = 0.0;
     let mut total_reads = 0.0;
@@ -119,8 +124,11 @@ fn read_weighted_fraction(cycles: &[Cycle], time_in_state: fn(&Cycle) -> f64) ->
     weighted_sum / total_reads
 }
 
-/// The share of flows that miss their user's write. The users must write where the replica is,
-/// so that the response to a write takes no time.
+/// Predicts the fraction of flows that violate read-your-writes.
+///
+/// The formula assumes instant write acknowledgments, so all writers must be colocated with the
+/// replica. Returns `None` if they aren't, if the tier uses purges, or if the read-back delay isn't
+/// constant.
 fn predict_missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
     let read_back = flow.steps.last()?;
     let delay = read_back.after.as_ref()?.as_constant()?.as_secs_f64();
@@ -133,7 +141,7 @@ fn predict_missed_writes(caches: &EdgeCaches, flow: &Flow) -> Option<Expected> {
         return None;
     }
 
-    // They include one read for each write.
+    // This rate already includes one read-back per write.
     let reads = clients.rate_at(OpKind::Read, location);
     let mut stale = 0.0;
     let mut total = 0.0;

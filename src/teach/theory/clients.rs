@@ -1,4 +1,5 @@
-//! What formulas need to know about the clients and the keys of a namespace.
+//! Checks that a workload meets the analytical models' assumptions, and reduces it to arrival rates
+//! and key popularity classes.
 
 use std::collections::BTreeSet;
 
@@ -7,23 +8,23 @@ use edgelag_model::case::{Case, ClientGroup, Flow, Namespace, UserSessions};
 use edgelag_model::conflicts::ConflictsSpec;
 use edgelag_model::workload::OpKind;
 
-/// The clients of a namespace, known to start all operations as Poisson processes with constant
-/// rates, and to choose keys by the popularity of the namespace.
+/// A namespace's clients, verified to have constant-rate Poisson arrivals and to draw keys from the
+/// namespace's popularity distribution.
 pub(super) struct PoissonClients<'a> {
     client_groups: Vec<&'a ClientGroup>,
     read_backs: Vec<&'a Flow>,
 }
 
-/// The reads that start at one location.
+/// The read traffic from one location.
 pub(super) struct Readers {
     pub(super) location: LocationIx,
-    /// Per second.
+    /// Reads per second.
     pub(super) reads: f64,
 }
 
 impl<'a> PoissonClients<'a> {
-    /// `None` if the namespace has no clients or other ones, or if anything fails, waits or is
-    /// retried.
+    /// Validates the clients of namespace `index`. Returns `None` if there are none, if any aren't
+    /// Poisson, or if their operations can fail, wait, or be retried.
     pub(super) fn new(case: &'a Case, index: NamespaceIx) -> Option<PoissonClients<'a>> {
         if !is_undisturbed(&case.namespaces[index]) {
             return None;
@@ -39,7 +40,8 @@ impl<'a> PoissonClients<'a> {
             return None;
         }
 
-        // The steps of flows depend on one another. Formulas know only a write that is read back.
+        // Flow steps are correlated. The only pattern with a formula is a write followed by a
+        // read-back.
         let mut read_backs = Vec::new();
         for step in client_groups
             .iter()
@@ -63,12 +65,12 @@ impl<'a> PoissonClients<'a> {
         &self.client_groups
     }
 
-    /// Whether operations of this kind occur at all.
+    /// Returns whether any client issues `kind` operations.
     pub(super) fn issues(&self, kind: OpKind) -> bool {
         self.rate(kind) > 0.0
     }
 
-    /// Operations of this kind per second at all locations.
+    /// Returns the rate of `kind` operations per second, summed over all locations.
     pub(super) fn rate(&self, kind: OpKind) -> f64 {
         self.client_groups
             .iter()
@@ -77,7 +79,7 @@ impl<'a> PoissonClients<'a> {
             .sum()
     }
 
-    /// Operations of this kind per second at one location.
+    /// Returns the rate of `kind` operations per second at `location`.
     pub(super) fn rate_at(&self, kind: OpKind, location: LocationIx) -> f64 {
         self.client_groups
             .iter()
@@ -94,7 +96,7 @@ impl<'a> PoissonClients<'a> {
             .collect()
     }
 
-    /// The locations that have reads, in their order.
+    /// Returns the read rate for each location that has reads, in location order.
     pub(super) fn readers(&self) -> Vec<Readers> {
         let mut readers = Vec::new();
         for location in self.locations() {
@@ -106,13 +108,13 @@ impl<'a> PoissonClients<'a> {
         readers
     }
 
-    /// The flows that write a key and read it back.
+    /// Returns the flows that write a key and then read it back.
     pub(super) fn read_backs(&self) -> &[&'a Flow] {
         &self.read_backs
     }
 }
 
-/// Whether a flow writes one key, and then reads it once.
+/// Returns whether `flow` writes a single key and then reads it back exactly once.
 fn is_read_back(flow: &Flow) -> bool {
     let [write, read] = &flow.steps[..] else {
         return false;
@@ -161,22 +163,20 @@ fn is_poisson(client_group: &ClientGroup) -> bool {
         && client_group.hedge.is_none()
 }
 
-/// Keys with nearly the same popularity.
+/// A bucket of keys with nearly equal popularity.
 pub(super) struct KeyClass {
-    /// The mean share of the operations that each of them gets.
+    /// The mean probability that an operation picks a given key in this class.
     pub(super) probability: f64,
-    /// Their number.
     pub(super) key_count: f64,
 }
 
-/// Keys belong to the same class if their shares differ by less than this ratio. The error of their
-/// mean is its square.
+/// The maximum relative popularity difference within a key class. Using the class mean introduces
+/// an error on the order of this value squared.
 const CLASS_WIDTH: f64 = 1e-3;
 
-/// Divides all keys of a namespace into classes, by halving ranges of keys.
+/// Partitions a namespace's keys into popularity classes by recursive bisection.
 ///
-/// From key to key, popularity only decreases or only increases, so the two ends of a range bound
-/// all shares in it.
+/// Popularity is monotonic in the key index, so it's enough to compare a range's endpoints.
 pub(super) fn key_classes(namespace: &Namespace) -> Vec<KeyClass> {
     let popularity = namespace.catalog.popularity();
     let all_keys = 0..namespace.catalog.count() as u32;

@@ -1,8 +1,11 @@
-//! The renewal cycle of an entry in an edge cache, on which all formulas about caches build.
+//! Models an edge cache entry as a renewal process. All the cache formulas build on this model.
 //!
-//! A read fetches the entry, it can be used until its TTL ends or a purge arrives, and the next
-//! read fetches it again. Reads are a Poisson process, so the share of reads in a state is the
-//! share of time in it (PASTA).
+//! In each cycle, a miss fetches the entry, the entry serves hits until it expires or is purged,
+//! and the cache waits for the next miss. Poisson arrivals see time averages (PASTA), so the
+//! fraction of reads that find a given state equals the fraction of time spent in it.
+//!
+//! For example, with 1 read/s, a 9 s TTL, and instant fetches, a cycle averages 10 s and the hit
+//! ratio is 90%.
 
 use edgelag_base::math::{exp, exp_m1};
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
@@ -15,14 +18,16 @@ use edgelag_model::workload::OpKind;
 use super::NANOS_PER_SECOND;
 use super::clients::{KeyClass, PoissonClients, key_classes};
 
-/// Maximum number of keys times locations, so that formulas take no longer than the simulation.
+/// A cap on key classes × locations, which keeps the formulas from taking longer than the
+/// simulation.
 const MAX_CYCLES: usize = 1_000_000;
-/// Longer delays of messages count as this, for their means.
+/// Message delays are clamped to this value when computing their means.
 const MAX_DELAY: Duration = Duration::from_secs(60);
 
-/// The life of one key in one cache. Rates are per second, times in seconds.
+/// The renewal cycle for one key in one cache. Rates are per second, and durations are in seconds.
 pub(super) struct Cycle {
-    /// How many entries live like this: the keys of one class, in all caches of a location.
+    /// The number of entries that this cycle represents: keys in the class × caches at the
+    /// location.
     pub(super) count: f64,
     pub(super) read_rate: f64,
     pub(super) write_rate: f64,
@@ -31,12 +36,12 @@ pub(super) struct Cycle {
     purge: Option<Purge>,
 }
 
-/// The mean times of a fetch, in seconds.
+/// The mean latency of each fetch leg, in seconds.
 #[derive(Clone, Copy)]
 pub(super) struct Fetch {
-    /// From the miss until the replica is read.
+    /// The time from the cache miss to the replica read.
     outbound: f64,
-    /// From then until the entry is stored.
+    /// The time from the replica read to the cache fill.
     inbound: f64,
 }
 
@@ -48,34 +53,34 @@ impl Fetch {
 
 #[derive(Clone, Copy)]
 struct Purge {
-    /// From the commit until the entry is removed, in seconds.
+    /// The time from commit to invalidation, in seconds.
     delay: f64,
-    /// The share of purges that never arrive.
+    /// The probability that a purge is lost.
     loss: f64,
 }
 
 impl Cycle {
-    /// The mean time from one fetch to the next.
+    /// Returns the mean time between fetches.
     pub(super) fn length(&self) -> f64 {
         1.0 / self.read_rate + self.fetch.outbound + self.fetch.inbound + self.usable_time()
     }
 
-    /// The mean time per cycle in which the entry can be used.
+    /// Returns the mean time per cycle during which the entry can serve hits.
     pub(super) fn usable_time(&self) -> f64 {
         decay_integral(self.delivered_purge_rate(), 0.0, self.ttl)
     }
 
-    /// The mean time per cycle in which reads are stale.
+    /// Returns the mean time per cycle during which an arriving read gets a stale value.
     pub(super) fn stale_time(&self) -> f64 {
         let inbound = self.fetch.inbound;
         let purge_rate = self.delivered_purge_rate();
         let loss_rate = self.write_rate - purge_rate;
 
-        // Reads that wait for a fetch which has already read the replica can be stale too.
+        // A read can also be stale if it coalesces onto a fetch that has already read the replica.
         let stale_while_fetching = inbound - decay_integral(self.write_rate, 0.0, inbound);
 
-        // While the entry is young, a purge that is still under way belongs to a write after the
-        // replica was read.
+        // Until `young_until`, less than one purge delay has passed since the replica read. Only
+        // the in-flight purges for writes after that read indicate a stale entry.
         let purge_delay = self.purge.map_or(0.0, |purge| purge.delay);
         let young_until = (purge_delay - inbound).clamp(0.0, self.ttl);
         let fresh_while_young = exp(-(purge_rate + loss_rate) * inbound)
@@ -86,13 +91,14 @@ impl Cycle {
         stale_while_fetching + self.usable_time() - (fresh_while_young + fresh_later)
     }
 
-    /// The time per cycle weighted by the number of missed versions, without purges.
+    /// Integrates the expected number of missed versions over one cycle, assuming no purges.
     pub(super) fn version_lag_integral(&self) -> f64 {
         let max_age = self.ttl + self.fetch.inbound;
         self.write_rate * max_age * max_age / 2.0
     }
 
-    /// The mean time per cycle in which the entry can be used and was read longer than `age` ago.
+    /// Returns the mean time per cycle during which the entry is usable and was read from the
+    /// replica more than `age` seconds ago.
     pub(super) fn time_older_than(&self, age: f64) -> f64 {
         (self.ttl + self.fetch.inbound - age).clamp(0.0, self.ttl)
     }
@@ -103,9 +109,10 @@ impl Cycle {
     }
 }
 
-/// The integral of exp(−rate · x) between two times.
+/// Integrates `exp(-rate * x)` over `[from, to]`.
 fn decay_integral(rate: f64, from: f64, to: f64) -> f64 {
-    /// Below this exponent the integrand is constant, and the rate may be zero.
+    /// Below this exponent, the integrand is treated as constant, which avoids dividing by a zero
+    /// rate.
     const NEGLIGIBLE: f64 = 1e-12;
 
     let length = to - from;
@@ -116,7 +123,8 @@ fn decay_integral(rate: f64, from: f64, to: f64) -> f64 {
     -exp(-rate * from) * exp_m1(-exponent) / rate
 }
 
-/// Edge caches in front of a single replica, which only reads, writes and purges influence.
+/// An edge tier that fits the renewal model: it fronts a single replica, and only reads, writes,
+/// and purges affect it.
 pub(super) struct EdgeCaches<'a> {
     pub(super) namespace: &'a Namespace,
     pub(super) tier: &'a TierSpec,
@@ -126,7 +134,8 @@ pub(super) struct EdgeCaches<'a> {
 }
 
 impl<'a> EdgeCaches<'a> {
-    /// The caches of a namespace; `None` if cycles do not describe them.
+    /// Builds the model for namespace `index`. Returns `None` if its assumptions don't hold or it
+    /// would exceed `MAX_CYCLES`.
     pub(super) fn new(case: &'a Case, index: NamespaceIx) -> Option<EdgeCaches<'a>> {
         let namespace = &case.namespaces[index];
         let tier = namespace.edge.as_ref().filter(|tier| is_plain(tier))?;
@@ -158,7 +167,7 @@ impl<'a> EdgeCaches<'a> {
         self.namespace.placement.at[0]
     }
 
-    /// The cycles of all keys at a location that has `reads` per second.
+    /// Returns one cycle per key class at `location`, given that location's total reads per second.
     pub(super) fn cycles_at(&self, location: LocationIx, reads: f64) -> Vec<Cycle> {
         let sub_caches = f64::from(self.tier.sub_caches);
         let writes = self.clients.rate(OpKind::Write);
@@ -228,7 +237,8 @@ impl<'a> EdgeCaches<'a> {
         fetch
     }
 
-    /// In seconds; zero within one location, which needs no message.
+    /// Returns the mean one-way delay in seconds. The delay within a location is zero, since no
+    /// message is sent.
     fn mean_delay(&self, leg: Leg, initiator: LocationIx, responder: LocationIx) -> f64 {
         if initiator == responder {
             return 0.0;
@@ -237,9 +247,11 @@ impl<'a> EdgeCaches<'a> {
     }
 }
 
-/// Whether entries live from their fill until their TTL ends or a purge of their key arrives.
+/// Returns whether `tier` is a plain TTL cache, where an entry lives from its fill until it expires
+/// or its key is purged.
 fn is_plain(tier: &TierSpec) -> bool {
-    // No `..`: a new option must state whether the formulas still hold.
+    // Destructure exhaustively, so that anyone adding an option has to decide whether the formulas
+    // still hold.
     let TierSpec {
         ref ttl,
         sliding_ttl,
@@ -252,14 +264,14 @@ fn is_plain(tier: &TierSpec) -> bool {
         stale_while_revalidate,
         write_through,
         ref purge,
-        // The formulas are not used for cases with servers or limited caches.
+        // Callers check for stations and capacity limits separately.
         capacity: _,
         service: _,
         concurrency: _,
         queue: _,
-        // The formulas account for this.
+        // The cycles model sub-caches explicitly.
         sub_caches: _,
-        // These only matter with other tiers or with failures.
+        // These options have no effect without other tiers or failures.
         ttl_capped: _,
         cap: _,
         refresh_with_edge: _,
@@ -282,16 +294,18 @@ fn is_plain(tier: &TierSpec) -> bool {
         && purge.as_ref().is_none_or(is_plain_purge)
 }
 
-/// A purge must also keep fetches that are under way from storing an old value: the lease.
+/// Returns whether `purge` is a single, unbatched, per-key purge with leases. Without a lease, an
+/// in-flight fetch could store a stale value after the purge.
 fn is_plain_purge(purge: &PurgeSpec) -> bool {
     let PurgeSpec {
         by,
         lease,
         repeat_after,
         batch,
-        // A plain tier never serves an expired entry.
+        // Soft and hard purges are equivalent here, since a plain tier never serves expired
+        // entries.
         soft: _,
-        // The formulas account for these.
+        // The cycles model delay and loss explicitly.
         delay: _,
         loss: _,
     } = *purge;

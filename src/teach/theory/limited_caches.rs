@@ -1,7 +1,9 @@
-//! Edge caches whose entries are evicted before their TTL ends: the approximation of Che.
+//! Predicts the hit ratio of edge caches that evict entries before they expire, using Che's
+//! approximation.
 //!
-//! Each entry stays for the same time t after its last read (LRU) or after its fetch (FIFO). In a
-//! large cache, this time hardly varies. It follows from the number of entries that fit.
+//! In a large cache, an entry is evicted a nearly constant *characteristic time* t after its last
+//! read (LRU) or its fetch (FIFO). Solving for the t at which expected occupancy equals capacity
+//! gives each key's hit ratio.
 
 use edgelag_base::math::exp;
 use edgelag_base::{LocationIx, NamespaceIx};
@@ -26,10 +28,11 @@ const FIFO: Formula = Formula {
              of caching systems, INFOCOM 2014; extended with fetch latency",
     ..LRU
 };
-/// In smaller caches, t varies too much.
+/// The smallest cache whose characteristic time is stable enough for Che's approximation.
 const MIN_ENTRIES: f64 = 100.0;
 
-/// The hit ratio of a namespace; `None` if the formulas do not describe it.
+/// Predicts the hit ratio for namespace `index`. Returns `None` if Che's approximation doesn't
+/// apply.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     let caches = EdgeCaches::new(case, index)?;
     let starts_at = caches.namespace.starts_at;
@@ -68,14 +71,15 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     ))
 }
 
-/// The limit of the caches at one location.
+/// The edge cache capacity and eviction policy at one location.
 struct EntryLimit {
     eviction: Eviction,
-    /// How many fit into all of them together.
+    /// The combined capacity of the location's caches.
     entries: f64,
 }
 
-/// `None` unless the caches are large, serve one namespace and count entries.
+/// Returns the edge cache capacity at `location`. Returns `None` unless the caches use LRU or FIFO,
+/// serve a single namespace, and have an entry-count limit of at least `MIN_ENTRIES`.
 fn capacity_at(case: &Case, index: NamespaceIx, location: LocationIx) -> Option<EntryLimit> {
     let caches = case.namespaces[index].limited_caches(Tier::Edge, location)?;
     let eviction = match caches.capacity.eviction {
@@ -97,18 +101,18 @@ fn capacity_at(case: &Case, index: NamespaceIx, location: LocationIx) -> Option<
     })
 }
 
-/// The policies that have a formula.
+/// An eviction policy with a known hit ratio formula.
 #[derive(Clone, Copy, PartialEq)]
 enum Eviction {
     Lru,
     Fifo,
 }
 
-/// How often a key is in the cache, if entries stay for a given time.
+/// One key's cache occupancy for a given characteristic time.
 struct Occupancy {
-    /// The share of time in which it has an entry.
+    /// The fraction of time that the key is cached.
     fraction: f64,
-    /// The derivative of `share` by the time for which entries stay.
+    /// The derivative of `fraction` with respect to the characteristic time.
     slope: f64,
 }
 
@@ -151,8 +155,8 @@ impl Eviction {
         }
     }
 
-    /// The time for which entries stay if this number of them fits, in seconds, by Newton's method.
-    /// `None` if all keys fit.
+    /// Solves for the characteristic time, in seconds, at a capacity of `entries`, using Newton's
+    /// method. Returns `None` if every key fits or the iteration doesn't converge.
     fn characteristic_time(self, cycles: &[Cycle], entries: f64) -> Option<f64> {
         const MAX_STEPS: u32 = 100;
         const RELATIVE_TOLERANCE: f64 = 1e-12;

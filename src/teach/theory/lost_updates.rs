@@ -1,4 +1,4 @@
-//! Updates of a single copy by clients that read, change and write back.
+//! Predicts lost updates when clients race to read-modify-write a key on a single replica.
 
 use itertools::Itertools;
 
@@ -25,7 +25,7 @@ const OVERWRITTEN: Formula = Formula {
     ..KEPT
 };
 
-/// The values of a namespace; `None` if the formulas do not describe it.
+/// Predicts lost-update metrics for namespace `index`. Returns `None` if the model doesn't apply.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let namespace = &case.namespaces[index];
     let is_plain = matches!(namespace.policy.kind(), PolicyKind::Single(_))
@@ -78,7 +78,8 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
     ])
 }
 
-/// The time from the read to the write at the replica, if it is the same for all updates.
+/// Returns the race window between an update's read and its write, as seen by the replica. Returns
+/// `None` unless the window is the same for every update.
 fn race_window(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Option<Duration> {
     let mut durations = Vec::new();
     for client_group in clients.client_groups() {
@@ -94,7 +95,7 @@ fn race_window(case: &Case, clients: &PoissonClients, replica: LocationIx) -> Op
     durations.into_iter().all_equal_value().ok()
 }
 
-/// `None` if the delays vary.
+/// Returns the round-trip time between `client` and `replica`, or `None` if it isn't constant.
 fn constant_round_trip(case: &Case, client: LocationIx, replica: LocationIx) -> Option<Duration> {
     if client == replica {
         return Some(Duration::ZERO);

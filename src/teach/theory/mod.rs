@@ -1,5 +1,7 @@
-//! Values that follow from formulas, beside the estimates of the simulation. Only scenarios with a
-//! shape that a formula describes have any.
+//! Compares simulation estimates with closed-form predictions.
+//!
+//! Each analytical model checks its own assumptions, and makes no predictions for a case that
+//! violates them.
 
 mod caches;
 mod clients;
@@ -16,32 +18,32 @@ use edgelag_model::case::{Case, MetricKey, Namespace};
 
 const NANOS_PER_SECOND: f64 = 1e9;
 
-/// A closed form, as reports print it.
+/// A closed-form expression, as displayed in reports.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Formula {
     /// The right-hand side, such as `λ / (cμ)`.
     pub(crate) expression: &'static str,
-    /// The meaning of its symbols.
+    /// Definitions for the symbols in `expression`.
     pub(crate) symbols: &'static str,
-    /// The publication, or the idea of the derivation.
+    /// A citation or a derivation sketch.
     pub(crate) source: &'static str,
 }
 
-/// An estimate beside the value that a formula gives.
+/// A simulation estimate paired with its closed-form prediction.
 #[derive(Clone, PartialEq, Debug)]
 pub struct TheoryRow {
-    /// The estimate of the simulation.
+    /// The summary row that holds the simulation estimate.
     pub simulated: SummaryRow,
-    /// The value of the formula, in the same unit.
+    /// The predicted value, in the same unit as the estimate.
     pub theory: f64,
-    /// The estimate minus the value of the formula, in standard errors; `None` if the error is
+    /// The z-score, `(estimate - theory) / standard error`, or `None` if the standard error is
     /// unknown.
     pub deviation: Option<f64>,
-    /// How `theory` was computed.
+    /// The formula that produced `theory`.
     pub(crate) formula: Formula,
 }
 
-/// A value that follows from a formula, with the row of the summary that estimates it.
+/// A closed-form prediction for the summary row that `scope` and `metric` identify.
 #[derive(Clone, Debug)]
 struct Expected {
     scope: Scope,
@@ -51,7 +53,7 @@ struct Expected {
 }
 
 impl Expected {
-    /// A value of a namespace over all locations.
+    /// Creates a prediction for `namespace`, aggregated across locations.
     fn new(namespace: &Namespace, metric: MetricKey, value: f64, formula: Formula) -> Expected {
         Expected {
             scope: Scope::for_namespace(&namespace.name),
@@ -61,7 +63,8 @@ impl Expected {
         }
     }
 
-    /// Pairs the value with its estimate; `None` if the summary has no such row.
+    /// Pairs this prediction with the matching estimate. Returns `None` if `summary` has no such
+    /// row.
     fn compare_with(&self, summary: &CaseSummary) -> Option<TheoryRow> {
         let row = summary.get(&self.scope, self.metric)?;
         let difference = row.estimate.value - self.value;
@@ -76,7 +79,8 @@ impl Expected {
     }
 }
 
-/// The estimates of a case for which a formula is known.
+/// Evaluates every formula that applies to `case` and pairs each prediction with its estimate in
+/// `summary`.
 pub fn compare_with_theory(case: &Case, summary: &CaseSummary) -> Vec<TheoryRow> {
     let mut predictions = Vec::new();
     for index in (0..case.namespaces.len()).map(NamespaceIx::from_position) {

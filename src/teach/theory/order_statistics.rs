@@ -1,18 +1,19 @@
-//! The k-th fastest of several independent round trips.
+//! Models quorum latency as an order statistic: the k-th fastest of n independent round trips.
 
 use edgelag_base::math::exp;
 
-/// A request and its response, with independent exponential delays.
+/// A round trip whose two legs have independent, exponentially distributed delays.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) struct RoundTrip {
-    /// The mean delay of the request, in seconds.
+    /// The mean request delay, in seconds.
     pub(super) request: f64,
-    /// The mean delay of the response, in seconds.
+    /// The mean response delay, in seconds.
     pub(super) response: f64,
 }
 
 impl RoundTrip {
-    /// The probability that the response has arrived by this time.
+    /// Returns the probability that the response arrives within `time` seconds (the hypoexponential
+    /// CDF).
     pub(super) fn cdf(self, time: f64) -> f64 {
         let a = self.request;
         let b = if nearly_equal(a, self.response) {
@@ -23,7 +24,8 @@ impl RoundTrip {
         1.0 - (a * exp(-time / a) - b * exp(-time / b)) / (a - b)
     }
 
-    /// The time by which practically all responses have arrived, where integrals can end.
+    /// Returns a time beyond which the tail probability is negligible, for use as an integration
+    /// limit.
     pub(super) fn upper_bound(self) -> f64 {
         const MEAN_MULTIPLIER: f64 = 60.0;
 
@@ -31,7 +33,7 @@ impl RoundTrip {
     }
 }
 
-/// The time until `k` of `n` round trips that start together have ended.
+/// The distribution of the time until `k` of `n` parallel round trips complete.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct KthFastest {
     pub(super) k: u16,
@@ -40,7 +42,7 @@ pub(super) struct KthFastest {
 }
 
 impl KthFastest {
-    /// The probability that at least `k` responses have arrived by this time.
+    /// Returns the probability that at least `k` responses arrive within `time` seconds.
     pub(super) fn cdf(self, time: f64) -> f64 {
         let p = self.round_trip.cdf(time);
 
@@ -56,7 +58,7 @@ impl KthFastest {
         integrate(self.round_trip.upper_bound(), |time| 1.0 - self.cdf(time))
     }
 
-    /// The inverse of [`KthFastest::cdf`], by bisection.
+    /// Inverts [`KthFastest::cdf`] by bisection.
     pub(super) fn quantile(self, q: f64) -> f64 {
         const ITERATIONS: u32 = 60;
 
@@ -74,23 +76,24 @@ impl KthFastest {
     }
 }
 
-/// Formulas for two exponential delays divide by the difference of their parameters. Equal ones are
-/// the limit of different ones, so they are moved apart by this ratio.
+/// The relative perturbation applied to nearly equal exponential parameters. The formulas divide by
+/// the parameters' difference, but the singularity is removable, so a small offset approximates the
+/// limit.
 const MIN_RELATIVE_DIFFERENCE: f64 = 1e-7;
 
-/// Whether two parameters are too close to divide by their difference.
+/// Returns whether `a` and `b` are too close to safely divide by their difference.
 pub(super) fn nearly_equal(a: f64, b: f64) -> bool {
     (a / b - 1.0).abs() < MIN_RELATIVE_DIFFERENCE
 }
 
-/// A parameter that is just far enough from this one.
+/// Perturbs `parameter` just enough to avoid dividing by a near-zero difference.
 pub(super) fn perturb(parameter: f64) -> f64 {
     parameter * (1.0 + MIN_RELATIVE_DIFFERENCE)
 }
 
-/// The integral from 0 to `end`, by Simpson's rule.
+/// Integrates `function` over `[0, end]` using Simpson's rule.
 pub(super) fn integrate(end: f64, function: impl Fn(f64) -> f64) -> f64 {
-    /// With this many steps, the error is far below that of any simulation.
+    /// This step count keeps the integration error far below any simulation's sampling error.
     const STEPS: u32 = 20_000;
 
     let width = end / f64::from(STEPS);
@@ -106,14 +109,15 @@ pub(super) fn integrate(end: f64, function: impl Fn(f64) -> f64) -> f64 {
     sum * width / 3.0
 }
 
-/// The number of ways to choose `k` of `n`.
+/// Returns the binomial coefficient, `n` choose `k`.
 pub(super) fn binomial(n: u16, k: u16) -> f64 {
     (0..k)
         .map(|i| f64::from(n - i) / f64::from(i + 1))
         .product()
 }
 
-/// Unlike `f64::powi`, whose precision is unspecified, this gives the same bits in every build.
+/// Raises `base` to `exponent` by repeated multiplication. The result is bit-identical across
+/// builds, which `f64::powi` doesn't guarantee.
 pub(super) fn power(base: f64, exponent: u16) -> f64 {
     (0..exponent).map(|_| base).product()
 }

@@ -1,4 +1,5 @@
-//! Servers with exponential service times and Poisson arrivals: M/M/c.
+//! Predicts a replica's utilization and queueing delay with the M/M/c model: Poisson arrivals,
+//! exponential service times, and c servers.
 
 use itertools::Itertools;
 
@@ -32,8 +33,8 @@ const QUEUE_LENGTH: Formula = Formula {
     ..UTILIZATION
 };
 
-/// The values of the servers at a single replica that answers all operations of the only namespace;
-/// `None` for other scenarios.
+/// Predicts utilization, wait time, and queue length. Returns `None` unless `case` has one
+/// namespace, whose single replica serves every operation as a stable M/M/c queue.
 pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
     let [namespace] = &case.namespaces[..] else {
         return None;
@@ -89,7 +90,8 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
     ])
 }
 
-/// The servers at the replica, if their queue is unlimited and requests wait nowhere else.
+/// Returns the replica's station, provided it's unsharded, has an unbounded queue, and is the only
+/// point where requests can wait.
 fn only_station(case: &Case) -> Option<&StationSpec> {
     let [station] = &case.stations[..] else {
         return None;
@@ -98,7 +100,8 @@ fn only_station(case: &Case) -> Option<&StationSpec> {
         .then_some(station)
 }
 
-/// In seconds, if all operations of the clients have the same exponential service time.
+/// Returns the mean service time in seconds, or `None` unless all operations are reads or writes
+/// with the same exponential service time distribution.
 fn mean_service_time(station: &StationSpec, clients: &PoissonClients) -> Option<f64> {
     let mut means = Vec::new();
     for kind in OpKind::ALL {
@@ -109,7 +112,7 @@ fn mean_service_time(station: &StationSpec, clients: &PoissonClients) -> Option<
         let service = match kind {
             OpKind::Read => ServiceKind::ReplicaRead,
             OpKind::Write => ServiceKind::ReplicaWrite,
-            // The read and the write of an update do not arrive independently of each other.
+            // An update's read and write are correlated, so their arrivals aren't Poisson.
             OpKind::Update | OpKind::Delete => return None,
         };
         means.push(station.service.get(service)?.exponential_mean()? / NANOS_PER_SECOND);
@@ -117,7 +120,8 @@ fn mean_service_time(station: &StationSpec, clients: &PoissonClients) -> Option<
     means.into_iter().all_equal_value().ok()
 }
 
-/// Erlang's C formula, from the recursion of his B formula.
+/// Returns the probability that a request has to wait (Erlang C), computed from the Erlang B
+/// recurrence. `load` is the offered load, λ/μ.
 fn erlang_c(servers: u32, load: f64) -> f64 {
     let mut erlang_b = 1.0;
     for count in 1..=servers {

@@ -1,5 +1,8 @@
-//! Partial quorums with exponential delays, as in PBS: latency, and freshness of reads after a
-//! commit.
+//! Predicts latency and read freshness for partial quorums with exponential delays, using the
+//! Probabilistically Bounded Staleness (PBS) model.
+//!
+//! The probability of a stale read decays exponentially after a commit. With R = 1 and a mean write
+//! delay of 10 ms, it takes 10 ln 40 ≈ 37 ms to fall from 40% to 1%.
 
 use itertools::Itertools;
 
@@ -38,7 +41,7 @@ const LATENCY: Formula = Formula {
     source: "order statistics: H. David, H. Nagaraja, Order Statistics, 3rd ed., 2003",
 };
 
-/// The values of a namespace; `None` if the formulas do not describe it.
+/// Predicts a namespace's metrics. Returns `None` if the PBS model doesn't apply.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let namespace = &case.namespaces[index];
     let model = QuorumModel::new(case, index)?;
@@ -46,7 +49,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
     let mut values = latencies(namespace, OpKind::Read, model.read_latency());
     values.extend(latencies(namespace, OpKind::Write, model.write_latency()));
 
-    // The writes of clients may overlap; only isolated ones follow the formula.
+    // The formula only holds for isolated writes, and client writes can overlap.
     if namespace.visibility.isolated_writes > 0 {
         values.extend(visibility(namespace, &model)?);
     }
@@ -62,7 +65,7 @@ fn latencies(namespace: &Namespace, op: OpKind, latency: KthFastest) -> Vec<Expe
     ]
 }
 
-/// The share of fresh reads at the commit, and the times until more of them are fresh.
+/// Predicts the fraction of fresh reads at commit time and the time-to-visibility percentiles.
 fn visibility(namespace: &Namespace, model: &QuorumModel) -> Option<Vec<Expected>> {
     let stale = model.stale_at_commit();
     let fresh_at_commit = MetricKey::rate(OpKind::Read, MetricName::FreshAtCommit);
@@ -87,7 +90,8 @@ fn visibility(namespace: &Namespace, model: &QuorumModel) -> Option<Vec<Expected
     Some(values)
 }
 
-/// Quorums whose clients are at one location, with the same exponential delays to all replicas.
+/// A quorum system with all clients at one location and identically distributed exponential delays
+/// to every replica.
 struct QuorumModel {
     sizes: QuorumSizes,
     read: RoundTrip,
@@ -139,16 +143,16 @@ impl QuorumModel {
         }
     }
 
-    /// The rate at which a write reaches a copy: the w of the formulas.
+    /// Returns w in the formulas: the reciprocal of the mean time for a write to reach a replica.
     fn write_arrival_rate(&self) -> f64 {
         1.0 / self.write.request
     }
 
-    /// The probability that a read which starts at the commit of a write misses it.
+    /// Computes the probability that a read misses a write if it starts just as the write commits.
     ///
-    /// The R copies that answer must all lack the write when the read reaches them. So the W
-    /// confirmations come from the other N − R copies. Given that they take a time c, a copy lacks
-    /// the write at a time r after the commit with probability exp(−w(c + r)).
+    /// The read must beat the write to all R responding replicas, so the W acks must come from the
+    /// other N − R. If those acks take time c, a replica still lacks the write at time r after the
+    /// commit with probability exp(−w(c + r)).
     fn stale_at_commit(&self) -> f64 {
         let QuorumSizes { n, r, w } = self.sizes;
         let others = n - r;
@@ -170,17 +174,18 @@ impl QuorumModel {
         (1.0 - arrives_before_commit) * self.read_beats_write_probability()
     }
 
-    /// The probability that R copies which lack a write at the start of a read still lack it when
-    /// the read reaches them: E[exp(−w Σ r)] over the times r until it reaches the R fastest.
+    /// Computes the probability that a read beats a write to all R responding replicas, given that
+    /// none had the write when the read started. This is E[exp(−w Σ r)], where r ranges over the
+    /// request delays to the R fastest responders.
     ///
-    /// With G(t) = E[exp(−w r); answered by t] for one copy and F(t) the probability of a response
-    /// by t, it is C(N, R) ∫ (1 − F)^(N − R) d(G^R).
+    /// Let F be a single replica's round-trip CDF and G(t) = E[exp(−w r); responded by t]. The
+    /// result is then C(N, R) ∫ (1 − F)^(N − R) d(G^R).
     fn read_beats_write_probability(&self) -> f64 {
         let QuorumSizes { n, r, .. } = self.sizes;
         let out = 1.0 / self.read.request;
         let back = 1.0 / self.read.response;
 
-        // The response arrives after r + s. With x = w + out,
+        // A round trip is a request delay r plus a response delay s. Substituting x = w + out gives
         // G(t) = out · back ∫₀ᵗ ∫₀^(t−r) exp(−x r − back s) ds dr.
         let mut x = self.write_arrival_rate() + out;
         if nearly_equal(x, back) {
@@ -198,7 +203,8 @@ impl QuorumModel {
     }
 }
 
-/// The mean delay of a message in seconds, if it is exponential and the same for all replicas.
+/// Returns the mean delay for `leg` in seconds, or `None` unless all replicas have the same nonzero
+/// exponential delay.
 fn common_mean_delay(
     case: &Case,
     leg: Leg,

@@ -1,4 +1,4 @@
-//! The files and options of `calibrate`.
+//! Tests how `calibrate` handles input files and options.
 
 use std::io::Write;
 use std::ops::Range;
@@ -31,7 +31,7 @@ fn keeps_mapped_location_among_many_unmapped_clients() {
     assert_contains_all(&output.stderr(), &["30 senders without a location"]);
 }
 
-/// Each of these seconds has 10 requests, each with a key of its own.
+/// Generates an access log that covers `seconds`, with one request per second for each of 10 keys.
 fn log_segment(address: &str, seconds: Range<usize>) -> String {
     (10 * seconds.start..10 * seconds.end)
         .map(|index| {
@@ -40,7 +40,8 @@ fn log_segment(address: &str, seconds: Range<usize>) -> String {
         .collect()
 }
 
-/// What `calibrate` says about two files of one log, in both orders.
+/// Runs `calibrate` on logs `a` and `b`, in both orders, and asserts that the output contains every
+/// string in `expected`.
 #[track_caller]
 fn assert_merged(a: &str, b: &str, expected: &[&str]) {
     let dir = TestDir::empty().file("a", a).file("b", b);
@@ -76,7 +77,7 @@ fn deduplicates_overlapping_segments() {
     }
 }
 
-/// Both have answered a request for the key 0 in each second.
+/// Both servers log an identical request for key 0 every second, but these are not duplicates.
 #[test]
 fn identical_requests_on_two_servers_count_twice() {
     let one = log_segment("10.0.0.1", 0..200);
@@ -118,8 +119,8 @@ fn rejects_unrecognized_files() {
     assert!(!dir.join("out.toml").exists());
 }
 
-/// Over 100 s: 3 requests a second from one address, of which each third writes, and 1 from
-/// another. Each key is used four times, so all are equally popular.
+/// The log covers 100 s. One address sends 3 requests/s, a third of them writes, and another sends
+/// 1 request/s. Every key appears four times, so popularity is uniform.
 #[test]
 fn infers_per_location_traffic_and_keys_from_log() {
     let mut log = String::new();
@@ -164,8 +165,8 @@ fn infers_per_location_traffic_and_keys_from_log() {
     );
 }
 
-/// A dashboard with 300 reads and a log of 100, in both orders. The folder of the result is
-/// missing.
+/// A dashboard export with 300 reads takes precedence over a log with 100, regardless of argument
+/// order. The command must also create the missing output directory.
 #[test]
 fn service_times_come_from_largest_sample() {
     let log =
@@ -188,7 +189,8 @@ fn service_times_come_from_largest_sample() {
     }
 }
 
-/// The limit is only a time-out. Work that grows with the square of the hosts takes minutes.
+/// Guards against quadratic behavior in the host count, which would take minutes. The CPU limit is
+/// only a timeout.
 #[test]
 #[ignore = "slow"]
 fn fping_input_scales_to_many_hosts() {
@@ -206,7 +208,7 @@ fn fping_input_scales_to_many_hosts() {
     );
 }
 
-/// One read a second, of seven pages. One visitor sends a tenth of them.
+/// The log has 1 read/s across seven pages, and a single visitor accounts for 10% of the traffic.
 #[test]
 fn calibrates_and_replays_plain_access_log() {
     let mut log = String::new();

@@ -1,11 +1,11 @@
-//! A workload with several namespaces, on presets and with options.
+//! Tests running a multi-namespace workload on presets selected with `--on`.
 
 use edgelag_test_support::fixtures::workloads::SHOP;
 
 use crate::edgelag::TestDir;
 
-/// By hand: 8 reads and 1 write per second are 21 and 2.6 million a month. D1 includes 25,000 and
-/// 50 million.
+/// At 8 reads/s and 1 write/s, a month has 21 million reads and 2.6 million writes. D1's plan
+/// includes 25 billion and 50 million, respectively.
 #[test]
 fn explains_zero_cost() {
     let dir = TestDir::empty().file("shop.toml", SHOP);

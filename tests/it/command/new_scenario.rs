@@ -1,4 +1,4 @@
-//! The scenario of `edgelag new`, on every preset.
+//! Tests that the starter scenario from `edgelag new` works on every preset.
 
 use snapbox::str;
 
@@ -40,8 +40,8 @@ writes = "0.1/s"
 "##]]);
 }
 
-/// No warning means that caches have filled, writes can be followed, servers are not overloaded,
-/// and no limit of the system is exceeded.
+/// The absence of warnings implies that caches are warm, writes can be tracked, no server is
+/// overloaded, and the workload is within the system's limits.
 #[test]
 #[ignore = "slow"]
 fn loads_without_warnings_on_every_preset() {
@@ -68,7 +68,8 @@ fn loads_without_warnings_on_every_preset() {
     assert!(warnings.is_empty(), "{warnings:#?}");
 }
 
-/// The presets of incidents name the replica that fails, which other systems may not have.
+/// Skips incident presets, because their faults target a specific replica that other systems may
+/// lack.
 #[test]
 #[ignore = "slow"]
 fn loads_on_other_systems() {
@@ -83,7 +84,7 @@ fn loads_on_other_systems() {
     }
 }
 
-/// Workers KV rejects a second write of a key within a second.
+/// Workers KV rate-limits each key to one write per second.
 #[test]
 #[ignore = "slow"]
 fn no_write_fails_on_workers_kv() {

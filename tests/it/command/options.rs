@@ -1,4 +1,5 @@
-//! The options of `run` that make cases: each gives the bytes of the scenario that spells it out.
+//! Tests command-line options. A `run` option that generates cases must match the equivalent
+//! scenario file's results byte for byte.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -55,7 +56,8 @@ error: 2 keys end with `ttl`
 "#]]);
 }
 
-/// Workers KV accepts no TTL below 30 s, and its preset refreshes entries 10 s before they expire.
+/// Workers KV has a minimum TTL of 30 s. A 5 s TTL is also shorter than the preset's 10 s
+/// refresh-ahead window, but must not abort the run.
 #[test]
 fn ttl_below_minimum_marks_row_as_disallowed() {
     let summary = TestDir::empty()
@@ -90,7 +92,8 @@ fn help_groups_list_all_commands() {
     let help = TestDir::empty().edgelag("--help").run().exits(0).stdout();
     assert!(help.ends_with("Start with `edgelag new my.toml`, then `edgelag run my.toml`.\n"));
 
-    // The completions come from the commands themselves, so a command without a group shows here.
+    // Completions are generated from the command definitions, so they include any command that the
+    // help groups omit.
     let completions = TestDir::empty()
         .edgelag("generate completions fish")
         .run()
@@ -99,7 +102,7 @@ fn help_groups_list_all_commands() {
     let mut commands = Vec::new();
     for line in completions.lines() {
         if line.contains(r#"needs_command" -f -a "#) {
-            // The name is the second text in quotes.
+            // The command name is the second quoted string.
             commands.extend(line.split('"').nth(3));
         }
     }

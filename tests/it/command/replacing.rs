@@ -1,5 +1,5 @@
-//! No command replaces a file that it did not write without `--force`, and none ever replaces its
-//! input.
+//! Tests overwrite protection. A command needs `--force` to overwrite a file that edgelag didn't
+//! write, and never overwrites its own input.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,15 +17,15 @@ use crate::edgelag::{CommandOutput, Edgelag, TestDir, signal, wait_until};
 
 const USER_DATA: &str = "a week of work\n";
 
-/// Settings with which a command would take many minutes.
+/// Options that make a command run for many minutes.
 const SLOW_OPTIONS: &str = "--set duration=100000s --set sample=off --trials 1000";
 
-/// The files that `s.toml` reads.
+/// `s.toml` and its transitive dependencies.
 const SCENARIO_FILES: &[&str] = &["s.toml", "base.toml", "rtt.csv", "trace.csv"];
 
 /// A command that writes a single file.
 struct Writer {
-    /// Its words, up to the path of the file. `~` stands for a blank within a word.
+    /// The command line, minus the trailing output path. `~` represents a space inside an argument.
     command: &'static str,
     inputs: &'static [&'static str],
 }
@@ -71,7 +71,7 @@ const WRITERS: &[Writer] = &[
     },
 ];
 
-/// A folder with the inputs of all [`WRITERS`].
+/// Creates a directory containing the input files for all [`WRITERS`].
 fn input_dir() -> TestDir {
     let base = SMALL.replace(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "rtt.csv""#);
     let scenario = indoc! {r#"
@@ -113,7 +113,7 @@ fn input_dir() -> TestDir {
         .file("engine.wasm", b"\0asm")
 }
 
-/// The content of each file below a folder.
+/// Recursively reads every file under `dir` into a map keyed by path.
 fn read_tree(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut files = BTreeMap::new();
     for entry in fs::read_dir(dir).unwrap() {
@@ -132,7 +132,7 @@ fn edgelag(dir: &TestDir, command: &str) -> Edgelag {
     args.fold(dir.edgelag(""), Edgelag::arg)
 }
 
-/// The command must end at once with this reason, and change no file.
+/// Asserts that `command` fails fast with `reason` on stderr and leaves every file unchanged.
 #[track_caller]
 fn assert_rejected(dir: &TestDir, command: &str, reason: &str) {
     let before = read_tree(&dir.join("."));
@@ -144,7 +144,7 @@ fn assert_rejected(dir: &TestDir, command: &str, reason: &str) {
     assert!(read_tree(&dir.join(".")) == before, "{command}");
 }
 
-/// The names of the commands that a help text lists.
+/// Parses the subcommand names from `--help` output.
 fn subcommands(help: &str) -> Vec<&str> {
     let Some((_, lists)) = help.split_once("<COMMAND>\n") else {
         return Vec::new();
@@ -157,7 +157,8 @@ fn subcommands(help: &str) -> Vec<&str> {
         .collect()
 }
 
-/// The properties below must cover a new command, too.
+/// Fails if a new command writes a file but is missing from `WRITERS`, which drives the tests
+/// below.
 #[test]
 fn writer_list_is_complete() {
     let dir = TestDir::empty();
@@ -199,7 +200,8 @@ fn overwriting_existing_file_requires_force() {
             assert_rejected(&dir, &format!("{command} {name}"), "already exists");
         }
 
-        // This probe has no store; it gets as far as its first command.
+        // `probe` has no store to talk to here, so it only gets as far as running its first
+        // command.
         let forced = edgelag(&dir, &format!("{command} mine --force"));
         if command.starts_with("probe") {
             assert!(!forced.run().stderr().contains("already exists"));
@@ -255,7 +257,7 @@ fn redirected_stdin_counts_as_input() {
     assert_eq!(dir.text("small.toml"), SMALL);
 }
 
-/// Opens a file as `>>` does.
+/// Opens a file in append mode, like the shell's `>>`.
 fn open_for_append(dir: &TestDir, name: &str) -> fs::File {
     let file = fs::File::options().append(true).open(dir.join(name));
     file.unwrap()
@@ -337,7 +339,7 @@ fn output_race_preserves_both_files() {
     assert!(dir.text(fallback_path.trim()).starts_with("client,op,key,"));
 }
 
-/// The results of a run and of an explanation.
+/// Creates a directory with the output of both `run` and `why` in `out`.
 fn dir_with_results() -> TestDir {
     let dir = TestDir::with_small();
     dir.edgelag("run small.toml -q -o out").run().exits(0);
@@ -345,7 +347,7 @@ fn dir_with_results() -> TestDir {
     dir
 }
 
-/// The manifest must have the checksum of each other file of `out`.
+/// Asserts that the manifest records the correct SHA-256 for every file in `out` except itself.
 #[track_caller]
 fn assert_checksums(dir: &TestDir) {
     let manifest = dir.json("out/run.json");

@@ -1,4 +1,5 @@
-//! The results folder: ownership, content, and the state after an interrupted run.
+//! Tests the results directory: which files a run writes, which it may overwrite, and what an
+//! interrupted run leaves behind.
 
 use std::fs;
 
@@ -9,11 +10,11 @@ use edgelag_test_support::repository::has_extension;
 use super::assert_complete;
 use crate::edgelag::{Edgelag, TestDir, run_and_interrupt, wait_until};
 
-/// No folder can be created below a regular file, not even by root.
+/// The output path is nested under a regular file, so creating it fails even as root.
 #[test]
 fn invalid_output_dir_fails_before_run() {
     let dir = TestDir::with_small();
-    // The simulation would take minutes, so the error must come first.
+    // Simulating would take minutes, so the CPU limit catches a late error.
     let run = dir
         .edgelag("run small.toml -o small.toml/out --set duration=100000s")
         .cpu_limit(5);
@@ -36,7 +37,7 @@ fn output_files_match_manifest() {
     assert!(names.contains(&"summary.csv".to_owned()));
     assert!(names.iter().all(|name| !has_extension(name, "png")));
 
-    // The stored scenario gives the same bytes when run again.
+    // Rerunning the manifest's resolved scenario reproduces the results byte for byte.
     let rerun_dir = TestDir::empty().file("small.toml", manifest["resolved"].as_str().unwrap());
     rerun_dir.edgelag("run small.toml").run().exits(0);
     assert_eq!(
@@ -45,7 +46,7 @@ fn output_files_match_manifest() {
     );
 }
 
-/// A rerun replaces its own files and removes outdated ones.
+/// A rerun overwrites the previous results and deletes obsolete ones, but keeps the user's files.
 #[test]
 #[ignore = "slow"]
 fn rerun_replaces_previous_results() {
@@ -63,8 +64,7 @@ fn rerun_replaces_previous_results() {
     assert_eq!(assert_complete(&dir, "out")["seed"], 8);
 }
 
-/// A folder with other files is rejected unless forced. Even then only edgelag's own files
-/// are replaced.
+/// Even with `--force`, the run overwrites only files whose names collide with its output.
 #[test]
 fn dir_with_user_files_requires_force() {
     let dir = TestDir::with_small();
@@ -87,7 +87,7 @@ error: mine contains files that are not edgelag results
     assert!(dir.text("mine/summary.csv").starts_with("scenario,case,"));
 }
 
-/// A forged manifest cannot cause a run to remove files outside the folder.
+/// Guards against path traversal through the manifest's file list.
 #[test]
 fn forged_manifest_cannot_delete_outside_files() {
     let dir = TestDir::with_small().file("mine.txt", "mine");
@@ -105,16 +105,17 @@ fn forged_manifest_cannot_delete_outside_files() {
     assert_eq!(dir.text("mine.txt"), "mine");
 }
 
-/// 4,000 trials that would take minutes.
+/// Builds a 4,000-trial `run` command that would take minutes to finish.
 fn long_run(dir: &TestDir) -> Edgelag {
     dir.edgelag("run small.toml -o out --threads 2 --trials 4000 --set duration=2000s")
 }
 
-/// A second run into the same folder is rejected and does not affect the first.
+/// The first run locks the directory, so a second run fails instead of interfering with it.
 #[test]
 fn rejects_concurrent_run_in_same_dir() {
     let dir = TestDir::with_small();
-    // It must finish no trial, which the last run would keep in a file of its own.
+    // This run must not complete a trial, or the final run would set that trial aside in an extra
+    // file.
     let endless = dir.edgelag("run small.toml -o out --threads 1 --set sample=off --trials 1");
     let mut first = endless.set("duration=1000000s").cpu_limit(20).spawn();
     wait_until("the lock", || dir.join("out/.edgelag.lock").exists());
@@ -128,13 +129,13 @@ error: opening out: another run is writing to this folder
     first.kill().unwrap();
     first.wait().unwrap();
 
-    // Files of a killed run do not block the next one.
+    // The killed run's stale lock file must not block the next run.
     dir.edgelag("run small.toml -o out").run().exits(0);
     assert_complete(&dir, "out");
 }
 
-/// Ctrl-C and termination give exit code 128 + the signal. Finished trials are kept,
-/// and `report` makes partial results of them.
+/// On SIGINT or SIGTERM, the run saves its completed trials and exits with 128 + the signal number.
+/// `report` can then build partial results from those trials.
 #[test]
 #[ignore = "slow"]
 fn interrupted_run_keeps_completed_trials() {
@@ -152,8 +153,8 @@ fn interrupted_run_keeps_completed_trials() {
     }
 }
 
-/// Interrupts the only trial in each execution: no partial results are written, and the folder can
-/// be used again.
+/// In both execution modes, interrupting a run's only trial must leave the directory empty and
+/// reusable.
 #[test]
 #[ignore = "slow"]
 fn interrupted_trial_leaves_no_files() {
@@ -179,8 +180,7 @@ fn interrupted_trial_leaves_no_files() {
     }
 }
 
-/// Interrupted before the first trial has completed: nothing is written, and earlier results
-/// remain.
+/// The signal arrives before any trial completes, so the run has nothing to write.
 #[test]
 fn early_interrupt_keeps_previous_results() {
     let dir = TestDir::with_small();

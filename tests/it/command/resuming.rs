@@ -1,4 +1,4 @@
-//! Every kind of run can be interrupted, resumed and split into shards.
+//! Tests interrupting, resuming, and sharding runs.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,7 @@ use crate::edgelag::{CommandOutput, TestDir, run_and_interrupt, signal, wait_unt
 
 const RESUME_HINT: &str = "rerun the command to resume";
 
-/// The expected bytes are those of the same command without shards.
+/// For every kind of run, the merged results must be byte-identical to the unsharded results.
 #[test]
 #[ignore = "slow"]
 fn merged_shards_match_unsharded_run() {
@@ -42,7 +42,7 @@ fn merged_shards_match_unsharded_run() {
             dir.edgelag(&command).run().exits(0);
         }
 
-        // The shards contain all that they need.
+        // Shards are self-contained, so merging must work without these inputs.
         for name in ["other.toml", "store.toml"] {
             std::fs::remove_file(dir.join(name)).unwrap();
         }
@@ -71,7 +71,8 @@ fn saved_trials_are_only_discarded_with_force() {
     dir.edgelag("run small.toml -o out --force").run().exits(0);
 }
 
-/// The results of 1,000 cases take many seconds. The signal arrives when the last trial is saved.
+/// Building the results for 1,000 cases takes many seconds. The signal lands in that phase, after
+/// the last trial is saved.
 #[test]
 #[ignore = "slow"]
 fn signal_stops_postprocessing_within_one_second() {
@@ -91,7 +92,7 @@ fn signal_stops_postprocessing_within_one_second() {
     let full_journal_len = dir.bytes("out/trials.edgelag").len() as u64;
     let child = dir.edgelag(&format!("{run} -o whole")).spawn();
     wait_until("the last trial", || {
-        // The header of a shard is a few bytes longer.
+        // Allow a few bytes of slack for the shard journal's longer header.
         let journal = std::fs::metadata(dir.join("whole/trials.edgelag"));
         journal.is_ok_and(|journal| journal.len() + 8 >= full_journal_len)
     });

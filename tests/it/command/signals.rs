@@ -1,5 +1,5 @@
-//! Requests to stop: in every form, and for every command. `tools/interruptions.py` sends them at
-//! random moments, also through `timeout`, Python and npm.
+//! Tests graceful shutdown across signals and commands. `tools/interruptions.py` complements these
+//! tests by sending signals at random times, including through `timeout`, Python, and npm.
 
 use std::fs;
 use std::io::Read;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use super::assert_complete;
 use crate::edgelag::{CommandOutput, Edgelag, TestDir, signal, wait_until};
 
-/// It takes many minutes.
+/// A command that runs for many minutes unless interrupted.
 const LONG_RUN: &str = "run small.toml -o out --threads 1 --trials 20000 --duration 200s";
 
 fn long_run(dir: &TestDir) -> Edgelag {
@@ -21,7 +21,7 @@ fn journal_bytes(dir: &TestDir) -> u64 {
     fs::metadata(dir.join("out/trials.edgelag")).map_or(0, |journal| journal.len())
 }
 
-/// Waits until the run has saved another trial.
+/// Blocks until the run appends another trial to its journal.
 fn wait_for_next_trial(dir: &TestDir) {
     wait_until("the journal", || journal_bytes(dir) > 0);
     let before = journal_bytes(dir);
@@ -35,7 +35,8 @@ fn assert_trials_saved(output: &CommandOutput, dir: &TestDir) {
     assert_eq!(dir.file_names("out"), ["trials.edgelag"]);
 }
 
-/// The run is suspended meanwhile, so both signals arrive before it can react to the first.
+/// Suspending the process with SIGSTOP ensures that both signals are pending before it handles
+/// either.
 #[test]
 fn simultaneous_signals_count_as_one() {
     for signals in [["-INT", "-TERM"], ["-HUP", "-TERM"], ["-HUP", "-INT"]] {
@@ -90,7 +91,8 @@ fn ignores_sighup_under_nohup() {
     CommandOutput::new(run).exits(143);
 }
 
-/// SIGTERM to Python alone. `sleep` stands for it.
+/// Simulates a SIGTERM that reaches only the Python wrapper and not its edgelag child. `sleep`
+/// plays the role of Python.
 #[test]
 fn run_exits_when_watched_parent_dies() {
     for stays_zombie in [false, true] {
@@ -111,8 +113,8 @@ fn run_exits_when_watched_parent_dies() {
     }
 }
 
-/// Starts a run, and waits until it prints its summary. That is longer than a pipe holds, so the
-/// run cannot end before somebody reads it.
+/// Spawns a run and waits for it to start printing its summary. The summary is larger than the pipe
+/// buffer, so the process blocks until the caller drains stdout.
 fn spawn_blocked_on_stdout(dir: &TestDir) -> Child {
     let mut run = dir
         .edgelag("run small.toml -o out --format json --vary seed=1,2,3,4")
@@ -122,7 +124,8 @@ fn spawn_blocked_on_stdout(dir: &TestDir) -> Child {
     run
 }
 
-/// Such a signal gave the exit code 0.
+/// Regression test: a run used to exit with 0 if the signal arrived after it had written its
+/// results.
 #[test]
 fn late_signal_sets_exit_code() {
     let dir = TestDir::with_small();
@@ -150,7 +153,7 @@ fn repeated_ctrl_c_kills_blocked_command() {
     assert_eq!(run.wait().unwrap().code(), Some(130));
 }
 
-/// Of all single files, only a history takes long enough to be hit.
+/// Uses `history export`, the only single-file output that is slow enough to interrupt mid-write.
 #[test]
 fn interrupted_export_leaves_no_partial_file() {
     let dir = TestDir::with_small();
@@ -168,12 +171,13 @@ fn interrupted_export_leaves_no_partial_file() {
         names.iter().filter(|name| size(name) > 0).count() > 2
     });
     signal(child.id(), "-TERM");
-    // The temporary file is hidden, so its name is the first.
+    // The temporary file is a dotfile, so it sorts first.
     let first = dir.file_names("").remove(0);
     let was_early = (1..whole.len() as u64 / 2).contains(&size(&first)) && first.starts_with('.');
     let code = CommandOutput::new(child).code();
 
-    // On a busy machine, the signal can come after the last line, or after the end.
+    // On a loaded machine, the export may write its last line or even exit before the signal
+    // arrives.
     if !was_early && dir.join("hit.csv").exists() {
         assert!(code == 143 || code == 0, "{code}");
         assert_eq!(dir.file_names(""), ["hit.csv", "small.toml", "whole.csv"]);
@@ -184,7 +188,8 @@ fn interrupted_export_leaves_no_partial_file() {
     }
 }
 
-/// The ranking would take many seconds.
+/// With 20,000 trials, `why` would spend many seconds on its ranking, which leaves time to
+/// interrupt it.
 #[test]
 #[ignore = "slow"]
 fn interrupted_why_leaves_no_files() {

@@ -1,4 +1,4 @@
-//! How incidents, arrivals and executions show in the files that `run` writes.
+//! Tests how incidents, arrival settings, and execution modes affect the files that `run` writes.
 
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
@@ -31,7 +31,7 @@ fn csvs_identify_phase_and_failed_op_kind() {
     assert!(!timeline.contains("write.error_rate"), "nothing is written");
 }
 
-/// The CSV files of a run that depend on arrivals.
+/// The CSV outputs that depend on the arrival process.
 #[derive(PartialEq)]
 struct Tables {
     summary: String,
@@ -40,7 +40,8 @@ struct Tables {
 }
 
 impl Tables {
-    /// Runs clients in two locations with this Poisson rate and a further setting.
+    /// Runs a two-location scenario with Poisson arrivals at `rate` and one extra client `setting`,
+    /// and collects its CSVs.
     fn new(rate: &str, setting: &str) -> Tables {
         Tables::with_clients_at("'edges'", rate, setting)
     }
@@ -66,9 +67,9 @@ impl Tables {
     }
 }
 
-/// Settings without effect on the rate do not change any byte of the results: a day without a
-/// night, and equal weights with twice the rate for two locations. A flash crowd with factor 1 has
-/// its own phases, but the same timeline.
+/// A flat diurnal curve leaves the arrival rate unchanged, as does splitting twice the rate evenly
+/// between two locations, so the results must be byte-identical. A flash crowd with factor 1 adds
+/// phases, so only its timeline has to match.
 #[test]
 fn rate_neutral_settings_do_not_change_results() {
     let baseline = Tables::new("3/s", "");
@@ -89,7 +90,7 @@ fn rate_neutral_settings_do_not_change_results() {
     assert!(Tables::new("3/s", crowd) != baseline);
 }
 
-/// What the manifest says about the case of the small scenario.
+/// Runs the small scenario with `options` and returns the manifest entry for its only case.
 fn case_in_manifest(options: &str) -> Value {
     let dir = TestDir::with_small();
     let command = format!("run small.toml --quiet --out out {options}");
@@ -97,7 +98,6 @@ fn case_in_manifest(options: &str) -> Value {
     dir.json("out/run.json")["cases"][0].clone()
 }
 
-/// The manifest states the execution of each case.
 #[test]
 fn manifest_records_execution_mode() {
     let default_case = case_in_manifest("");
@@ -107,9 +107,9 @@ fn manifest_records_execution_mode() {
     assert_eq!(sequential_case["execution"], "general");
 }
 
-/// Eight locations. The most popular key is written about 200 times a second, and every write is
-/// sampled for the ten seconds in which caches serve older versions. This takes a second or two;
-/// checking all of these writes at every fill and replica would take minutes.
+/// Clients in eight locations write the hottest key about 200 times per second, and every write is
+/// tracked for the 10 s that caches can serve an older version. The run should take a second or
+/// two. Scanning all tracked writes on every cache fill and replica update would take minutes.
 #[test]
 #[ignore = "slow"]
 fn tracking_all_writes_takes_seconds() {

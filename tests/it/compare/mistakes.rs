@@ -1,4 +1,4 @@
-//! Exact error messages for invalid comparisons.
+//! Snapshot tests for the errors that invalid comparisons produce.
 
 use indoc::indoc;
 use snapbox::{IntoData, str};
@@ -9,8 +9,8 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 use super::small_with;
 use crate::edgelag::{TestDir, run_and_interrupt, wait_until};
 
-/// The output of `edgelag ARGS` for the small scenario with invalid variants, as `s.toml`. Its last
-/// line is the 18th.
+/// Asserts that `edgelag ARGS` fails with `expected` on stderr and creates no files. `s.toml`
+/// contains the small scenario followed by `variants`, which starts at line 19.
 #[track_caller]
 fn assert_error(args: &str, variants: &str, expected: impl IntoData) {
     let dir = TestDir::with_small().file("s.toml", small_with(variants));
@@ -119,7 +119,6 @@ error: expected a time with a unit, such as "250ms", "60s" or "1h30m", found a t
     );
 }
 
-/// All errors at once.
 #[test]
 fn reports_all_variant_errors_at_once() {
     assert_error(
@@ -217,18 +216,19 @@ fn rejects_invalid_comparison_arguments() {
     messages.assert_eq(stored("compare/mistakes/invalid_arguments_of_compare"));
 }
 
-/// Variants run alternately, so each has trials to pair.
+/// Trials are scheduled round-robin across variants, so even a partial run yields paired samples.
 #[test]
 fn interrupted_comparison_pairs_completed_trials() {
     let dir = TestDir::empty().file(
         "s.toml",
         small_with("[variant.a]\n[variant.b]\n[variant.c]\n"),
     );
-    // This would take a minute.
+    // The full run would take about a minute.
     let compare =
         || dir.edgelag("run s.toml -o out --threads 2 --trials 1000 --set duration=1000s");
 
-    // The first interruption may come before each variant has a trial.
+    // Resume as often as needed, since the signal may arrive before every variant has completed a
+    // trial.
     wait_until("a trial of each variant", || {
         run_and_interrupt(compare, "-INT", "rerun the command to resume").exits(130);
         let is_partial = dir.edgelag("report out").run().code() == 5;

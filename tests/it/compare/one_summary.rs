@@ -1,4 +1,4 @@
-//! Terminal, page, JSON and Markdown have the same summary.
+//! Tests that the terminal, HTML, JSON, and Markdown outputs all show the same summary.
 
 use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
@@ -11,7 +11,8 @@ use edgelag_test_support::generator::{Context, Feature, GeneratedScenario, Scena
 use crate::edgelag::TestDir;
 use crate::summaries::{self, stored_summary};
 
-/// Two to four random systems for the same small workload, some with faults, caches or prices.
+/// Generates scenarios that compare two to four random systems on one small workload, with optional
+/// faults, caches, and prices.
 fn comparisons() -> Scenarios {
     Scenarios::simple()
         .trials(2..=6)
@@ -56,7 +57,8 @@ fn system(context: &Context) -> SettingsStrategy {
     set("namespace.kv", namespace)
 }
 
-/// The summary of a comparison in all forms. Returns whether anything differs.
+/// Asserts that every output format shows the same summary for `sample`. Returns whether that
+/// summary reports a difference between the systems.
 #[track_caller]
 fn assert_summaries_match(sample: &GeneratedScenario) -> bool {
     let dir = TestDir::empty().file("case.toml", sample.text());
@@ -86,7 +88,8 @@ fn assert_summaries_match(sample: &GeneratedScenario) -> bool {
         .any(|line| !line.starts_with("No clear difference"))
 }
 
-/// Returns the number of comparisons with a difference.
+/// Checks the summaries of `cases` random comparisons and returns how many report a difference
+/// between systems.
 fn check_random_comparisons(cases: usize) -> usize {
     let mut with_difference = 0;
     comparisons().check(cases, |sample| {

@@ -1,4 +1,5 @@
-//! One workload on several systems, and comparisons of unlike scenarios.
+//! Tests running one workload on several systems, and rejecting comparisons across different
+//! workloads.
 
 use indoc::indoc;
 use snapbox::str;
@@ -7,21 +8,22 @@ use edgelag_test_support::fixtures::workloads::WORKLOAD;
 
 use crate::edgelag::TestDir;
 
-/// A system of one's own.
+/// A user-defined system, as opposed to a preset.
 const STORE: &str = indoc! {r#"
     replicas = ["FRA", "IAD", "SIN"]
     replication.quorum = { r = 1, w = 2 }
     cache.edge.ttl = "2s"
 "#};
 
-/// A folder with the workload `app.toml` and the system `small.toml`.
+/// Creates a directory with a workload in `app.toml` and a system in `small.toml`.
 fn workload_and_store() -> TestDir {
     TestDir::empty()
         .file("app.toml", WORKLOAD)
         .file("small.toml", STORE)
 }
 
-/// The option, the key in the scenario, and a system of one's own give the same results.
+/// `--on` and `sweep.system` must produce the same results for both presets and user-defined
+/// systems.
 #[test]
 fn on_option_matches_system_sweep() {
     let listed = format!("{WORKLOAD}[sweep]\nsystem = [\"etcd\", \"mine.toml\"]\n");
@@ -68,7 +70,6 @@ fn system_comparison_keeps_scenario_results() {
     assert_eq!(dir.file_names("results"), ["small", "small-on-systems"]);
 }
 
-/// `check --on` shows what `run --on` would complain about.
 #[test]
 fn check_and_run_report_same_system_errors() {
     let dir = workload_and_store().file(
@@ -84,7 +85,8 @@ fn check_and_run_report_same_system_errors() {
     }
 }
 
-/// `check --on` has the notes of `run --on`, and shows the merged scenario of each system.
+/// `check --on` prints the same notes as `run --on`. With `--resolved`, it prints each system's
+/// merged scenario.
 #[test]
 fn check_accepts_systems() {
     let dir = workload_and_store();
@@ -116,7 +118,7 @@ fn check_accepts_systems() {
     assert!(resolved.contains("# small.toml, line "), "{resolved}");
 }
 
-/// The cases that `check` lists for these systems.
+/// Runs `check --on` with `systems` and returns the case names that it prints.
 fn case_names(dir: &TestDir, systems: &str) -> Vec<String> {
     let stdout = dir
         .edgelag(&format!("check app.toml --on {systems}"))
@@ -129,7 +131,6 @@ fn case_names(dir: &TestDir, systems: &str) -> Vec<String> {
         .collect()
 }
 
-/// Files of the same name are called by their paths.
 #[test]
 fn disambiguates_system_names_by_path() {
     let dir = workload_and_store().file("etcd.toml", STORE);
@@ -157,7 +158,8 @@ error: `small` is listed twice
 "#]]);
 }
 
-/// The results contain the files of the workload, so `why` needs no others.
+/// `why` must still work after the workload's RTT matrix is deleted, because the results embed a
+/// copy.
 #[test]
 fn results_embed_workload_files() {
     let text = format!("{WORKLOAD}[network]\nrtt.matrix = \"rtt.csv\"\n");
@@ -205,7 +207,7 @@ error: `dynamodb-mrec` and `workers-kv` have different workloads
 "#]]);
 }
 
-/// The comment on the line that begins with `start`.
+/// Returns the trailing comment on the first line that starts with `prefix`.
 #[track_caller]
 fn source_comment<'a>(prefix: &str, text: &'a str) -> &'a str {
     let Some(line) = text.lines().find(|line| line.starts_with(prefix)) else {
@@ -215,7 +217,8 @@ fn source_comment<'a>(prefix: &str, text: &'a str) -> &'a str {
     comment
 }
 
-/// `check --resolved` names the file and line, or the option, behind each value.
+/// `check --resolved` annotates each value with its source: a file and line, or a command-line
+/// option.
 #[test]
 fn merged_scenario_shows_value_sources() {
     let dir = TestDir::empty().file("app.toml", "extends = \"cards/etcd.toml\"\nseed = 9\n");

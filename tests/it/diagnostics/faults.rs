@@ -1,4 +1,4 @@
-//! Error messages for invalid faults.
+//! Snapshot tests for fault validation errors.
 
 use indoc::indoc;
 use snapbox::str;
@@ -7,7 +7,8 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 use super::{check_invalid, edit_small};
 
-/// The error messages for the small scenario with a fault.
+/// Appends `fault` to the small scenario as `[fault.f]`, asserts that the scenario is rejected, and
+/// returns stderr.
 #[track_caller]
 fn fault_errors(fault: &str) -> String {
     check_invalid(edit_small(&[]) + "\n[fault.f]\n" + fault).stderr()
@@ -35,7 +36,8 @@ fn rejects_fault_without_effect() {
     messages.assert_eq(stored("diagnostics/faults/a_fault_that_does_nothing"));
 }
 
-/// Clients use another location when they notice that theirs is down, by default after 1 s.
+/// Clients fail over only after `detection_time` (1 s by default), so a fault that ends by then
+/// never triggers a failover.
 #[test]
 fn rejects_detection_after_fault_ends() {
     const WHAT: &str = "what.site-down = { at = \"FRA\", clients = \"next-nearest\" }\n";

@@ -1,4 +1,4 @@
-//! Errors in files that a scenario names, and escaping of names in result files.
+//! Tests error reporting for files that a scenario references, and name escaping in result files.
 
 use indoc::indoc;
 use snapbox::str;
@@ -31,8 +31,8 @@ fn rejects_cyclic_or_invalid_extends() {
     ));
 }
 
-/// A scenario from somebody else can name any file of the user, so messages give only the position
-/// in it.
+/// An untrusted scenario can point `extends` at any of the user's files. To avoid leaking secrets,
+/// errors in those files show a position but no source snippet.
 #[test]
 fn extended_files_are_not_quoted() {
     let mut messages = Transcript::default();
@@ -55,7 +55,7 @@ fn extended_files_are_not_quoted() {
             assert!(!stderr.contains(quoted), "{stderr}");
         }
 
-        // The same file is quoted if the user names it.
+        // The snippet does appear when the user passes the file on the command line.
         let stderr = dir.edgelag("check login.toml").run().exits(2).stderr();
         assert!(stderr.contains("secret"), "{stderr}");
     }
@@ -63,7 +63,7 @@ fn extended_files_are_not_quoted() {
     messages.assert_eq(stored("diagnostics/files/extended_files_are_not_quoted"));
 }
 
-/// Tables of round trips exported from a spreadsheet.
+/// Covers malformed RTT matrices, such as a bad spreadsheet export might produce.
 #[test]
 fn rejects_malformed_rtt_matrix() {
     let valid_matrix = indoc! {"
@@ -135,7 +135,7 @@ error: cannot read `/dev/zero`: it is not a regular file
 "#]]);
 }
 
-/// Names that a spreadsheet or a browser could execute are escaped.
+/// Guards against CSV formula injection and SVG script injection through user-supplied names.
 #[test]
 fn names_are_escaped_for_each_file_format() {
     let names = [
@@ -163,7 +163,7 @@ fn names_are_escaped_for_each_file_format() {
         (r#"namespace = "kv""#, r#"namespace = "=kv & <b>""#),
     ]);
 
-    // Charts name a namespace only if there is another one.
+    // Add a second namespace, because charts omit the name when there is only one.
     let text = text
         + indoc! {"
 

@@ -1,4 +1,5 @@
-//! Error messages for invalid flows. Each problem gets one error, however many steps it concerns.
+//! Snapshot tests for flow validation errors. Each mistake must produce one error, even if it
+//! affects several steps.
 
 use indoc::{formatdoc, indoc};
 
@@ -7,7 +8,8 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 use super::check_invalid;
 use crate::edgelag::TestDir;
 
-/// A deployment, and visitors whose table ends the text and lacks `steps`.
+/// A website scenario with a deploy flow. It ends inside `[client.visitors]` so that each test can
+/// append its own `steps`.
 const WEBSITE: &str = r#"duration = "60s"
 namespace.pages = { keys.count = 10, replicas = ["IAD"], replication.single = {} }
 namespace.assets = { keys.count = 10, replicas = ["IAD"], replication.single = {} }
@@ -20,12 +22,13 @@ at = "FRA"
 arrivals.poisson = "5/s"
 "#;
 
-/// The steps of a visit, with more keys in the second one.
+/// Renders `steps` for a page read followed by an asset read, adding `settings` to the second step.
 fn visit(settings: &str) -> String {
     format!(r#"steps = [{{ read = "pages" }}, {{ read = "assets", {settings} }}]"#)
 }
 
-/// The message for a scenario that has exactly one error, with help.
+/// Asserts that the scenario fails with exactly one error, including a help line, and returns the
+/// message.
 #[track_caller]
 fn single_error(text: &str) -> String {
     let message = check_invalid(text).stderr();
@@ -35,7 +38,7 @@ fn single_error(text: &str) -> String {
     message
 }
 
-/// The errors for each of these ends of the visitors' table.
+/// Appends each suffix to a fresh copy of `WEBSITE` and collects the resulting errors.
 #[track_caller]
 fn errors_with(suffixes: &[impl AsRef<str>]) -> Transcript {
     let mut messages = Transcript::default();
@@ -93,9 +96,11 @@ fn rejects_impossible_steps() {
     ));
 }
 
-/// By hand: waits of 1, 2, 4, 8, 16, 20 and 20 s make 71 s. A flow with one read, and then 100 keys
-/// with 100 retries, sends 1 + 100 × 101 operations. With 10 keys, 40 retries and 30 of the client,
-/// it sends (1 + 10 × 41) × 31.
+/// The expected values are derived by hand:
+///
+/// - Seven retries back off for 1 + 2 + 4 + 8 + 16 + 20 + 20 = 71 s.
+/// - One read followed by 100 keys with 100 retries each sends up to 1 + 100 × 101 operations.
+/// - With 10 keys, 40 step retries, and 30 client retries, the bound is (1 + 10 × 41) × 31.
 #[test]
 fn rejects_unbounded_flows() {
     errors_with(&[
@@ -115,7 +120,7 @@ fn rejects_unbounded_flows() {
     .assert_eq(stored("diagnostics/flows/flows_without_bounds"));
 }
 
-/// The site with further flows of 20 steps each.
+/// Returns the website scenario with `count` extra flows of 20 steps each.
 fn with_flows(count: usize) -> String {
     let steps = "{ read = 'pages' },".repeat(20);
     let mut text = format!("{WEBSITE}steps = [{{ read = 'pages' }}]\n");
@@ -130,7 +135,8 @@ fn with_flows(count: usize) -> String {
     text
 }
 
-/// With the two steps of the deployment and that of the visitors, the 100th flow exceeds the limit.
+/// The deploy and visitor flows have three steps between them, so the 100th extra flow brings the
+/// total to 2,003, just over the limit.
 #[test]
 fn limits_total_step_count() {
     edgelag_test_support::lab::load(&with_flows(99));
@@ -154,7 +160,8 @@ fn rejects_client_settings_incompatible_with_steps() {
     .assert_eq(stored("diagnostics/flows/keys_of_clients"));
 }
 
-/// The deployment and the visitors both use the namespaces, in opposite orders.
+/// The deploy and visitor flows use the same two namespaces in opposite order, but the mismatch
+/// must be reported only once.
 #[test]
 fn rejects_mismatched_key_counts() {
     let mut messages =

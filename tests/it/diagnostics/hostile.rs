@@ -1,4 +1,4 @@
-//! Hostile inputs. Each must be rejected quickly, with exit code 2 and a helpful message.
+//! Checks that hostile input is rejected quickly, with exit code 2 and a helpful message.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -9,7 +9,7 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 use super::{check_invalid, edit_small};
 use crate::edgelag::{CommandOutput, TestDir};
 
-/// An edit of the small scenario that must be rejected: its name, and the texts to replace.
+/// A case name, and the `(old, new)` replacements that make the small scenario invalid.
 type InvalidEdit = (&'static str, &'static [(&'static str, &'static str)]);
 
 const INVALID_EDITS: &[InvalidEdit] = &[
@@ -264,7 +264,7 @@ const INVALID_EDITS: &[InvalidEdit] = &[
             (r#"at = "edges""#, r#"at = "x""#),
         ],
     ),
-    // Hostile size
+    // Resource exhaustion
     (
         "1e15 events",
         &[("\"40/s\"", "\"1e9/s\""), ("\"22s\"", "\"30d\"")],
@@ -335,8 +335,10 @@ fn rejects_hostile_scenarios() {
     messages.assert_eq(stored("diagnostics/hostile/hostile_scenarios_are_refused"));
 }
 
-/// Runs an unusual but valid scenario. Returns its summary, which has no undefined numbers, and
-/// this number of rows with an interval that has no upper end.
+/// Runs a valid scenario and returns its `summary.csv`.
+///
+/// Asserts that the file contains no NaNs, and that exactly `unbounded_rows` rows have an infinite
+/// upper bound, all of them for maximum staleness.
 #[track_caller]
 fn summary_csv(text: &str, unbounded_rows: usize) -> String {
     let dir = TestDir::empty().file("small.toml", text);
@@ -354,7 +356,8 @@ fn summary_csv(text: &str, unbounded_rows: usize) -> String {
     summary
 }
 
-/// The cell with the value of a share of all reads, if the summary has its row.
+/// Returns the value of a read rate `metric` across all locations, or `None` if the summary has no
+/// such row.
 fn read_rate_value<'s>(summary: &'s str, metric: &str) -> Option<&'s str> {
     let (_, cells) = summary.split_once(&format!(",kv,*,read,{metric},rate,"))?;
     cells.split(',').next()
@@ -402,7 +405,8 @@ fn write_only_workload_has_no_stale_rate() {
     assert_eq!(read_rate_value(&summary, "stale_rate"), None);
 }
 
-/// An interval needs two trials. With one trial the cell is empty, and a warning explains it.
+/// A confidence interval takes at least two trials, so a single-trial run leaves the interval cells
+/// empty and prints a warning.
 #[test]
 fn one_trial_has_no_interval() {
     let dir = TestDir::with_small();
@@ -419,7 +423,7 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
 "#]]);
 
     for row in dir.table("out/summary.csv") {
-        // Maxima and events that never occurred have an upper bound even with one trial.
+        // Skip maxima and zero counts, which get an upper bound even from a single trial.
         if row["value"] != "0" && row["stat"] != "max" {
             assert_eq!(&row["ci_lo"], "", "{row:?}");
             assert_eq!(&row["ci_hi"], "", "{row:?}");
@@ -427,7 +431,7 @@ warning: one trial gives no confidence intervals; set `trials` to 2 or more
     }
 }
 
-/// The message names the invalid byte and its offset. Nothing is replaced silently.
+/// Decoding must not be lossy. The error reports the invalid byte and its offset.
 #[test]
 fn rejects_invalid_utf8() {
     let mut bytes = SMALL.as_bytes().to_vec();
@@ -453,7 +457,7 @@ fn assert_rejected_quickly(text: String) -> CommandOutput {
     dir.edgelag("check s.toml").cpu_limit(20).run().exits(2)
 }
 
-/// Inputs that aim to exhaust time or memory are rejected within seconds.
+/// Oversized and deeply nested inputs must fail within seconds, without exhausting CPU or memory.
 #[test]
 #[ignore = "slow"]
 fn rejects_oversized_input_quickly() {
@@ -483,7 +487,7 @@ error: cannot read the scenario s.toml: it is larger than the limit of 4 MiB
     assert!(bytes < 100_000, "{bytes} bytes of messages");
 }
 
-/// The number of points is rejected before any allocation.
+/// The case limit must be checked before any sweep points are allocated.
 #[test]
 fn rejects_million_point_sweep() {
     let values: Vec<String> = (1..=100).map(|i| i.to_string()).collect();
@@ -506,7 +510,6 @@ error: the run has 1000000 cases; the limit is 1000
 "#]]);
 }
 
-/// More location names than the limit are rejected.
 #[test]
 fn rejects_too_many_locations() {
     let definitions: String = (0..5_001).map(|i| format!("l{i} = {{}}\n")).collect();
@@ -538,7 +541,7 @@ error: 5001 locations exceed the limit of 2000
 "#]]);
 }
 
-/// Probes and legs are numbered with sixteen bits, so more are rejected.
+/// Delays and links are capped because probes and network legs have 16-bit indices.
 #[test]
 fn rejects_too_many_delays_and_links() {
     let delays: Vec<String> = (1..=1_001).map(|i| format!("\"{i}ms\"")).collect();
@@ -563,7 +566,7 @@ error: 10000 links exceed the limit of 1000
 "#]]);
 }
 
-/// Links between all pairs of a long list are processed in one pass.
+/// An all-to-all link over hundreds of locations must resolve in a single pass.
 #[test]
 fn all_to_all_link_resolves_quickly() {
     let link = indoc! {r#"

@@ -1,5 +1,4 @@
-//! The size of a scenario and of its files is limited, and the limits are checked before
-//! processing.
+//! Checks that size limits on a scenario and its input files are enforced up front.
 
 use std::io::Read;
 
@@ -15,10 +14,10 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 use super::edit_small;
 use crate::edgelag::TestDir;
 
-/// The arrivals and the mix of [`SMALL`], which a trace replaces.
+/// The workload lines in [`SMALL`], which tests replace with a trace.
 const ARRIVALS: &str = "arrivals.poisson = \"40/s\"\nmix = { read = 0.9, write = 0.1 }";
 
-/// Joins the entries for the numbers below `count`.
+/// Concatenates `entry(i)` for each `i` in `0..count`.
 fn concat_entries(count: usize, entry: impl Fn(usize) -> String) -> String {
     (0..count).map(entry).collect()
 }
@@ -36,8 +35,8 @@ fn with_custom_locations(count: usize) -> String {
     format!("{SMALL}[locations.own]\n{locations}")
 }
 
-/// Without limits, each of these took from ten seconds to minutes and up to a gigabyte, because
-/// time grew quadratically.
+/// Regression test for quadratic blowup. Before the limits existed, each input took between ten
+/// seconds and several minutes, and used up to 1 GB.
 #[test]
 #[ignore = "slow"]
 fn rejects_excessive_counts_quickly() {
@@ -86,7 +85,7 @@ fn rejects_excessive_counts_quickly() {
     ));
 }
 
-/// Shows the first twenty errors and counts the others.
+/// Errors beyond the first 20 are reported only as a count.
 #[test]
 fn shows_at_most_twenty_errors() {
     let text = with_unknown_locations(1_000);
@@ -99,7 +98,7 @@ fn shows_at_most_twenty_errors() {
     );
 }
 
-/// A line is not read further once it exceeds the maximum length.
+/// The trace reader must stop as soon as a line exceeds the length limit.
 #[test]
 fn rejects_overlong_trace_line() {
     let text = edit_small(&[(ARRIVALS, r#"trace.file = "t.csv""#)]);
@@ -125,7 +124,7 @@ error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
     );
 }
 
-/// Opening a pipe would block until another process writes to it.
+/// Opening a named pipe would block until a writer shows up.
 #[cfg(unix)]
 #[test]
 fn rejects_named_pipe() {

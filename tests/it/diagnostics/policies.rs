@@ -1,5 +1,5 @@
-//! Error messages for invalid replication policies, conflicts, limits and faults: the problem, the
-//! valid values, and the fix.
+//! Tests the diagnostics for invalid replication, conflict, limit, and fault settings. A message
+//! should state the problem, the valid values, and the fix.
 
 use indoc::formatdoc;
 use snapbox::str;
@@ -10,7 +10,8 @@ use super::{assert_error, check_invalid, edit_small};
 
 const POLICY: &str = "replication.quorum = { r = 1, w = 2 }";
 
-/// The small scenario with other lines of its namespace and more of its clients.
+/// Returns the small scenario with its policy replaced by the `namespace` lines, and the `clients`
+/// lines appended to its client group.
 fn scenario_with(namespace: &str, clients: &str) -> String {
     edit_small(&[
         (POLICY, namespace),
@@ -18,7 +19,7 @@ fn scenario_with(namespace: &str, clients: &str) -> String {
     ])
 }
 
-/// The error messages for the small scenario with another policy.
+/// Substitutes the invalid `policy` into the small scenario and returns the resulting errors.
 #[track_caller]
 fn policy_errors(policy: &str) -> String {
     check_invalid(scenario_with(&format!("replication.{policy}"), "")).stderr()
@@ -112,12 +113,12 @@ error: the lease of 1s is longer than the election timeout of 500ms, so two lead
 const PRIMARY: &str = r#"replication.primary-backup = { primary = "FRA" }"#;
 const SESSIONS: &str = "sessions = { users = 5 }\n";
 
-/// The policy of the small scenario, with more lines.
+/// Appends `lines` to the small scenario's policy line.
 fn quorum_with(lines: &str) -> String {
     format!("{POLICY}\n{lines}")
 }
 
-/// The error messages for each pair of lines of the namespace and of its clients.
+/// Collects the errors for each `(namespace lines, client lines)` pair into a transcript.
 #[track_caller]
 fn error_transcript(cases: &[(String, String)]) -> Transcript {
     let mut messages = Transcript::default();
@@ -128,7 +129,7 @@ fn error_transcript(cases: &[(String, String)]) -> Transcript {
     messages
 }
 
-/// Updates need a single replica that orders writes.
+/// Updates require a policy in which one replica orders the writes.
 #[test]
 fn rejects_updates_without_write_ordering() {
     let cases = [
@@ -203,7 +204,6 @@ error: `drift_ppm` is 2000 ppm; it must be from 0 to 1000
     );
 }
 
-/// Isolated writes do not support hedged reads.
 #[test]
 fn rejects_isolated_writes_with_hedged_reads() {
     let hedged_policy =
@@ -266,7 +266,7 @@ error: `IAD` is listed twice
     );
 }
 
-/// A client in a closed loop is always the same user, while sessions draw a user for each
+/// A closed-loop client represents one fixed user, whereas `sessions` picks a random user per
 /// operation.
 #[test]
 fn rejects_closed_loop_with_sessions() {
@@ -286,7 +286,7 @@ error: closed-loop clients cannot have `sessions`
 "#]]);
 }
 
-/// Only the first distribution counted once, without a word.
+/// Regression test: the parser used to silently ignore every distribution but the first.
 #[test]
 fn rejects_multiple_distributions() {
     let lag = r#"lag = { constant = "1s", exponential.mean = "2s" }"#;

@@ -1,4 +1,4 @@
-//! Error messages for servers, links and client timeouts that are invalid or have no effect.
+//! Tests the diagnostics for server, link, and client settings that are invalid or have no effect.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -8,7 +8,7 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 use super::check_invalid;
 
-/// The error messages for the small scenario with additional lines.
+/// Appends the invalid `lines` to the small scenario and returns the resulting errors.
 #[track_caller]
 fn errors(lines: &str) -> String {
     check_invalid(format!("{SMALL}{lines}\n")).stderr()
@@ -68,7 +68,7 @@ fn invalid_clients() {
     messages.assert_eq(stored("diagnostics/sites/invalid_clients"));
 }
 
-/// Times as dashboards show them.
+/// Covers latency distributions specified as dashboard-style percentiles, such as `p50` and `p99`.
 #[test]
 fn invalid_percentiles() {
     let error = edgelag_base::dist::Percentiles::new(

@@ -1,6 +1,6 @@
-//! The settings that help texts suggest can be pasted into a scenario.
+//! Checks that the settings suggested in `help:` lines can be pasted into a scenario.
 //!
-//! The texts are those of all expected messages, in snapshot files and in tests.
+//! The suggestions are scraped from the expected output in snapshot files and inline snapshots.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,19 +12,21 @@ use edgelag_test_support::repository::root;
 
 use crate::tidy::files;
 
-/// Distributions can contain distributions without end.
+/// The depth limit for the schema walk, which would otherwise recurse forever on nested
+/// distributions.
 const MAX_DEPTH: usize = 7;
 
-/// One step from a scenario to a value in it.
+/// One segment in the path from the scenario root to a value.
 #[derive(Clone, Copy)]
 enum Segment<'s> {
     Key(&'s str),
-    /// A key that users choose, such as the name of a namespace.
+    /// A user-defined key, such as a namespace name.
     Name,
     Element,
 }
 
-/// Adds the path of each value that `node` describes, starting with `path`.
+/// Walks the schema below `node`, which is located at `path`, and appends each descendant's path to
+/// `paths`.
 fn collect_paths<'s>(
     schema: &'s Value,
     node: &'s Value,
@@ -61,14 +63,15 @@ fn collect_paths<'s>(
     }
 }
 
-/// An ellipsis stands for a value that only the user knows, and the schema does not describe the
-/// entries of a sweep.
+/// Returns whether the settings in `help` can be checked verbatim. This rules out `…` placeholders,
+/// which the user must fill in, and sweep entries, which the schema doesn't describe.
 fn is_checkable(help: &str) -> bool {
     let markers = ["…", "[sweep]", "a range", "values = "];
     !markers.iter().any(|marker| help.contains(marker))
 }
 
-/// Each `KEY = VALUE` in a help text. The value is the longest text that TOML accepts.
+/// Extracts every `KEY = VALUE` pair from `help`. Each value is the longest prefix after the `=`
+/// that parses as TOML.
 fn extract_settings(mut help: &str) -> Vec<(String, String)> {
     let mut settings = Vec::new();
     while let Some((before, rest)) = help.split_once(" = ") {
@@ -96,7 +99,8 @@ fn ends_with(path: &[Segment], key: &str) -> bool {
         })
 }
 
-/// Whether a scenario with only this value has no other fault than the keys that it lacks.
+/// Returns whether a scenario that only sets `path` to `value` produces no errors other than
+/// missing keys.
 fn is_accepted(path: &[Segment], value: &str) -> bool {
     let mut text = value.to_owned();
     for segment in path.iter().rev() {

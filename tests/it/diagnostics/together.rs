@@ -1,4 +1,4 @@
-//! All errors are reported at once, and misspelt names get the nearest one.
+//! Checks that errors are reported together, and that typos get a "did you mean" suggestion.
 
 use indoc::indoc;
 use snapbox::str;
@@ -8,7 +8,8 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 use super::edit_small;
 use crate::edgelag::TestDir;
 
-/// A misspelt key, an unknown location, an unknown namespace, a missing unit and an unknown metric.
+/// The scenario has five errors: a misspelled key, an unknown location, an unknown namespace, a
+/// missing unit, and an unknown metric.
 #[test]
 fn reports_all_error_kinds_together() {
     let text = edit_small(&[
@@ -34,7 +35,8 @@ fn reports_all_error_kinds_together() {
     assert_text(errors, stored("diagnostics/together/errors_of_all_kinds"));
 }
 
-/// Two choices at once, a choice without its value, and values of the wrong type.
+/// Covers an enum setting with two variants selected, a variant with no payload, and type
+/// mismatches.
 #[test]
 fn reports_invalid_choices_together() {
     let namespaces = indoc! {r#"
@@ -58,7 +60,7 @@ fn reports_invalid_choices_together() {
     assert_text(errors, stored("diagnostics/together/invalid_choices"));
 }
 
-/// `--set`, a sweep and a variant may all name a namespace or a client that does not exist.
+/// A key path with an unknown namespace or client can come from `--set`, a sweep, or a variant.
 #[test]
 fn rejects_misspelled_namespace_in_path() {
     let dir = TestDir::with_small();
@@ -96,7 +98,7 @@ error: the scenario has no namespace `vk`
         "diagnostics/together/a_misspelt_namespace_in_a_path",
     ));
 
-    // Several settings may add a complete client.
+    // A new client name is fine if the overrides add up to a complete definition.
     let overrides =
         "--set client.b.at=FRA --set client.b.namespace=kv --set client.b.arrivals.poisson=1/s";
     dir.edgelag(&format!("check small.toml {overrides}"))
@@ -104,7 +106,6 @@ error: the scenario has no namespace `vk`
         .exits(0);
 }
 
-/// Errors in several settings are reported together.
 #[test]
 fn reports_override_errors_together() {
     let output = TestDir::with_small()
@@ -129,7 +130,8 @@ error: the value is missing
 "#]]);
 }
 
-/// The nearest metric, by letters or by a common part; never the list of all metrics.
+/// The error suggests the closest metric by spelling or shared substring. It must never list every
+/// metric.
 #[test]
 fn unknown_metric_suggests_closest_match() {
     let mut messages = Transcript::default();
@@ -149,7 +151,7 @@ fn unknown_metric_suggests_closest_match() {
     ));
 }
 
-/// The error once said that the key needs quotes.
+/// Regression test: the error used to claim that the key needed quotes.
 #[test]
 fn rejects_wildcards_in_keys() {
     let dir = TestDir::with_small();

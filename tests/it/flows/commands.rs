@@ -1,4 +1,4 @@
-//! Flows in the options, the output and the files of `run`, `check` and `why`.
+//! Tests flow support in `run`, `check`, and `why`: flags, terminal output, and result files.
 
 use indoc::formatdoc;
 use serde_json::Value;
@@ -20,7 +20,8 @@ fn varied_steps_have_short_names() {
     assert!(resolved.contains("# s.toml, line 23; --set"), "{resolved}");
 }
 
-/// Two retries are the faster choice only because the slow flows fail.
+/// The search must pick three retries. Two retries only look faster because the slow flows fail
+/// (survivorship bias).
 #[test]
 fn search_and_result_files_include_flows() {
     let text = formatdoc! {"

@@ -1,4 +1,4 @@
-//! What the commands say about flows.
+//! Tests how the CLI reports flows.
 
 mod commands;
 mod summary;

@@ -1,13 +1,16 @@
-//! What the results of a run say about flows.
+//! Tests how flows appear in a run's summary and verdict.
 
 use indoc::indoc;
 
 use crate::edgelag::TestDir;
 use crate::summaries::{cell, run_summary, setup};
 
-/// A page is cached for T = 600 s, and names assets that are not cached. With visits at the rate
-/// λ = 0.1/s and assets kept for R, each deployment breaks λ²(T − R)² / (2(1 + λT)) of the 360
-/// visits of an hour at an edge: a share of 2.277e-7 (600 − R)². There are over 100 deployments.
+/// A website with hourly deployments, where a stale cached page can reference deleted assets.
+///
+/// The page has a TTL of T = 600 s. Assets are uncached, and old versions are retained for R
+/// seconds. Each edge sees λ = 0.1 visits/s, or 360 per hour, and a deployment breaks λ²(T − R)² /
+/// (2(1 + λT)) of them. That gives a failure rate of 2.277e-7 (600 − R)². A run covers more than
+/// 100 deployments.
 const DEPLOYMENT: &str = r#"
 trials = 10
 duration = "13h"
@@ -31,7 +34,8 @@ arrivals.poisson = "6/min"
 steps = [{ read = "pages" }, { read = "assets", keep = "1min" }]
 "#;
 
-/// A write reaches Frankfurt after 4.01 s and less than 80 ms on the way, and is answered at once.
+/// A signup flow that reads its own write from a lagging backup. The primary acknowledges the write
+/// immediately, and Frankfurt receives it after 4.01 s of lag plus under 80 ms in transit.
 const SIGNUP: &str = r#"
 trials = 4
 duration = "200s"
@@ -68,7 +72,8 @@ fn unexercised_flows_do_not_pass() {
     }
 }
 
-/// Each flow is one write and three reads, of which none begins in another location.
+/// Each flow counts as one write and three reads, all attributed to the location where the flow
+/// starts.
 #[test]
 fn steps_add_operations_but_not_users() {
     let scenario = SIGNUP.replace(r#"at = "FRA", after"#, r#"keys = 3, at = "FRA", after"#);
@@ -81,8 +86,11 @@ fn steps_add_operations_but_not_users() {
     );
 }
 
-/// The lag in a log is log-normal with σ = ln 20 / 2.326, so 0.1% of all flows meet more than
-/// 0.1 s × exp(3.09 σ) = 5.35 s. Such a lag lasts for seconds, and makes all flows fail meanwhile.
+/// A log-shipping scenario with correlated flow failures: a lag spike lasts for seconds and fails
+/// every flow in that time.
+///
+/// Replay lag is log-normal with σ = ln 20 / 2.326, so 0.1% of flows see a lag above 0.1 s ×
+/// exp(3.09 σ) = 5.35 s.
 const LOG_SHIPPING: &str = r#"
 require = ["flow_failures < 0.1%"]
 trials = 5
@@ -102,7 +110,8 @@ arrivals.poisson = "3/s"
 steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
 "#;
 
-/// A threshold of 0.1% needs 3,000 episodes of 1 to 6 s each, which are 25 to 150 trials.
+/// Deciding a 0.1% threshold takes 3,000 lag episodes. At 1 to 6 s per episode, that means 25 to
+/// 150 trials, and the scenario has only 5.
 #[test]
 #[ignore = "slow"]
 fn flows_within_lag_episode_are_correlated() {
@@ -111,7 +120,7 @@ fn flows_within_lag_episode_are_correlated() {
     assert!(dir.text("out/thresholds.csv").contains("too_few_samples"));
 }
 
-/// Workers KV takes one write of a key per second, so many of these changes fail.
+/// Workers KV allows one write per key per second, so many of the editor's flows fail.
 #[test]
 fn writer_errors_do_not_hide_reader_failures() {
     let scenario = r#"
@@ -150,7 +159,8 @@ fn fault_phase_reports_its_own_failure_cause() {
     );
 }
 
-/// Pages never expire, so flows fail from 50 h on. That time passes before the measurement.
+/// Pages never expire, so flows start failing when the 50 h asset retention runs out. The warmup
+/// must cover those 50 h.
 #[test]
 #[ignore = "slow"]
 fn short_run_detects_failures_after_retention_ends() {

@@ -1,4 +1,4 @@
-//! What the engine says about the world of the maps.
+//! Runs the simulator to generate the map data for the "Catch the old value" game.
 
 use std::collections::BTreeMap;
 
@@ -6,10 +6,10 @@ use edgelag_test_support::repository::root;
 
 use crate::edgelag::TestDir;
 
-/// The scenario behind the maps. The browser tests run it, too.
+/// The scenario shown on the game's maps, shared with the browser tests.
 const CITIES: &str = "tests/browser/game/cities.toml";
 
-/// The time of the dog in `change.csv`.
+/// The time at which `change.csv` overwrites the cat picture with the dog picture.
 const CHANGE_MS: i64 = 130_000;
 
 type Row = BTreeMap<String, String>;
@@ -19,8 +19,8 @@ fn parse_rows(csv_text: &str) -> Vec<Row> {
     reader.deserialize().map(Result::unwrap).collect()
 }
 
-/// When each city reads, in milliseconds since the change, starting with its first fetch of the
-/// cat.
+/// Returns each city's sorted read times, in milliseconds relative to `CHANGE_MS`. Each list starts
+/// with the city's first fetch of the cat picture.
 pub(super) fn read_times() -> BTreeMap<String, Vec<i64>> {
     let dir = TestDir::empty();
     let command = dir.edgelag("history export").arg(root().join(CITIES));
@@ -28,7 +28,7 @@ pub(super) fn read_times() -> BTreeMap<String, Vec<i64>> {
 
     let mut times: BTreeMap<String, Vec<i64>> = BTreeMap::new();
     for row in parse_rows(&history) {
-        // Version 0 is the value before the cat.
+        // Version 0 is the key's initial value, which predates the cat picture.
         if row["op"] != "read" || row["version"] == "0" {
             continue;
         }

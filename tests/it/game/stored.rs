@@ -1,5 +1,4 @@
-//! The results of the engine that the page contains: `stored.json` must be what the engine gives
-//! today.
+//! Checks that `stored.json`, the simulation data embedded in the game page, is up to date.
 
 use edgelag_test_support::repository::assert_generated;
 

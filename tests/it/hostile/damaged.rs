@@ -1,5 +1,5 @@
-//! Damages results folders and the stored trials of sweeps, then runs the commands that read them.
-//! Each command is a process of its own.
+//! Fuzzes the CLI with corrupted results directories and saved sweep trials. Each command runs in a
+//! separate process.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -13,10 +13,10 @@ use edgelag_fuzz_support::{corrupt_binary, for_each_seed, one_of};
 use super::forged::{join_entries, split_entries};
 use crate::edgelag::TestDir;
 
-/// CPU time limit of a command in seconds. Each one reads a few small files and runs a few short
+/// The CPU time limit per command. A command only reads a few small files and runs a few short
 /// trials.
 const CPU_LIMIT_SECS: u32 = 10;
-/// A file outside the folder that commands must neither read nor change.
+/// The contents of a canary file outside the results directories. No command may read or modify it.
 const CANARY: &str = "outside, and secret";
 
 const SCENARIO: &str = r#"trials = 2
@@ -37,7 +37,7 @@ mix = { read = 0.8, write = 0.2 }
 "namespace.kv.cache.edge.ttl" = ["1s", "2s"]
 "#;
 
-/// Commands that a recipient of results may run.
+/// Commands that a user might run on someone else's results.
 const COMMANDS: [&str; 5] = [
     "report results",
     "why results --quiet",
@@ -46,28 +46,29 @@ const COMMANDS: [&str; 5] = [
     "run plan.toml --quiet --out results",
 ];
 
-/// Commands that write the valid folders.
+/// Commands that generate the valid directories to corrupt.
 const SETUP_COMMANDS: [&str; 3] = [
     "run plan.toml --quiet --out results",
     "run plan.toml --quiet --shard 1/2 --out shares/1",
     "run plan.toml --quiet --shard 2/2 --out shares/2",
 ];
 
-/// All that the folder may contain after a command.
+/// The only entries allowed in the working directory after a command runs.
 const EXPECTED_ENTRIES: [&str; 5] = ["plan.toml", "secret", "results", "shares", "merged"];
 
-/// The highest exit code that is no crash: `report` has left out damaged trials, and says so.
+/// The highest exit code that doesn't indicate a crash. `report` uses it to signal that it skipped
+/// corrupted trials.
 const MAX_EXIT_CODE: i32 = 5;
 
-/// A file as edgelag wrote it.
+/// An uncorrupted edgelag output file.
 struct ValidFile {
-    /// From the root of the folders, such as `shares/1/run.json`.
+    /// The path relative to the working directory, such as `shares/1/run.json`.
     name: String,
     bytes: Vec<u8>,
 }
 
 impl ValidFile {
-    /// Whether a command names the topmost folder of this file.
+    /// Returns whether `command` mentions this file's top-level directory.
     fn is_read_by(&self, command: &str) -> bool {
         let dir = self.name.split('/').next().unwrap_or_default();
         command.contains(dir)
@@ -93,7 +94,7 @@ fn valid_files() -> Vec<ValidFile> {
     files
 }
 
-/// Copies the files to a new folder, and damages one or two of those that `command` reads.
+/// Copies `files` into a fresh directory, corrupting one or two of the files that `command` reads.
 fn corrupted_dir(files: &[ValidFile], command: &str, rng: &mut Rng) -> TestDir {
     let inputs: Vec<&ValidFile> = files
         .iter()
@@ -139,7 +140,8 @@ fn corrupted_results_cause_no_crashes_or_stray_writes() {
     });
 }
 
-/// Damages a file, usually in a way that gets past the first checks of its format.
+/// Corrupts a file's contents. Trial and JSON files usually get a structure-aware mutation, so that
+/// they pass the initial format checks.
 fn corrupt(path: &Path, bytes: &mut Vec<u8>, rng: &mut Rng) {
     match path.extension().and_then(OsStr::to_str) {
         Some("edgelag") if rng.random_bool(0.8) => corrupt_entry(bytes, rng),
@@ -148,7 +150,7 @@ fn corrupt(path: &Path, bytes: &mut Vec<u8>, rng: &mut Rng) {
     }
 }
 
-/// Changes the content of an entry and corrects its length and checksum, as an attacker would.
+/// Corrupts a random journal entry, then fixes up its length and checksum as an attacker would.
 fn corrupt_entry(bytes: &mut Vec<u8>, rng: &mut Rng) {
     let mut entries = split_entries(bytes);
     let index = rng.random_range(0..entries.len());
@@ -171,7 +173,8 @@ const JSON_VALUES: [&str; 12] = [
     "\"NaN\"",
 ];
 
-/// Replaces a value. edgelag writes each on a line of its own.
+/// Replaces a random JSON value with one of `JSON_VALUES`. Assumes one value per line, which is how
+/// edgelag formats JSON.
 fn corrupt_json(bytes: &mut Vec<u8>, rng: &mut Rng) {
     let mut text = String::from_utf8_lossy(bytes).into_owned();
     let starts: Vec<usize> = text

@@ -1,4 +1,4 @@
-//! Forged trials with valid checksums.
+//! Checks that `report` rejects forged trial journals, even when their checksums are valid.
 
 use std::fs;
 
@@ -17,7 +17,7 @@ use crate::edgelag::{CommandOutput, TestDir};
 
 const JOURNAL: &str = "results/s-shards/1-of-1/trials.edgelag";
 
-/// The entries of a trial file.
+/// Splits a trial journal into its entry payloads, without verifying checksums.
 pub(super) fn split_entries(bytes: &[u8]) -> Vec<Vec<u8>> {
     let mut entries = Vec::new();
     let mut rest = bytes;
@@ -29,7 +29,7 @@ pub(super) fn split_entries(bytes: &[u8]) -> Vec<Vec<u8>> {
     entries
 }
 
-/// A trial file with these entries, each with its length and checksum.
+/// Builds a trial journal, framing each entry with a valid length and checksum.
 pub(super) fn join_entries(entries: &[Vec<u8>]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for entry in entries {
@@ -43,10 +43,10 @@ pub(super) fn join_entries(entries: &[Vec<u8>]) -> Vec<u8> {
     bytes
 }
 
-/// The only shard of a run, as the program has written it.
+/// The genuine output of a single-shard run, used as the starting point for forgeries.
 struct SavedShard {
     dir: TestDir,
-    /// The header, and then the trials.
+    /// The journal header, followed by one entry per trial.
     entries: Vec<Vec<u8>>,
 }
 
@@ -66,7 +66,7 @@ impl SavedShard {
         self.report_with_entry(0, postcard::to_stdvec(header).unwrap())
     }
 
-    /// Runs `report` after replacing one entry.
+    /// Rewrites the journal with `entry` at `index`, then runs `report` on it.
     fn report_with_entry(&self, index: usize, entry: Vec<u8>) -> CommandOutput {
         let mut entries = self.entries.clone();
         entries[index] = entry;
@@ -75,7 +75,8 @@ impl SavedShard {
     }
 }
 
-/// The scenario name determines the results folder, so it must not lead outside `results`.
+/// The results directory is named after the scenario, so a forged name must not allow path
+/// traversal out of `results`.
 #[test]
 fn rejects_path_traversal_in_scenario_name() {
     let shard = SavedShard::new();
@@ -128,7 +129,7 @@ error: results/s-shards/1-of-1/trials.edgelag is damaged, or is not a file of sa
     }
 }
 
-/// Control characters are escaped.
+/// A forged header must not be able to inject terminal escape sequences into error messages.
 #[test]
 fn escapes_control_characters_in_header() {
     let shard = SavedShard::new();
@@ -165,12 +166,12 @@ fn escapes_control_characters_in_header() {
     }
 }
 
-/// Converts a value between types through their file format.
+/// Reinterprets `value` as a `T` by round-tripping it through postcard.
 fn reinterpret<T: serde::de::DeserializeOwned>(value: &impl serde::Serialize) -> T {
     postcard::from_bytes(&postcard::to_stdvec(value).unwrap()).unwrap()
 }
 
-/// Invalid dimensions, which would cause a panic.
+/// A trial whose shape doesn't match its scenario would cause a panic if `report` accepted it.
 #[test]
 fn rejects_trials_with_invalid_dimensions() {
     const SLICE_NANOS: u64 = 1_000;
@@ -224,7 +225,8 @@ fn rejects_trials_with_invalid_dimensions() {
         .exits(0);
 }
 
-/// Of three copies of a shard, the one in the middle lacks the trial in which the others differ.
+/// Copies `a` and `c` disagree on a trial that `b` lacks, so comparing only adjacent copies would
+/// miss the conflict.
 #[test]
 fn detects_conflict_between_nonadjacent_shard_copies() {
     let SavedShard { dir, entries } = SavedShard::new();

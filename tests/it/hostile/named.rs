@@ -1,4 +1,4 @@
-//! Files with unusual names or types, given by the user.
+//! Tests user-supplied paths with unusual names or file types.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -13,7 +13,7 @@ use crate::edgelag::TestDir;
 
 const EXPORT: &str = "history export small.toml --out";
 
-/// Pipes and devices are written to, not replaced.
+/// An export must write through symlinks, pipes, and devices instead of replacing them.
 #[test]
 fn export_replaces_only_regular_files() {
     let dir = TestDir::with_small().file("target.csv", "old");
@@ -55,7 +55,7 @@ error: writing /dev/full: No space left on device (os error 28)
     );
 }
 
-/// Without its extension `...toml` is `..`, so results would go to the parent of `results`.
+/// The file stem of `...toml` is `..`, which would put the output in the parent of `results`.
 #[test]
 fn rejects_dot_dot_scenario_name() {
     let dir = TestDir::empty().file("...toml", SMALL);
@@ -74,7 +74,7 @@ fn rejects_dot_dot_scenario_name() {
     assert_eq!(dir.file_names("."), ["...toml"]);
 }
 
-/// The command that the results suggest for a rerun works for unusual names.
+/// The rerun command in `run.json` must work even if the scenario's file name looks like a flag.
 #[test]
 fn rerun_command_handles_flag_like_names() {
     for name in ["-o", "--help.toml"] {
@@ -92,7 +92,8 @@ fn rerun_command_handles_flag_like_names() {
     }
 }
 
-/// A read error is an I/O failure. A missing file or a folder is an error of the user.
+/// A failed read is an I/O error (exit code 4), whereas naming a missing file or a directory as
+/// input is a user error (exit code 2).
 #[cfg(target_os = "linux")]
 #[test]
 fn read_errors_are_io_failures() {
@@ -108,7 +109,8 @@ fn read_errors_are_io_failures() {
     }
     messages.assert_eq(stored("hostile/named/read_errors_are_io_failures"));
 
-    // A regular file that cannot be read, as the scenario and as a file that it names.
+    // `/proc/self/mem` is a regular file that fails on read. Try it as the scenario, then as a file
+    // that the scenario references.
     dir.edgelag("check /proc/self/mem")
         .run()
         .exits(4)
@@ -152,7 +154,7 @@ fn export_ignores_broken_pipe() {
         .no_stderr();
 }
 
-/// Runs a command under `ulimit`, asserts that its exit code is 4, and returns its messages.
+/// Runs `command` under `ulimit`, asserts that it exits with code 4, and returns its stderr.
 #[track_caller]
 fn failure_under_limit(dir: &TestDir, limit: &str, command: &str) -> String {
     let binary = env!("CARGO_BIN_EXE_edgelag");
@@ -168,8 +170,7 @@ fn failure_under_limit(dir: &TestDir, limit: &str, command: &str) -> String {
     stderr
 }
 
-/// System limits set by `ulimit` cause a message and exit code 4, and earlier results remain
-/// unchanged.
+/// Hitting a `ulimit` must print an error, exit with code 4, and leave earlier results intact.
 #[test]
 #[ignore = "slow"]
 fn resource_limits_fail_cleanly() {
@@ -180,20 +181,20 @@ fn resource_limits_fail_cleanly() {
     let stderr = failure_under_limit(&dir, "-f 8", "run small.toml -q -o out --seed 8");
     assert!(stderr.contains("File too large"), "{stderr}");
 
-    // Trials that were saved before the failure stay.
+    // The failed run may leave saved trials behind, so remove them before comparing.
     let _ = fs::remove_file(dir.join("out/trials.edgelag"));
     assert!(dir.results("out") == before, "{:?}", dir.file_names("out"));
 
     let stderr = failure_under_limit(
         &dir,
         "-v 400000",
-        // Each key that is written needs memory.
+        // Memory use grows with the number of keys written.
         "run small.toml -q -o out --set namespace.kv.keys.count=90000000 --set sample=off \
          --set namespace.kv.keys.popularity=uniform --set client.users.arrivals.poisson=1000000/s",
     );
     assert!(stderr.contains("memory allocation"), "{stderr}");
 
-    // Rust aborts the program in this case. The lock file remains but is not locked.
+    // Rust aborts on allocation failure, which releases the lock but leaves the lock file behind.
     assert_eq!(dir.bytes("out/.edgelag.lock"), b"");
     fs::remove_file(dir.join("out/.edgelag.lock")).unwrap();
     fs::remove_file(dir.join("out/trials.edgelag")).unwrap();

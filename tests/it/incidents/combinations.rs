@@ -1,4 +1,4 @@
-//! Incidents that don't end, run into each other, or hit unusual clients.
+//! Tests incidents that never end, overlap each other, or affect unusual clients.
 
 use super::Run;
 
@@ -29,7 +29,8 @@ fn run(parts: &[&str], options: &str) -> Run {
     Run::new(&parts.join("\n"), options)
 }
 
-/// Every write fails until the promotion, and the phase can be up to a quarter longer than that.
+/// All writes fail until a backup is promoted. The detected phase can overshoot the promotion by up
+/// to 25%.
 #[test]
 fn trial_length_does_not_dilute_permanent_fault_failover() {
     let fault = "fault.crash = { what.replica-down.at = 'IAD', start = '60s' }";
@@ -38,7 +39,7 @@ fn trial_length_does_not_dilute_permanent_fault_failover() {
     }
 }
 
-/// In each case, a longer trial would show more damage.
+/// Each metric is right-censored: a longer trial would report a higher value.
 #[test]
 fn damage_outlasting_trial_is_lower_bound() {
     let errors =
@@ -73,7 +74,7 @@ fn permanent_slowdown_can_overload_servers() {
     assert!(run.line("overload").starts_with("FAIL"));
 }
 
-/// 180 reads per second at 10 ms each are 180% of capacity.
+/// The offered load is 180 reads/s × 10 ms, or 180% of capacity.
 #[test]
 fn closed_loop_client_does_not_hide_overload() {
     let cron = "client.cron = { at = 'IAD', arrivals.closed = { clients = 1, think = '10s' } }";
@@ -94,7 +95,7 @@ fn outage_lasts_until_blocked_clients_get_response() {
     );
 }
 
-/// The slowdown lasts 60 s.
+/// Requests normally take 1.2 s, so only the 60 s slowdown should count as an outage.
 #[test]
 fn slow_baseline_does_not_count_as_outage() {
     let store = "namespace.db = { keys = 10, replicas = ['IAD'], service = '1200ms' }";
@@ -107,8 +108,8 @@ fn slow_baseline_does_not_count_as_outage() {
     );
 }
 
-/// The peak queues up 60 × 60 reads, which drain at 20 per second. Waits exceed one second for all
-/// but the first 2 and the last 5 of those 240 seconds.
+/// The peak builds a backlog of 60 reads/s × 60 s, which drains at 20 reads/s. The queue lasts 240
+/// s in total, and queueing delay exceeds 1 s for all but the first 2 s and the last 5 s.
 #[test]
 fn harmless_peak_does_not_split_outage() {
     let sale = "peak.sale = { factor = 2, start = '60s', for = '60s' }";
@@ -118,21 +119,21 @@ fn harmless_peak_does_not_split_outage() {
     run.assert_within("", "recovery", 170.0..=205.0);
 }
 
-/// The failover loses two seconds of writes.
+/// The failover loses 2 s of writes, or about 40 at 20 writes/s.
 #[test]
 fn harmless_peak_does_not_split_lost_writes() {
     let blip = "peak.blip = { factor = 1.01, start = '50s', for = '9s' }";
     run(&[PRIMARY, CRASH, blip], "").assert_within("", "lost_writes", 32.0..=50.0);
 }
 
-/// The old primary needs only its 2 s of lag to catch up.
+/// The old primary catches up within its 2 s replication lag.
 #[test]
 fn failover_recovers_with_reads_on_backup() {
     run(&[PRIMARY, CRASH], "--duration 10min").assert_within("", "recovery", 0.0..=10.0);
 }
 
-/// Misses start at 250 per second and fall by 5 each second, so a third of the reads are rejected
-/// until the server keeps up.
+/// The miss rate starts at 250/s and drops by 5/s every second, so the server rejects a third of
+/// the reads until it can keep up.
 #[test]
 fn slow_cache_refill_does_not_dilute_cold_start() {
     for duration in ["4min", "30min"] {
@@ -155,7 +156,8 @@ fn summary_mentions_shorter_outage_elsewhere() {
     run.line("120 s in Washington and up to 31 s elsewhere");
 }
 
-/// As without the other incident, a third of the reads are rejected until the server keeps up.
+/// The server rejects a third of the reads until it can keep up, just as it does in a cold start
+/// with no overlapping incident.
 #[test]
 fn long_incident_does_not_dilute_cold_start() {
     for incident in [
@@ -172,7 +174,7 @@ fn long_incident_does_not_dilute_cold_start() {
     }
 }
 
-/// Each outage lasts 60 s, in which 55 reads per second fail.
+/// Each outage fails 55 reads/s for 60 s, or 3,300 reads.
 #[test]
 fn long_peak_does_not_merge_separate_outages() {
     let second_crash =
@@ -183,8 +185,9 @@ fn long_peak_does_not_merge_separate_outages() {
     run.assert_within("", "read.failed_requests", 3_150.0..=3_450.0);
 }
 
-/// At half speed, 30 × 60 reads queue up, which then drain at 20 per second. Waits exceed one
-/// second for all but the first 2 and the last 5 of those 150 seconds.
+/// At half speed, the server builds a backlog of 30 reads/s × 60 s, which drains at 20 reads/s. The
+/// queue lasts 150 s in total, and queueing delay exceeds 1 s for all but the first 2 s and the
+/// last 5 s.
 #[test]
 fn peak_does_not_hide_slow_recovery() {
     let fault =
@@ -198,7 +201,8 @@ fn peak_does_not_hide_slow_recovery() {
     }
 }
 
-/// Misses decay as e^(−t / 20 s) toward a long-run ratio of 20 / 320, which takes about 55 s.
+/// The miss ratio decays as e^(−t / 20 s), and reaches its steady state of 20 / 320 after about 55
+/// s.
 #[test]
 fn expiry_waves_do_not_affect_cold_start_recovery() {
     for duration in ["10min", "13min", "30min"] {
@@ -209,8 +213,8 @@ fn expiry_waves_do_not_affect_cold_start_recovery() {
     }
 }
 
-/// Writes reach Frankfurt after 2.05 s. The old primary returns with an empty disk, which has no
-/// bearing on how fast earlier writes spread.
+/// Writes reach Frankfurt after 2.05 s. The old primary later restarts with an empty disk, but that
+/// must not change the staleness measured before the fault.
 #[test]
 fn disk_loss_does_not_inflate_earlier_staleness() {
     let fault = "fault.f = { what.replica-down = { at = 'IAD', disk = 'lost' }, start = '200s', for = '60s' }";
@@ -229,7 +233,7 @@ fn disk_loss_does_not_inflate_earlier_staleness() {
     assert!((2.0..2.2).contains(&max_staleness), "{}", run.text());
 }
 
-/// The backup misses 20 × 60 writes, and copies 30 per second.
+/// The backup misses 20 writes/s for 60 s and catches up at 30 writes/s, which takes 40 s.
 #[test]
 fn peak_does_not_hide_slow_catch_up() {
     let store = "
@@ -250,7 +254,8 @@ fn peak_does_not_hide_slow_catch_up() {
     }
 }
 
-/// The backlog of the slowdown drains from 120 s to 210 s, wherever the other fault lies.
+/// The slowdown's backlog drains between 120 s and 210 s, regardless of when the harmless fault
+/// occurs.
 #[test]
 fn harmless_fault_does_not_hide_slow_recovery() {
     let fault =
@@ -285,7 +290,7 @@ fn ongoing_outage_is_not_slow_recovery() {
     }
 }
 
-/// The backlog is gone at 210 s, long before the errors start.
+/// The backlog drains by 210 s, well before the store errors start at 350 s.
 #[test]
 fn later_faults_do_not_hide_slow_recovery() {
     let faults = "
@@ -299,7 +304,8 @@ fn later_faults_do_not_hide_slow_recovery() {
     run(&[SERVER, faults], "--duration 10min").assert_within("", "recovery", 80.0..=105.0);
 }
 
-/// The crash causes the errors until 90 s, and recovery from it takes only the 2 s of lag.
+/// The errors up to 90 s belong to the crash, not to the harmless fault. Recovering from the crash
+/// takes only the 2 s replication lag.
 #[test]
 fn failover_is_not_attributed_to_harmless_fault() {
     let harmless_fault =

@@ -1,4 +1,4 @@
-//! Properties of random scenarios with faults, peaks, and cold starts.
+//! Property tests over random scenarios with faults, peaks, and cold starts.
 
 use indoc::formatdoc;
 use rand::seq::IndexedRandom;
@@ -29,7 +29,8 @@ const INCIDENTS: [&str; 7] = [
     "start = 'cold'",
 ];
 
-/// Draws a scenario whose incident starts after `lead` seconds of a trial that lasts `duration`.
+/// Generates a random scenario that runs for `duration` seconds and has one incident. A fault or
+/// peak starts at `starts_at` seconds.
 fn random_scenario(seed: u32, starts_at: u32, duration: u32) -> String {
     let mut rng = RngStream::for_trial(90, seed).rng();
     let mut pick = |options: &[&'static str]| *options.choose(&mut rng).unwrap();
@@ -74,8 +75,8 @@ fn metric_key(entry: &Value) -> MetricKey {
         .unwrap()
 }
 
-/// Returns the value and the width of its interval. Observed maxima and lower bounds have neither,
-/// because they rightly grow with the trial.
+/// Returns a metric's value and confidence interval width. Returns `None` for observed maxima and
+/// lower bounds, which are expected to grow with trial length.
 fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
     if metric_key(entry).is_maximum() {
         return None;
@@ -86,8 +87,9 @@ fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
     ))
 }
 
-/// The longer trial would dilute an average by a factor of three. Chance is bounded by the widths
-/// of both intervals, and can also move a detected phase boundary by one step of 25%.
+/// Tripling the trial length would dilute a whole-trial average threefold. The tolerance for
+/// sampling noise is the sum of both interval widths, plus 25% where noise can shift a detected
+/// phase boundary by one step.
 #[test]
 #[ignore = "slow"]
 fn before_release_extra_steady_state_does_not_change_metrics() {
@@ -122,8 +124,8 @@ fn before_release_extra_steady_state_does_not_change_metrics() {
     assert!(comparisons > 500, "only {comparisons} values");
 }
 
-/// A peak of 0.1% changes nothing but the phases. Wherever it starts and ends, it must not hide any
-/// errors, nor change an incident's totals. The allowance for chance is the same as above.
+/// A 0.1% peak only moves the phase boundaries. Regardless of its timing, it must not hide errors
+/// or change an incident's totals. The tolerance is the sum of both interval widths, plus 25%.
 #[test]
 #[ignore = "slow"]
 fn before_release_harmless_peak_does_not_change_damage() {
@@ -155,7 +157,8 @@ fn before_release_harmless_peak_does_not_change_damage() {
                 continue;
             };
 
-            // A short peak is a phase too, and can single out the worst seconds of a fault.
+            // The error rate may rise, because a short peak gets its own phase and can isolate a
+            // fault's worst seconds.
             let change = if is_total { (a - b).abs() } else { a - b };
             comparisons += 1;
             if change > a_width + b_width + 0.25 * a.max(b) {
@@ -218,7 +221,7 @@ fn assert_in_summary_and_tiles(run: &Run, entry: &Value) {
         .unwrap()
         .cells[0]
         .text;
-    // A value next to its limit gets more digits.
+    // The summary prints extra digits when a value is close to its threshold.
     let is_rounded_value =
         *cell_text == amount(key, value) || *cell_text == precise(key.unit(), value);
     assert!(is_rounded_value || value == 0.0, "{entry}\n{}", run.text());

@@ -1,4 +1,4 @@
-//! Presets away from their default setup. `tools/conformance.py` covers their availability.
+//! Tests presets with non-default settings. `tools/conformance.py` covers their availability.
 
 use edgelag_scenario::presets;
 
@@ -6,7 +6,8 @@ use crate::edgelag::TestDir;
 
 const OUTAGE: &str = "start = '30s', for = '60s'";
 
-/// Returns a scenario with 1,000 keys, and 10 reads and writes per second from one location.
+/// Builds a scenario with 1,000 keys and one client group that sends 10 reads/s and 10 writes/s
+/// from `location`.
 fn app_scenario(store: &str, location: &str) -> String {
     format!(
         "namespace.kv = {{ keys = 1000, {store} }}\n\
@@ -21,7 +22,7 @@ fn assert_passes(scenario: &str, flags: &str, thresholds: &[&str]) {
     assert_eq!(run.code(), 0, "{}{}", run.stdout(), run.stderr());
 }
 
-/// The nodes are 1.55 ms apart, so a read races the replication of the write before it.
+/// The nodes are 1.55 ms apart, so each read races against the preceding write's replication.
 #[test]
 fn client_stays_in_one_zone() {
     let scenario = "
@@ -30,7 +31,7 @@ fn client_stays_in_one_zone() {
     assert_passes(scenario, "", &["read.p50 > 1.55ms", "flow_failures < 55%"]);
 }
 
-/// Microsoft's rule is two round trips plus 10 ms at p99.
+/// Microsoft specifies a p99 write latency of two round trips plus 10 ms.
 #[test]
 fn strong_cosmos_writes_take_two_round_trips() {
     let scenario = app_scenario("system = 'cosmos-strong'", "FRA");
@@ -42,7 +43,8 @@ fn strong_cosmos_writes_take_two_round_trips() {
     }
 }
 
-/// A month has 259.2 million reads, at $0.0625 per million, or $0.125 if they're strong.
+/// 100 reads/s is 259.2 million reads per month. A million reads cost $0.0625, or $0.125 with
+/// strong consistency.
 #[test]
 fn strong_dynamodb_reads_cost_twice_as_much() {
     let scenario = "
@@ -108,8 +110,9 @@ fn fitted_delays_apply_to_any_workload() {
     );
 }
 
-/// Each key gets 0.01 writes/s. A lone replica lacks its own write for the 0.11 s trip back. One
-/// that writes once a second also lacks other writes for about 1 s, instead of half the interval.
+/// Each key gets 0.01 writes/s per writer. With no other writer, the replica is stale only during
+/// each write's 0.11 s return trip. Because it syncs on every write, once a second, it sees a
+/// peer's writes after about 1 s instead of half the sync interval.
 #[test]
 fn embedded_replica_syncs_on_write() {
     let scenario = "
@@ -121,7 +124,8 @@ fn embedded_replica_syncs_on_write() {
     assert_passes(&with_peer, "", &["stale_rate > 1%", "stale_rate < 1.4%"]);
 }
 
-/// An isolated primary keeps acknowledging 10 writes/s until it steps down after 8.5 s.
+/// With `w=1`, a partitioned primary keeps acknowledging 10 writes/s until it steps down after 8.5
+/// s, so it loses about 85 writes.
 #[test]
 fn mongodb_trades_durability_and_freshness_for_speed() {
     let scenario = app_scenario(
@@ -163,7 +167,7 @@ fn zookeeper_matches_its_measured_stale_rates() {
     assert_passes(scenario, "", &thresholds);
 }
 
-/// Two vCPUs commit about 1,100 writes/s, so the first rate is busy and the second an overload.
+/// Two vCPUs commit about 1,100 writes/s, so 800/s is heavy load and 2,000/s is an overload.
 #[test]
 fn busy_queue_requires_explicit_capacity() {
     let scenario = app_scenario("system = 'postgres-async'", "IAD");

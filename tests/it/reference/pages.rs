@@ -1,4 +1,4 @@
-//! Pages about exit codes, files and metrics, and the enum of metrics.
+//! Generates the reference pages for exit codes, output files, and metrics.
 
 use std::fmt::Write;
 
@@ -7,12 +7,12 @@ use edgelag_report::TABLES;
 
 use crate::edgelag::TestDir;
 
-/// The first lines of each page.
+/// Renders a page's generated-file marker, title, and introduction.
 pub(super) fn page_header(title: &str, intro: &str) -> String {
     format!("<!-- Generated. See tests/it/reference.rs. -->\n\n# {title}\n\n{intro}\n")
 }
 
-/// Text in a cell of a table.
+/// Formats `text` for a Markdown table cell by collapsing whitespace and escaping pipes.
 pub(super) fn cell(text: &str) -> String {
     text.split_whitespace()
         .collect::<Vec<_>>()
@@ -20,7 +20,7 @@ pub(super) fn cell(text: &str) -> String {
         .replace('|', "\\|")
 }
 
-/// The codes that `edgelag run --help` lists.
+/// Renders the exit code page from the list in `edgelag run --help`.
 pub(super) fn exit_codes() -> String {
     let help = TestDir::empty()
         .edgelag("run --help")
@@ -83,7 +83,8 @@ Every run has a map. The other charts depend on its question.
 | `why-fixes.svg` | The fixes that `edgelag why` compared | `run.json` |
 ";
 
-/// The tables of a results folder with their columns.
+/// Renders the page that describes the files in a results directory, including each CSV table's
+/// columns.
 pub(super) fn files() -> String {
     let intro = "`edgelag run` writes these files to the \
                  results folder. Start with `report.html`. Empty tables are omitted. \
@@ -121,7 +122,7 @@ pub(super) fn files() -> String {
     page
 }
 
-/// The table of metrics.
+/// Renders the metrics page, with one table row per metric.
 pub(super) fn metrics() -> String {
     let intro = "A metric has the same name in thresholds, objectives, CSV, JSON and Python. A \
                  statistic or a cause can follow it: `staleness.p99`, `error_rate.timed_out`. \
@@ -193,7 +194,7 @@ fn format_stat_list(stats: &[Stat]) -> String {
         .join(", ")
 }
 
-/// The statistics of a metric, and those at single locations if they differ.
+/// Formats a metric's statistics, noting where the per-location statistics differ.
 fn format_stats(metric: &MetricDefinition) -> String {
     match (metric.stats, metric.location_stats) {
         (overall, per_location) if overall == per_location => format_stat_list(overall),
@@ -207,7 +208,7 @@ fn format_stats(metric: &MetricDefinition) -> String {
     }
 }
 
-/// Where links find a heading.
+/// Converts a Markdown heading to its link anchor.
 pub(super) fn anchor(heading: &str) -> String {
     let chars = heading
         .chars()

@@ -1,4 +1,5 @@
-//! Generates the preset reference: what each preset is, what can be changed, and what is assumed.
+//! Generates the preset reference, which lists each preset's description, adjustable settings, and
+//! assumptions.
 
 use itertools::Itertools;
 

@@ -1,4 +1,4 @@
-//! The page about scenario keys, made from the JSON Schema.
+//! Generates the scenario key reference from the JSON Schema.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -7,7 +7,8 @@ use serde_json::{Map, Value};
 
 use super::pages::{anchor, cell, page_header};
 
-/// The heading of a type that many keys share; other types get a section for each key.
+/// The schema name and heading for each widely used type. These types are documented once, while
+/// other types get one section per key.
 const SHARED_TYPES: &[(&str, &str)] = &[
     ("Duration", "Time"),
     ("DistributionOfSpan", "Time or distribution"),
@@ -23,7 +24,7 @@ const SHARED_TYPES: &[(&str, &str)] = &[
     ("Money", "Money"),
 ];
 
-/// A part of the schema and the keys that lead to it.
+/// A subschema to document, along with its dotted key path.
 struct Section<'s> {
     path: String,
     schema: &'s Map<String, Value>,
@@ -33,11 +34,11 @@ struct Section<'s> {
 struct Writer<'s> {
     definitions: &'s Map<String, Value>,
     page: String,
-    /// Sections that are still to be written, the next one last.
+    /// A stack of sections waiting to be written.
     pending: Vec<Section<'s>>,
     shared_types: BTreeMap<&'static str, &'s Map<String, Value>>,
     anchors: BTreeSet<String>,
-    /// Stands before paths within a shared type.
+    /// The heading prefix for sections nested in a shared type, or empty for other sections.
     prefix: String,
 }
 
@@ -133,7 +134,7 @@ impl<'s> Writer<'s> {
         }
     }
 
-    /// The keys of a table, or the values that a key may have.
+    /// Renders one Markdown table row per key or allowed value in `section`.
     fn rows(&mut self, section: &Section<'s>) -> String {
         let mut rows = String::new();
         for (key, property) in section
@@ -203,7 +204,8 @@ impl<'s> Writer<'s> {
         format!("| `{key}` | {kind} | {default} | {} |\n", cell(description))
     }
 
-    /// The type of a value in words. Tables and choices get a section of their own.
+    /// Describes a value's type in Markdown. For a table, choice, or shared type, queues a separate
+    /// section and links to it.
     fn kind(&mut self, schema: &'s Map<String, Value>, path: &str, description: &'s str) -> String {
         if let Some(name) = schema.get("$ref").and_then(Value::as_str) {
             let name = name.rsplit('/').next().unwrap();
@@ -292,7 +294,7 @@ fn schema_description(schema: &Map<String, Value>) -> &str {
         .unwrap_or_default()
 }
 
-/// With a capital letter and a full stop.
+/// Formats `text` as a sentence, with collapsed whitespace, an initial capital, and a final period.
 fn sentence(text: &str) -> String {
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let period = if text.ends_with('.') { "" } else { "." };

@@ -1,4 +1,5 @@
-//! The teacher's key: for each lesson its answers, common mistakes and ideas for the discussion.
+//! Generates the teacher's key, which lists each lesson's answers, common mistakes, and discussion
+//! ideas.
 
 use edgelag_teach::playground::{Lesson, Prediction, lessons};
 
@@ -43,7 +44,7 @@ fn section(number: usize, lesson: &Lesson) -> String {
     )
 }
 
-/// The right option if there are any, and the result.
+/// Formats the lesson's result, preceded by the correct option if the question is multiple choice.
 fn answer(lesson: &Lesson) -> String {
     let result = &lesson.result;
     let sentence = format!("{} {}", result.text(), result.label);
@@ -80,7 +81,7 @@ fn mistakes(prediction: &Prediction) -> String {
     }
 }
 
-/// The buttons to press.
+/// Lists the controls that a student must change to solve the lesson.
 fn solution(lesson: &Lesson) -> String {
     let mut list = String::new();
     for control in &lesson.controls {

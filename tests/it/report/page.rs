@@ -1,5 +1,5 @@
-//! The report page: generated from `run.json`, with the terminal's summary, and
-//! without external resources.
+//! Tests the HTML report, which must be reproducible from `run.json`, include the terminal summary,
+//! and load no external resources.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use indoc::indoc;
@@ -23,7 +23,7 @@ fn run_small() -> TestDir {
     dir
 }
 
-/// All texts between `open` and `close`.
+/// Returns every substring delimited by `open` and `close`.
 fn between<'t>(text: &'t str, open: &str, close: &str) -> Vec<&'t str> {
     let parts = text.split(open).skip(1);
     parts
@@ -35,7 +35,8 @@ fn between<'t>(text: &'t str, open: &str, close: &str) -> Vec<&'t str> {
         .collect()
 }
 
-/// The text of a page, without its markup and with ordinary spaces.
+/// Extracts the page's body text by stripping tags, decoding entities, and replacing non-breaking
+/// spaces.
 pub(crate) fn plain_text(page: &str) -> String {
     let (_, body) = page.split_once("<body>").expect("a page has a body");
     between(body, ">", "<")
@@ -88,7 +89,8 @@ fn comparison_generates_page() {
     assert!(page.contains("edgelag run small.toml other.toml --seed 7 --trials 4"));
 }
 
-/// The reader of a page has no terminal, and finds the other cases in a fold.
+/// Someone viewing the report can't rerun with `-v`, so the page lists every case in a collapsible
+/// section.
 #[test]
 fn two_way_sweep_lists_all_cases() {
     let dir = TestDir::with_small();
@@ -197,7 +199,8 @@ fn page_links_to_chart_files() {
     assert!(links.iter().all(|file| dir.join("out").join(file).exists()));
 }
 
-/// Appends `markup` to every text of a manifest, except those that name a variant of an enum.
+/// Appends `markup` to every string in a manifest. Skips enum variant names so that the manifest
+/// still parses.
 fn inject_markup(value: &mut Value, markup: &str) {
     match value {
         Value::String(text) => text.push_str(markup),
@@ -267,7 +270,7 @@ fn malicious_manifest_cannot_inject_markup() {
     }
 }
 
-/// The content security policy allows only the page's own style, and no requests.
+/// The Content Security Policy must block network requests and allow only the inline stylesheet.
 #[test]
 fn page_blocks_external_content() {
     let page = run_small().text("out/report.html");
@@ -284,7 +287,7 @@ fn page_blocks_external_content() {
     };
 
     assert_eq!(actual, policy);
-    // Base64 can spell `http`, but has no colon.
+    // Match on the colon too, since Base64 data can happen to contain `http`.
     assert!(!page.contains("http:") && !page.contains("https:"));
 
     for pattern in ["<script", "@import", "url(", " style=\"", " onclick=\""] {
@@ -335,7 +338,7 @@ fn page_escapes_names() {
     );
 }
 
-/// Size limit for 344 locations and all tables of a typical run.
+/// The page must stay under 500 kB for a typical run with 344 locations and a full set of tables.
 #[test]
 #[ignore = "slow"]
 fn page_stays_under_size_limit() {

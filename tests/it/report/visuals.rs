@@ -1,4 +1,4 @@
-//! Which charts a run gets, and that their numbers are right.
+//! Tests chart selection and the values that each chart plots.
 
 use indoc::indoc;
 use serde_json::Value;
@@ -8,7 +8,7 @@ use edgelag_test_support::pictures;
 use crate::edgelag::TestDir;
 use crate::summaries::stored_summary;
 
-/// One store whose reads take an exponential time of 10 ms on average, and whose writes take 30 ms.
+/// A single-replica store with exponential read times (mean 10 ms) and constant 30 ms writes.
 const EXPONENTIAL: &str = r#"
 trials = 4
 duration = "200s"
@@ -48,7 +48,7 @@ fn items(list: &Value) -> &[Value] {
     list.as_array().expect("it is a list")
 }
 
-/// One field of each item.
+/// Collects the string `field` from each object in a JSON array.
 fn pluck<'a>(list: &'a Value, field: &str) -> Vec<&'a str> {
     items(list)
         .iter()
@@ -60,14 +60,14 @@ fn chart_names(visuals: &Value) -> Vec<&str> {
     pluck(&visuals["charts"], "name")
 }
 
-/// The data of the chart with this name.
+/// Returns the plot data for the chart called `name`.
 fn plot<'a>(visuals: &'a Value, name: &str) -> &'a Value {
     let mut charts = items(&visuals["charts"]).iter();
     let chart = charts.find(|chart| chart["name"] == name).expect(name);
     chart["plot"].as_object().unwrap().values().next().unwrap()
 }
 
-/// The points of the lines of a chart with one panel.
+/// Returns each line's `(x, y)` points from a single-panel chart.
 fn lines(visuals: &Value, name: &str) -> Vec<Vec<(f64, f64)>> {
     let point = |sample: &Value| (sample["x"].as_f64().unwrap(), sample["y"].as_f64().unwrap());
     let series = items(&plot(visuals, name)["facets"][0]["lines"]).iter();
@@ -76,8 +76,8 @@ fn lines(visuals: &Value, name: &str) -> Vec<Vec<(f64, f64)>> {
         .collect()
 }
 
-/// The quantile q of the reads is −10 ms × ln(1 − q). With 80,000 reads, four standard errors are
-/// at most 6.5% of it, and the buckets of the histogram add less than 1%.
+/// The exact read latency at quantile q is −10 ms × ln(1 − q). The tolerance covers four standard
+/// errors (at most 6.5% with 80,000 reads) plus histogram bucketing error (under 1%).
 #[test]
 fn latency_chart_matches_exponential_quantiles() {
     let visuals = load_visuals(&run(EXPONENTIAL, ""));
@@ -102,12 +102,13 @@ fn latency_chart_matches_exponential_quantiles() {
             .all(|(_, seconds)| (seconds - 0.03).abs() < 3e-4)
     );
 
-    // One copy is never stale.
+    // A single replica is never stale, so the run gets no staleness chart.
     assert_eq!(chart_names(&visuals), ["map", "latency"]);
 }
 
-/// A write meets an entry of any age, so after t, the share t / TTL of the caches has expired. An
-/// entry is absent for 0.2 s of 10.2 s, and 2,000 writes leave four standard errors of 4 points.
+/// Cache entry ages are uniform when a write lands, so a fraction t / TTL has expired t seconds
+/// later. The formula also accounts for the 0.2 s per 10.2 s cycle in which the key isn't cached.
+/// With 2,000 writes, four standard errors come to 4 percentage points.
 #[test]
 fn staleness_decays_linearly_on_linear_axis() {
     let dir = run(include_str!("visuals/straight-line.toml"), "");
@@ -127,8 +128,8 @@ fn staleness_decays_linearly_on_linear_axis() {
     assert!(words.contains("0 2 s 4 s 6 s 8 s 10 s"), "{words}");
 }
 
-/// By hand: with fewer than 99% of hits, p99 is the round trip to the store with or without a
-/// cache. Only the median shows that a hit takes about 4 ms.
+/// Below a 99% hit ratio, p99 is a round trip to the store whether or not there's a cache. The
+/// report has to use the median to show that a hit takes about 4 ms.
 #[test]
 fn report_uses_median_to_show_cache_benefit() {
     let scenario = include_str!("visuals/cache-looks-slow.toml");
@@ -153,7 +154,7 @@ fn report_uses_median_to_show_cache_benefit() {
     assert!(cached["y"]["number"].as_f64() < Some(0.005), "{cached}");
 }
 
-/// By hand: while the only replica is down, every read and every write fails.
+/// The store has one replica, so both error rates are 100% while it's down.
 #[test]
 fn timeline_separates_read_and_write_errors() {
     let fault = indoc! {"
@@ -187,8 +188,8 @@ fn timeline_separates_read_and_write_errors() {
     }
 }
 
-/// By hand: no old value lasts an hour, but only the store in the users' own location answers in 50
-/// ms.
+/// Every case passes the one-hour staleness threshold, but only the store colocated with the users
+/// responds within 50 ms. The chart should therefore plot read latency.
 #[test]
 fn trade_off_plots_binding_threshold() {
     let extra_variants = indoc! {"
@@ -209,8 +210,8 @@ fn trade_off_plots_binding_threshold() {
     assert_eq!(axes, ["Write latency p99", "Read latency p99"]);
 }
 
-/// A TTL of zero has no logarithm, and once made the axis linear, with all other values on top of
-/// it.
+/// Regression test: log(0) is undefined, so a zero TTL used to force a linear axis, which bunched
+/// the other values up against zero.
 #[test]
 fn sweep_chart_shows_every_value_and_binding_threshold() {
     let options =
@@ -230,7 +231,7 @@ fn sweep_chart_shows_every_value_and_binding_threshold() {
     }
 }
 
-/// Three replicas, with clients near each of them.
+/// A three-region quorum store with clients near each replica.
 const GLOBAL: &str = r#"
 trials = 4
 duration = "60s"
@@ -250,7 +251,7 @@ fn visuals_with_fault(kind: &str, options: &str) -> Value {
     load_visuals(&run(&format!("{GLOBAL}{fault}"), options))
 }
 
-/// Each link of the map, such as `Frankfurt route London`.
+/// Returns the map's links as sorted strings like `Frankfurt route London`.
 fn links(visuals: &Value) -> Vec<String> {
     let map = plot(visuals, "map");
     let names = pluck(&map["locations"], "name");
@@ -269,7 +270,7 @@ fn links(visuals: &Value) -> Vec<String> {
     links
 }
 
-/// The locations and the share of failed reads of each group of clients.
+/// Returns `(locations, read error rate)` for each group in the first incident's impact table.
 fn read_errors(visuals: &Value) -> Vec<(&str, f64)> {
     let impact = &visuals["impacts"][0];
     let outcomes = items(&impact["rows"][0]["outcomes"]).iter();
@@ -303,7 +304,8 @@ fn partition_appears_on_map_and_splits_impact_by_side() {
     assert!(asia > 0.95, "{asia}");
 }
 
-/// Everybody notices the election, but only the clients at the leader's site stay without service.
+/// The election briefly affects every client, but only those at the leader's location lose service
+/// for the whole fault.
 #[test]
 fn minor_global_impact_does_not_hide_local_outage() {
     let visuals = visuals_with_fault(
@@ -349,9 +351,9 @@ fn single_region_renders_as_node_diagram() {
     assert!(plot(&visuals, "map")["locations"][0]["coordinates"].is_null());
 }
 
-/// Each of 10 keys is read twice a second at each of 4 locations, so a cache with a TTL of 2 s
-/// fetches it every 2.5 s plus a round trip of up to 0.25 s. Later tiers without a TTL pass that
-/// on.
+/// Each of 4 locations reads each of 10 keys twice per second. With a 2 s TTL, the first tier
+/// refetches a key every 2.5 s plus a round trip (up to 0.25 s). The edge tier's TTL is negligible,
+/// so it forwards the same rate to the store.
 #[test]
 fn request_path_shows_rate_per_tier() {
     let caches = "cache.local = { ttl = '2s', coalesce = true }\ncache.edge.ttl = '1ms'";
@@ -381,8 +383,8 @@ fn grid_shows_never_iff_quorums_overlap() {
     }
 }
 
-/// An old value lasts for one TTL plus the slowest possible write and fetch, which take about a
-/// second.
+/// Maximum staleness is one TTL plus the worst-case write and fetch (about 1 s), so the best TTL is
+/// near 4 s.
 #[test]
 fn search_curves_show_threshold_and_solution() {
     let scenario = GLOBAL.replace("timeout", "cache.edge.ttl");
@@ -434,7 +436,8 @@ fn map_shows_failed_link_to_remote_primary() {
     assert!(links(&visuals).contains(&"Tokyo faulty Washington".to_owned()));
 }
 
-/// Every round trip takes 100 ms, and the fault adds 200 ms to each direction of one of them.
+/// The baseline RTT is 100 ms. The fault adds 200 ms each way on Tokyo's link, for a total of 500
+/// ms.
 #[test]
 fn slow_link_splits_impact_by_latency() {
     let scenario = r#"
@@ -469,7 +472,8 @@ fn map_shows_change_stream() {
     assert_eq!(links(&visuals), ["Singapore replication Washington"]);
 }
 
-/// Asia has the slowest requests, and they all fail.
+/// Guards against survivorship bias: Asia's requests are the slowest, and they all fail during the
+/// partition.
 #[test]
 fn partition_does_not_appear_to_improve_latency() {
     let fault = "[fault.f]\nwhat.partition.at = ['SIN', 'NRT']\nstart = '20s'\nfor = '30s'";
@@ -495,7 +499,8 @@ fn lead_visual_matches_run_type() {
     }
 }
 
-/// Writes take 30 and 60 ms, so the first bar is half as long, and the tick is at 45 / 60.
+/// Writes take 30 ms and 60 ms, so the bar lengths are 0.5 and 1. The threshold tick sits at 45 /
+/// 60 = 0.75.
 #[test]
 fn bars_and_ticks_use_same_scale() {
     let cases = "variant = { fast = {}, slow.site.store.service.write = '60ms' }\n";

@@ -1,11 +1,12 @@
-//! The commands other than a plain run, on sampled scenarios.
+//! Tests sampled scenarios beyond a plain `run`: sharding, resuming, `validate`, `serve`, and the
+//! playground.
 
 use serde_json::{Value, json};
 
 use crate::edgelag::TestDir;
 use crate::sweep::{baseline_results, finish_after_kills};
 
-/// Keys, time and the reads of hot keys are all sampled.
+/// A scenario that triggers all three kinds of sampling: keys, time windows, and hot-key reads.
 const CACHED: &str = r#"
     duration = "1h"
     trials = 4
@@ -23,7 +24,7 @@ const CACHED: &str = r#"
     write_keys.shuffled = false
 "#;
 
-/// They are 80% busy, so trials take several passes.
+/// Adds servers at 80% utilization, which forces each trial to run in multiple passes.
 const SERVERS: &str = r#"
     [site.store]
     at = "FRA"
@@ -36,7 +37,7 @@ fn assert_deterministic(text: &str) {
     let expected = baseline_results(text);
     let dir = TestDir::empty().file("s.toml", text);
 
-    // With more threads than trials, they share the keys of each trial.
+    // When threads outnumber trials, each trial's keys are split across threads.
     for threads in [1, 16] {
         let command = dir.edgelag(&format!("run s.toml --threads {threads}"));
         assert!(command.run().exits(0).stdout().contains(" sampled"));
@@ -70,8 +71,9 @@ fn output_is_identical_after_interruption() {
     assert!(dir.results("results/s") == expected, "the bytes differ");
 }
 
-/// The number of values decides which differences chance can explain. Four trials simulate 80,000
-/// operations, of which a third are in Frankfurt, and fewer lie outside of the margins.
+/// `validate` uses the sample size to decide which differences are significant, so it must count
+/// only simulated reads. Four trials simulate 80,000 operations. A third of those are in Frankfurt,
+/// and the window margins exclude some more.
 #[test]
 fn prediction_sample_size_counts_only_simulated_reads() {
     let measurements = "location,operation,count,p50_ms,p99_ms\nFRA,read,50000,1,2\n";
@@ -89,7 +91,7 @@ fn prediction_sample_size_counts_only_simulated_reads() {
     );
 }
 
-/// A day with a million reads a second exceeds the limit of 2e10 operations.
+/// A million reads per second for a day is 8.64e10 operations, well over the 2e10 limit.
 #[test]
 fn serve_suggests_no_traffic_for_oversized_workload() {
     let output = TestDir::empty()
@@ -108,8 +110,8 @@ fn call_playground(request: &Value) -> Value {
     serde_json::from_slice(&response).expect("answers are JSON")
 }
 
-/// The moving world shows a measured time, in which caches are as in a long run. The only window of
-/// this sample lasts less than a minute.
+/// The animation must stay inside a measurement window, where caches are in steady state. This
+/// sample has a single window, which is under a minute long.
 #[test]
 #[ignore = "slow"]
 fn playground_shows_and_explains_stale_read() {

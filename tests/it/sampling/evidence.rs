@@ -1,4 +1,5 @@
-//! What the results of a sample claim to know, and what the commands say about it.
+//! Tests that sampled runs don't overstate their confidence and that commands disclose the
+//! sampling.
 
 use indoc::indoc;
 
@@ -8,7 +9,8 @@ use crate::edgelag::TestDir;
 use crate::report::page;
 use crate::summaries::{cell, run_summary, setup, stored_summary};
 
-/// Each key is read once in 10 s, so no read is thinned, and all have about the same weight.
+/// A scenario that reads each key once every 10 s. That's too rare to trigger thinning, so all
+/// reads have roughly equal weight.
 const UNIFORM: &str = r#"
     duration = "1h"
     trials = 4
@@ -43,9 +45,10 @@ const CACHED: &str = r#"
     mix = { read = 0.999, write = 0.001 }
 "#;
 
-/// If none of n independent reads fails, fewer than −ln 0.05 / n do with 95% confidence. Here n is
-/// the number of simulated reads, some thousands; the weighted count is 1.4 billion. That count
-/// varies by 1 / √n, so 10% are several standard errors.
+/// Rule of three: zero failures in n independent reads gives a 95% upper bound of −ln 0.05 / n on
+/// the failure rate. The bound must use the few thousand simulated reads, not the weighted count of
+/// 1.4 billion. The read count has a relative standard error of 1 / √n, so the 10% tolerance covers
+/// several standard errors.
 #[test]
 fn zero_failure_bound_uses_simulated_read_count() {
     let case = lab::load(UNIFORM).cases.remove(0);
@@ -61,7 +64,8 @@ fn zero_failure_bound_uses_simulated_read_count() {
     );
 }
 
-/// An interval needs ten values beyond the percentile. At most 40,000 reads have 4 beyond p99.99.
+/// A confidence interval requires ten observations above the percentile. This run simulates at most
+/// 40,000 reads, which leaves only four above p99.99.
 #[test]
 fn undersampled_percentile_has_no_interval() {
     let finding = lab::run(UNIFORM);
@@ -100,8 +104,10 @@ fn summary_says_sampling_varies_by_case() {
     assert!(line.contains('–') && line.contains(" sampled"), "{line}");
 }
 
-/// With clocks, nothing bounds the staleness that a sample misses. With an exponential lag, one of
-/// all writes takes far longer than any in the sample. Neither has to do with the end of the run.
+/// With clock skew, staleness outside the sample is unbounded, so the summary can give only a lower
+/// bound. With exponential lag, the slowest write overall takes far longer than any sampled write,
+/// so the summary adds an upper bound. Neither bound comes from right-censoring at the end of the
+/// run.
 #[test]
 fn sampled_max_staleness_reports_bounds() {
     let with_clocks = CACHED.replace(
@@ -143,8 +149,8 @@ fn page_explains_stale_read_despite_shared_servers_or_caches() {
     }
 }
 
-/// Most writes go to keys that are hardly read. If those are stale at all, it is at the second
-/// tier. But nearly all stale reads are hits of hot keys at the edge.
+/// Most writes go to cold keys, whose few stale reads come from the second tier. Nearly all stale
+/// reads are edge hits on hot keys, though, so the report should pick one of those.
 #[test]
 #[ignore = "slow"]
 fn example_stale_read_shows_dominant_cause() {
@@ -202,7 +208,7 @@ fn history_export_rejects_sampled_scenario() {
     dir.edgelag(suggested_command).run().exits(0);
 }
 
-/// 100,000 reads a second of 1 ms each need 100 servers.
+/// The offered load is 100,000 reads/s × 1 ms, enough to saturate 100 servers.
 #[test]
 #[ignore = "slow"]
 fn overloaded_sample_never_passes() {

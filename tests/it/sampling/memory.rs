@@ -1,5 +1,6 @@
-//! Memory follows the keys that are touched, and does not grow with the duration. `limits.memory`
-//! stops a run by the count of its allocated bytes, so it serves as the measure.
+//! Tests that memory use scales with the number of keys touched and doesn't grow with run length.
+//!
+//! Each test sets `limits.memory`, which tracks allocated bytes and aborts a run that goes over.
 
 use crate::edgelag::TestDir;
 
@@ -40,7 +41,7 @@ fn assert_runs_within(limit: &str, settings: &[&str]) {
     }
 }
 
-/// A single bit for each key would take 12.5 MB.
+/// Even one bit per key would take 12.5 MB and exceed the limit.
 #[test]
 fn untouched_keys_use_no_memory() {
     let failover = "namespace.kv.replication={ consensus.leader = 'IAD' }";
@@ -57,8 +58,8 @@ fn untouched_keys_use_no_memory() {
     }
 }
 
-/// Nearly each of 400,000 reads stores another key, which would take 12.8 MB without any empty
-/// slot. But only 4,000 entries are alive at a time (Little's law).
+/// Almost all of the 400,000 reads cache a new key. Keeping every entry would take 12.8 MB even in
+/// a fully packed table, but by Little's law only 4,000 are live at once.
 #[test]
 #[ignore = "slow"]
 fn expired_entries_are_freed() {
@@ -72,8 +73,8 @@ fn expired_entries_are_freed() {
     assert_runs_within("12MB", &traffic);
 }
 
-/// The run can afford to explain one of a tenth of its 6 million reads, whose trace would take over
-/// 100 MB.
+/// The stale-read explanation may replay a tenth of the run's 6 million reads. Tracing that many
+/// would take over 100 MB.
 #[test]
 #[ignore = "slow"]
 fn stale_read_explanation_uses_bounded_memory() {
@@ -93,8 +94,8 @@ fn stale_read_explanation_uses_bounded_memory() {
     command.run().exits(0);
 }
 
-/// The sample has tens of thousands of keys. Tables of them for each of 200 clients would take over
-/// 200 MB.
+/// The sample contains tens of thousands of keys, so separate key tables for 200 client groups
+/// would take over 200 MB.
 #[test]
 #[ignore = "slow"]
 fn client_groups_with_same_popularity_share_key_tables() {

@@ -1,4 +1,4 @@
-//! The commands on weighted samples of large traffic, and the memory that they need.
+//! Tests command behavior and memory use on workloads large enough to need sampling.
 
 mod commands;
 mod evidence;

@@ -1,10 +1,10 @@
-//! Explanations of stale reads in a session in progress.
+//! Tests `/edgelag/why`, which explains stale reads in a live session.
 
 use super::server::{MANUAL, Server, json};
 use super::with_namespace_line;
 
-/// Paris changes a value that Tokyo has in its cache. Two operations later, Tokyo reads the old
-/// one.
+/// Starts a session in which Paris overwrites a value that Tokyo has cached. Tokyo's next read
+/// (operation ID 3) is stale.
 pub(super) fn session_with_stale_read(options: &str) -> Server {
     let server = Server::start(&format!("--clock manual {options}"));
     server.put("CDG", "user123", "light");
@@ -17,8 +17,7 @@ pub(super) fn session_with_stale_read(options: &str) -> Server {
     server
 }
 
-/// By hand: the cache in Tokyo keeps the first version for 60 s, so a much shorter time to live
-/// makes the read fresh.
+/// Tokyo caches the first version for 60 s, so at least one fix exists: a much shorter TTL.
 #[test]
 fn explains_stale_read() {
     for options in ["", "--no-traffic"] {
@@ -38,7 +37,8 @@ fn explains_stale_read() {
     }
 }
 
-/// A customer can choose a TTL of 30 s or more, but neither purges nor replicas.
+/// This service lets customers set a TTL of 30 s or more, but gives them no control over purging or
+/// replicas.
 #[test]
 fn advice_respects_managed_service_limits() {
     let limits = "limits = { min_ttl = '30s', adjustable = ['ttl'], source = 'made up' }";
@@ -69,9 +69,12 @@ fn self_hosted_store_gets_all_fixes_and_no_advice() {
     assert_eq!(why["advice"], serde_json::json!([]));
 }
 
-/// The rejected request must leave no number of a key behind, which the replay would not have; with
-/// two copies on three replicas, the number decides where a key is. The trace has the key encoded,
-/// and no TTL of the scenario has an effect on it.
+/// Covers three pitfalls:
+///
+/// - The rejected bulk write must not allocate a key ID, because the replay wouldn't. With two
+///   copies on three replicas, the ID determines the key's placement.
+/// - The trace stores the key encoded, so the diagram has to decode it.
+/// - The read sets its own `cache_ttl`, so changing a scenario TTL can't fix it.
 #[test]
 fn explanation_uses_correct_key_and_skips_irrelevant_fixes() {
     let scenario = super::SCENARIO

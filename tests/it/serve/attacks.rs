@@ -1,4 +1,5 @@
-//! What pages in the user's browser, or a kill, must not do to `serve` and `play`.
+//! Tests that `serve` and `play` resist browser-based attacks (CSRF, DNS rebinding, and XSS), and
+//! that the session log survives a kill.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
@@ -6,7 +7,8 @@ use std::net::TcpStream;
 use super::server::Server;
 use crate::edgelag::TestDir;
 
-/// Sends a request with exactly these headers. Returns the whole response.
+/// Sends a raw HTTP request so that the caller controls `Host` and `Origin`. Returns the raw
+/// response.
 fn send(address: &str, request: &str, headers: &str) -> String {
     let mut stream = TcpStream::connect(address.trim_start_matches("http://")).unwrap();
     write!(
@@ -19,7 +21,7 @@ fn send(address: &str, request: &str, headers: &str) -> String {
     response
 }
 
-// Headers as browsers send them (Fetch Metadata Request Headers, W3C).
+// These header sets mimic real browsers. See the W3C spec "Fetch Metadata Request Headers."
 const ALLOWED: [&str; 5] = [
     "Host: 127.0.0.1:9",
     "Host: [::1]:9",
@@ -28,13 +30,13 @@ const ALLOWED: [&str; 5] = [
     "Host: allowed.example:9",
 ];
 const REJECTED: [&str; 8] = [
-    // After DNS rebinding, the page and the server have the same origin.
+    // DNS rebinding makes the attacker's page same-origin with the server.
     "Host: evil.example:9\r\nOrigin: http://evil.example:9\r\nSec-Fetch-Site: same-origin",
     "Host: localhost.evil.example",
-    // They reach this machine, too, but without `Sec-Fetch-Site`.
+    // These addresses also reach localhost, but browsers omit `Sec-Fetch-Site` for them.
     "Host: 0.0.0.0:9",
     "Host: [::ffff:7f00:1]:9",
-    // Pictures have no `Origin`.
+    // Image requests don't carry an `Origin` header.
     "Host: 127.0.0.1:9\r\nSec-Fetch-Site: cross-site\r\nSec-Fetch-Dest: image",
     "Host: 127.0.0.1:9\r\nSec-Fetch-Site: same-site\r\nSec-Fetch-Dest: iframe",
     "Host: 127.0.0.1:9\r\nOrigin: http://127.0.0.1:10",
@@ -47,7 +49,8 @@ fn is_rejected(address: &str, request: &str, headers: &str) -> bool {
     send(address, request, headers).starts_with("HTTP/1.1 403")
 }
 
-/// Links of other sites may lead to the page, if there is one, but to nothing else.
+/// Asserts that `page` and `endpoints` accept trusted requests and reject cross-site ones. The one
+/// exception is a cross-site link to `page`, which must work.
 fn assert_blocks_cross_site(address: &str, page: Option<&str>, endpoints: &[&str]) {
     for &request in endpoints.iter().chain(&page) {
         for headers in ALLOWED {
@@ -134,7 +137,7 @@ fn stored_html_is_not_executable() {
     }
 }
 
-/// By hand: of two reads in Tokyo, the second is stale.
+/// The session logs two writes and two reads. Tokyo's second read is the stale one.
 #[test]
 fn log_survives_kill() {
     let mut server = super::analysis::session_with_stale_read("--no-traffic --log log");

@@ -1,16 +1,16 @@
-//! The protocol of the binding, as workerd speaks it.
+//! Tests the HTTP protocol that workerd uses for KV bindings.
 
 use serde_json::{Value, json};
 
 use super::server::{MANUAL, Server, json};
 use super::with_namespace_line;
 
-/// The status and the reason phrase, which Workers see as the message of an error.
+/// Returns the status code and reason phrase, which a Worker sees as the error message.
 fn status_line(response: &minreq::Response) -> (u16, &str) {
     (response.status_code, &response.reason_phrase)
 }
 
-/// The status of a put of this number of bytes.
+/// Writes a value that is `bytes` long and returns the status code.
 fn put_bytes(server: &Server, location: &str, key: &str, bytes: usize) -> u16 {
     let request = server
         .key_request(location, "PUT", key)
@@ -18,13 +18,13 @@ fn put_bytes(server: &Server, location: &str, key: &str, bytes: usize) -> u16 {
     request.send().unwrap().status_code
 }
 
-/// The number of keys in the list that a location gets.
+/// Lists keys from `location` and returns the count.
 fn listed_key_count(server: &Server, location: &str) -> usize {
     let list = json(&server.call_from(location, "GET", "/"));
     list["keys"].as_array().unwrap().len()
 }
 
-/// Requests and responses as recorded from workerd.
+/// The requests and expected responses were captured from workerd.
 #[test]
 fn value_keeps_metadata_and_expires() {
     let server = Server::start(MANUAL);
@@ -44,7 +44,7 @@ fn value_keeps_metadata_and_expires() {
     assert_eq!(server.get("CDG", "a%20b%2Fc").status_code, 404);
 }
 
-/// A `cacheTtl` of 300 s keeps the old value five times as long as the cache of the scenario.
+/// A 300 s `cacheTtl` takes precedence over the scenario's 60 s TTL.
 #[test]
 fn read_overrides_cache_ttl() {
     let server = Server::start(MANUAL);
@@ -84,8 +84,8 @@ fn bulk_get_reads_multiple_keys() {
     );
 }
 
-/// Keys are in the order of their names, and a cursor continues after the last one. Metadata is
-/// text in a string.
+/// Listings are sorted by key name, and a cursor resumes after the last key returned. Metadata
+/// comes back as a JSON-encoded string.
 #[test]
 fn key_listing_is_paginated() {
     let server = Server::start(MANUAL);
@@ -123,7 +123,7 @@ fn key_listing_is_paginated() {
     assert_eq!(list("")["keys"].as_array().unwrap().len(), 3);
 }
 
-/// The edge cache of the scenario keeps values for 60 s, and so does each location its lists.
+/// Each location caches listings for the scenario's edge TTL of 60 s.
 #[test]
 fn cached_listing_omits_new_readable_keys() {
     let server = Server::start(MANUAL);
@@ -155,7 +155,7 @@ fn put_with_metadata(
         .unwrap()
 }
 
-/// The published limits.
+/// The expected values are the published Workers KV limits.
 #[test]
 fn default_limits_match_workers_kv() {
     let server = Server::start(MANUAL);
@@ -180,7 +180,7 @@ fn default_limits_match_workers_kv() {
     assert_eq!(status("GET", "/%zz"), 400);
 }
 
-/// The scenario limits the writes of a key to one per second, as Workers KV does.
+/// Like Workers KV, the scenario allows one write per key per second.
 #[test]
 fn writes_are_rate_limited_per_key() {
     let server = Server::new(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
@@ -196,7 +196,6 @@ fn writes_are_rate_limited_per_key() {
     server.put("CDG", "k", "3");
 }
 
-/// The limits of the scenario's system replace those of Workers KV.
 #[test]
 fn scenario_overrides_workers_kv_limits() {
     let limits = "limits = { value = '1KiB', min_ttl = '5min', source = 'made up' }";
@@ -211,7 +210,8 @@ fn scenario_overrides_workers_kv_limits() {
     );
 }
 
-/// `limits.min_expiry` replaces the 60 s of Workers KV, for both ways to set an expiry.
+/// `limits.min_expiry` overrides the 60 s Workers KV minimum for both `expiration` and
+/// `expiration_ttl`.
 #[test]
 fn scenario_overrides_min_expiry() {
     let limits = "limits = { min_expiry = '10min', source = 'made up' }";
@@ -233,7 +233,8 @@ fn scenario_overrides_min_expiry() {
     assert_eq!(put(&format!("expiration={}", now + 6_000)).status_code, 200);
 }
 
-/// Only keys that exist count: not replaced values, deleted keys, or missing keys that were read.
+/// Only live keys count toward the limit. Overwrites, deleted keys, and reads of missing keys
+/// don't.
 #[test]
 fn full_namespace_rejects_new_keys() {
     let limits = "limits = { keys = 2, source = 'made up' }";
@@ -257,14 +258,14 @@ fn full_namespace_rejects_new_keys() {
     server.put("CDG", "c", "x");
 }
 
-/// The size of the value of `a` for a read that allows a cache to keep it for an hour.
+/// Reads key `a` from Tokyo with a one-hour cache TTL and returns the value's size in bytes.
 fn size_in_tokyo(server: &Server) -> usize {
     let response = server.call_from("NRT", "GET", "/a?cache_ttl=3600");
     response.as_bytes().len()
 }
 
-/// KV Instant has no caches, whatever `cacheTtl` says. A namespace takes one write a second, and
-/// 1 MB in all (blog.cloudflare.com/workers-kv-instant, 2026-10-01).
+/// KV Instant doesn't cache, so it ignores `cacheTtl`. Each namespace is limited to one write per
+/// second and 1 MB in total (blog.cloudflare.com/workers-kv-instant, 2026-10-01).
 #[test]
 fn kv_instant_skips_caching_and_enforces_its_limits() {
     let server = Server::new("extends = 'cards/workers-kv-instant.toml'", MANUAL);
@@ -283,7 +284,7 @@ fn kv_instant_skips_caching_and_enforces_its_limits() {
     assert_eq!(put("b", 400_000), 200);
 }
 
-/// Each location has its own port, in the order of the scenario.
+/// The server opens one port per location, in scenario order.
 #[test]
 fn port_selects_location() {
     let server = Server::start("--clock manual --no-traffic --port-per-location");

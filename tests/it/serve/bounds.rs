@@ -1,4 +1,5 @@
-//! Requests take bounded time and memory, and work stops when its client leaves.
+//! Tests that requests can't consume unbounded time or memory, and that a disconnect cancels the
+//! client's work.
 
 use std::io::Write;
 use std::net::TcpStream;
@@ -10,20 +11,22 @@ use crate::edgelag::wait_until;
 const MIB: usize = 1 << 20;
 const MAIN_SESSION: &str = "";
 
-/// Sends a request or its beginning. Dropping the connection abandons it.
+/// Sends a full or partial request without waiting for a response. Drop the stream to cancel the
+/// request.
 fn start_request(server: &Server, request: &str) -> TcpStream {
     let mut stream = TcpStream::connect(server.address.trim_start_matches("http://")).unwrap();
     stream.write_all(request.as_bytes()).unwrap();
     stream
 }
 
-/// The time of the main session, in seconds.
+/// Returns the main session's simulated time in seconds.
 fn now(server: &Server) -> f64 {
     let clock = server.call("GET", "/edgelag/clock");
     json(&clock)["now"].as_f64().unwrap()
 }
 
-/// A server whose simulated clients read 20,000 times a second, so that a day takes many minutes.
+/// Starts a server with 20,000 background reads per second, enough that simulating a day takes many
+/// minutes.
 fn busy_server() -> Server {
     Server::new(
         &SCENARIO.replace("\"1/s\"", "\"10000/s\""),
@@ -35,7 +38,7 @@ fn server_with_memory(limit: &str) -> Server {
     Server::new(&format!("limits.memory = '{limit}'\n{SCENARIO}"), MANUAL)
 }
 
-/// Puts a value into a session. Returns the status.
+/// Writes a value that is `bytes` long to `session` and returns the status code.
 fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
     server
         .key_request("CDG", "PUT", key)
@@ -46,7 +49,8 @@ fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
         .status_code
 }
 
-/// Puts each value into a session of its own. The session `further` then finds no room.
+/// Asserts that exactly `count` values fit. Writes one per session, then expects a 507 for one more
+/// in the session named `further`.
 #[track_caller]
 fn assert_capacity(server: &Server, count: usize, bytes: usize) {
     for session in 0..count {
@@ -67,7 +71,8 @@ fn reset(server: &Server, session: &str) {
     assert_eq!(server.call("POST", &path).status_code, 200);
 }
 
-/// Writes 100 keys, lets time pass, overwrites one, and asks why a far read of it is stale.
+/// Writes 100 keys, advances the clock by `seconds`, and overwrites one key. Returns the `why`
+/// response for the resulting stale read in Tokyo.
 fn explain_stale_read_after(server: &Server, seconds: f64) -> minreq::Response {
     for key in 0..100 {
         server.put("CDG", &key.to_string(), "old");
@@ -80,7 +85,7 @@ fn explain_stale_read_after(server: &Server, seconds: f64) -> minreq::Response {
     server.call("GET", &path)
 }
 
-/// Asks to advance by 80,000 s, and waits until the first second has passed.
+/// Starts an 80,000 s clock advance and returns once the first second has been simulated.
 fn start_long_advance(server: &Server) -> TcpStream {
     let request = "POST /edgelag/advance?seconds=80000 HTTP/1.1\r\n\r\n";
     let advance = start_request(server, request);
@@ -130,8 +135,8 @@ fn huge_advance_is_rejected_or_instant() {
     assert_eq!(idle.get("NRT", "k").as_str().unwrap(), "value");
 }
 
-/// A put that waited for the stalled uploads would end only after their time-out. So they are
-/// still open if it has not waited.
+/// Checks for head-of-line blocking. A blocked put would finish only after the stalled uploads
+/// timed out, so finding them still open proves that it didn't wait.
 #[test]
 fn stalled_uploads_do_not_block_other_puts() {
     for length in ["Content-Length: 20000000", "Transfer-Encoding: chunked"] {
@@ -139,7 +144,7 @@ fn stalled_uploads_do_not_block_other_puts() {
         let head =
             format!("PUT /stalled HTTP/1.1\r\nEL-Location: CDG\r\n{length}\r\n\r\nffff\r\nx");
         let stalled: Vec<TcpStream> = (0..16).map(|_| start_request(&server, &head)).collect();
-        // The server has seen the uploads when it answers a later request.
+        // Use a round trip as a barrier: once the server responds, it has seen the uploads.
         now(&server);
 
         assert_eq!(put(&server, MAIN_SESSION, "k", 2 * MIB), 200);
@@ -153,7 +158,7 @@ fn stalled_uploads_do_not_block_other_puts() {
     }
 }
 
-/// Values may take half of the memory: here 50 MiB, or 12 values of 4 MiB.
+/// Stored values get half the memory limit. Here that's 50 MiB, which holds twelve 4 MiB values.
 #[test]
 fn sessions_share_value_budget() {
     let server = server_with_memory("100MiB");
@@ -164,7 +169,7 @@ fn sessions_share_value_budget() {
     wait_until("room", || put(&server, "further", "k", 4 * MIB) == 200);
 }
 
-/// 40 values of 25 MiB fit into 1 GiB.
+/// 1 GiB holds forty 25 MiB values.
 #[test]
 #[ignore = "slow"]
 fn total_value_size_is_capped_at_1_gib() {
@@ -172,7 +177,8 @@ fn total_value_size_is_capped_at_1_gib() {
     assert_capacity(&server, 40, 25 * MIB);
 }
 
-/// Reads 100 keys of about 500 bytes in the session `reads`. Each round has other keys.
+/// Bulk-reads 100 keys, each about 500 bytes long, in the `reads` session. Key names are unique to
+/// `round`.
 fn read_long_keys(server: &Server, round: usize) -> minreq::Response {
     let keys: Vec<String> = (0..100).map(|key| format!("{round}-{key:0>500}")).collect();
     server
@@ -182,7 +188,8 @@ fn read_long_keys(server: &Server, round: usize) -> minreq::Response {
         .unwrap()
 }
 
-/// Reads store no value, but their keys stay in logs and recordings.
+/// Reads don't store values, but they still use memory because logs and recordings retain their
+/// keys.
 #[test]
 #[ignore = "slow"]
 fn reads_cannot_exhaust_memory() {
@@ -197,7 +204,8 @@ fn reads_cannot_exhaust_memory() {
     wait_until("room", || put(&server, MAIN_SESSION, "k", 1) == 200);
 }
 
-/// Each request has 100 bytes, and its response 5 MB, which the client never reads.
+/// Mimics a slow-read attack: each 100-byte request produces a 5 MB response that the client never
+/// consumes.
 #[test]
 #[ignore = "slow"]
 fn unread_responses_cannot_exhaust_memory() {
@@ -221,8 +229,8 @@ fn unread_responses_cannot_exhaust_memory() {
     wait_until("room", || put(&server, MAIN_SESSION, "small", 1) == 200);
 }
 
-/// The session does not record closed loops, so it stays small. Its replay records their 300,000
-/// operations, and does not fit.
+/// The live session stays small because it doesn't record closed-loop clients. The replay records
+/// all 300,000 of their operations and hits the memory limit.
 #[test]
 fn explanation_cannot_exhaust_memory() {
     let closed_loops = SCENARIO.replace(
@@ -240,7 +248,7 @@ fn explanation_cannot_exhaust_memory() {
     assert_eq!(put(&server, MAIN_SESSION, "1", 1), 200);
 }
 
-/// All 100 keys exist, so 11 s have about 220,000 reads.
+/// With all 100 keys written, background traffic adds about 220,000 reads in 11 s.
 #[test]
 #[ignore = "slow"]
 fn long_session_explanation_skips_fixes() {

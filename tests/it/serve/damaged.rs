@@ -1,4 +1,4 @@
-//! Sends damaged HTTP requests to an `edgelag serve` of its own, on the loopback interface.
+//! Fuzzes a private `edgelag serve` instance with malformed HTTP requests over loopback.
 
 use std::io::{self, Read, Write};
 use std::net::{Shutdown, TcpStream};
@@ -11,8 +11,8 @@ use edgelag_fuzz_support::{corrupt_text, for_each_seed, one_of};
 
 use super::server::{MANUAL, Server};
 
-/// Valid requests with their bodies. `@` stands for a value, `#` for the path of a namespace in the
-/// REST API.
+/// Valid `(request line, body)` templates. `@` expands to a random value, and `#` expands to the
+/// REST API's namespace path.
 const REQUESTS: [(&str, &str); 18] = [
     ("GET /k@?cache_ttl=@", ""),
     ("GET /k", ""),
@@ -60,10 +60,10 @@ const VALUES: [&str; 14] = [
 ];
 const LOCATIONS: [&str; 3] = ["FRA", "NRT", "Sydney"];
 
-/// How long to wait for a response that must come.
+/// Timeout for requests that must get a response.
 const RESPONSE_TIMEOUT: Duration = Duration::from_mins(1);
-/// How long to wait for other responses. The server waits for the rest of a request that was cut
-/// off.
+/// Timeout for fuzzed requests. It's short because a truncated request leaves the server waiting
+/// for more input.
 const FUZZ_TIMEOUT: Duration = Duration::from_millis(200);
 
 #[test]
@@ -95,10 +95,10 @@ fn fuzzed_requests_never_cause_500_or_end_session() {
     });
 }
 
-/// As much of the response as arrives in time; empty if there is none.
+/// Sends `request` and returns whatever arrives before the timeout, which may be nothing.
 fn send(address: &str, request: &[u8], timeout: Duration) -> String {
     let mut response = Vec::new();
-    // The caller detects a failure from the missing response.
+    // Ignore I/O errors. The caller sees them as a missing response.
     let _ = try_send(address, request, timeout, &mut response);
     String::from_utf8_lossy(&response).into_owned()
 }
@@ -116,7 +116,7 @@ fn try_send(
     stream.shutdown(Shutdown::Both)
 }
 
-/// One of `REQUESTS` with random values, and sometimes with damaged bytes.
+/// Builds a request from a random template and corrupts it 30% of the time.
 fn random_request(rng: &mut Rng) -> Vec<u8> {
     let (line, body) = *one_of(&REQUESTS, rng);
     let line = fill_template(line, rng);
@@ -130,7 +130,7 @@ fn random_request(rng: &mut Rng) -> Vec<u8> {
     bytes
 }
 
-/// Replaces each `@` by one of `VALUES`.
+/// Substitutes a random entry from `VALUES` for each `@`.
 fn fill_template(template: &str, rng: &mut Rng) -> String {
     let mut text = template.to_owned();
     while text.contains('@') {

@@ -1,9 +1,9 @@
-//! Namespaces and sessions do not share anything, and a session can last.
+//! Tests namespace and session isolation, plus resource reclamation in long-running sessions.
 
 use super::SCENARIO;
 use super::server::{MANUAL, Server, json};
 
-/// The status of a request for the key `k` in a session.
+/// Sends a request for key `k` in `session` and returns the status code.
 fn status_in(server: &Server, session: &str, method: &str) -> u16 {
     let request = server
         .key_request("CDG", method, "k")
@@ -11,15 +11,16 @@ fn status_in(server: &Server, session: &str, method: &str) -> u16 {
     request.send().unwrap().status_code
 }
 
-/// Advances the clock of a session. Returns its new time in whole seconds.
+/// Advances a session's clock and returns the new time, rounded to the nearest second.
 fn advance_session(server: &Server, session: &str, seconds: u32) -> f64 {
     let path = format!("/edgelag/advance?seconds={seconds}&session={session}");
     let clock = json(&server.call("POST", &path));
     clock["now"].as_f64().unwrap().round()
 }
 
-/// The scenario has one namespace, which stands for all. The replay must keep their keys apart,
-/// too: its last read misses the first version of its key.
+/// The scenario's single namespace backs every namespace name that clients use. The replay must
+/// keep their keys separate too, so it should report that the last read missed its key's first
+/// version.
 #[test]
 fn namespace_names_have_separate_keys() {
     let server = Server::start(MANUAL);
@@ -69,7 +70,7 @@ fn sessions_have_separate_values_and_clocks() {
     assert_eq!(status_in(&server, "a", "GET"), 404);
 }
 
-/// 256 named sessions live at most. Tests that never end theirs must not fill the server.
+/// The server keeps at most 256 named sessions, so test suites that leak sessions can't fill it up.
 #[test]
 fn evicts_least_recently_used_session() {
     let server = Server::start("--clock manual");
@@ -78,7 +79,7 @@ fn evicts_least_recently_used_session() {
         assert_eq!(status_in(&server, &session.to_string(), "PUT"), 200);
     }
 
-    // Session 0 is used again, so the next new one ends session 1.
+    // Touch session 0 so that the next new session evicts session 1.
     assert_eq!(status_in(&server, "0", "GET"), 200);
     assert_eq!(status_in(&server, "256", "PUT"), 200);
     assert_eq!(status_in(&server, "0", "GET"), 200);
@@ -86,15 +87,15 @@ fn evicts_least_recently_used_session() {
     assert_eq!(server.get("CDG", "k").status_code, 200);
 }
 
-/// The scenario has 100 keys. Each round uses 10 new ones: five expire, five never exist. New keys
-/// that take over a number are never "not found" in Tokyo, where simulated clients had read the
-/// earlier key. One key stays all the time.
+/// The scenario has room for 100 keys, and each round uses 10 new ones: five that expire and five
+/// that never exist. A key with a recycled ID must not inherit a "not found" that background reads
+/// cached in Tokyo. One long-lived key must survive every round.
 #[test]
 fn dead_key_ids_are_recycled() {
     let server = Server::new(&SCENARIO.replace("\"1/s\"", "\"5/s\""), "--clock manual");
     server.put("CDG", "lasting", "value");
 
-    // A long time in caches concerns only its key.
+    // A long cache TTL on one key must not delay recycling for the others.
     server.call_from("NRT", "GET", "/lasting?cache_ttl=86400");
 
     for round in 0..25 {
@@ -118,8 +119,8 @@ fn dead_key_ids_are_recycled() {
     assert_eq!(server.get("NRT", "lasting").as_str().unwrap(), "value");
 }
 
-/// 45 values of 25 MiB exceed the limit of 1 GiB if all are kept. The version that Tokyo has cached
-/// must be kept.
+/// Retaining all 45 versions at 25 MiB each would exceed the 1 GiB limit. Garbage collection must
+/// still spare the version that Tokyo has cached.
 #[test]
 #[ignore = "slow"]
 fn overwritten_values_are_freed() {
@@ -140,8 +141,7 @@ fn overwritten_values_are_freed() {
     }
 }
 
-/// A Worker computes `expiration` from `Date.now()`, which does not follow the clock of the
-/// session.
+/// Workers derive `expiration` from `Date.now()`, which ignores the session's simulated clock.
 #[test]
 fn expiration_is_relative_to_wall_clock() {
     let server = Server::start(MANUAL);
@@ -164,7 +164,8 @@ fn expiration_is_relative_to_wall_clock() {
     assert_eq!(server.get("CDG", "k").status_code, 404);
 }
 
-/// Caches keep lists and values for 60 s, and each try takes 0.1 s.
+/// Listings and values stay cached for 60 s. Each poll takes 0.1 s, so the change appears after
+/// about 600 polls.
 #[test]
 #[ignore = "slow"]
 fn polling_loop_terminates() {

@@ -1,4 +1,5 @@
-//! Slow, broken and numerous clients do not disturb others.
+//! Tests that the server stays responsive with slow clients, broken clients, and many open
+//! connections.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -14,11 +15,11 @@ fn connect(server: &Server) -> TcpStream {
     TcpStream::connect(server.address.strip_prefix("http://").unwrap()).unwrap()
 }
 
-/// Eight clients at a time, each with its own keys: each response belongs to its request.
+/// Eight concurrent clients use disjoint keys, so a misrouted response shows up as a wrong value.
 #[test]
 #[ignore = "slow"]
 fn concurrent_requests_get_matching_responses() {
-    // At this pace, the default duration of a day would end the session after 86 s.
+    // At 1000x, the default one-day session would end after 86 s of wall-clock time.
     let server = Server::start("--clock 1000x --duration 100d --no-traffic");
     thread::scope(|scope| {
         for client in 0..8 {
@@ -41,8 +42,8 @@ fn concurrent_requests_get_matching_responses() {
     );
 }
 
-/// Half requests, clients that do not read, and garbage occupy connections, but others are still
-/// served.
+/// Ties up 200 connections with partial requests, unread responses, and garbage, then checks that a
+/// well-behaved client still gets through.
 #[test]
 #[ignore = "slow"]
 fn broken_clients_do_not_block_others() {
@@ -67,7 +68,6 @@ fn broken_clients_do_not_block_others() {
     drop(broken);
 }
 
-/// Connections without requests stay open, and do not keep others waiting.
 #[test]
 #[ignore = "slow"]
 fn idle_connections_stay_open_without_blocking_others() {
@@ -85,13 +85,12 @@ fn idle_connections_stay_open_without_blocking_others() {
     }
 }
 
-/// A request whose head is longer than the limit gets an error.
 #[test]
 fn rejects_oversized_headers() {
     let server = Server::start(MANUAL);
     let mut stream = connect(&server);
     let head = format!("GET /k HTTP/1.1\r\nA: {}\r\n\r\n", "a".repeat(200 << 10));
-    // The server may close the connection before it has received everything.
+    // The write can fail if the server closes the connection early.
     let _ = stream.write_all(head.as_bytes());
     let mut response = [0; 12];
     let _ = stream.read_exact(&mut response);
@@ -102,7 +101,6 @@ fn rejects_oversized_headers() {
     assert_eq!(server.get("CDG", "k").status_code, 404);
 }
 
-/// Errors in arguments and scenarios that cannot be served.
 #[test]
 fn reports_invalid_arguments_and_unsupported_scenarios() {
     let dir = TestDir::with_small();
@@ -129,8 +127,8 @@ error: `serve` needs a single system, but the scenario has 2 cases
 "#]]);
 }
 
-/// Simulated clients of a session only read single keys. So flows are rejected, and what follows a
-/// write is left out with the writes.
+/// A session's simulated clients issue only single-key reads. `serve` drops their writes and any
+/// follow-up operations, and it rejects flows outright.
 #[test]
 fn rejects_flows_as_background_traffic() {
     let flow = SCENARIO.replace(
@@ -148,7 +146,7 @@ error: clients `users` have `steps`, which `serve` does not simulate
     Server::new(&flow, MANUAL);
 }
 
-/// The put needs 100 ms, and the session ends after 10 ms.
+/// The put takes 100 ms, but the session has only 10 ms left.
 #[test]
 #[ignore = "slow"]
 fn operation_spanning_session_end_gets_response() {

@@ -1,4 +1,5 @@
-//! The replay of a session, which explains its stale reads, gives the same responses.
+//! `serve` explains stale reads by replaying the session, so the replay must reproduce the live
+//! responses.
 
 use indoc::indoc;
 use serde_json::Value;
@@ -8,12 +9,13 @@ use edgelag_test_support::lab::{first_history, load_with_file};
 use super::SCENARIO;
 use super::server::{Server, json};
 
-/// Many simulated clients, which read the keys that were put.
+/// Returns a scenario with heavy background read traffic on the keys that the test writes.
 fn busy_scenario() -> String {
     SCENARIO.replace("\"1/s\"", "\"200/s\"")
 }
 
-/// A session whose puts and gets at two locations include stale reads and a `cacheTtl`.
+/// Runs a session with puts and gets from two locations, including stale reads and a `cacheTtl`
+/// override.
 fn busy_session(options: &str) -> Server {
     let server = Server::new(&busy_scenario(), &format!("--clock manual {options}"));
     for round in 0..30 {
@@ -34,7 +36,7 @@ fn busy_session(options: &str) -> Server {
     server
 }
 
-/// The operations of the clients `users` in Paris, the first location, as texts.
+/// Returns the debug-formatted operations that the `users` client group ran in Paris (location 0).
 fn paris_user_ops(text: &str, trace: &str) -> Vec<String> {
     let case = &load_with_file(text, trace).cases[0];
     first_history(case)
@@ -46,8 +48,8 @@ fn paris_user_ops(text: &str, trace: &str) -> Vec<String> {
         .collect()
 }
 
-/// The replay returns the same versions and verdicts. The reads of simulated clients keep caches
-/// warm, so the recording contains them, too.
+/// The replay must reproduce the live versions and read checks. Background reads keep caches warm,
+/// so the recording has to include them.
 #[test]
 #[ignore = "slow"]
 fn replay_matches_with_and_without_background_traffic() {
@@ -59,8 +61,8 @@ fn replay_matches_with_and_without_background_traffic() {
     );
 }
 
-/// Compares the last stale reads in the log of a session with their explanations, which come from
-/// the replay. Returns the version and the latency of each operation.
+/// Runs a session and checks its last three stale reads against their replayed explanations.
+/// Returns each operation's version and latency.
 fn assert_replay_matches(options: &str) -> Vec<(Value, Value)> {
     let server = busy_session(options);
     let log = json(&server.call("GET", "/edgelag/log"));
@@ -84,8 +86,8 @@ fn assert_replay_matches(options: &str) -> Vec<(Value, Value)> {
         .collect()
 }
 
-/// Simulated clients have their own random numbers. In Paris, where the replica is, reads from
-/// outside in Tokyo change nothing for them.
+/// Simulated clients draw from their own RNG streams. External reads in Tokyo therefore can't
+/// affect clients in Paris, where the replica is.
 #[test]
 fn external_operations_do_not_perturb_client_rng() {
     let rows: String = (0..100)

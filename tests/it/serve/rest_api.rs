@@ -1,4 +1,4 @@
-//! The REST API as `wrangler kv` uses it.
+//! Tests the REST endpoints that `wrangler kv` calls.
 
 use serde_json::{Value, json};
 
@@ -13,7 +13,7 @@ struct Response {
     body: Value,
 }
 
-/// Sends a request to a path below the namespace.
+/// Sends a request to `path`, which is relative to `NAMESPACE`.
 fn call(server: &Server, method: &str, path: &str, body: &str) -> Response {
     let response = server
         .request(method, &format!("{NAMESPACE}{path}"))
@@ -26,7 +26,7 @@ fn call(server: &Server, method: &str, path: &str, body: &str) -> Response {
     }
 }
 
-/// The commands `wrangler kv key` and `wrangler kv bulk`, by their recorded requests.
+/// Replays requests captured from `wrangler kv key` and `wrangler kv bulk`.
 #[test]
 fn put_get_list_and_delete() {
     let server = Server::start(MANUAL);
@@ -73,7 +73,8 @@ fn put_get_list_and_delete() {
     assert_eq!(missing.body["errors"][0]["code"], 10_009);
 }
 
-/// wrangler asks for a new login after the code 10000, so other failures have other codes.
+/// Wrangler prompts for a login when it sees error code 10000, so unrelated failures must not use
+/// that code.
 #[test]
 fn rejected_write_is_not_auth_error() {
     let server = Server::new(&with_namespace_line("quota.writes_per_key = '1/s'"), MANUAL);
@@ -84,7 +85,7 @@ fn rejected_write_is_not_auth_error() {
     assert_eq!(rejected.body["errors"][0]["code"], 429);
 }
 
-/// `wrangler kv key put --metadata` sends a form.
+/// `wrangler kv key put --metadata` uploads the value as `multipart/form-data`.
 #[test]
 fn multipart_put_stores_value_and_metadata() {
     let server = Server::start(MANUAL);

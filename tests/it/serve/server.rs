@@ -1,4 +1,4 @@
-//! Starts the server, and sends the requests that a Worker's binding sends.
+//! A test harness that spawns `edgelag serve` and talks to it the way a Worker's KV binding does.
 
 use std::io::{BufRead, BufReader};
 use std::process::Child;
@@ -9,25 +9,25 @@ use serde_json::Value;
 use super::SCENARIO;
 use crate::edgelag::{TestDir, signal};
 
-/// The options for a server in which only the test makes time pass and sends requests.
+/// Server flags that give the test full control over the clock and the traffic.
 pub(crate) const MANUAL: &str = "--clock manual --no-traffic";
 
-/// A running server, which ends with the test.
+/// A running `edgelag serve` process that is killed on drop.
 pub(crate) struct Server {
     pub(crate) dir: TestDir,
     pub(crate) address: String,
-    /// The address for each location in the order of the scenario, with `--port-per-location`.
+    /// Per-location addresses, in scenario order. Empty without `--port-per-location`.
     pub(crate) location_addresses: Vec<String>,
     child: Child,
 }
 
 impl Server {
-    /// Serves the scenario of the tests.
+    /// Starts a server with the default test scenario.
     pub(crate) fn start(options: &str) -> Server {
         Server::new(SCENARIO, options)
     }
 
-    /// Serves a scenario on free ports.
+    /// Starts a server for `scenario` on ephemeral ports and waits until it's listening.
     pub(crate) fn new(scenario: &str, options: &str) -> Server {
         let dir = TestDir::empty().file("live.toml", scenario);
         let command = dir.edgelag(&format!("serve live.toml --address 127.0.0.1:0 {options}"));
@@ -71,31 +71,31 @@ impl Server {
             "DELETE" => Method::Delete,
             other => Method::Custom(other.to_owned()),
         };
-        // Only prevents that a test never ends.
+        // The timeout is only a backstop against hung tests.
         Request::new(method, format!("{}{path}", self.address)).with_timeout(300)
     }
 
-    /// A request from a location.
+    /// Builds a request that originates from `location`.
     pub(crate) fn request_from(&self, location: &str, method: &str, path: &str) -> Request {
         self.request(method, path)
             .with_header("EL-Location", location)
     }
 
-    /// Sends a request without a body.
+    /// Sends a request with an empty body.
     pub(crate) fn call(&self, method: &str, path: &str) -> Response {
         self.request(method, path)
             .send()
             .expect("the server answers")
     }
 
-    /// Sends a request without a body from a location.
+    /// Sends a request from `location` with an empty body.
     pub(crate) fn call_from(&self, location: &str, method: &str, path: &str) -> Response {
         self.request_from(location, method, path)
             .send()
             .expect("the server answers")
     }
 
-    /// The binding's request for a key.
+    /// Builds the request that a KV binding at `location` would send for `key`.
     pub(crate) fn key_request(&self, location: &str, method: &str, key: &str) -> Request {
         self.request_from(location, method, &format!("/{key}?urlencoded=true"))
     }
@@ -121,13 +121,13 @@ impl Server {
         assert_eq!(self.call("POST", &path).status_code, 200);
     }
 
-    /// Ends the server without a warning. Returns what it has printed on standard error.
+    /// Kills the server without letting it clean up and returns its stderr output.
     pub(crate) fn kill(&mut self) -> String {
         self.child.kill().unwrap();
         std::io::read_to_string(self.child.stderr.take().expect("it is a pipe")).unwrap()
     }
 
-    /// Ends the server as a user does, and returns its folder.
+    /// Stops the server with SIGINT, as Ctrl-C would, and returns its working directory.
     pub(crate) fn stop(mut self) -> TestDir {
         signal(self.child.id(), "-INT");
         assert_eq!(self.child.wait().unwrap().code(), Some(130));
@@ -135,7 +135,7 @@ impl Server {
     }
 }
 
-/// The body of a response as JSON; `null` if it is something else.
+/// Parses the response body as JSON. Returns `null` if parsing fails.
 pub(crate) fn json(response: &Response) -> Value {
     serde_json::from_slice(response.as_bytes()).unwrap_or_default()
 }

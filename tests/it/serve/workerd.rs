@@ -1,4 +1,4 @@
-//! Real Workers on the simulated store, in Cloudflare's runtime workerd.
+//! Runs real Workers against the simulated store, using Cloudflare's workerd runtime.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
@@ -10,10 +10,10 @@ use edgelag_test_support::repository::root;
 
 use super::server::Server;
 
-/// The processes of workerd, which end with the test.
+/// A running workerd process that is killed on drop.
 struct Workers {
     child: Child,
-    /// The ports of the Workers in Paris and Tokyo.
+    /// Listening ports for the Paris and Tokyo Workers, in that order.
     ports: [u16; 2],
 }
 
@@ -24,8 +24,8 @@ impl Drop for Workers {
     }
 }
 
-/// The configuration of workerd: at each of two locations a Worker, its socket, and the port of the
-/// server as its KV namespace.
+/// Generates a workerd config with a Worker and a socket for each of two locations. Each Worker's
+/// KV binding points to the server's port for that location.
 fn workerd_config(server: &Server, embed: &str) -> String {
     let mut services = String::new();
     let mut sockets = String::new();
@@ -55,7 +55,8 @@ fn workerd_config(server: &Server, embed: &str) -> String {
 }
 
 impl Workers {
-    /// Starts a Worker at each location, with a given way to embed its script.
+    /// Starts a Worker running `script` at each location. `embed` is the config line that loads the
+    /// script.
     fn start(server: &Server, script: &str, embed: &str) -> Workers {
         std::fs::write(
             server.dir.join("config.capnp"),
@@ -72,7 +73,7 @@ impl Workers {
             .spawn()
             .expect("this test needs workerd in PATH");
 
-        // For each socket: {"event":"listen","socket":"s0","port":40123}
+        // workerd prints one line per socket: `{"event":"listen","socket":"s0","port":40123}`
         let mut ports = [0; 2];
         let messages = BufReader::new(child.stdout.take().expect("it is a pipe")).lines();
         for message in messages.take(ports.len()) {
@@ -83,7 +84,7 @@ impl Workers {
         Workers { child, ports }
     }
 
-    /// Asks the Worker at a location for the preferences of a user.
+    /// Fetches a user's preferences from the Worker at `location`.
     fn get(&self, location: usize, user: &str) -> Response {
         minreq::get(format!("http://127.0.0.1:{}/{user}", self.ports[location]))
             .send()
@@ -97,8 +98,8 @@ impl Workers {
     }
 }
 
-/// A user changes the theme in Paris. In Tokyo, the Worker reads the old one until the entry of its
-/// cache ends.
+/// After a user changes their theme in Paris, the Tokyo Worker keeps returning the old theme until
+/// its cache entry expires.
 #[test]
 #[ignore = "needs workerd"]
 fn remote_worker_reads_stale_preferences() {

@@ -1,6 +1,7 @@
-//! Questions that get a wrong answer, or none, from trials that are too short or too few.
+//! Tests automatic run sizing on scenarios where too few or too short trials give a wrong or
+//! inconclusive verdict.
 //!
-//! Each scenario file derives its true value in a comment.
+//! A comment in each scenario file derives the true value.
 
 use serde_json::Value;
 
@@ -9,7 +10,7 @@ use edgelag_test_support::repository::root;
 use crate::edgelag::TestDir;
 use crate::json_results::{assert_covers, metric, run, wide_interval};
 
-/// The name, verdict, and true value of each scenario.
+/// Test cases as `(scenario name, expected verdict, true value)`.
 const EXPECTED_VERDICTS: [(&str, &str, f64); 10] = [
     ("failover-utilization-too-low", "fail", 0.84),
     ("keys-start-in-step", "fail", 0.0534),
@@ -61,8 +62,8 @@ fn unused_revalidation_window_needs_no_warmup() {
     assert_covers(metric(&results, "stale_rate"), 0.395);
 }
 
-/// Each key is read 5 times per second, and purged by its own writes and one other key's. So in one
-/// cache, 0.002 of every 5.002 reads miss, and fewer than 1% more because of the TTL.
+/// Each key gets 5 reads/s and 0.002 purges/s, from its own writes and one other key's. A single
+/// cache therefore has a miss ratio of 0.002 / 5.002. TTL expiry adds under 1% to the miss count.
 #[test]
 #[ignore = "slow"]
 fn sampling_preserves_cross_key_purges() {
@@ -84,7 +85,7 @@ fn expensive_trials_reduce_trial_count() {
     );
 }
 
-/// Neither the stall nor the signup shows up in four seconds.
+/// Four simulated seconds are too few to observe the stall or the signup flow.
 #[test]
 fn unobserved_events_are_inconclusive() {
     for name in ["rare-stall", "rare-flow-is-dropped"] {
@@ -93,7 +94,7 @@ fn unobserved_events_are_inconclusive() {
     }
 }
 
-/// Servers and quota each allow 500 reads per second.
+/// Both limits, the server pool and the quota, cap throughput at 500 reads/s.
 #[test]
 #[ignore = "slow"]
 fn retries_never_raise_throughput_above_capacity() {
@@ -116,8 +117,8 @@ fn retries_never_raise_throughput_above_capacity() {
     }
 }
 
-/// The utilization law: 4,000 requests per second at 2 ms keep 8 of 10 servers busy, however late
-/// each of them arrives.
+/// By the utilization law, 4,000 requests/s × 2 ms keeps 8 of 10 servers busy, no matter how long
+/// requests take to arrive.
 #[test]
 #[ignore = "slow"]
 fn utilization_is_independent_of_arrival_delay() {
@@ -156,8 +157,8 @@ fn busy_namespace_does_not_mask_quiet_namespace_failure() {
     }
 }
 
-/// The flow is nearly all of the writes, and fails if Tokyo cached the key less than 60 s before its
-/// last read: 50 / 120 of the time. Other reads are too rare to matter.
+/// The flow generates all the writes. It fails if Tokyo cached the key less than 60 s before the
+/// final read, which has probability 50 / 120. Other clients' reads are negligible.
 #[test]
 #[ignore = "slow"]
 fn oversampling_preserves_flow_rate_and_failure_rate() {
@@ -194,7 +195,7 @@ fn rare_or_slow_causes_never_pass() {
     }
 }
 
-/// One delay in ten million lasts 100,000 s, so each mean is at least 10 ms.
+/// A 100,000 s delay with probability 1e-7 adds 10 ms to each mean.
 #[test]
 fn mean_accounts_for_unobserved_tail_delays() {
     let spiky = "mixture = [{ weight = 1_000_000, of = '0ms' }, { weight = 0.1, of = '100000s' }]";
@@ -226,8 +227,8 @@ fn mean_accounts_for_unobserved_tail_delays() {
     }
 }
 
-/// Each key is written every 10 s. A value becomes readable after 0.5 s and expires 0.5 s later, so
-/// 1 − e^−0.05 of the reads transfer 1 kB.
+/// Each key is written every 10 s on average. A value becomes readable after 0.5 s and expires 0.5
+/// s later, so a read transfers 1 kB with probability 1 − e^−0.05.
 #[test]
 fn historical_reads_do_not_transfer_expired_values() {
     let scenario =
@@ -244,7 +245,8 @@ fn historical_reads_do_not_transfer_expired_values() {
     }
 }
 
-/// Every value has expired by the time it becomes readable, and "not found" isn't cached.
+/// Values expire before they become readable and negative caching is off, so every read goes to the
+/// origin.
 #[test]
 fn historical_reads_do_not_cache_expired_values() {
     let scenario = "client.users = { at = 'FRA', reads = '200/s', writes = '10/s', expires = '1s' }
@@ -258,7 +260,7 @@ fn historical_reads_do_not_cache_expired_values() {
     );
 }
 
-/// Half of the keys were last written with an expiry, and almost all of those are gone.
+/// For half the keys, the latest write set an expiry, and nearly all of those values have expired.
 #[test]
 fn derived_namespace_starts_with_unexpired_source_values() {
     let scenario = "namespace.kv = { keys = 100_000, replicas = ['IAD'] }
@@ -270,7 +272,8 @@ fn derived_namespace_starts_with_unexpired_source_values() {
     assert_covers(metric(&run(scenario, "--trials 10"), "not_found"), 0.5);
 }
 
-/// With uniform keys, the stale-read rate is each key's write rate times the mean lag.
+/// Builds a scenario with uniform key popularity, so its stale-read rate equals the per-key write
+/// rate times the mean lag.
 fn rarely_stale_scenario(keys: u32, lag: &str) -> String {
     format!(
         "network.rtt.constant = '0ms'
@@ -309,8 +312,8 @@ fn intervals_cover_unobserved_stale_reads() {
     }
 }
 
-/// Writes to other keys say nothing about the one key that Frankfurt polls. That key is stale 0.1%
-/// of the time, and gets 200 of every 5,200 reads.
+/// Frankfurt polls a single key, so writes to other keys provide no evidence about its reads. The
+/// polled key is stale 0.1% of the time and receives 200 of every 5,200 reads.
 #[test]
 fn hot_key_needs_own_writes_to_pass() {
     let scenario = "network.rtt.constant = '0ms'
@@ -321,7 +324,7 @@ fn hot_key_needs_own_writes_to_pass() {
     assert_ne!(check["status"], "pass", "{check}");
 }
 
-/// Each read goes to nine replicas, which makes a trial far more expensive than predicted.
+/// Each read fans out to nine replicas, so trials cost far more than predicted.
 #[test]
 #[ignore = "slow"]
 fn before_release_expensive_first_round_stops_after_pilot() {
@@ -351,7 +354,8 @@ fn failed_run_does_not_suggest_more_effort() {
     );
 }
 
-/// Only 1% of the elections take over 19 s, which is less than the error rate that counts as down.
+/// Only 1% of elections take over 19 s. Pooled across trials, their error rate would be too low to
+/// count as an outage.
 #[test]
 #[ignore = "slow"]
 fn more_trials_do_not_hide_slowest_election() {

@@ -1,17 +1,18 @@
-//! The whole output for one example of each kind of run that `results/published/` lacks.
+//! Snapshot tests of the full output for each kind of run that `results/published/` doesn't cover.
 //!
-//! The snapshots show that a text has changed, not that its numbers are right. Read a changed one
-//! as a hurried new user would: the verdict has to agree with the table.
+//! Snapshots catch changes but don't prove that the numbers are right. When one changes, skim it
+//! the way a new user would, and check that the verdict agrees with the table.
 
 use edgelag_test_support::repository::root;
 use edgelag_test_support::snapshot::stored;
 
 use crate::edgelag::TestDir;
 
-/// The models that are not published scenarios.
+/// The directory holding test-only scenarios.
 const FIXTURES: &str = "tests/it/summaries/examples";
 
-/// Runs a scenario of a folder of the repository, and compares the output with the snapshot `name`.
+/// Runs a scenario from `dir` (relative to the repository root) and checks stdout against the
+/// snapshot called `name`.
 #[track_caller]
 fn assert_output(name: &str, dir: &str, arguments: &str, exit_code: i32) {
     let (file, options) = arguments.split_once(' ').expect("there are options");
@@ -24,7 +25,7 @@ fn assert_output(name: &str, dir: &str, arguments: &str, exit_code: i32) {
         .stdout_eq(stored(&format!("summaries/{name}")));
 }
 
-/// The arguments of [`assert_output`].
+/// One [`assert_output`] call per entry: `(snapshot name, directory, arguments, exit code)`.
 const EXAMPLES: &[(&str, &str, &str, i32)] = &[
     (
         "one_run_with_a_threshold",

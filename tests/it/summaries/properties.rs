@@ -1,4 +1,4 @@
-//! What holds for the summary of any run.
+//! Property tests for invariants that every run summary must satisfy.
 
 use unicode_width::UnicodeWidthStr;
 
@@ -9,7 +9,7 @@ use edgelag_test_support::generator::{GeneratedScenario, Scenarios};
 use super::stored_summary;
 use crate::edgelag::{TableRow, TestDir};
 
-/// The harms of the design with their labels, and a share from which they must be reported.
+/// The alerts that the design requires, as `(metric, label, lowest value that must be reported)`.
 const ALERTS: [(&str, &str, f64); 6] = [
     ("error_rate", "errors", 0.01),
     ("not_found", "not-found reads", 0.01),
@@ -35,12 +35,14 @@ fn scenarios() -> Scenarios {
     ]))
 }
 
-/// The labels of the harms in `summary.csv`, over the whole run or in any phase.
+/// Returns a label for each alert that the `summary.csv` rows trigger, either overall or in any
+/// phase.
 fn expected_alerts(rows: &[TableRow]) -> Vec<&'static str> {
     let triggers_alert = |row: &TableRow, metric: &str, min_value: f64| {
         let is_aggregate = match metric {
             "utilization" | "lost_writes" => true,
-            // The kinds of writes are pooled, so one of them may be above the whole.
+            // Check reads only. The summary pools all write types, so a single type's rate can
+            // exceed the pooled rate.
             "error_rate" => row["stat"] == "rate" && row["op"] == "read" && row["location"] == "*",
             _ => row["stat"] == "rate" && row["location"] == "*",
         };
@@ -55,10 +57,11 @@ fn expected_alerts(rows: &[TableRow]) -> Vec<&'static str> {
     alerts.into_iter().map(|(_, label, _)| label).collect()
 }
 
-/// The numbers of the values that a line states. Limits, intervals, bounds and factors stand in
-/// parentheses, and names of cases before the first colon.
+/// Extracts the metric values from a summary line. Skips case names (before the first colon) and
+/// limits, intervals, bounds, and factors (in parentheses).
 fn reported_values(line: &str) -> Vec<String> {
-    // An outage's share and count refer to the affected locations, so only its length is tabulated.
+    // The table shows only an outage's duration, because its rate and count cover just the affected
+    // locations.
     if let Some((_, duration)) = ["down for ", "fail for ", "stall for "]
         .iter()
         .find_map(|verb| line.split_once(verb))
@@ -83,8 +86,9 @@ fn reported_values(line: &str) -> Vec<String> {
         .collect()
 }
 
-/// Scales the default timeout down for trials of a few nanoseconds. Their billions of requests per
-/// second would otherwise continue until the last retry, many seconds later.
+/// Shrinks timeouts for trials that last only nanoseconds, or returns `None` if no timeout needs
+/// it. Such a trial would otherwise keep issuing billions of requests per second until its last
+/// retry, many seconds later.
 fn with_scaled_timeouts(scenario: &GeneratedScenario) -> Option<GeneratedScenario> {
     let case = scenario.case();
     let mut scaled: Option<GeneratedScenario> = None;
@@ -100,14 +104,14 @@ fn with_scaled_timeouts(scenario: &GeneratedScenario) -> Option<GeneratedScenari
     scaled
 }
 
-/// Returns the number of harms.
+/// Runs `scenario`, asserts the summary invariants, and returns the number of alerts it checked.
 fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
     let mut dir = TestDir::empty().file("s.toml", scenario.text());
     for (name, content) in scenario.files() {
         dir = dir.file(name, content);
     }
     let output = dir.edgelag("run s.toml -o out").run();
-    // A generated scenario can lack the reads that its threshold is about.
+    // The generator can put a read threshold on a scenario with no reads.
     if output.stderr().contains("error: can't check") {
         return 0;
     }
@@ -125,7 +129,7 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
             .iter()
             .any(|phrase| line.contains(phrase));
         for number in reported_values(line).iter().filter(|_| !has_blocker) {
-            // A range can start at a zero that the table spells out.
+            // A range may start at 0, which the table renders as "none seen".
             let is_spelled_out = number == "0" && tables.contains("none seen");
             assert!(
                 is_spelled_out || tables.contains(number),
@@ -147,7 +151,7 @@ fn assert_valid_summary(scenario: &GeneratedScenario) -> usize {
         "{text}"
     );
 
-    // An overloaded link leaves no estimates.
+    // A run with an overloaded link produces no estimates.
     if !dir.join("out/summary.csv").exists() {
         assert!(text.contains("can't keep up"), "{text}");
         return 0;

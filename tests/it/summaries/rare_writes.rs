@@ -1,12 +1,15 @@
-//! A shop whose flags rarely change, beside settings that change often.
+//! Tests that summaries don't draw conclusions from too few writes.
+//!
+//! A handful of writes can easily miss the worst case. The tests model a shop whose feature flags
+//! rarely change and whose settings change often.
 
 use indoc::indoc;
 
 use super::run_summary;
 use crate::edgelag::TestDir;
 
-/// All trials together have about four writes of a flag. Flags come from a cache; settings come
-/// from Frankfurt, which takes 200 ms.
+/// A shop that sees about four flag writes across all trials. Flag reads hit a cache, while
+/// settings reads take a 200 ms round trip to Frankfurt.
 const SHOP: &str = indoc! {r#"
     trials = 4
     duration = "5min"
@@ -34,7 +37,7 @@ const SHOP: &str = indoc! {r#"
     writes = "1/s"
 "#};
 
-/// The seeds among the first 20 with which a scenario meets its threshold.
+/// Returns the seeds in `1..=20` for which `scenario` passes `threshold`.
 fn passing_seeds(threshold: &str, scenario: &str) -> Vec<u32> {
     let text = format!("require = ['{threshold}']\n{scenario}");
     let dir = TestDir::empty().file("s.toml", text);
@@ -51,7 +54,8 @@ fn passing_seeds(threshold: &str, scenario: &str) -> Vec<u32> {
     seeds
 }
 
-/// By hand: sooner or later a write meets a new entry, which stays for 60 s. None stays longer.
+/// The true maximum staleness is the 60 s TTL: eventually a write lands right after a cache fill,
+/// and no entry outlives its TTL.
 #[test]
 #[ignore = "slow"]
 fn threshold_below_ttl_never_passes() {
@@ -62,7 +66,8 @@ fn threshold_below_ttl_never_passes() {
     assert!(!above.is_empty());
 }
 
-/// By hand: the lag exceeds 2 s for exp(−2) = 14% of the writes. Four writes often all stay below.
+/// The lag exceeds 2 s for exp(−2) = 14% of writes, but a sample of four writes often misses that
+/// tail.
 #[test]
 #[ignore = "slow"]
 fn few_writes_do_not_prove_lag_bound() {
@@ -86,7 +91,8 @@ fn few_writes_do_not_prove_lag_bound() {
     assert!(!passing_seeds("staleness.max < 20s", lagging).is_empty());
 }
 
-/// By hand: an edge can fetch a value just before it expires in the upper tier, so it lasts 120 s.
+/// An edge can fetch a value just before the upper tier's entry expires, so staleness can reach 60
+/// s + 60 s = 120 s.
 #[test]
 #[ignore = "slow"]
 fn ttls_add_up_across_tiers() {
@@ -98,7 +104,8 @@ fn ttls_add_up_across_tiers() {
     assert_eq!(passing_seeds("staleness.max < 115s", &two_tiers), [0; 0]);
 }
 
-/// Flags change, although not in these trials, and are then cached for 60 s.
+/// These short trials see no flag write, but flags do change and can then be stale for 60 s. The
+/// `settings` namespace alone must not decide the verdict.
 #[test]
 #[ignore = "slow"]
 fn namespace_without_observed_writes_affects_verdict() {
@@ -110,7 +117,8 @@ fn namespace_without_observed_writes_affects_verdict() {
     run_summary(&with_limit("5s"), "--set duration=off --set trials=off", 1);
 }
 
-/// By hand: 1 write an hour leaves 30 s of reads one version behind, so the mean is 0.008.
+/// One write per hour leaves reads one version behind for 30 s on average, so the true mean is 30 /
+/// 3600 = 0.008.
 #[test]
 fn trials_without_writes_do_not_prove_freshness() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");
@@ -118,7 +126,7 @@ fn trials_without_writes_do_not_prove_freshness() {
     run_summary(&format!("{threshold}\n{rare}"), "", 3);
 }
 
-/// The followers of Spanner lag, but their reads wait.
+/// Spanner's followers lag, but reads wait for them to catch up.
 #[test]
 fn few_writes_suffice_for_strongly_consistent_store() {
     let workload = SHOP
@@ -145,8 +153,9 @@ fn failed_thresholds_name_their_namespace() {
     );
 }
 
-/// By hand: the cache fetches the flag 2 / (1 + 2 T) times a second, which is 0.67 and 0.095. All 2
-/// reads of settings reach the origin, so that namespace is the worst.
+/// With TTL T, the cache fetches the flag 2 / (1 + 2T) times per second: 0.67 at 1 s and 0.095 at
+/// 10 s. The table must show `flags` even though `settings`, which sends all 2 reads/s to the
+/// origin, is the worst namespace.
 #[test]
 fn table_shows_namespace_affected_by_sweep() {
     let summary = run_summary(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);

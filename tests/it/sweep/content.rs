@@ -1,4 +1,4 @@
-//! Stored trials are identified by the content of the scenario, not by its formatting.
+//! Tests that saved trials are keyed by the scenario's content hash, which ignores formatting.
 
 use std::fs;
 
@@ -12,7 +12,7 @@ use edgelag_test_support::repository::root;
 use super::baseline_results;
 use crate::edgelag::TestDir;
 
-/// A scenario with access to the files of the project.
+/// Loads a scenario, resolving file references against the repository's `scenarios` directory.
 fn load_scenario(text: &str, settings: &[&str]) -> Scenario {
     let dir = root().join("scenarios");
     let read_file = |name: &str| {
@@ -28,7 +28,7 @@ fn load_scenario(text: &str, settings: &[&str]) -> Scenario {
         .unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// All included scenarios.
+/// Returns the TOML source of each top-level bundled scenario and each preset's starter scenario.
 fn bundled_scenarios() -> Vec<String> {
     let mut texts = Vec::new();
     for entry in fs::read_dir(root().join("scenarios")).unwrap() {
@@ -44,8 +44,8 @@ fn bundled_scenarios() -> Vec<String> {
     texts
 }
 
-/// Comments, empty lines, the order of merged tables and limits do not change the content. A seed
-/// does.
+/// The hash ignores comments, blank lines, table order after merging, and `limits`, but covers the
+/// seed.
 #[test]
 #[ignore = "slow"]
 fn formatting_does_not_change_content_hash() {
@@ -61,7 +61,7 @@ fn formatting_does_not_change_content_hash() {
         assert!(commented != text);
         assert_eq!(load_scenario(&commented, &[]).content, content, "{title}");
 
-        // Variants are not points of a sweep, so their trials are not stored.
+        // Skip variants: they aren't sweep points, so their trials are never saved.
         if variants.is_empty() {
             assert_eq!(load_scenario(&merged_toml, &[]).content, content, "{title}");
             assert_eq!(
@@ -78,7 +78,8 @@ fn formatting_does_not_change_content_hash() {
     }
 }
 
-/// The position of an upper tier in the text must not be part of the content.
+/// A sweep with an upper cache tier. The tier's source position must not leak into the content
+/// hash.
 const UPPER_TIER_SWEEP: &str = r#"seed = 1
 trials = 2
 duration = "10s"
@@ -115,7 +116,7 @@ fn merges_shards_with_upper_tier() {
     assert!(dir.results("results/s") == expected, "the bytes differ");
 }
 
-/// A table with the same round trip between all locations of [`UPPER_TIER_SWEEP`].
+/// Builds a CSV matrix with the same RTT between every pair of locations in `UPPER_TIER_SWEEP`.
 fn rtt_matrix(rtt_ms: u32) -> String {
     let locations = ["GRU", "LHR", "IAD", "SYD", "NRT"];
     let mut table = "from,to,rtt_ms\n".to_owned();
@@ -127,7 +128,7 @@ fn rtt_matrix(rtt_ms: u32) -> String {
     table
 }
 
-/// The scenario names a file whose content has changed.
+/// The content hash must cover the files that a scenario references.
 #[test]
 fn changed_rtt_matrix_invalidates_saved_trials() {
     let text = UPPER_TIER_SWEEP.replace(r#"rtt.constant = "60ms""#, r#"rtt.matrix = "m.csv""#);
@@ -155,7 +156,7 @@ error: shard/trials.edgelag contains 2 trials from a different scenario, seed or
 "#]]);
 }
 
-/// A longer TTL gives more stale reads.
+/// The stale read rate rises with the TTL, so the summary has a trend to report.
 #[test]
 #[ignore = "slow"]
 fn long_sweep_prints_trend_and_truncated_table() {

@@ -1,4 +1,4 @@
-//! Truncated, damaged and unrelated trial files.
+//! Tests how sweeps handle truncated, corrupt, and unrelated trial journals.
 
 use std::fs;
 
@@ -12,7 +12,7 @@ use crate::edgelag::TestDir;
 
 const JOURNAL: &str = "results/s/trials.edgelag";
 
-/// A folder as a killed sweep leaves it: the last trial is incomplete.
+/// Creates a directory whose journal ends mid-trial, as if the sweep had been killed.
 fn killed_sweep() -> TestDir {
     let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
     dir.edgelag("run s.toml --shard 1/1 -o results/s")
@@ -23,8 +23,8 @@ fn killed_sweep() -> TestDir {
     dir
 }
 
-/// Each byte belongs to a mark, a length, a checksum or the data. If one is wrong, that trial runs
-/// again.
+/// A record consists of a magic marker, a length, a checksum, and a payload. Corrupting any of them
+/// reruns that trial.
 #[test]
 #[ignore = "slow"]
 fn reruns_corrupt_trials() {
@@ -64,7 +64,7 @@ fn reruns_corrupt_trials() {
         fs::write(dir.join(JOURNAL), damaged).unwrap();
         let resumed = dir.edgelag("run s.toml").run().exits(0);
 
-        // The number of usable trials depends on the damage.
+        // The number of recovered trials varies with the type of corruption.
         assert_text_like(
             resumed.stderr(),
             str![[r#"
@@ -76,8 +76,8 @@ resuming: [..] of 12 trials already finished
     }
 }
 
-/// A file without the header of a journal may be a damaged journal or belong to another program. It
-/// is not overwritten.
+/// A file with no valid header could be a corrupt journal or another program's data, so overwriting
+/// it requires `--force`.
 #[test]
 fn preserves_file_without_valid_header() {
     let damaged = {
@@ -117,7 +117,7 @@ fn treats_empty_journal_as_missing() {
     dir.edgelag("run s.toml").run().exits(0).no_stderr();
 }
 
-/// A shard of another scenario is neither used nor deleted.
+/// The run must neither reuse nor delete the other scenario's journal.
 #[test]
 fn rejects_trials_from_different_scenario() {
     let dir = killed_sweep();

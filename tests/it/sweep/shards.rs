@@ -1,4 +1,4 @@
-//! Shares of a sweep, and merging them.
+//! Tests splitting a sweep into shards and merging their results.
 
 use std::fs;
 
@@ -21,7 +21,7 @@ fn run_all_shards(shard_count: u32) -> TestDir {
     dir
 }
 
-/// Twelve trials in three shards of four give exactly the results of the whole sweep.
+/// Running the 12 trials as three shards of four must produce byte-identical results.
 #[test]
 fn merged_shards_match_unsharded_sweep() {
     let expected = baseline_results(FOUR_POINT_SWEEP);
@@ -58,8 +58,8 @@ shard 2 of 3 is complete: 4 trials in results/s-shards/2-of-3
     );
 }
 
-/// Ranges are tables, which TOML writers put after lists. The order of axes, and so of cases, must
-/// not change.
+/// A range axis is a table, and TOML serializers emit tables after arrays. Axis order determines
+/// case order, so it must survive serialization.
 #[test]
 #[ignore = "slow"]
 fn merge_preserves_axis_order() {
@@ -125,7 +125,7 @@ warning: the results are partial: 11 of 12 trials
 
 "#]]);
 
-    // A complete copy supplies what the other copy lacks.
+    // An intact copy of the shard supplies the trial that the truncated copy lost.
     dir.edgelag("report results/s-shards away").run().exits(0);
     assert!(
         dir.results("results/s") == baseline_results(FOUR_POINT_SWEEP),
@@ -179,8 +179,8 @@ fn second_point_latency_rows(dir: &TestDir, name: &str) -> Vec<String> {
         .collect()
 }
 
-/// Shards 4 to 6 of 12 are the three trials of the second point. Its rows must be those of the
-/// whole sweep, and must not get the values of the first point.
+/// Shards 4 through 6 of 12 hold the second sweep point's three trials. That point's rows must
+/// match the full sweep, without picking up the first point's values.
 #[test]
 fn partial_results_map_rows_to_correct_point() {
     let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
@@ -209,8 +209,8 @@ warning: the results are partial: 3 of 12 trials
     );
 }
 
-/// The variables and their first values are from the manuals of the schedulers: Kubernetes and AWS
-/// Batch count from 0; the users of Slurm and HyperQueue choose.
+/// The variable names and base indices come from each scheduler's manual. Kubernetes and AWS Batch
+/// are zero-based, while Slurm and HyperQueue let the user choose.
 #[test]
 fn auto_shard_uses_scheduler_task_index() {
     let expected = baseline_results(FOUR_POINT_SWEEP);
@@ -260,7 +260,8 @@ For more information, try '--help'.
 
 "#]]);
 
-    // The count of the Slurm job in which HyperQueue runs is not that of its tasks.
+    // When HyperQueue runs inside a Slurm job, Slurm's task count doesn't apply to HyperQueue's
+    // tasks.
     task("auto")
         .env("SLURM_ARRAY_TASK_ID", "1")
         .env("SLURM_ARRAY_TASK_COUNT", "2")
@@ -275,7 +276,7 @@ For more information, try '--help'.
 "#]]);
 }
 
-/// Merges the results while the second of two shards is missing.
+/// Runs `edgelag report` with shard 2 of 2 missing, checks the warning, and returns stdout.
 fn partial_report(dir: &TestDir, format: &str) -> String {
     let output = dir
         .edgelag(&format!("report results/s-shards --format {format}"))
@@ -292,7 +293,7 @@ warning: the results are partial: 6 of 12 trials
         .stdout()
 }
 
-/// One of two shards has half of the twelve trials.
+/// Shard 1 of 2 covers 6 of the 12 trials.
 #[test]
 fn every_format_flags_partial_results() {
     let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);
@@ -314,7 +315,7 @@ fn every_format_flags_partial_results() {
     assert!(page.contains(notice) && !page.contains("interrupted"));
 }
 
-/// Its trials are so long that the sweep cannot end before it is killed.
+/// The huge duration ensures that no trial finishes before the test kills the sweep.
 #[test]
 fn report_fails_without_finished_trials() {
     let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP.replace("10s", "1000000s"));

@@ -1,4 +1,4 @@
-//! The example of a Slurm job array, tested if Slurm is installed.
+//! End-to-end test for the Slurm job array example. Requires a Slurm installation.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,7 +10,8 @@ use crate::edgelag::{TestDir, wait_until};
 
 const TASK_COUNT: &str = "4";
 
-/// A hundred points with ten trials each. A shard takes seconds, which leaves time to kill it.
+/// A 100-point sweep with 10 trials per point. Each shard runs for seconds, long enough for the
+/// test to kill it.
 const LARGE_SWEEP: &str = r#"seed = 3
 trials = 10
 duration = "2h"
@@ -34,7 +35,8 @@ mix = { read = 0.9, write = 0.1 }
 "namespace.kv.cache.edge.ttl" = { from = "0.1s", to = "1s", steps = 10 }
 "#;
 
-/// Standard output of a Slurm command or of the example; `None` if it cannot be run or fails.
+/// Runs a Slurm command or example script with `edgelag` on the `PATH` and returns its trimmed
+/// stdout. Returns `None` if the command can't start or fails.
 fn run_command(dir: &TestDir, program: impl AsRef<Path>, args: &[&str]) -> Option<String> {
     let bin_dir = Path::new(env!("CARGO_BIN_EXE_edgelag")).parent()?;
     let mut command = Command::new("sh");
@@ -64,7 +66,7 @@ fn wait_for_job(dir: &TestDir, job: &str) {
     .expect("it ends");
 }
 
-/// Waits until a shard has stored trials: its journal has grown since its header was written.
+/// Waits for a shard to save some trials by watching its journal grow past the header.
 fn wait_for_trials(dir: &TestDir, shard: &str) {
     let journal = dir.join(shard).join("trials.edgelag");
     let mut sizes = std::collections::BTreeSet::new();
@@ -74,8 +76,8 @@ fn wait_for_trials(dir: &TestDir, shard: &str) {
     });
 }
 
-/// Slurm ends tasks of the array by SIGKILL. Submitting the example again resumes them and merges
-/// the shards.
+/// Has Slurm send SIGKILL to the array's tasks, then resubmits the example, which must resume the
+/// shards and merge them.
 #[test]
 #[ignore = "needs Slurm"]
 fn before_release_interrupted_job_array_gives_same_results() {

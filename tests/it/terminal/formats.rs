@@ -1,4 +1,5 @@
-//! Formats for programs: JUnit XML, Markdown, and JSON with its schema.
+//! Tests the output formats that other tools consume: JUnit XML, Markdown, and JSON with its
+//! schema.
 
 use serde_json::Value;
 
@@ -7,12 +8,13 @@ use edgelag_test_support::snapshot::{assert_text, stored};
 
 use crate::edgelag::TestDir;
 
-/// Thresholds that pass, fail, and cannot be decided by a single interval.
+/// One threshold per verdict: pass, fail, and inconclusive. `BOUND` is a placeholder for a limit
+/// inside the confidence interval.
 const THRESHOLDS: &str = "require = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \
                      'stale_rate{op=\"read\"} < BOUND']\n";
 
-/// A folder with the small scenario and the three thresholds. The limit of the last one is just
-/// above the measured value.
+/// Creates a directory where `thresholds.toml` combines the small scenario with `THRESHOLDS`. Sets
+/// the last limit just above the measured value to make it inconclusive.
 fn dir_with_thresholds() -> TestDir {
     let dir = TestDir::with_small();
     dir.edgelag("run small.toml -q").run().exits(0);
@@ -42,7 +44,7 @@ fn junit_has_one_test_per_threshold() {
     );
 }
 
-/// Without an objective, every case of a sweep must pass.
+/// A sweep with no objective passes only if every case does.
 #[test]
 fn junit_has_one_test_per_case() {
     let sweep = "[sweep]\n'namespace.kv.cache.edge.ttl' = ['1ms', '10s']\n";
@@ -74,7 +76,8 @@ fn markdown_includes_summary_and_tables() {
     assert_text(text, stored("terminal/markdown"));
 }
 
-/// Whether a value has one of the types that its schema names, if it names any.
+/// Returns whether `value` satisfies the schema's `type` keyword. A schema without one accepts any
+/// value.
 fn matches_type(value: &Value, schema: &Value) -> bool {
     let is_type = |name: &Value| match value {
         Value::Null => name == "null",
@@ -92,8 +95,8 @@ fn matches_type(value: &Value, schema: &Value) -> bool {
     }
 }
 
-/// Lists the places where a value does not match its schema. Covers what the schema of results
-/// uses.
+/// Validates `value` against `schema` and returns one message per violation. Supports only the
+/// subset of JSON Schema that the results schema uses.
 fn schema_violations(value: &Value, schema: &Value, root: &Value, path: &str) -> Vec<String> {
     if let Some(name) = schema["$ref"].as_str() {
         let definition = root.pointer(&name[1..]).expect("the definition exists");
@@ -140,7 +143,7 @@ fn schema_violations(value: &Value, schema: &Value, root: &Value, path: &str) ->
     violations
 }
 
-/// The schema describes every field of the output of each command.
+/// Validation is strict: any output field that the schema doesn't describe fails the test.
 #[test]
 fn json_results_match_published_schema() {
     let dir = dir_with_thresholds();

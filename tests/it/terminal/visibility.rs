@@ -1,11 +1,13 @@
-//! The share of visible writes over time.
+//! Tests the visibility curve: the fraction of writes that are visible after a given delay.
 
 use crate::edgelag::TestDir;
 
-/// A write fills the edge cache for 1 s. Then the edge fetches from the upper cache, whose entry
-/// lives for 10 s and may be older than the write. With 20 reads per second, the edge fetches every
-/// 1.05 s, and the upper cache every 10.5 s: it still has the old value at 1.05 s with probability
-/// (10 − 1.05)/10.5 = 0.85, and at 5.25 s with 0.45.
+/// Write-through keeps a new value in the edge cache for 1 s. The edge then refills from the upper
+/// cache, whose 10 s entry may predate the write.
+///
+/// At 20 reads/s, the edge fetches every 1.05 s and the upper cache every 10.5 s. The probability
+/// that the upper cache still holds the old value is (10 − 1.05) / 10.5 = 0.85 at 1.05 s, and 0.45
+/// at 5.25 s.
 #[test]
 fn write_can_become_invisible_again() {
     let text = r#"seed = 3
@@ -42,7 +44,7 @@ mix.write = 1
             panic!("no row {prefix}\n{table}");
         };
         let visible: f64 = cells.split(',').next().unwrap().parse().unwrap();
-        // Three standard deviations of 400 writes.
+        // The tolerance is three standard errors for a sample of 400 writes.
         assert!((visible - expected).abs() < 0.075, "{delay}: {visible}");
     }
 }

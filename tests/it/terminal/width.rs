@@ -1,4 +1,4 @@
-//! Everything that the program prints fits a terminal, and hidden characters become visible.
+//! Tests that output fits the terminal width and that invisible characters are escaped.
 
 use std::fs;
 
@@ -10,10 +10,10 @@ use edgelag_test_support::scenario_text::SMALL;
 use super::width;
 use crate::edgelag::{CommandOutput, TestDir};
 
-/// The exit code of a Rust program that panics.
 const PANIC_EXIT_CODE: i32 = 101;
 
-/// Lists, errors, and results of the included scenarios. Runs are short: only their texts matter.
+/// Commands that cover listings, errors, and results for the bundled scenarios. The runs are short
+/// because only the text layout matters.
 const COMMANDS: [&str; 26] = [
     "list metrics",
     "list presets",
@@ -45,7 +45,7 @@ const COMMANDS: [&str; 26] = [
 
 fn run(dir: &TestDir, command: &str) -> CommandOutput {
     let scenarios = root().join("scenarios");
-    // Copied files have short paths, as in the folder of a project.
+    // Copy the scenarios so that printed paths are as short as they would be in a user's project.
     for entry in fs::read_dir(&scenarios).unwrap() {
         let path = entry.unwrap().path();
         if path.is_file() {
@@ -62,7 +62,8 @@ fn run(dir: &TestDir, command: &str) -> CommandOutput {
         .run()
 }
 
-/// Words that cannot be broken, such as paths, may be wider.
+/// Returns whether `line` exceeds `columns`. Exempts lines with a word too long to wrap, such as a
+/// path.
 fn is_too_wide(line: &str, columns: usize) -> bool {
     let longest_word = line
         .split_whitespace()
@@ -113,8 +114,8 @@ fn max_line_width(dir: &TestDir, args: &str, columns: Option<&str>) -> usize {
         .unwrap()
 }
 
-/// Lists use the width of the terminal. Without one, they keep whole lines, which other programs
-/// can search.
+/// Listings wrap to the terminal width. Without a terminal, they stay unwrapped so that tools like
+/// `grep` see whole lines.
 #[test]
 fn output_adapts_to_terminal_width() {
     let dir = TestDir::with_small();
@@ -125,8 +126,8 @@ fn output_adapts_to_terminal_width() {
     assert!(max_line_width(&dir, "run small.toml -v", None) <= 100);
 }
 
-/// A title that changes its own direction and hides a letter. The loader rejects control
-/// characters.
+/// The title contains a right-to-left override and an invisible tag character. It omits control
+/// characters because the loader rejects those.
 #[test]
 #[ignore = "slow"]
 fn escapes_invisible_characters_in_names() {

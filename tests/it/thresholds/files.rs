@@ -1,4 +1,4 @@
-//! The checks of thresholds in `thresholds.csv`, `run.json` and the exit code.
+//! Tests how threshold verdicts appear in `thresholds.csv`, `run.json`, and the exit code.
 
 use serde_json::json;
 
@@ -8,7 +8,7 @@ use crate::edgelag::TestDir;
 
 const THRESHOLDS_CSV: &str = "results/s/thresholds.csv";
 
-/// Runs a scenario that must end with this exit code.
+/// Runs a scenario, asserts that it exits with `code`, and returns the working directory.
 #[track_caller]
 fn run(text: String, code: i32) -> TestDir {
     let dir = TestDir::empty().file("s.toml", text);
@@ -16,7 +16,8 @@ fn run(text: String, code: i32) -> TestDir {
     dir
 }
 
-/// By hand: reads take 80 ms, and no run proves a maximum.
+/// Every read takes 80 ms. The `max` threshold is inconclusive because no finite run can prove an
+/// upper bound.
 #[test]
 fn exit_code_reflects_worst_verdict() {
     for (threshold, code, status, reason) in [
@@ -50,7 +51,7 @@ fn objective_row_reports_case_verdict() {
     );
 }
 
-/// A spreadsheet must not take the name for a formula, nor the page for markup.
+/// Guards against formula injection in the CSV file and HTML injection in the report.
 #[test]
 fn escapes_special_characters_in_names() {
     let text = EXACT

@@ -1,4 +1,4 @@
-//! Runs with thresholds: summaries of what is untested, and searches that can be repeated.
+//! Tests that threshold summaries disclose what went untested and that searches are reproducible.
 
 use indoc::indoc;
 
@@ -8,7 +8,7 @@ use edgelag_test_support::fixtures::thresholds::{EXACT, MIX, TTL, with_cache, wi
 use crate::edgelag::TestDir;
 use crate::sweep::finish_after_kills;
 
-/// A write every 5 s, and a fault of 0.1 s.
+/// Builds a scenario with a 0.1 s outage and one write every 5 s on average.
 fn with_rare_writes() -> String {
     let outage = indoc! {"
         [fault.outage]
@@ -47,7 +47,8 @@ fn summary_omits_staleness_without_writes() {
     );
 }
 
-/// The reads show all 10 s of the outage. The rare writes show less, and may hide up to 10 s.
+/// The frequent reads observe the full 10 s outage. The sparse writes observe less, and the gaps
+/// between them can hide up to 10 s.
 #[test]
 fn longest_outage_is_independent_of_limit() {
     let text = with_rare_writes()
@@ -70,8 +71,8 @@ fn longest_outage_is_independent_of_limit() {
     assert!(!stdout.contains('≥'), "{stdout}");
 }
 
-/// Nothing is written during the outage, so the reads that wait for its end are fresh. Outside of
-/// it, each key is written 0.8 times a second and cached for 0.3 s.
+/// No write commits during the outage, so reads that wait it out are fresh and dilute the overall
+/// stale rate. The rest of the time, each key gets 0.8 writes/s and is cached for 0.3 s.
 #[test]
 fn outage_does_not_mask_stale_reads() {
     let outage = indoc! {"
@@ -94,12 +95,12 @@ fn outage_does_not_mask_stale_reads() {
     assert!(stdout.contains("must be < 4%"), "{stdout}");
 }
 
-/// A folder in which `run s.toml` searches for the longest TTL that meets a threshold.
+/// Creates a directory where `run s.toml` searches for the longest TTL that meets a threshold.
 fn search_dir() -> TestDir {
     TestDir::empty().file("s.toml", with_thresholds(&["stale_rate < 22%"], TTL))
 }
 
-/// The folder after a search that nothing has disturbed.
+/// Runs the search to completion and returns its working directory.
 fn run_uninterrupted_search(threads: u32) -> TestDir {
     let dir = search_dir();
     let command = format!("run s.toml --threads {threads}");
@@ -114,7 +115,7 @@ fn results_are_independent_of_thread_count() {
     assert!(single_threaded == multi_threaded, "the bytes differ");
 }
 
-/// Completed trials are kept, and the result is the same.
+/// A killed search resumes from its completed trials and must produce byte-identical results.
 #[test]
 #[ignore = "slow"]
 fn interrupted_search_gives_same_results() {

@@ -1,4 +1,4 @@
-//! A color has one meaning in the charts, on the pages and in the game.
+//! Checks that each color means the same thing in the charts, the HTML pages, and the game.
 
 use super::{assert_no_violations, files};
 
@@ -6,13 +6,14 @@ const CHARTS: &str = include_str!("../../../src/report/charts/style.rs");
 const THEME: &str = include_str!("../../../src/report/page/theme.css");
 const GAME: &str = include_str!("../../../src/teach/pages/game/page.css");
 
-/// The text between the first `start` and the next `end`.
+/// Returns the text between the first `start` and the next `end`.
 fn between<'a>(text: &'a str, start: &str, end: char) -> &'a str {
     let (_, rest) = text.split_once(start).unwrap_or_else(|| panic!("{start}"));
     rest.split(end).next().unwrap()
 }
 
-/// The light and the dark color of a constant of the charts, as CSS writes them.
+/// Formats the chart color constant `name` and its dark mode counterpart as a CSS `light-dark()`
+/// value.
 fn chart_color(name: &str) -> String {
     let light = between(CHARTS, &format!("const {name}: RGBColor = RGBColor("), ')');
     let light = light.replace("0x", "").replace(", ", "");
@@ -38,7 +39,8 @@ fn page_and_game_colors_match_charts() {
     }
 }
 
-/// Browsers silently paint an unknown variable black, or not at all.
+/// Browsers don't report an undefined CSS variable. They just render the element black or
+/// invisible.
 #[test]
 fn stylesheets_use_only_defined_variables() {
     let pages: [&[&str]; 3] = [
@@ -64,7 +66,8 @@ fn stylesheets_use_only_defined_variables() {
         for (file, text) in &sources {
             for rest in text.split("var(--").skip(1) {
                 let name = rest.split(')').next().unwrap();
-                // A fallback follows a comma, and scripts compute names with `$`.
+                // Skip variables that have a fallback (`,`) and names that a script interpolates
+                // (`$`).
                 if !name.contains([',', '$']) && !is_defined(name) {
                     violations.push(format!("{file}: --{name}"));
                 }

@@ -1,10 +1,10 @@
-//! Import cycles within a crate. Cargo only forbids cycles between crates.
+//! Detects import cycles within a crate, since Cargo only rejects cycles between crates.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{assert_no_violations, code_lines, modules_after, production_files, without_tests};
 
-/// The top-level modules of each crate form layers.
+/// Each crate's top-level modules must be layered, with imports pointing in one direction.
 #[test]
 fn top_level_module_imports_are_acyclic() {
     let mut graph: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -24,7 +24,7 @@ fn top_level_module_imports_are_acyclic() {
             .extend(deps);
     }
 
-    // Items at the root of a crate, such as `World`, are not modules.
+    // Drop edges to crate root items such as `World`, which aren't modules.
     let modules: BTreeSet<String> = graph.keys().cloned().collect();
     for deps in graph.values_mut() {
         deps.retain(|dep| modules.contains(dep));
@@ -32,7 +32,8 @@ fn top_level_module_imports_are_acyclic() {
     assert_acyclic(graph);
 }
 
-/// Removes modules that import no remaining one, until only cycles and their users remain.
+/// Asserts that `graph` has no cycles, using Kahn's algorithm. On failure, lists the modules that
+/// are in a cycle or depend on one.
 #[track_caller]
 fn assert_acyclic(mut graph: BTreeMap<String, BTreeSet<String>>) {
     while let Some(leaf) = graph

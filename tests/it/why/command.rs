@@ -1,4 +1,4 @@
-//! The command `edgelag why`.
+//! End-to-end tests for the `edgelag why` command.
 
 use std::fs;
 
@@ -14,7 +14,7 @@ use crate::edgelag::TestDir;
 
 const RESULTS: &str = "results/small";
 
-/// Asserts that the manifest lists all other files of [`RESULTS`].
+/// Asserts that the manifest lists exactly the files in [`RESULTS`], apart from itself.
 #[track_caller]
 fn assert_manifest_is_complete(dir: &TestDir) {
     let files = dir.json("results/small/run.json")["files"].clone();
@@ -28,7 +28,7 @@ fn has_result(dir: &TestDir, name: &str) -> bool {
     dir.join(RESULTS).join(name).exists()
 }
 
-/// The reads that `why` explains with these options, as JSON.
+/// Runs `why` with `options` and returns the `reads` array from its JSON output.
 #[track_caller]
 fn explained_reads(dir: &TestDir, options: &str) -> Vec<Value> {
     let command = format!("why small.toml --force -o out --format json {options}");
@@ -36,8 +36,8 @@ fn explained_reads(dir: &TestDir, options: &str) -> Vec<Value> {
     output["reads"].as_array().unwrap().clone()
 }
 
-/// Explanations in a results folder are listed in its manifest. The next explanation replaces them,
-/// and the next run removes them.
+/// `why` adds its files to the results manifest. A later `why` replaces them, and a later `run`
+/// deletes them.
 #[test]
 #[ignore = "slow"]
 fn manifest_tracks_explanation_files() {
@@ -83,7 +83,8 @@ fn manifest_tracks_explanation_files() {
     assert_eq!(dir.results("results/small"), before);
 }
 
-/// A scenario without results gives the same explanation, in a folder that a later run may use.
+/// `why` gives the same explanation for a scenario file as for its results directory, and a later
+/// `run` can reuse that directory.
 #[test]
 #[ignore = "slow"]
 fn explains_scenario_without_prior_run() {
@@ -100,7 +101,7 @@ fn explains_scenario_without_prior_run() {
     assert_eq!(second_output, output);
     assert_eq!(dir.text("results/small/why.csv"), table);
 
-    // The run explains one read itself, without fixes.
+    // `run` explains one read too, but suggests no fixes.
     dir.edgelag("run small.toml -q").run().exits(0);
     assert!(!has_result(&dir, "why-2.svg"));
     let page = dir.text("results/small/report.html");
@@ -144,7 +145,8 @@ fn selects_read_by_location_key_and_time() {
     }
 }
 
-/// W = 2, and the second and third acknowledgments arrive simultaneously.
+/// With W = 2, only two acks count, even though the third arrives at the same instant as the
+/// second.
 #[test]
 fn lists_only_acks_needed_for_quorum() {
     let read = &explained_reads(&TestDir::with_small(), "--each-cause")[0];
@@ -154,8 +156,8 @@ fn lists_only_acks_needed_for_quorum() {
     );
 }
 
-/// Keys of a trace have names, which may be numbers. By hand: the read of `7` at 3 s returns what
-/// was written before 2 s.
+/// Trace keys are identified by name, even if the name is a number. The read of `7` at 3 s is stale
+/// because it misses the write at 2 s.
 #[test]
 fn identifies_trace_keys_by_name() {
     let text = indoc! {r#"
@@ -201,9 +203,8 @@ No stale reads: all 1 measured reads of key 8 in trial 0 returned the newest
     );
 }
 
-/// By hand: the cache fetches the key in the first second, and the client writes it in the next
-/// one. With a TTL of 5 s, the three later reads are stale. With 500 ms, the cache fetches the key
-/// again.
+/// The cache fetches the key at 08:00:01, and the client overwrites it a second later. A 5 s TTL
+/// makes the next three reads stale, while a 500 ms TTL forces a refetch.
 #[test]
 fn selects_trace_read_by_timestamp() {
     let text = indoc! {r#"
@@ -244,7 +245,7 @@ fn selects_trace_read_by_timestamp() {
     );
     assert!(explanation.contains("write_through=1"), "{explanation}");
 
-    // From `date --date=2026-03-02T08:00:01Z +%s` of GNU coreutils.
+    // The Unix timestamp comes from GNU `date --date=2026-03-02T08:00:01Z +%s`.
     assert!(
         explanation.contains("0 s is 1772438401 s (2026-03-02T08:00:01Z) in t.csv\n"),
         "{explanation}"
@@ -274,7 +275,7 @@ error: --at 2026-03-02T08:00:00Z: the trial covers only 9 s of t.csv, from 17724
     );
 }
 
-/// A namespace with a cache, and a client that replays the file of the same name.
+/// Returns TOML for a cached namespace and a client that replays `{name}.csv` against it.
 fn namespace_with_trace(name: &str) -> String {
     formatdoc! {r#"
         [namespace.{name}]
@@ -288,7 +289,7 @@ fn namespace_with_trace(name: &str) -> String {
     "#}
 }
 
-/// A trace with a stale read of this key, and one of the key `both`.
+/// Builds a trace with two stale reads: one for the given key and one for the key `both`.
 fn trace_with_key(own_key: &str) -> String {
     formatdoc! {"
         time,key,op
@@ -301,7 +302,7 @@ fn trace_with_key(own_key: &str) -> String {
     "}
 }
 
-/// Both namespaces have a key 0. The names say which one is meant.
+/// Key index 0 exists in both namespaces, so `why` must infer the namespace from the key name.
 #[test]
 fn key_name_selects_namespace() {
     let text = formatdoc! {r#"
@@ -380,7 +381,7 @@ error: a history needs totally ordered versions for each key, but the replicas o
     assert_eq!(dir.file_names("."), ["small.toml"]);
 }
 
-/// A strict quorum has no stale reads. The command reports this and writes no files.
+/// A strict quorum never serves a stale read, so `why` reports that, succeeds, and writes no files.
 #[test]
 fn succeeds_without_stale_reads() {
     let dir = TestDir::with_small();
@@ -403,7 +404,7 @@ No stale reads: all [..] measured reads in trial 0 returned the newest version
     assert_eq!(dir.file_names("."), ["small.toml"]);
 }
 
-/// Without reads, the message does not claim that reads are fresh.
+/// The message must not claim that reads were fresh when there weren't any.
 #[test]
 fn reports_trial_without_reads() {
     let dir = TestDir::with_small();
@@ -418,7 +419,6 @@ No reads to explain: no measured read in trial 0 succeeded.
 "#]]);
 }
 
-/// An unsuitable folder is rejected with a suggested fix.
 #[test]
 #[ignore = "slow"]
 fn rejects_unusable_directory_with_hint() {
@@ -467,7 +467,6 @@ error: other contains results from a different scenario or settings
         .no_stdout();
 }
 
-/// Results of another version cause a warning.
 #[test]
 fn warns_on_version_or_fingerprint_mismatch() {
     let dir = TestDir::with_small();
@@ -508,7 +507,8 @@ warning: the repeated trial differs from the one in the results folder; the expl
 "#]]);
 }
 
-/// Names are escaped in the text, the table and the charts.
+/// User-supplied names must not allow injection into the terminal output, the CSV file, or the SVG
+/// charts.
 #[test]
 #[ignore = "slow"]
 fn escapes_malicious_names() {
@@ -551,7 +551,7 @@ fn escapes_malicious_names() {
     for name in diagrams {
         let svg = dir.text(&format!("results/small/{name}"));
         assert!(!svg.contains("<script"), "{name}");
-        // The chart of the fixes names no location.
+        // Every chart except `why-fixes.svg` includes location names.
         assert_eq!(
             svg.contains("&lt;script&gt;"),
             name != "why-fixes.svg",
@@ -560,7 +560,7 @@ fn escapes_malicious_names() {
         roxmltree::Document::parse(&svg).expect("it is well-formed");
     }
 
-    // The suggested settings are valid.
+    // A suggested setting must still parse when it contains one of these names.
     let json = dir
         .edgelag("why small.toml -o out --format json")
         .run()
@@ -570,7 +570,7 @@ fn escapes_malicious_names() {
     dir.edgelag("check small.toml").set(setting).run().exits(0);
 }
 
-/// One read is explained unless more are requested.
+/// `why` explains one read by default.
 #[test]
 #[ignore = "slow"]
 fn count_option_limits_explained_reads() {
@@ -592,7 +592,7 @@ For more information, try '--help'.
 "#]]);
 }
 
-/// Without an earlier run, the folder stores the command that explains the same reads again.
+/// With no prior run, the manifest records a `why` command that reproduces the same read selection.
 #[test]
 fn manifest_command_preserves_read_selection() {
     let dir = TestDir::with_small();

@@ -1,4 +1,4 @@
-//! Worked examples of reads served at another location than the client's.
+//! Worked examples in which failover or hedging sends a read to another location.
 
 use indoc::formatdoc;
 use serde_json::Value;
@@ -8,9 +8,9 @@ use edgelag_test_support::pictures::words;
 use super::known::{MILLISECOND, SECOND};
 use crate::edgelag::TestDir;
 
-/// One key and one replica in IAD. A client in GRU writes once. Clients in FRA and SIN read every
-/// 4 s through caches with a TTL of 11.5 s. Round trips between any two locations take 100 ms, and
-/// none within a location. A fault lasts from 12 s to 17 s.
+/// A scenario with one key and one replica in IAD. A GRU client writes once, while FRA and SIN
+/// clients read every 4 s through caches with an 11.5 s TTL. The RTT is 100 ms between locations
+/// and zero within one. Each test adds a fault from 12 s to 17 s.
 const BASE: &str = r#"seed = 12
 start = "cold"
 duration = "20s"
@@ -33,8 +33,8 @@ arrivals.every = "20s"
 mix = { write = 1 }
 "#;
 
-/// The caches in SIN are down, and its clients notice immediately. Among locations at equal
-/// distance, the first in the list is used.
+/// A cache outage in SIN that clients detect immediately. They fail over to the nearest location,
+/// with ties broken by list order.
 const AWAY: &str = r#"[fault.outage]
 what.site-down = { at = "SIN", caches_only = true, clients = "next-nearest" }
 start = "12s"
@@ -42,7 +42,7 @@ for = "5s"
 detection_time = "0s"
 "#;
 
-/// The way from SIN to the replica takes one second longer, so its clients hedge.
+/// A fault that adds 1 s of latency between SIN and the replica, enough to trigger a hedged read.
 const HEDGED: &str = r#"[client.reader.hedge]
 after = "200ms"
 [fault.outage]
@@ -51,12 +51,12 @@ start = "12s"
 for = "5s"
 "#;
 
-/// An operation in the history. Times are in nanoseconds.
+/// One row of the exported history, with times in nanoseconds.
 #[derive(Debug, PartialEq)]
 struct Operation {
     start: u64,
     end: u64,
-    /// `None` if it has failed.
+    /// The version read or written, or `None` if the operation failed.
     version: Option<u64>,
 }
 
@@ -71,7 +71,7 @@ impl Operation {
     }
 }
 
-/// The first operation of a client.
+/// Returns the first operation for `client` in the exported history.
 fn first_operation(dir: &TestDir, client: &str) -> Operation {
     let history = dir
         .edgelag("history export hand.toml")
@@ -90,11 +90,17 @@ fn first_operation(dir: &TestDir, client: &str) -> Operation {
     }
 }
 
-/// Start times of the readers in SIN (p) and FRA (f) and of the writer (w), chosen so that the
-/// following holds. FRA's cache is filled at f + 100 ms with the state of the replica at f + 50 ms,
-/// before the write arrives there at w + 50 ms, and uses the entry until f + 11.6 s. The fourth
-/// read in SIN begins at r = p + 12 s, after the write and during the fault; the next one at p +
-/// 16 s does not meet the fault. At r the entry in SIN has expired. Returns r.
+/// Returns r, the start time of SIN's fourth read, after checking the timing that the tests rely
+/// on.
+///
+/// Let p, f, and w be the start times of the SIN reader, the FRA reader, and the writer. The seed
+/// is chosen so that:
+///
+/// - FRA's fetch reaches the replica at f + 50 ms, before the write does at w + 50 ms. FRA caches
+///   the old value from f + 100 ms to f + 11.6 s.
+/// - The read at r = p + 12 s starts after the write, after SIN's entry expires, and during the
+///   fault.
+/// - The next read, at p + 16 s, starts after the fault ends.
 fn sin_read_start(dir: &TestDir) -> u64 {
     let first_in_sin = first_operation(dir, "reader/SIN/0").start;
     let first_in_fra = first_operation(dir, "reader/FRA/0").start;
@@ -107,7 +113,7 @@ fn sin_read_start(dir: &TestDir) -> u64 {
     read
 }
 
-/// The explanation of the read in SIN in all its forms.
+/// The `why` output for the SIN read: sentences, chart text, and JSON.
 struct Explanation {
     sentences: Vec<String>,
     chart: String,
@@ -115,7 +121,7 @@ struct Explanation {
 }
 
 impl Explanation {
-    /// Explains the read that begins at this time. It is stale, and served in FRA.
+    /// Runs `why` on the stale SIN read that starts at `start_ns` and asserts that FRA served it.
     #[track_caller]
     fn new(dir: &TestDir, start_ns: u64) -> Explanation {
         let command = format!("why hand.toml --location SIN --at {start_ns}ns");
@@ -156,9 +162,9 @@ impl Explanation {
     }
 }
 
-/// The read reaches FRA at r + 50 ms, where the entry is valid until f + 11.6 s > r + 50 ms, and
-/// returns at r + 100 ms. Without the fault, SIN's cache reaches the replica at r + 50 ms, which
-/// has the write. At r + 4 s the cache in SIN is up again and empty.
+/// A read that starts at time r reaches FRA at r + 50 ms, before FRA's entry expires (see
+/// `sin_read_start`), and returns at r + 100 ms. Without the fault, SIN's cache would fetch the new
+/// value from the replica at r + 50 ms. By r + 4 s, SIN's cache is back up and empty.
 #[test]
 #[ignore = "slow"]
 fn explains_redirected_read() {
@@ -186,9 +192,9 @@ fn explains_redirected_read() {
     assert_eq!(detour["came_ns"], read + 50 * MILLISECOND);
 }
 
-/// The hedged read is sent at r + 200 ms, reaches FRA at r + 250 ms, before f + 11.6 s, and returns
-/// at r + 300 ms. The original read reaches the replica, which has the write, at r + 1.05 s, and
-/// its response would return at r + 2.1 s.
+/// For a read that starts at time r, the hedge goes out at r + 200 ms, hits FRA's unexpired entry
+/// at r + 250 ms, and returns at r + 300 ms. The original request finds the new value on the
+/// replica at r + 1.05 s, but wouldn't return until r + 2.1 s.
 #[test]
 #[ignore = "slow"]
 fn explains_hedged_read() {
@@ -207,10 +213,11 @@ fn explains_hedged_read() {
     assert_eq!(detour["why"], "hedged");
 }
 
-/// Additional faults between SIN and FRA from 10 s to 19 s. A link that is slower by 30 ms delays
-/// the response by 60 ms. A link that loses the request or the response makes the read fail after
-/// the timeout of 5 s. If clients know that FRA cannot answer, they use GRU, whose cache asks the
-/// replica: 100 ms more.
+/// Adds a second fault, on the link between SIN and FRA, from 10 s to 19 s:
+///
+/// - An extra 30 ms each way delays the response by 60 ms.
+/// - A dropped request or response fails the read at the 5 s timeout.
+/// - Clients that detect the broken link use GRU instead, where a cache miss adds 100 ms.
 #[test]
 fn link_faults_affect_redirected_reads() {
     let slow = "what.link-slow = { from = 'SIN', to = 'FRA', added = '30ms' }";

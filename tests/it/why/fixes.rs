@@ -1,11 +1,13 @@
-//! The fixes of `why` for stale reads, which run as ordinary cases.
+//! Tests the fixes that `why` suggests for stale reads. `why` evaluates each fix by simulating it
+//! as an ordinary case.
 
 use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use crate::edgelag::TestDir;
 
-/// What `why` says about fixes. Methods find a fix by its name, or else by a part of it.
+/// The suggested fixes in `why`'s JSON output. Lookups try the exact fix name first and fall back
+/// to a substring match.
 pub(crate) struct Fixes {
     pub(crate) json: Value,
 }
@@ -50,7 +52,7 @@ impl Fixes {
         serde_json::from_value(self.get(name)["settings"].clone()).unwrap()
     }
 
-    /// The time in the name of a fix.
+    /// Parses the duration in a fix's name as seconds, such as 30.0 for `TTL 30 s`.
     #[track_caller]
     pub(crate) fn seconds(&self, name: &str) -> f64 {
         let name = self.get(name)["name"].as_str().unwrap();
@@ -63,7 +65,7 @@ impl Fixes {
         seconds.expect(name)
     }
 
-    /// The entry of a metric, with a fix or with `no change`.
+    /// Returns the JSON entry for `metric` under the named fix. Pass `no change` for the baseline.
     #[track_caller]
     fn entry(&self, name: &str, metric: &str) -> &Value {
         let case = match name {
@@ -80,13 +82,14 @@ impl Fixes {
         number(&self.entry(name, metric)["value"])
     }
 
-    /// A metric with a fix, relative to its value without any.
+    /// Returns `metric` under the named fix, divided by its baseline value.
     #[track_caller]
     pub(crate) fn ratio_to_baseline(&self, name: &str, metric: &str) -> f64 {
         self.value(name, metric) / self.value("no change", metric)
     }
 
-    /// Asserts that a value is within twice its half-width, about four standard errors, of another.
+    /// Asserts that `metric` is within one confidence interval width (about four standard errors)
+    /// of `expected`, and that the width is under 30% of `expected`.
     #[track_caller]
     fn assert_close(&self, name: &str, metric: &str, expected: f64) {
         let estimate = self.entry(name, metric);
@@ -98,7 +101,7 @@ impl Fixes {
         );
     }
 
-    /// Asserts that a fix removes at least half of the stale reads.
+    /// Asserts that the named fix cuts the stale read rate by more than half.
     #[track_caller]
     fn assert_helps(&self, name: &str) {
         let ratio = self.ratio_to_baseline(name, "stale_rate");
@@ -120,7 +123,7 @@ fn number(value: &Value) -> f64 {
     value.as_f64().unwrap()
 }
 
-/// One replica, readers and writers in one location.
+/// Parameters for a scenario whose readers, writers, and only replica share one location.
 struct SingleLocation<'a> {
     duration: &'a str,
     keys: u32,
@@ -164,8 +167,9 @@ fn scenario(params: &SingleLocation) -> String {
     "}
 }
 
-/// With Poisson reads (λ) and writes (μ) of a key, each fetch is followed by λT hits, of which
-/// those after the first write are stale: the share is λ(T − (1 − e^(−μT))/μ) / (1 + λT).
+/// Take a key with Poisson read rate λ, Poisson write rate μ, and TTL T. Each fetch yields λT hits
+/// on average, and hits after the first write are stale. The stale fraction is therefore λ(T − (1 −
+/// e^(−μT))/μ) / (1 + λT).
 #[test]
 #[ignore = "slow"]
 fn ttl_fix_matches_closed_form() {
@@ -184,18 +188,18 @@ fn ttl_fix_matches_closed_form() {
     };
 
     let fixes = Fixes::with_options(&text, "--trials 80");
-    // With one location, write-through is as fresh as a purge, and causes no misses.
+    // In a single location, write-through matches a purge on freshness and adds no cache misses.
     fixes.assert_best("write-through");
     fixes.assert_close("no change", "stale_rate", stale_fraction(300.0));
     fixes.assert_close("TTL 30 s", "stale_rate", stale_fraction(30.0));
 
-    // A key is fetched once in 1/λ + T: every 302 s, or every 32 s.
+    // The mean time between fetches of a key is 1/λ + T, which drops from 302 s to 32 s.
     let fetch_ratio = fixes.ratio_to_baseline("TTL 30 s", "origin_requests");
     assert!((fetch_ratio - 302.0 / 32.0).abs() < 0.2, "{fetch_ratio}");
 }
 
-/// The cache refreshes after 5 min and expires after an hour. The settings are valid, and a run
-/// with them has the stale reads that `why` states.
+/// Entries refresh after 5 min and expire after 1 h, so the fix must scale both settings to stay
+/// valid. An independent run with those settings must reproduce the stale rate that `why` reports.
 #[test]
 #[ignore = "slow"]
 fn ttl_fix_also_scales_refresh_ahead() {
@@ -225,8 +229,8 @@ fn ttl_fix_also_scales_refresh_ahead() {
     );
 }
 
-/// Edges are purged, and fetch the old value again from an upper cache that keeps it for 60 s. The
-/// edge then keeps it until the next write, for 20 min on average.
+/// A purged edge refetches the old value from the upper cache, which has a 60 s TTL. The edge then
+/// serves that value until the next write, 20 min later on average.
 #[test]
 #[ignore = "slow"]
 fn second_purge_waits_for_upper_cache_expiry() {
@@ -245,7 +249,8 @@ fn second_purge_waits_for_upper_cache_expiry() {
     fixes.assert_helps("purge the upper cache too");
 }
 
-/// A primary with backups that lag by 2 s, and users in all three locations.
+/// Builds a primary-backup scenario with 2 s of replication lag and clients at all three replica
+/// locations.
 fn primary_backup(more: &str) -> String {
     formatdoc! {"
         duration = '60s'
@@ -263,7 +268,7 @@ fn primary_backup(more: &str) -> String {
         {more}"}
 }
 
-/// The same, but each write is read back at this location.
+/// Builds a `primary_backup` scenario in which every write is read back from location `at`.
 fn primary_backup_with_read_back(at: &str) -> String {
     let editors = formatdoc! {"
         [client.editors]
@@ -273,8 +278,8 @@ fn primary_backup_with_read_back(at: &str) -> String {
     primary_backup(&editors).replace("write = 0.03", "write = 0")
 }
 
-/// Reads at the primary, and writes that wait for all backups, leave no read stale. Reads then take
-/// a round trip, and writes the lag.
+/// Two fixes eliminate stale reads, each at a cost. Reading from the primary adds a round trip to
+/// reads, and waiting for all backups adds the replication lag to writes.
 #[test]
 #[ignore = "slow"]
 fn replication_lag_fixes_trade_latency_for_freshness() {
@@ -301,7 +306,7 @@ fn replication_lag_fixes_trade_latency_for_freshness() {
     );
 }
 
-/// An old value stays in a cache for at most the TTL, so the longest one is just below the limit.
+/// The TTL bounds staleness, so the longest passing TTL is just under the 5 s limit.
 #[test]
 fn solves_ttl_for_failing_threshold() {
     let text = scenario(&SingleLocation {
@@ -325,8 +330,8 @@ fn fixes_for_threshold(preset: &str, duration: &str, threshold: &str) -> Fixes {
         client.users.mix = {{ read = 0.95, update = 0.05 }}"})
 }
 
-/// A value stays in a cache for its TTL, and Workers KV accepts no less than 30 s. A migration is
-/// only best if no setting passes.
+/// A cached value can be stale for a full TTL, and the minimum TTL in Workers KV is 30 s. Migrating
+/// to another system ranks first only if no configuration change passes.
 #[test]
 #[ignore = "slow"]
 fn migration_is_last_resort() {
@@ -337,7 +342,8 @@ fn migration_is_last_resort() {
     }
 }
 
-/// The user's own TTL must not become a cache in front of the other system.
+/// A fix that switches systems must drop the user's TTL, which would otherwise put a cache in front
+/// of the new system.
 #[test]
 fn suggested_settings_reproduce_reported_stale_rate() {
     for more in [
@@ -377,8 +383,8 @@ fn suggested_settings_reproduce_reported_stale_rate() {
     }
 }
 
-/// While a backup is down, no write can wait for all replicas. While the primary is down, no read
-/// can be answered there.
+/// Fixes can cost availability: writes that wait for all replicas fail while a backup is down, and
+/// primary reads fail while the primary is down.
 #[test]
 #[ignore = "slow"]
 fn summary_warns_when_fix_causes_errors() {
@@ -413,7 +419,7 @@ fn summary_warns_when_fix_causes_errors() {
     }
 }
 
-/// No writer is at the location of the cache, so write-through changes nothing.
+/// Write-through has no effect here because no writer shares a location with the readers' cache.
 #[test]
 #[ignore = "slow"]
 fn ineffective_fix_ranks_last() {
@@ -436,7 +442,8 @@ fn fixes_for_preset(name: &str, more: &str) -> Fixes {
         {more}"})
 }
 
-/// Customers of Workers KV choose a TTL of at least 30 s. Some services have no settings.
+/// Workers KV lets customers set the TTL, but not below 30 s. Some services expose no settings at
+/// all.
 #[test]
 #[ignore = "slow"]
 fn suggests_only_customer_adjustable_settings() {
@@ -450,8 +457,8 @@ fn suggests_only_customer_adjustable_settings() {
     assert!(locked.names().is_empty() && locked.json["results"].is_null());
 }
 
-/// In both presets, the time in the upper tier counts, so no value is stale for much longer than
-/// the TTL of the two tiers. Nobody can purge their caches.
+/// Both presets count time spent in the upper tier against the TTL, so staleness barely exceeds the
+/// TTL that the tiers share. Neither system supports purging.
 #[test]
 #[ignore = "slow"]
 fn ttl_fix_applies_to_both_service_tiers() {
@@ -477,7 +484,7 @@ fn ttl_fix_applies_to_both_service_tiers() {
     }
 }
 
-/// Shorter TTLs are tested too, but rank behind the bypass.
+/// `why` also tries shorter TTLs, but bypassing the caches ranks first.
 #[test]
 #[ignore = "slow"]
 fn cache_bypass_eliminates_stale_reads() {
@@ -507,7 +514,8 @@ fn cache_bypass_eliminates_stale_reads() {
     assert!(fixes.value("reads bypass the caches", "stale_rate") == 0.0);
 }
 
-/// A token is invalid with quorums. It is named instead of being dropped.
+/// Session tokens are incompatible with quorum replication. `why` must list that fix as rejected
+/// instead of silently dropping it.
 #[test]
 #[ignore = "slow"]
 fn reports_incompatible_fix_as_rejected() {
@@ -524,7 +532,7 @@ fn reports_incompatible_fix_as_rejected() {
     }
 }
 
-/// Twenty keys, each read 5 times a second, without network delays.
+/// Builds a scenario with no network latency and 20 keys, each read 5 times per second.
 fn zero_latency_scenario(more: &str) -> String {
     formatdoc! {"
         trials = 1
@@ -552,7 +560,8 @@ const WRITER: &str = indoc! {"
     mix.write = 1
 "};
 
-/// The reads go to a copy that a stream of changes feeds.
+/// Builds a scenario whose readers use a derived namespace fed by a change stream. `source` holds
+/// the stream's TOML settings.
 fn change_stream_scenario(source: &str) -> String {
     let namespaces = formatdoc! {"
         source = {{ namespace = 'db', {source} }}
@@ -591,7 +600,8 @@ fn suggests_fix_for_each_change_stream_failure_mode() {
     assert!(fixes.ratio_to_baseline("compare versions", "stale_rate") < 0.9);
 }
 
-/// As in `by_hand`: a replica misses a delete, whose tombstone expires before the repair.
+/// A replica misses a delete, and the tombstone expires before anti-entropy repairs it, which
+/// resurrects the value. The `by_hand` tests use the same setup.
 #[test]
 fn keeping_tombstones_prevents_resurrection() {
     let text = indoc! {"
@@ -630,7 +640,8 @@ fn keeping_tombstones_prevents_resurrection() {
     assert!(table.contains("goes back to the deleted value"), "{table}");
 }
 
-/// The library returns the same result as the command, on any number of threads, and typed errors.
+/// The library must return the same fixes as the CLI regardless of thread count, and report
+/// failures as typed errors.
 #[test]
 fn library_and_cli_suggest_same_fixes() {
     use edgelag::{Error, Options, WhyError, WhyQuery};

@@ -1,4 +1,5 @@
-//! The fixes for failed flows. Each helps where theory says so, with the time that theory gives.
+//! Checks the fixes that `why` suggests for failed flows against analytical results: which fixes
+//! help, and what durations they need.
 
 use indoc::{formatdoc, indoc};
 
@@ -16,8 +17,9 @@ const AT_LEAST: &str = "read = 'assets', requires = 'at-least'";
 
 const OPTIONS: &str = "--require flow_failures<1% --effort 0.05";
 
-/// A visit fails if its page is stale. With Poisson reads (λ = 2/s) and deployments (μ = 1/30 s),
-/// a TTL of T = 10 s and `keep` = k, about λμ(T − k)² / (2 + 2λT) of the visits fail: 1% at 7.5 s.
+/// A visit fails when a stale page references a deleted asset. With Poisson reads (λ = 2/s),
+/// Poisson deploys (μ = 1 per 30 s), TTL T = 10 s, and `keep` = k, the failure rate is about λμ(T −
+/// k)² / (2 + 2λT). That rate is 1% at k = 7.5 s.
 #[test]
 #[ignore = "slow"]
 fn asset_retention_depends_on_page_ttl() {
@@ -29,12 +31,12 @@ fn asset_retention_depends_on_page_ttl() {
     assert!((7.35..=7.9).contains(&keep), "{keep}");
     fixes.assert_passes("purge on each write for pages");
 
-    // The asset is too new, so nothing helps that waits for a newer one.
+    // The asset is already newer than the page expects, so waiting or retrying can't help.
     assert!(!fixes.mentions("wait ") && !fixes.mentions("retries"));
 }
 
-/// For 2 s of every 20 s, the page names an asset that does not exist yet. The other order
-/// leaves no such moment, and a reader that waits for 1.8 s meets one in 1% of the visits.
+/// For 2 s out of every 20 s, the page references an asset that doesn't exist yet. Swapping the
+/// writes closes that window, and delaying the read by 1.8 s cuts failures to 1% of visits.
 #[test]
 #[ignore = "slow"]
 fn suggests_writing_referenced_key_first() {
@@ -53,8 +55,9 @@ fn suggests_writing_referenced_key_first() {
     assert!(!fixes.mentions("keep") && !fixes.mentions(" + "));
 }
 
-/// The asset can be missing, too old in its cache, or too new for a cached page. Each of the three
-/// changes removes one of these causes. The settings can be pasted, also those for a variant.
+/// An asset can be missing, stale in its cache, or newer than the cached page, and each cause needs
+/// its own change. The suggested settings must work when pasted verbatim, even in a scenario with
+/// variants.
 #[test]
 #[ignore = "slow"]
 fn version_skew_needs_three_combined_fixes() {
@@ -83,7 +86,8 @@ fn version_skew_needs_three_combined_fixes() {
     }
 }
 
-/// A job in FRA reads a row 200 ms after it was written in IAD. The row arrives after 2.04 s.
+/// Builds a scenario in which a job in FRA reads a row 200 ms after it's written in IAD. The row
+/// takes 2.04 s to replicate.
 fn job_scenario(cache: &str) -> String {
     formatdoc! {"
         duration = '5min'
@@ -100,7 +104,8 @@ fn job_scenario(cache: &str) -> String {
     "}
 }
 
-/// Three retries wait for 7 times their backoff, which must cover 1.84 s.
+/// Three retries wait 1 + 2 + 4 = 7 times the initial backoff, and that total must cover the
+/// remaining 1.84 s of lag.
 #[test]
 fn suggests_delay_retries_or_primary_read_for_lag() {
     let fixes = Fixes::with_options(&job_scenario(""), "--trials 8");
@@ -131,8 +136,8 @@ fn second_device_gets_no_session_dependent_fixes() {
     }
 }
 
-/// The first read caches the old row for 30 s, and retries within that time only find it again. A
-/// job that waits for the lag leaves no old entry.
+/// The first read caches the old row for 30 s, so retries keep hitting it until it expires.
+/// Delaying the read past the replication lag keeps the old row out of the cache.
 #[test]
 #[ignore = "slow"]
 fn delay_covers_lag_but_retries_must_cover_ttl() {
@@ -145,7 +150,8 @@ fn delay_covers_lag_but_retries_must_cover_ttl() {
     assert_eq!(fixes.get("3 retries")["is_best"], false);
 }
 
-/// The only replica is down for 3 s, and a read fails after 1 s. No version is wrong.
+/// The only replica goes down for 3 s, and reads time out after 1 s. No read returns the wrong
+/// version, so consistency fixes don't apply.
 #[test]
 #[ignore = "slow"]
 fn suggests_only_retries_for_timeouts() {

@@ -1,4 +1,4 @@
-//! Explanations from results folders whose scenarios have files beside them.
+//! Tests that `why` can replay a results directory whose scenario depends on external input files.
 
 use std::fs;
 
@@ -16,12 +16,12 @@ const RTT_CSV: &str = indoc! {"
     SIN,IAD,220
 "};
 
-/// `SMALL` with round trips from a file.
+/// Returns the `SMALL` scenario, modified to load its RTTs from `rtt.csv`.
 fn scenario_with_rtt_file() -> String {
     SMALL.replace(r#"rtt.constant = "80ms""#, r#"rtt.matrix = "rtt.csv""#)
 }
 
-/// `run.json` contains the text of small files, so the originals are not needed.
+/// `run.json` embeds small input files, so `why` still works after the originals are deleted.
 #[test]
 fn manifest_embeds_small_inputs() {
     let dir = TestDir::empty()
@@ -48,7 +48,7 @@ fn manifest_embeds_small_inputs() {
     assert_eq!(explanation, expected);
 }
 
-/// Each of several compared scenarios has its own files, even if their names are equal.
+/// Input files that share a name must not collide when they belong to different scenarios.
 #[test]
 #[ignore = "slow"]
 fn compared_scenarios_keep_separate_inputs() {
@@ -84,7 +84,8 @@ fn compared_scenarios_keep_separate_inputs() {
     assert_eq!(from_results["reads"], from_scenario["reads"]);
 }
 
-/// Of larger files, only path and hash are stored. A changed file is rejected.
+/// The manifest stores only a path and hash for a large input, so `why` must reject the file if it
+/// has changed.
 #[test]
 fn large_inputs_are_reloaded_and_verified() {
     let mut trace = "time,location,key,op\n".to_owned();

@@ -1,11 +1,11 @@
-//! A worked example with a complete explanation.
+//! Checks a complete `why` explanation against a timeline worked out by hand.
 
 use indoc::indoc;
 
 use crate::edgelag::TestDir;
 
-/// One key and one replica in IAD, where a client writes every 20 s. A client in SIN reads every
-/// 4 s through a cache with a TTL of 10 s. A round trip between the locations takes 100 ms.
+/// A scenario with one key and one replica in IAD. An IAD client writes every 20 s, and a SIN
+/// client reads every 4 s through a cache with a 10 s TTL. The RTT is 100 ms.
 const BY_HAND: &str = r#"duration = "20s"
 start = "cold"
 trials = 2
@@ -33,7 +33,8 @@ pub(super) const SECOND: u64 = 1_000 * MILLISECOND;
 const WRITER: &str = "writer/IAD/0";
 const READER: &str = "reader/SIN/0";
 
-/// A duration as explanations write it: with three digits, less zeros at the end.
+/// Formats a duration the way `why` does: three significant digits, with trailing decimal zeros
+/// trimmed.
 fn format_duration(nanos: u64) -> String {
     let (value, unit) = if nanos < SECOND {
         (nanos as f64 / 1e6, "ms")
@@ -52,7 +53,7 @@ fn format_duration(nanos: u64) -> String {
     )
 }
 
-/// The start of a client's first operation.
+/// Returns the start time of `client`'s first operation, in nanoseconds.
 fn first_op_start(dir: &TestDir, seed: u64, client: &str) -> u64 {
     let history = dir
         .edgelag(&format!("history export hand.toml --seed {seed}"))
@@ -64,7 +65,8 @@ fn first_op_start(dir: &TestDir, seed: u64, client: &str) -> u64 {
     start_ns.parse().unwrap()
 }
 
-/// The first seed with which the write begins in this range of times after the first read.
+/// Finds the first seed for which the write starts between `earliest` and `latest` nanoseconds
+/// after the first read.
 fn seed_with_write_between(dir: &TestDir, earliest: u64, latest: u64) -> u64 {
     for seed in 1..60 {
         let write = first_op_start(dir, seed, WRITER);
@@ -76,7 +78,7 @@ fn seed_with_write_between(dir: &TestDir, earliest: u64, latest: u64) -> u64 {
     panic!("one seed in five fits");
 }
 
-/// Runs `why`, and returns `why.csv`.
+/// Runs `why` and returns the contents of `why.csv`.
 #[track_caller]
 fn explain(dir: &TestDir, options: &str) -> String {
     dir.edgelag(&format!("why hand.toml {options}"))
@@ -85,12 +87,13 @@ fn explain(dir: &TestDir, options: &str) -> String {
     dir.text("results/hand/why.csv")
 }
 
-/// Everything follows from the start times of the writer (w) and the reader (p). The cache is
-/// filled at p + 100 ms with the state of the replica at p + 50 ms, and uses it until p + 10.1 s.
-/// It answers the reads at p + 4 s and p + 8 s; the read at p + 12 s gets the write. The read at
-/// p + 8 s is stale if w lies between p + 50 ms and p + 8 s. With a TTL of at most 3.9 s the reads
-/// at p + 4 s and p + 8 s miss, with at most 7.9 s only the latter, and with more it is stale. If
-/// w > p + 4.05 s it is the only stale read.
+/// Let w and p be the writer's and reader's start times. The cache reads the replica at p + 50 ms
+/// and holds that value from p + 100 ms to p + 10.1 s. The reads at p + 4 s and p + 8 s hit, and
+/// the read at p + 12 s fetches the new value.
+///
+/// The read at p + 8 s is stale if p + 50 ms < w < p + 8 s, and is the only stale read if w > p +
+/// 4.05 s. A TTL up to 3.9 s would turn both hits into misses, a TTL up to 7.9 s only the second,
+/// and any longer TTL leaves the read stale.
 #[test]
 fn explanation_matches_hand_calculation() {
     let dir = TestDir::empty().file("hand.toml", BY_HAND);
@@ -147,10 +150,12 @@ fn seed_with_fra_stale_and_gru_fresh(dir: &TestDir) -> u64 {
     panic!("one seed in fifteen fits");
 }
 
-/// Readers at two further locations: one in FRA (f), also every 4 s, and one in GRU (g), only once.
-/// When the read in SIN begins at p + 8 s, FRA still has the state of the replica at f + 50 ms if
-/// p + 8 s < f + 10.1 s. That state is older than the write, because f < 4 s < w. If g is later,
-/// GRU has no entry yet and asks the replica, which has the write.
+/// Adds an FRA reader that reads every 4 s starting at time f, and a GRU reader that reads once.
+/// The write starts at w and the stale SIN read at r.
+///
+/// If r < f + 10.1 s, FRA still holds the value it fetched at f + 50 ms, which is stale because f <
+/// 4 s < w. GRU reads after r, so its cache is still empty and a probe gets the new value from the
+/// replica.
 #[test]
 #[ignore = "slow"]
 fn probes_at_other_locations_match_hand_calculation() {
@@ -186,10 +191,10 @@ fn probes_at_other_locations_match_hand_calculation() {
     );
 }
 
-/// A local cache with a TTL of 5 s in front of the edge cache. It stores the value at p + 100 ms
-/// and answers the read at p + 4 s. The read at p + 8 s comes from the edge cache, whose entry ends
-/// at p + 10.1 s, and is stored locally until p + 13 s. So the read at p + 12 s is the only stale
-/// one if w lies between p + 8 s and p + 12 s.
+/// Puts a local cache with a 5 s TTL in front of the edge cache. With the first read at time p, the
+/// local cache fills at p + 100 ms and serves the read at p + 4 s. At p + 8 s, it refills from the
+/// edge entry, which expires at p + 10.1 s, and keeps that value until p + 13 s. A write between
+/// p + 8 s and p + 12 s therefore makes only the read at p + 12 s stale.
 #[test]
 #[ignore = "slow"]
 fn explanation_includes_local_cache() {

@@ -1,4 +1,4 @@
-//! Reasons that follow from faults and from the order of changes.
+//! Tests that `why` traces failed and stale reads back to faults and out-of-order changes.
 
 use indoc::indoc;
 
@@ -15,7 +15,8 @@ fn run_why(text: &str, args: &str) -> String {
     output.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// The only replica is down from 10 to 15 s. A read every second waits for a second.
+/// The only replica is down from 9.5 s to 14.5 s. The client reads once per second with a 1 s
+/// timeout.
 #[test]
 fn explains_failed_reads() {
     let text = indoc! {"
@@ -46,7 +47,7 @@ fn explains_failed_reads() {
         assert!(output.contains(sentence), "{sentence}\n{output}");
     }
 
-    // Without a time, one of the failed reads is explained.
+    // Without `--at`, `why` picks one of the failed reads.
     let output = run_why(text, "");
     assert!(
         output.contains("reads failed. The read of key 0 in SIN"),
@@ -54,8 +55,8 @@ fn explains_failed_reads() {
     );
 }
 
-/// Backups receive writes 3 s later. The primary is lost for 15 s, and after 5 s a backup takes its
-/// place without the last writes.
+/// Backups lag by 3 s. The primary goes down for 15 s, and the backup promoted after 5 s is missing
+/// the most recent writes.
 #[test]
 #[ignore = "slow"]
 fn explains_write_lost_in_failover() {
@@ -93,7 +94,7 @@ fn explains_write_lost_in_failover() {
     assert!(!output.contains("catches up"), "{output}");
 }
 
-/// Changes overtake one another, and late ones replace newer values.
+/// The change stream delivers out of order, so a late change can overwrite a newer value.
 #[test]
 #[ignore = "slow"]
 fn explains_out_of_order_overwrite() {

@@ -1,4 +1,4 @@
-//! The stale read that a run explains on its report page.
+//! Tests the typical stale read that `edgelag run` shows in its HTML report.
 
 use std::fs;
 
@@ -6,7 +6,8 @@ use serde_json::Value;
 
 use crate::edgelag::TestDir;
 
-/// Whether the page in `results` shows a stale read. Asserts that the files there agree.
+/// Returns whether the report in `results` shows a stale read. Asserts that `story.svg` exists only
+/// in that case, and that the directory has no `why` files.
 fn shows_stale_read(dir: &TestDir, results: &str) -> bool {
     let names = dir.file_names(results);
     assert!(
@@ -20,7 +21,7 @@ fn shows_stale_read(dir: &TestDir, results: &str) -> bool {
     has_file
 }
 
-/// A run writes the chart of its page, and nothing else about the read.
+/// `run` writes the stale read's chart, but none of the other files that `why` produces.
 #[test]
 fn single_case_report_shows_stale_read() {
     let dir = TestDir::with_small();
@@ -49,7 +50,7 @@ fn why_omits_chart_already_in_report() {
     let dir = TestDir::with_small();
     dir.edgelag("run small.toml -q -o out").run().exits(0);
 
-    // Makes the explained read that of the run.
+    // Patch the manifest so that the run appears to have charted the same read as `why`.
     let mut manifest = manifest_after_why(&dir);
     let chart = manifest["parts"][0]["chart"].clone();
     assert!(chart.is_object());
@@ -63,8 +64,9 @@ fn why_omits_chart_already_in_report() {
     );
 }
 
-/// In lesson 5, writes are 20 s apart on average, and the TTL is 60 s. Fewer than a tenth of the stale
-/// reads get a value that was outdated within a second; the read with the median age is one of them.
+/// Lesson 5 has a 60 s TTL and averages 20 s between writes. Under 10% of stale reads return a
+/// value that was overwritten within a second of being cached, yet the median-age read is one of
+/// those outliers. A typical read must be typical in both fill-to-commit and commit-to-read time.
 #[test]
 fn typical_read_is_not_outlier_in_either_interval() {
     let text = include_str!("../../../scenarios/lessons/05-what-a-ttl-costs/scenario.toml");

@@ -1,4 +1,4 @@
-//! Random caches of a namespace.
+//! Generates cache settings for a namespace.
 
 use super::context::FOREVER;
 use super::part::{SettingsStrategy, all, instead, maybe, one_of, set};
@@ -27,7 +27,7 @@ pub(super) fn caches(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// Local caches or edge caches.
+/// Generates settings for a client-facing tier (local or edge).
 fn front_tier(context: &Context) -> SettingsStrategy {
     all([
         tier(context),
@@ -56,7 +56,8 @@ fn tier(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// A refresh must not begin earlier than a TTL before the expiry.
+/// Generates `ttl` and `refresh_ahead` together, because the refresh-ahead window must not exceed
+/// the TTL.
 fn ttl_and_refresh(context: &Context) -> SettingsStrategy {
     let usual = all([
         set("ttl", context.lifetime()),

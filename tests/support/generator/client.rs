@@ -1,4 +1,4 @@
-//! Random clients, and the trace that they may replay.
+//! Generates client groups and the trace files they replay.
 
 use proptest::collection::vec;
 use proptest::option;
@@ -12,7 +12,7 @@ use super::{Clock, Context, Feature, Scenarios, namespace, policy};
 
 pub(super) const TRACE_FILE: &str = "trace.csv";
 
-/// The clients of a namespace. The first population of `kv` is called `users`.
+/// Generates the client groups for `namespace`. The first group for `kv` is named `users`.
 pub(super) fn clients(
     namespace: &str,
     scenarios: &Scenarios,
@@ -75,7 +75,7 @@ fn client_group(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     .overridden_by(behavior(context))
 }
 
-/// Clients who take these steps.
+/// Generates a client group that runs `steps` as a flow.
 pub(super) fn with_steps(
     steps: SettingsStrategy,
     scenarios: &Scenarios,
@@ -101,7 +101,8 @@ fn locations(context: &Context) -> SettingsStrategy {
     }
 }
 
-/// How clients send their operations, whichever these are.
+/// Generates client settings that are independent of the operation mix, such as sessions, timeouts,
+/// and retries.
 fn behavior(context: &Context) -> SettingsStrategy {
     let access = match context.clock {
         Clock::Seconds => fields("exponential.mean = '10ms'"),
@@ -158,7 +159,8 @@ fn arrivals(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     all([arrivals, per_location()])
 }
 
-/// It is optional, because the loader rejects it together with weights.
+/// Sets `per_location`, marked as droppable because the loader rejects it alongside location
+/// weights.
 fn per_location() -> SettingsStrategy {
     maybe(100, set("per_location", true))
 }
@@ -180,7 +182,7 @@ fn total_rates(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// A peak of the traffic of all clients, which the duration may cut.
+/// Generates a traffic peak across all clients. The peak may run past the end of the trial.
 pub(super) fn peak(context: &Context) -> SettingsStrategy {
     all([
         set("start", context.ticks(&[0, 10, 20, 60, 90])),
@@ -199,7 +201,7 @@ fn poisson(context: &Context) -> SettingsStrategy {
              [8, 7, 6, 5, 4, 3, 2, 1, 2, 3, 4, 5, 6, 7, 8, 1, 2, 3, 4, 5, 6, 7, 8, 9]",
         ),
     ]);
-    // The scenario always has the first edge.
+    // Only the first edge is guaranteed to be in the scenario.
     let weights = all([set("edges", 4), set(context.edges[0], one_of([1, 3]))]);
 
     all([
@@ -209,7 +211,7 @@ fn poisson(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// Some dozens of further reads of one key.
+/// Generates a burst of a few dozen extra reads on a single key.
 fn flash_crowd(context: &Context) -> SettingsStrategy {
     all([
         set("key", 0),
@@ -234,7 +236,7 @@ fn operations(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     )
 }
 
-/// A popularity of keys that differs from that of the namespace.
+/// Generates a client-level override for the namespace's key popularity.
 fn popularity_override(context: &Context) -> SettingsStrategy {
     let keys = all([
         set("popularity", namespace::popularity(context)),
@@ -260,7 +262,7 @@ fn sessions(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// The session token of a namespace.
+/// Generates a namespace's session token settings.
 pub(super) fn token(context: &Context) -> SettingsStrategy {
     all([
         set("when_behind", one_of(["wait", "other-replica", "primary"])),
@@ -269,7 +271,7 @@ pub(super) fn token(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// How clients repeat a request, or a compare-and-set.
+/// Generates a retry policy for requests or compare-and-set attempts.
 pub(super) fn retries(context: &Context) -> SettingsStrategy {
     let growth = one_of(["constant", "linear", "exponential"]);
     all([
@@ -292,7 +294,7 @@ fn trace(context: &Context) -> SettingsStrategy {
     set("trace", settings)
 }
 
-/// A column of a trace, and the values that its cells may have.
+/// A trace column and its possible values.
 #[derive(Clone, Debug)]
 struct Column {
     name: &'static str,
@@ -306,7 +308,7 @@ fn column(name: &'static str, values: &[&'static str]) -> Column {
     }
 }
 
-/// A trace with times so coarse that many rows coincide, and some of the optional columns.
+/// Generates a CSV trace with many tied timestamps and a random subset of the optional columns.
 pub(super) fn trace_file(context: &Context) -> BoxedStrategy<String> {
     if !context.allows(Feature::Traces) {
         return Just(String::new()).boxed();
@@ -326,7 +328,8 @@ pub(super) fn trace_file(context: &Context) -> BoxedStrategy<String> {
     ]
     .map(|column| option::weighted(0.25, Just(column)));
 
-    // A row is the time since the row before it, and a number that chooses all its cells.
+    // Each row is a gap since the previous row, plus a mixed-radix number whose digits select the
+    // cell values.
     let row = (select(&[0, 0, 1, 2, 4, 10]), 0..1_000_000_usize);
     let rows = vec(row, 1..200);
 

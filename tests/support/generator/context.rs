@@ -1,7 +1,8 @@
-//! What all parts of one scenario agree on: its locations, its features and its unit of time.
+//! Keeps a generated scenario consistent by choosing its locations, features, and time scale up
+//! front.
 //!
-//! Times are written in ticks. A tick is 20 ms with [`Clock::Seconds`], and 1 ms or 1 ns with
-//! [`Clock::Coarse`]. So a trial lasts up to 600 ticks on any scale.
+//! Strategies specify times in ticks: 20 ms under [`Clock::Seconds`], and 1 ms or 1 ns under
+//! [`Clock::Coarse`]. A trial lasts at most 600 ticks at every scale.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -19,12 +20,12 @@ pub(super) const CITIES: [&str; 9] = [
 
 const MILLISECOND: u64 = 1_000_000;
 
-/// Longer than any trial: 20 s, with [`Clock::Seconds`].
+/// A tick count that outlasts any trial (20 s under [`Clock::Seconds`]).
 pub(super) const FOREVER: u64 = 1_000;
 
 const FAULTS: &[Feature] = &[Feature::Outages, Feature::Faults, Feature::StaleIfError];
 
-/// With these features, the direct execution can rarely split a trial.
+/// Features that usually prevent partitioned execution from splitting a trial.
 const PARTITION_BLOCKERS: &[Feature] = &[
     Feature::HedgedQuorums,
     Feature::Bounds,
@@ -33,7 +34,7 @@ const PARTITION_BLOCKERS: &[Feature] = &[
     Feature::Bandwidth,
 ];
 
-/// With these features, reads and writes depend on each other.
+/// Features that create dependencies between reads and writes.
 const READ_WRITE_COUPLING: &[Feature] = &[
     Feature::ReadRepair,
     Feature::SloppyQuorums,
@@ -45,7 +46,7 @@ const READ_WRITE_COUPLING: &[Feature] = &[
     Feature::Retries,
 ];
 
-/// With these features, keys depend on each other.
+/// Features that create dependencies between keys.
 const KEY_COUPLING: &[Feature] = &[Feature::LocalCaches, Feature::Traces, Feature::Capacity];
 
 const READ_WRITE_AND_KEY_COUPLING: &[Feature] = &[
@@ -65,15 +66,16 @@ pub struct Context {
     tick_nanos: u64,
     pub(super) has_random_delays: bool,
     features: BTreeMap<Feature, u32>,
-    /// All locations that settings may name, in random order.
+    /// Every location that settings can refer to, shuffled.
     pub(super) cities: Vec<&'static str>,
-    /// Four locations. The scenario has edges at the first one or more of them.
+    /// Four candidate edge locations. The scenario uses a non-empty prefix of this list.
     pub edges: Vec<&'static str>,
     pub replicas: Vec<&'static str>,
 }
 
 impl Context {
-    /// Only the number of replicas shrinks, because each step here draws all settings again.
+    /// Generates a context. Only the replica count shrinks, because every change to the context
+    /// regenerates all settings.
     pub(super) fn strategy(scenarios: &Scenarios) -> impl Strategy<Value = Context> + use<> {
         let clock = scenarios.clock;
         let (tick_nanos, has_random_delays) = match clock {
@@ -101,7 +103,8 @@ impl Context {
         })
     }
 
-    /// The context of a second namespace, which has as many replicas in other locations.
+    /// Returns the context for a second namespace, with the same replica count but independently
+    /// chosen locations.
     pub(super) fn with_other_replicas(&self) -> Context {
         Context {
             replicas: self.cities[..self.replicas.len()].to_vec(),
@@ -110,8 +113,8 @@ impl Context {
     }
 }
 
-/// The same cities in three random orders. Among few cities, replicas, edges and faults often
-/// share a location.
+/// Generates three shuffles of one city pool. A small pool makes replicas, edges, and faults likely
+/// to share a location.
 fn locations(max_replicas: usize) -> impl Strategy<Value = [Vec<&'static str>; 3]> {
     let counts = select(vec![max_replicas.max(5), CITIES.len()]);
     let shuffled = Just(CITIES.to_vec()).prop_shuffle();
@@ -120,7 +123,8 @@ fn locations(max_replicas: usize) -> impl Strategy<Value = [Vec<&'static str>; 3
     })
 }
 
-/// The features of a property, without the groups that one scenario omits.
+/// Generates one scenario's feature probabilities, dropping random feature groups if `omits_groups`
+/// is set.
 fn features(scenarios: &Scenarios) -> impl Strategy<Value = BTreeMap<Feature, u32>> + use<> {
     let allowed = scenarios.features.clone();
     let omits_groups = scenarios.omits_groups;
@@ -149,7 +153,7 @@ fn features(scenarios: &Scenarios) -> impl Strategy<Value = BTreeMap<Feature, u3
     )
 }
 
-/// Features.
+/// Feature selection.
 impl Context {
     pub(super) fn percent(&self, feature: Feature) -> u32 {
         self.features.get(&feature).copied().unwrap_or(0)
@@ -159,7 +163,7 @@ impl Context {
         self.percent(feature) > 0
     }
 
-    /// The settings of a feature, as often as the property wants it.
+    /// Includes `settings` with the probability configured for `feature`.
     pub(super) fn feature(&self, feature: Feature, settings: SettingsStrategy) -> SettingsStrategy {
         match self.percent(feature) {
             0 => nothing(),
@@ -168,19 +172,19 @@ impl Context {
         }
     }
 
-    /// Optional settings that belong to [`Feature::Rarities`].
+    /// Includes `settings` with probability `percent`, provided [`Feature::Rarities`] is enabled.
     pub(super) fn rarity(&self, percent: u32, settings: SettingsStrategy) -> SettingsStrategy {
         self.feature(Feature::Rarities, maybe(percent, settings))
     }
 }
 
-/// Locations.
+/// Location strategies.
 impl Context {
     pub(super) fn city(&self) -> SettingsStrategy {
         values(select(self.cities.clone()))
     }
 
-    /// A list of one to three cities.
+    /// Generates a list of one to three cities.
     pub(super) fn some_cities(&self) -> SettingsStrategy {
         values(proptest::sample::subsequence(self.cities.clone(), 1..=3))
     }
@@ -189,37 +193,37 @@ impl Context {
         values(select(self.replicas.clone()))
     }
 
-    /// A list of one to four edges; of three on average.
+    /// Generates a prefix of `edges` with one to four entries, three on average.
     pub(super) fn first_edges(&self) -> SettingsStrategy {
         let edges = self.edges.clone();
         values(select(&[1, 2, 3, 3, 3, 4, 4, 4]).prop_map(move |count| edges[..count].to_vec()))
     }
 }
 
-/// Times and rates.
+/// Time and rate strategies.
 impl Context {
-    /// Whether delays between real cities are of the order of the other times.
+    /// Returns whether the time scale is comparable to real intercity latencies.
     pub(super) fn fits_geography(&self) -> bool {
         self.tick_nanos >= MILLISECOND
     }
 
-    /// The unit that times are written in.
+    /// Returns the unit suffix for this time scale.
     pub(super) fn unit(&self) -> &'static str {
         if self.fits_geography() { "ms" } else { "ns" }
     }
 
-    /// A time as scenarios write it.
+    /// Formats `ticks` as a scenario duration, such as `40ms`.
     pub(super) fn time(&self, ticks: u64) -> String {
         format_time(ticks * self.tick_nanos)
     }
 
-    /// One of these times.
+    /// Picks a duration from `alternatives`, given in ticks.
     pub(super) fn ticks(&self, alternatives: &'static [u64]) -> SettingsStrategy {
         let tick_nanos = self.tick_nanos;
         values(select(alternatives).prop_map(move |ticks| format_time(ticks * tick_nanos)))
     }
 
-    /// Any time in this range.
+    /// Picks a duration from `range`, given in ticks.
     pub(super) fn ticks_in(&self, range: RangeInclusive<u64>) -> SettingsStrategy {
         let tick_nanos = self.tick_nanos;
         values(range.prop_map(move |ticks| format_time(ticks * tick_nanos)))
@@ -241,7 +245,7 @@ impl Context {
         one_of([self.medium(), self.long()])
     }
 
-    /// One of these rates, in events per 1,000 ticks.
+    /// Picks a rate from `alternatives`, given in events per 1,000 ticks.
     pub(super) fn rate(&self, alternatives: &'static [u64]) -> SettingsStrategy {
         let tick_nanos = self.tick_nanos as f64;
         values(select(alternatives).prop_map(move |rate| {
@@ -250,7 +254,7 @@ impl Context {
         }))
     }
 
-    /// The distribution of a short or medium time.
+    /// Generates a distribution of short to medium delays.
     pub(super) fn delay(&self) -> SettingsStrategy {
         if !self.has_random_delays {
             return one_of([self.short(), self.medium()]);
@@ -295,7 +299,7 @@ impl Context {
         ])
     }
 
-    /// The distribution of a medium or long time.
+    /// Generates a distribution of medium to long durations, such as TTLs.
     pub(super) fn lifetime(&self) -> SettingsStrategy {
         if !self.has_random_delays {
             return self.medium_or_long();

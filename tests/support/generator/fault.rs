@@ -1,4 +1,7 @@
-//! Random outages and faults. Those at fixed times end within a trial of `Clock::Seconds`.
+//! Generates outages and faults.
+//!
+//! Under `Clock::Seconds`, one-off faults end before the trial does. The exception is a replica's
+//! second outage, which can last until tick 735 of a 600-tick trial.
 
 use proptest::collection::vec;
 use proptest::sample::select;
@@ -11,7 +14,7 @@ use super::{Context, Feature};
 
 const DETECTION_TIMES: &[u64] = &[0, 2, 10, 50, FOREVER];
 
-/// Replicas of a namespace that are down, and how it deals with that.
+/// Generates replica outages for `namespace`, along with its timeout and catch-up settings.
 pub(super) fn outages(namespace: &str, context: &Context) -> SettingsStrategy {
     let down = all([
         set("namespaces", vec![namespace]),
@@ -47,7 +50,7 @@ pub(super) fn outages(namespace: &str, context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// One or two outages for each of up to four replicas. Those of one replica do not overlap.
+/// Generates one or two non-overlapping outages per replica, for up to four replicas.
 fn separate_outages(namespace: &str, context: &Context) -> SettingsStrategy {
     let ticks_down = select(&[5, 45, 125, 200]);
     let ticks_up_again = select(&[0, 2, 35]);
@@ -81,7 +84,7 @@ fn disk(context: &Context) -> SettingsStrategy {
     context.feature(Feature::LostDisks, set("disk", disk))
 }
 
-/// One to four tables of faults.
+/// Generates one to four `fault` tables.
 pub(super) fn faults(context: &Context) -> SettingsStrategy {
     let fault = fault(context);
     all([
@@ -105,7 +108,7 @@ fn fault(context: &Context) -> SettingsStrategy {
     ]);
     let mut timing = instead(30, repeated, once);
     if context.allows(Feature::Rarities) {
-        // Without timing, the fault is the steady state.
+        // A fault with no timing settings is always active.
         timing = instead(10, nothing(), timing);
     }
 
@@ -160,7 +163,7 @@ fn fault_kind(context: &Context) -> SettingsStrategy {
     one_of(kinds)
 }
 
-/// The ends of the links that a fault affects.
+/// Generates the endpoints and direction for a link fault.
 fn link(context: &Context) -> SettingsStrategy {
     let edges = &context.edges;
     let some_edges = one_of([&edges[..1], &edges[1..3], &edges[..3]].map(<[_]>::to_vec));
@@ -185,7 +188,7 @@ fn rare_fault_kinds(context: &Context) -> [SettingsStrategy; 2] {
     ]
 }
 
-/// When a long fault begins, and how long it lasts.
+/// Generates the start time and duration for a long fault.
 fn long_period(context: &Context) -> SettingsStrategy {
     all([
         set("start", context.ticks_in(25..=300)),
@@ -193,7 +196,7 @@ fn long_period(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// The site of a replica goes down.
+/// Generates a `site-down` fault at a replica's location.
 pub fn site_failure(context: &Context) -> SettingsStrategy {
     let fault = all([
         set("what.site-down.at", context.replica()),
@@ -204,8 +207,8 @@ pub fn site_failure(context: &Context) -> SettingsStrategy {
     set("fault.site", fault)
 }
 
-/// The sites of three edges are down for a while, and their clients use other locations. Links of
-/// these edges may be slow, lossy or down.
+/// Generates temporary outages at three edges, whose clients fail over to the next-nearest
+/// location. Links from those edges may also be slow, lossy, or down.
 pub fn detours(context: &Context) -> SettingsStrategy {
     let edges = &context.edges[..3];
     let mut settings = vec![set("locations.edges", edges.to_vec())];

@@ -1,10 +1,10 @@
-//! Random flows: `changes` write two keys, and `visitors` read them.
+//! Generates flows in which the `changes` client group writes two keys and `visitors` reads them.
 
 use super::part::{SettingsStrategy, all, array, fields, flag, maybe, nothing, one_of, set};
 use super::settings::Settings;
 use super::{Context, Scenarios, client};
 
-/// How steps name one of the two keys.
+/// The namespaces and optional name that flow steps use to address a key.
 #[derive(Clone, Copy)]
 struct Key {
     written_to: &'static str,
@@ -48,8 +48,8 @@ impl Key {
     }
 }
 
-/// Both clients. They are dropped if the scenario lacks their namespace, or if it cannot tell
-/// versions apart.
+/// Generates the `changes` and `visitors` client groups. Both are dropped if a namespace they use
+/// is missing or can't distinguish versions.
 pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     let copied = Key {
         read_from: "copy",
@@ -87,7 +87,7 @@ pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> SettingsStrateg
     maybe(100, set("client", client_groups))
 }
 
-/// The settings of a step that is not the first.
+/// Generates the location, delay, and retry settings for any step after the first.
 fn follow_up(context: &Context) -> SettingsStrategy {
     let at = one_of([context.city(), context.some_cities(), "edges".into()]);
     all([
@@ -125,7 +125,8 @@ fn requirement(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// Gives all namespaces the same even number of keys, as flows need them.
+/// Gives every namespace the same even key count, which flows require. Does nothing if the scenario
+/// has no `visitors`.
 pub(super) fn align_keys(mut settings: Settings) -> Settings {
     let count = settings.get("namespace.kv.keys.count");
     let count = count.and_then(toml::Value::as_integer);

@@ -1,4 +1,4 @@
-//! Random namespaces, each with its clients.
+//! Generates random namespaces and the clients that use them.
 
 use super::part::{SettingsStrategy, all, array, fields, flag, instead, maybe, one_of, set};
 use super::settings::Settings;
@@ -25,7 +25,7 @@ pub(super) fn namespaces(scenarios: &Scenarios, context: &Context) -> SettingsSt
         .map(flow::align_keys)
 }
 
-/// Gives a copy the keys of its source.
+/// Copies the key settings from `kv` to its downstream `copy` namespace, if there is one.
 fn share_keys_with_copy(settings: Settings) -> Settings {
     if !settings.has("namespace.copy") {
         return settings;
@@ -101,7 +101,7 @@ pub(super) fn popularity(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// How concurrent writes and updates are resolved.
+/// Generates a conflict resolution rule and an update method, such as compare-and-set.
 fn conflicts(context: &Context) -> SettingsStrategy {
     let skew = context.ticks(&[1, 4, 10, 30]);
     let clock = all([
@@ -156,7 +156,7 @@ fn visibility(context: &Context) -> SettingsStrategy {
 
     match context.clock {
         Clock::Seconds => options,
-        // The default delays are seconds, which is too long here.
+        // The default probe delays run to several seconds, too long for the coarse clock.
         Clock::Coarse => all([set("delays", probe_delays(context)), options]),
     }
 }
@@ -166,7 +166,8 @@ fn probe_delays(context: &Context) -> SettingsStrategy {
     instead(70, array(delays), array([]))
 }
 
-/// The namespace `copy`, which receives the changes of `kv`, and its readers.
+/// Generates the `copy` namespace, fed by a change stream from `kv`, and a client group that reads
+/// it.
 fn downstream_namespace(context: &Context) -> SettingsStrategy {
     let replicas = &context.cities[1..4];
     let replication = one_of([

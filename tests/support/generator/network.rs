@@ -1,4 +1,4 @@
-//! Random networks.
+//! Generates random network settings: round-trip times (RTTs), jitter, and per-leg delays.
 
 use super::context::{CITIES, uniform_up_to};
 use super::part::{SettingsStrategy, all, array, fields, instead, maybe, nothing, one_of, set};
@@ -37,7 +37,8 @@ fn round_trip(context: &Context) -> SettingsStrategy {
     let mut kinds = vec![set("constant", constant); 4];
 
     let has_rarities = context.allows(Feature::Rarities);
-    // Timers of nanoseconds would fire millions of times during one real round trip.
+    // Geographic RTTs need a matching time scale. A nanosecond timer would fire millions of times
+    // per round trip.
     let has_real_delays = context.has_random_delays && context.fits_geography();
     if has_real_delays {
         kinds.push(set("geo.profile", one_of(["backbone", "public-internet"])));
@@ -51,7 +52,7 @@ fn round_trip(context: &Context) -> SettingsStrategy {
     one_of(kinds)
 }
 
-/// A delay for each pair of cities.
+/// Generates an independent RTT for every city pair.
 fn all_pairs(context: &Context) -> SettingsStrategy {
     let delay = context.delay();
     let mut pairs = Vec::new();
@@ -63,7 +64,7 @@ fn all_pairs(context: &Context) -> SettingsStrategy {
     all(pairs)
 }
 
-/// Round trips of 2 ms to 60 ms between all cities, many of which are equal.
+/// Returns a CSV RTT matrix covering all cities. Values range from 2 ms to 60 ms, with many ties.
 pub(super) fn rtt_file() -> String {
     let mut millis = [20, 40, 40, 2, 20, 30, 20, 10, 40, 60].iter().cycle();
     let mut file = "from,to,rtt_ms\n".to_owned();
@@ -90,7 +91,7 @@ fn jitter(context: &Context) -> SettingsStrategy {
 fn legs(context: &Context) -> SettingsStrategy {
     let mut kinds = vec![slow_leg(context, &LEGS)];
     if context.clock == Clock::Seconds {
-        // Reads overtake writes, so that many are stale.
+        // Make writes much slower than reads to provoke stale reads.
         kinds.push(all([
             set("write_request.exponential.mean", context.ticks(&[15, 25])),
             set("read_request.exponential.mean", context.time(1)),

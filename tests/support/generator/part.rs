@@ -1,4 +1,7 @@
-//! Strategies for parts of a scenario, and the combinators that join them.
+//! Proptest combinators for building a scenario out of small TOML fragments.
+//!
+//! For example, `maybe(30, set("quorum.r", one_of([1, 2])))` generates `quorum.r = 1` or
+//! `quorum.r = 2` in 30% of scenarios, and nothing in the rest.
 
 use std::fmt::Debug;
 use std::ops::RangeInclusive;
@@ -9,7 +12,8 @@ use toml::Value;
 
 use super::settings::Settings;
 
-/// A strategy for a value, or for any number of settings. Constants convert into it.
+/// A proptest strategy that generates either a bare TOML value or zero or more settings. Use
+/// `into()` to wrap a constant.
 #[derive(Clone, Debug)]
 pub struct SettingsStrategy(BoxedStrategy<Settings>);
 
@@ -36,7 +40,7 @@ impl SettingsStrategy {
         self.map(move |settings| settings.without(&key))
     }
 
-    /// Adds `needed`, unless there are no settings.
+    /// Prepends `prerequisites`, marked optional, whenever `self` generates at least one setting.
     pub(super) fn with_prerequisites(self, prerequisites: SettingsStrategy) -> SettingsStrategy {
         let strategy = (self.0, prerequisites.0).prop_map(|(settings, prerequisites)| {
             if settings.len() == 0 {
@@ -47,7 +51,7 @@ impl SettingsStrategy {
         SettingsStrategy(strategy.boxed())
     }
 
-    /// Replaces the values of equal keys, and appends the other settings.
+    /// Merges in `overrides`, overwriting existing keys and appending new ones.
     pub fn overridden_by(self, overrides: SettingsStrategy) -> SettingsStrategy {
         let merged = (self.0, overrides.0).prop_map(|(old, new)| old.overridden_by(new));
         SettingsStrategy(merged.boxed())
@@ -58,23 +62,26 @@ pub fn nothing() -> SettingsStrategy {
     SettingsStrategy(Just(Settings::default()).boxed())
 }
 
-/// Gives a key to a value, or moves settings into the table `key`.
+/// Assigns `part` to `key`. If `part` generates settings instead of a bare value, they are nested
+/// under `key`.
 pub fn set(key: &str, part: impl Into<SettingsStrategy>) -> SettingsStrategy {
     let key = key.to_owned();
     part.into().map(move |settings| settings.under(&key))
 }
 
-/// A table that exists even if none of its settings does.
+/// Nests `parts` under `key`, emitting an empty table if they generate nothing.
 pub fn table(key: &str, parts: impl IntoIterator<Item = SettingsStrategy>) -> SettingsStrategy {
     set(key, all([toml::Table::new().into(), all(parts)]))
 }
 
-/// Constant settings, written as in an inline table: `r = 1, hints.after = '1s'`.
+/// Parses fixed settings from TOML inline table syntax without the braces, such as
+/// `r = 1, hints.after = '1s'`.
 pub fn fields(text: &str) -> SettingsStrategy {
     computed(Just(text.to_owned()), |text| text)
 }
 
-/// Settings that depend on each other: `to_fields` writes a drawn value as for [`fields`].
+/// Generates interdependent settings from a single draw. `to_fields` formats the drawn value in the
+/// syntax that [`fields`] accepts.
 pub fn computed<T: Debug>(
     strategy: impl Strategy<Value = T> + 'static,
     to_fields: impl Fn(T) -> String + 'static,
@@ -91,7 +98,8 @@ pub fn all(parts: impl IntoIterator<Item = SettingsStrategy>) -> SettingsStrateg
     SettingsStrategy(parts.prop_map(Settings::from_iter).boxed())
 }
 
-/// One of the alternatives. It shrinks toward the first, which should be the simplest.
+/// Picks an alternative uniformly at random. List the simplest first, because shrinking moves
+/// toward it.
 pub fn one_of<T: Into<SettingsStrategy>>(
     alternatives: impl IntoIterator<Item = T>,
 ) -> SettingsStrategy {
@@ -99,7 +107,8 @@ pub fn one_of<T: Into<SettingsStrategy>>(
     SettingsStrategy(Union::new(alternatives).boxed())
 }
 
-/// `part` with this probability, and `usual` otherwise. It shrinks toward `usual`.
+/// Picks `part` with probability `percent` / 100 and `fallback` otherwise. Shrinks toward
+/// `fallback`.
 pub fn instead(
     percent: u32,
     part: SettingsStrategy,
@@ -112,10 +121,11 @@ pub fn instead(
     }
 }
 
-/// Optional settings. They are dropped if the loader rejects them, or a failure does not need them.
+/// Includes `part` with probability `percent` / 100 and marks it optional. Optional settings are
+/// dropped if the loader rejects them or a failure reproduces without them.
 pub fn maybe(percent: u32, part: SettingsStrategy) -> SettingsStrategy {
-    // The flag is true at first, and shrinks before the settings do. So no time is spent on
-    // simplifying what can be dropped.
+    // This flag always starts out true and shrinks first, so proptest tries dropping the settings
+    // before it spends time simplifying them.
     let is_kept = proptest::bool::weighted(1.0);
     let droppable = (is_kept, part.0).prop_map(|(is_kept, settings)| {
         if is_kept {
@@ -127,7 +137,7 @@ pub fn maybe(percent: u32, part: SettingsStrategy) -> SettingsStrategy {
     instead(percent, SettingsStrategy(droppable.boxed()), nothing())
 }
 
-/// An array with one element for each part that is not empty.
+/// Generates a TOML array, skipping any elements that come out empty.
 pub fn array(elements: impl IntoIterator<Item = SettingsStrategy>) -> SettingsStrategy {
     let elements: Vec<_> = elements
         .into_iter()
@@ -139,7 +149,7 @@ pub fn array(elements: impl IntoIterator<Item = SettingsStrategy>) -> SettingsSt
     }))
 }
 
-/// The values of any strategy.
+/// Wraps any proptest strategy whose output converts to a TOML value.
 pub fn values<T: Into<Value> + Debug>(
     strategy: impl Strategy<Value = T> + 'static,
 ) -> SettingsStrategy {
@@ -151,7 +161,7 @@ pub fn number(range: RangeInclusive<usize>) -> SettingsStrategy {
     values(range.prop_map(|number| number as u32))
 }
 
-/// A time in whole milliseconds.
+/// Generates a duration string in whole milliseconds, such as `"25ms"`.
 pub fn millis(range: RangeInclusive<u32>) -> SettingsStrategy {
     values(range.prop_map(|millis| format!("{millis}ms")))
 }

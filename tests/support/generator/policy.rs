@@ -1,4 +1,4 @@
-//! Random replication policies. A property lists those for which it holds.
+//! Generates random replication policies. Each property test selects the policies it applies to.
 
 use super::context::FOREVER;
 use super::part::{
@@ -6,10 +6,10 @@ use super::part::{
 };
 use super::{Clock, Context, Feature};
 
-/// Draws the settings of a namespace that choose its policy.
+/// A function that builds the strategy for a namespace's replication settings.
 pub type PolicyStrategy = fn(&Context) -> SettingsStrategy;
 
-/// Policies with more options are listed twice.
+/// The full policy mix. Policies with many options appear twice to double their weight.
 pub const ALL: &[PolicyStrategy] = &[
     multi_primary,
     stores,
@@ -22,7 +22,7 @@ pub const ALL: &[PolicyStrategy] = &[
     gossip,
 ];
 
-/// Only the first replica.
+/// Generates an unreplicated store at the first replica location.
 pub fn single(context: &Context) -> SettingsStrategy {
     all([
         set("replicas", context.replicas[..1].to_vec()),
@@ -30,12 +30,12 @@ pub fn single(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// One copy of each key, at any of the replicas.
+/// Generates a sharded store in which each key lives on exactly one replica.
 pub fn single_per_key(_: &Context) -> SettingsStrategy {
     fields("replication.single.per_key = true")
 }
 
-/// A quorum with any R and W.
+/// Generates a quorum policy with arbitrary R and W, so read and write quorums may not overlap.
 pub fn quorum(context: &Context) -> SettingsStrategy {
     let n = context.replicas.len();
     let full_sizes = all([set("r", number(1..=n)), set("w", number(1..=n))]);
@@ -50,7 +50,8 @@ fn sizes_with_replication_factor(replicas: usize) -> SettingsStrategy {
     })
 }
 
-/// R and W within regions. By default, each location is a region.
+/// Generates a quorum scope, with R and W small enough to fit in every region. Without `regions`,
+/// each location is its own region.
 fn regional_sizes(context: &Context) -> SettingsStrategy {
     let mut layouts = vec![fields("r = 1, w = 1")];
     for split in 1..context.replicas.len() {
@@ -70,7 +71,7 @@ fn regional_sizes(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// A quorum with R + W > N.
+/// Generates a quorum policy whose read and write quorums overlap (R + W > N).
 pub fn strict_quorum(context: &Context) -> SettingsStrategy {
     let n = context.replicas.len();
     let sizes = computed((1..=n, 1..=n), move |(r, w)| {
@@ -79,14 +80,15 @@ pub fn strict_quorum(context: &Context) -> SettingsStrategy {
     quorum_with(context, sizes)
 }
 
-/// A quorum with R + W = N + 1, and at least this W.
+/// Generates a quorum policy with minimal overlap (R + W = N + 1) and W ≥ `min_w`.
 pub fn minimal_quorum(context: &Context, min_w: usize) -> SettingsStrategy {
     let n = context.replicas.len();
     let sizes = computed(min_w..=n, move |w| format!("r = {}, w = {w}", n + 1 - w));
     quorum_with(context, sizes)
 }
 
-/// A quorum whose R and W are majorities of at least two replicas, with blocking read repair.
+/// Generates a policy with majority read and write quorums and blocking read repair. Requires at
+/// least two replicas.
 pub fn atomic_quorum(context: &Context) -> SettingsStrategy {
     let n = context.replicas.len();
     let majority = n / 2 + 1..=n;
@@ -100,7 +102,7 @@ pub fn atomic_quorum(context: &Context) -> SettingsStrategy {
     quorum_with(context, sizes).overridden_by(set("replication.quorum.read_repair", "blocking"))
 }
 
-/// A quorum of at least two replicas with anti-entropy.
+/// Generates a quorum policy with R = 1 and anti-entropy enabled. Requires at least two replicas.
 pub fn quorum_with_anti_entropy(context: &Context) -> SettingsStrategy {
     let w = number(1..=context.replicas.len());
     let anti_entropy = set("anti_entropy", peer_sync(context));
@@ -110,7 +112,8 @@ pub fn quorum_with_anti_entropy(context: &Context) -> SettingsStrategy {
     )
 }
 
-/// A quorum with these `sizes` and any options that the property allows.
+/// Generates a quorum policy that takes R and W from `sizes` and adds random options that `context`
+/// allows.
 pub fn quorum_with(context: &Context, sizes: SettingsStrategy) -> SettingsStrategy {
     let coordinator = one_of(["nearest".into(), "local".into(), set("at", context.city())]);
     let some_replicas = all([
@@ -139,7 +142,7 @@ pub fn quorum_with(context: &Context, sizes: SettingsStrategy) -> SettingsStrate
     set("replication.quorum", settings)
 }
 
-/// When a second request is sent.
+/// Generates the delay before a hedged request, as either a fixed duration or a latency quantile.
 pub(super) fn hedge_delay(context: &Context) -> SettingsStrategy {
     one_of([
         context.ticks(&[1, 2, 3]),
@@ -157,7 +160,7 @@ fn hints(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// How replicas contact each other, in gossip and anti-entropy.
+/// Generates the peer sync settings shared by gossip and anti-entropy.
 fn peer_sync(context: &Context) -> SettingsStrategy {
     let every = match context.clock {
         Clock::Seconds => context.ticks(&[1, 15, 25, 50]),
@@ -189,12 +192,14 @@ pub fn multi_primary(context: &Context) -> SettingsStrategy {
     )
 }
 
-/// How writes reach followers. `trees` are the possible numbers of children in a tree.
+/// Generates settings for propagating writes to followers. `branching_factors` lists the choices
+/// for tree fan-out, and an empty slice disables it.
 fn fan_out(context: &Context, branching_factors: &[u32]) -> SettingsStrategy {
     let lag = maybe(60, set("lag", lag(context)));
     let period = context.ticks(&[3, 10, 25, 35, 60, 200]);
 
-    // Only primary-backup has trees, and only it can pull on a write.
+    // Tree fan-out and `pull_on_write` are both specific to primary-backup, so one check covers
+    // both.
     let on_write = maybe(
         if branching_factors.is_empty() { 0 } else { 30 },
         set("pull_on_write", true),
@@ -214,12 +219,12 @@ fn fan_out(context: &Context, branching_factors: &[u32]) -> SettingsStrategy {
     context.feature(Feature::FanOuts, one_of(kinds))
 }
 
-/// When a primary commits a write.
+/// The primary-backup replication mode, which determines when a write commits.
 #[derive(Clone, Copy)]
 pub enum Mode {
     Asynchronous,
     SemiSynchronous,
-    /// Semi-synchronous, but with all backups.
+    /// Semi-synchronous replication that waits for every backup.
     AllBackups,
     Synchronous,
     Dynamic,
@@ -247,10 +252,10 @@ pub const ALL_MODES: &[Mode] = &[
     Mode::Dynamic,
 ];
 
-/// Which replica answers reads.
+/// The replica that serves reads under primary-backup replication.
 #[derive(Clone, Copy)]
 pub enum ReadSource {
-    /// Or a random one: any replica may answer.
+    /// Reads go to the nearest replica or a random one, so any replica may serve them.
     Nearest,
     Primary,
     Either,
@@ -268,7 +273,7 @@ fn lag(context: &Context) -> SettingsStrategy {
     instead(25, context.long(), context.delay())
 }
 
-/// Lags for all followers, and others for `replica`.
+/// Generates default follower lags and an optional override for `replica`.
 fn replica_lags(context: &Context, replica: &str) -> SettingsStrategy {
     let lag_override = one_of([set("lag", lag(context)), set("replay_lag", lag(context))]);
     all([
@@ -278,7 +283,8 @@ fn replica_lags(context: &Context, replica: &str) -> SettingsStrategy {
     ])
 }
 
-/// Backups that apply writes later than they receive them.
+/// Generates a primary-backup policy that exercises replay lag, the delay between a backup
+/// receiving a write and applying it.
 fn replaying_backups(context: &Context) -> SettingsStrategy {
     let [primary, .., backup] = &context.replicas[..] else {
         return single(context);
@@ -337,7 +343,7 @@ pub fn primary_backup_with(
     set("replication.primary-backup", settings)
 }
 
-/// What happens when the primary fails.
+/// Generates the promotion and fencing settings that apply after a primary failure.
 fn failover(context: &Context) -> SettingsStrategy {
     let promote_after = set("promote_after", context.ticks(&[3, 10, 30, 50]));
     if context.replicas.len() == 1 {
@@ -352,7 +358,8 @@ fn failover(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// A primary whose backups are behind by a bounded age, number of versions, or both.
+/// Generates a primary-backup policy with bounded staleness, limiting backup lag by age, version
+/// count, or both.
 pub fn bounded_backups(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
         return single(context);
@@ -364,7 +371,7 @@ pub fn bounded_backups(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// A consensus log whose followers answer reads within bounds.
+/// Generates a consensus policy with bounded-staleness follower reads.
 pub fn bounded_followers(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
         return single(context);
@@ -384,7 +391,7 @@ fn bounds(context: &Context, waiters: &[&str]) -> SettingsStrategy {
     ])
 }
 
-/// How a consensus log answers reads.
+/// The read mode for a consensus policy.
 #[derive(Clone, Copy)]
 pub enum Reads {
     Lease,
@@ -408,7 +415,8 @@ impl Reads {
     }
 }
 
-/// The direct execution computes the first two kinds ahead, so they are listed twice.
+/// Every consensus read mode. `Lease` and `Local` get double weight because partitioned execution
+/// precomputes those reads.
 pub const ALL_READS: &[Reads] = &[
     Reads::Lease,
     Reads::Lease,
@@ -466,8 +474,8 @@ pub fn consensus_with(context: &Context, reads: &[Reads]) -> SettingsStrategy {
     set("replication.consensus", settings)
 }
 
-/// The leader at this position among the replicas, and perhaps a witness or an arbiter, and a
-/// learner.
+/// Assigns consensus roles. The replica at index `leader` leads. One other replica may become a
+/// witness or arbiter, and another a learner.
 fn members(context: &Context, leader: usize) -> SettingsStrategy {
     let mut others = context.replicas.clone();
     let mut members = vec![set("leader", others.remove(leader))];
@@ -481,7 +489,7 @@ fn members(context: &Context, leader: usize) -> SettingsStrategy {
     all(members)
 }
 
-/// Central stores.
+/// Generates a `stores` policy, which keeps the data in a set of central stores.
 pub fn stores(context: &Context) -> SettingsStrategy {
     let ack_count = set("k", number(1..=context.replicas.len()));
     let settings = all([

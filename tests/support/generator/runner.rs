@@ -1,6 +1,7 @@
-//! Checks a property on generated scenarios, and shrinks the first one in which it fails.
+//! Runs a property test against generated scenarios and shrinks the first counterexample.
 //!
-//! Each run of the tests draws the same scenarios, and writes no files. These variables change it:
+//! Runs are deterministic and write no regression files. These environment variables override the
+//! defaults:
 //!
 //! | variable | meaning | default |
 //! |---|---|---|
@@ -8,8 +9,8 @@
 //! | `PROPTEST_CASES` | valid scenarios for each property | set by the property |
 //! | `PROPTEST_MAX_SHRINK_TIME` | milliseconds to shrink a failure | 60,000 |
 //!
-//! With fewer cases than its own, a property may fail because it has seen too few stale reads or
-//! faults.
+//! Lowering `PROPTEST_CASES` can cause spurious failures, because some properties require a minimum
+//! number of stale reads or faults.
 
 use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe};
@@ -22,7 +23,7 @@ use proptest::test_runner::{
 
 use super::GeneratedScenario;
 
-/// Returns the number of checked scenarios.
+/// Checks `property` against generated scenarios and returns how many it checked.
 #[track_caller]
 pub(super) fn check(
     scenarios: &impl Strategy<Value = GeneratedScenario>,
@@ -46,28 +47,29 @@ pub(super) fn check(
             let Ok(scenario) = scenario.repaired() else {
                 panic!("shrinking ended on an invalid scenario: {reason}");
             };
-            // proptest hides the location of the failed assertion. Failing once more prints it.
+            // Rerun the property to print the failing assertion's location, which proptest
+            // suppresses.
             let _ = panic::catch_unwind(AssertUnwindSafe(|| property.borrow_mut()(&scenario)));
             panic!("the property fails in this scenario:\n\n{scenario:?}\n{reason}");
         }
     }
 }
 
-/// Our defaults, overridden by the `PROPTEST_*` variables.
+/// Builds the proptest configuration. `PROPTEST_*` environment variables take precedence.
 fn config(cases: u32) -> Config {
     let mut config = contextualize_config(Config {
         cases,
         rng_seed: RngSeed::Fixed(0),
-        // The default generator is slow in unoptimized builds.
+        // The default RNG is slow in debug builds.
         rng_algorithm: RngAlgorithm::XorShift,
         failure_persistence: None,
         max_shrink_time: 60_000,
         max_shrink_iters: 1_000_000,
-        // Many shrinking steps change settings that were already dropped.
+        // Skip duplicate runs: many shrink steps only touch settings that are already dropped.
         result_cache: basic_result_cache,
         ..Config::default()
     });
-    // Many invalid scenarios would mean that a part of the range is never checked.
+    // Fail on a high rejection rate, which would leave part of the scenario space untested.
     config.max_global_rejects = 5 + config.cases / 5;
     config
 }

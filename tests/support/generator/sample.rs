@@ -1,4 +1,5 @@
-//! One generated scenario, and the variations of it that properties compare.
+//! Lets a property test load, run, and inspect a generated scenario, and derive modified copies to
+//! compare against.
 
 use std::cell::OnceCell;
 use std::fmt;
@@ -20,22 +21,22 @@ use crate::lab::all_rows;
 
 const SCENARIO_FILE: &str = "case.toml";
 
-/// Why the loader rejects a scenario.
+/// The loader's error for an invalid scenario.
 pub(super) struct Rejection {
     pub(super) message: String,
-    /// The keys of the settings and tables that the errors point to.
+    /// The setting and table keys flagged by the diagnostics.
     keys: Vec<String>,
 }
 
-/// A scenario that a property is checked on. Keys are dotted, as in `namespace.kv.cache.edge`.
+/// The input to a property test. Methods address settings by dotted key, such as
+/// `namespace.kv.cache.edge`.
 pub struct GeneratedScenario {
     settings: Settings,
-    /// The content of the trace that clients may replay.
+    /// Trace file contents, for clients that replay a trace.
     trace: String,
     loaded: OnceCell<Result<Scenario, Rejection>>,
 }
 
-/// Loading.
 impl GeneratedScenario {
     pub(super) fn new(settings: Settings, trace: String) -> GeneratedScenario {
         GeneratedScenario {
@@ -45,8 +46,10 @@ impl GeneratedScenario {
         }
     }
 
-    /// Drops the optional settings that the loader rejects. So the generator does not repeat the
-    /// loader's rules about which settings fit together.
+    /// Drops rejected optional settings until the scenario loads, so the generator doesn't have to
+    /// duplicate the loader's validation rules. Fails if no rejected setting is optional.
+    ///
+    /// Also switches to a cold start if reaching steady state would take too long.
     pub(super) fn repaired(mut self) -> Result<GeneratedScenario, Rejection> {
         loop {
             let rejection = match self.load() {
@@ -71,7 +74,7 @@ impl GeneratedScenario {
         }
     }
 
-    /// The names and contents of the files that the scenario may name.
+    /// Returns the name and contents of each data file the scenario can reference.
     pub fn files(&self) -> [(&'static str, String); 2] {
         [
             (RTT_FILE, rtt_file().as_str().to_owned()),
@@ -79,7 +82,7 @@ impl GeneratedScenario {
         ]
     }
 
-    /// Opens a file that the scenario names.
+    /// Resolves a file reference to the in-memory RTT matrix or trace.
     pub fn open(&self, name: &str) -> Result<SourceFile, String> {
         match name {
             RTT_FILE => Ok(rtt_file().as_str().into()),
@@ -107,7 +110,8 @@ impl GeneratedScenario {
             })
     }
 
-    /// Only a variation can be invalid.
+    /// Returns whether the scenario loads. The one passed to a property always does, but a modified
+    /// copy may not.
     pub fn is_valid(&self) -> bool {
         self.loaded.get_or_init(|| self.load()).is_ok()
     }
@@ -126,7 +130,8 @@ impl GeneratedScenario {
     }
 }
 
-/// Whether reaching the steady state would take a property far longer than its trial.
+/// Returns whether any namespace takes much longer to reach steady state than the trial itself
+/// lasts.
 fn settles_slowly(case: &Case) -> bool {
     const MAX_DURATIONS: u64 = 5;
 
@@ -138,8 +143,8 @@ fn settles_slowly(case: &Case) -> bool {
         .any(|settling_time| settling_time.as_nanos() > MAX_DURATIONS * case.duration.as_nanos())
 }
 
-/// Limits the cooldown to half a trial. Generated waits can last for hours, and the properties hold
-/// for a cooldown of any length.
+/// Caps each cooldown at half the trial duration. Generated delays can be hours long, and no
+/// property depends on the cooldown length.
 fn with_short_cooldown(mut scenario: Scenario) -> Scenario {
     for case in &mut scenario.cases {
         let limit = case.duration.since(Time::ZERO).half();
@@ -150,13 +155,13 @@ fn with_short_cooldown(mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// The key, or the start of a key, in the last line of a text.
+/// Extracts the key from the last line of `text`, which may end partway through that key.
 fn last_key(text: &str) -> &str {
     let line = text.lines().last().unwrap_or_default();
     line.split_once(" = ").map_or(line, |(key, _value)| key)
 }
 
-/// Running, by the direct execution.
+/// These methods run the scenario with partitioned execution.
 impl GeneratedScenario {
     #[track_caller]
     pub fn run(&self, threads: usize) -> Vec<CaseTrials<'_>> {
@@ -172,32 +177,30 @@ impl GeneratedScenario {
         self.run(1).remove(0).trials
     }
 
-    /// The first trial.
+    /// Runs the scenario and returns the first trial's result.
     #[track_caller]
     pub fn trial(&self) -> TrialResult {
         self.trials().remove(0)
     }
 
-    /// The estimates.
+    /// Runs the scenario and returns its metric estimates as summary rows.
     #[track_caller]
     pub fn rows(&self) -> Vec<SummaryRow> {
         all_rows(&self.run(2))
     }
 }
 
-/// Reading settings.
 impl GeneratedScenario {
-    /// The scenario as TOML.
+    /// Renders the scenario as TOML.
     pub fn text(&self) -> String {
         self.settings.to_string()
     }
 
-    /// The number of settings.
     fn setting_count(&self) -> usize {
         self.settings.len()
     }
 
-    /// Whether it has this setting or table.
+    /// Returns whether the scenario has a setting or table at `key`.
     pub fn has(&self, key: &str) -> bool {
         self.settings.has(key)
     }
@@ -212,7 +215,8 @@ impl GeneratedScenario {
         number.expect("the setting is an integer") as u64
     }
 
-    /// A constant time in milliseconds, with `Clock::Seconds`.
+    /// Returns the fixed duration at `key`, in milliseconds. Requires a scenario generated with
+    /// `Clock::Seconds`.
     #[track_caller]
     pub fn millis(&self, key: &str) -> u64 {
         let time = self.get(key).and_then(Value::as_str);
@@ -221,7 +225,7 @@ impl GeneratedScenario {
         digits.parse().expect("they are whole")
     }
 
-    /// A list of locations.
+    /// Returns the location names listed at `key`.
     #[track_caller]
     pub fn locations(&self, key: &str) -> Vec<&str> {
         let list = self.get(key).and_then(Value::as_array);
@@ -229,40 +233,42 @@ impl GeneratedScenario {
         list.iter().filter_map(Value::as_str).collect()
     }
 
-    /// The operations of `users` in a trial of [`super::Scenarios::with_regular_arrivals`].
+    /// Returns the number of operations `users` starts per trial, after warm-up, under
+    /// [`super::Scenarios::with_regular_arrivals`].
     pub fn regular_operations(&self) -> u64 {
         100 * self.locations("locations.edges").len() as u64
     }
 
-    /// An arbitrary choice of a property. It follows from the seed, so that the printed scenario
-    /// determines it.
+    /// Picks an alternative based on the scenario's seed, so the printed scenario is enough to
+    /// reproduce the choice.
     pub fn pick<T: Copy>(&self, alternatives: &[T]) -> T {
         alternatives[self.number("seed") as usize % alternatives.len()]
     }
 }
 
-/// Variations. `fields` are written as in an inline table: `seed = 1, trials = 2`.
+/// These methods derive modified copies. `fields` uses TOML inline table syntax, such as
+/// `seed = 1, trials = 2`.
 impl GeneratedScenario {
-    /// The same with the smallest weighted sample; `None` if that is rejected, or would save
-    /// little.
+    /// Returns a copy that uses weighted sampling at the minimum sample size, or `None` if the
+    /// loader rejects it or sampling would save little work.
     pub fn sampled(&self) -> Option<GeneratedScenario> {
         let sampled = self.with("sample = 1000");
         (sampled.is_valid() && sampled.case().sample.is_some()).then_some(sampled)
     }
 
-    /// Adds settings, which replace those with the same keys.
+    /// Returns a copy with `fields` merged in, overwriting existing keys.
     #[track_caller]
     pub fn with(&self, fields: &str) -> GeneratedScenario {
         self.with_settings(self.settings.clone().overridden_by(Settings::parse(fields)))
     }
 
-    /// Adds settings before all others, which changes the indices of namespaces and locations.
+    /// Returns a copy with `fields` prepended. Use this to shift namespace and location indices.
     #[track_caller]
     pub fn preceded_by(&self, fields: &str) -> GeneratedScenario {
         self.with_settings(Settings::parse(fields).overridden_by(self.settings.clone()))
     }
 
-    /// Removes a setting or a whole table.
+    /// Returns a copy without the setting or table at `key`.
     pub fn without(&self, key: &str) -> GeneratedScenario {
         self.with_settings(self.settings.clone().without(key))
     }
@@ -272,7 +278,7 @@ impl GeneratedScenario {
     }
 }
 
-/// The scenario, followed by the files that it names.
+/// Prints the scenario's TOML and any data files it references.
 impl fmt::Debug for GeneratedScenario {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = self.text();

@@ -1,4 +1,5 @@
-//! A scenario, or a part of one, as a flat list of dotted keys and their values.
+//! Represents a scenario or fragment as a flat list of dotted keys and values, which is easy to
+//! merge and filter.
 
 use std::fmt;
 
@@ -6,15 +7,16 @@ use toml::Value;
 
 #[derive(Clone, Debug)]
 struct Setting {
-    /// Empty for a value that has no key yet.
+    /// The dotted key, or an empty string for a bare value.
     key: String,
     value: Value,
-    /// No property depends on it, so it may be dropped if the loader rejects it.
+    /// Whether the setting can be dropped if the loader rejects it. No property relies on an
+    /// optional setting.
     is_optional: bool,
 }
 
 impl Setting {
-    /// Whether it has this key, or belongs to the table with this key.
+    /// Returns whether this setting is at `key` or nested under it.
     fn is_within(&self, key: &str) -> bool {
         match self.key.strip_prefix(key) {
             Some(rest) => rest.is_empty() || rest.starts_with('.'),
@@ -23,12 +25,12 @@ impl Setting {
     }
 }
 
-/// Settings in the order of their lines.
+/// A list of settings, in TOML output order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Settings(Vec<Setting>);
 
 impl Settings {
-    /// A value without a key.
+    /// Wraps a bare value that has no key yet.
     pub(super) fn value(value: Value) -> Settings {
         Settings(vec![Setting {
             key: String::new(),
@@ -37,7 +39,7 @@ impl Settings {
         }])
     }
 
-    /// Parses the content of an inline table, such as `r = 1, hints.after = '1s'`.
+    /// Parses a TOML inline table without its braces, such as `r = 1, hints.after = '1s'`.
     #[track_caller]
     pub(super) fn parse(fields: &str) -> Settings {
         match format!("{{ {fields} }}").parse() {
@@ -56,7 +58,7 @@ impl Settings {
         }
     }
 
-    /// The settings as one value: a table, unless they are a value without a key.
+    /// Converts the settings to a TOML table, or unwraps a single bare value.
     pub(super) fn into_value(mut self) -> Value {
         if self.0.len() == 1 && self.0[0].key.is_empty() {
             return self.0.remove(0).value;
@@ -68,7 +70,7 @@ impl Settings {
         self.0.len()
     }
 
-    /// Moves the settings into the table `key`, or gives this key to a value.
+    /// Nests every setting under `key`. A bare value takes `key` as its own.
     pub(super) fn under(mut self, key: &str) -> Settings {
         for setting in &mut self.0 {
             if !setting.key.is_empty() {
@@ -100,7 +102,7 @@ impl Settings {
         self
     }
 
-    /// Adds a copy of the table `from` with the key `to`.
+    /// Duplicates the table at key `from` under key `to`.
     pub(super) fn with_copy(mut self, from: &str, to: &str) -> Settings {
         let mut copies = self.0.clone();
         copies.retain(|setting| setting.is_within(from));
@@ -111,13 +113,13 @@ impl Settings {
         self
     }
 
-    /// Removes the optional settings within `key`.
+    /// Removes every optional setting at or under `key`.
     pub(super) fn drop_optional(&mut self, key: &str) {
         self.0
             .retain(|setting| !(setting.is_optional && setting.is_within(key)));
     }
 
-    /// Replaces the values of equal keys, and appends the other settings.
+    /// Merges in `overrides`, overwriting existing keys and appending new ones.
     pub(super) fn overridden_by(mut self, overrides: Settings) -> Settings {
         for new in overrides.0 {
             match self.0.iter_mut().find(|old| old.key == new.key) {
@@ -128,8 +130,8 @@ impl Settings {
         self
     }
 
-    /// Whether other settings fill a table with this key. They replace an empty table, or a default
-    /// such as `at = "edges"`.
+    /// Returns whether other settings are nested under `setting`'s key. Nested settings shadow an
+    /// empty table or a default such as `at = "edges"`.
     fn is_shadowed(&self, setting: &Setting) -> bool {
         let is_inside = |other: &Setting| other.key != setting.key && other.is_within(&setting.key);
         self.0.iter().any(is_inside)
@@ -142,7 +144,7 @@ impl FromIterator<Settings> for Settings {
     }
 }
 
-/// TOML, with one setting in each line.
+/// Renders TOML, one setting per line.
 impl fmt::Display for Settings {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         for setting in &self.0 {

@@ -1,4 +1,5 @@
-//! Random servers, links and capacities at the locations of replicas and caches.
+//! Generates random resource limits for replica and cache locations: servers, bandwidth, and cache
+//! capacity.
 
 use edgelag_model::cache::EvictionSpec;
 
@@ -6,7 +7,8 @@ use super::part::{SettingsStrategy, all, fields, instead, maybe, one_of, set};
 use super::{Clock, Context, Feature};
 
 pub(super) fn sites(context: &Context) -> SettingsStrategy {
-    // The group "replicas" also has the replicas of namespaces that a property adds.
+    // Unlike this explicit list, the "replicas" group also covers any namespaces that a property
+    // adds.
     let mut replicas = SettingsStrategy::from(context.replicas.clone());
     let mut edges = SettingsStrategy::from("edges");
     if context.allows(Feature::Rarities) {
@@ -18,12 +20,12 @@ pub(super) fn sites(context: &Context) -> SettingsStrategy {
     let caches = site(context, edges, ["hit", "fill"]);
     all([
         set("site.replicas", stores),
-        // Without caches, the loader may reject it.
+        // Mark this site optional, since the loader may reject it if there are no caches.
         maybe(100, set("site.edges", caches)),
     ])
 }
 
-/// Settings for the servers of a namespace's own replicas.
+/// Generates dedicated servers for a namespace's replicas.
 pub(super) fn dedicated_servers(context: &Context) -> SettingsStrategy {
     let settings = all([
         servers(context, ["read", "write"]),
@@ -32,7 +34,7 @@ pub(super) fn dedicated_servers(context: &Context) -> SettingsStrategy {
     maybe(50, context.feature(Feature::Servers, settings))
 }
 
-/// Settings for the servers and the capacity of a namespace's own edge or upper caches.
+/// Generates dedicated servers and capacity for a namespace's edge or upper cache tier.
 pub(super) fn dedicated_cache(context: &Context) -> SettingsStrategy {
     let settings = servers(context, ["hit", "fill"]);
     all([
@@ -44,7 +46,8 @@ pub(super) fn dedicated_cache(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// A site that serves these two kinds of requests, if it has any settings.
+/// Generates a `site` table that serves the two `request_kinds`, or nothing if no resource limit is
+/// drawn.
 fn site(context: &Context, at: SettingsStrategy, request_kinds: [&str; 2]) -> SettingsStrategy {
     let bandwidth = match context.clock {
         Clock::Seconds => "100kbit/s".into(),
@@ -61,7 +64,7 @@ fn site(context: &Context, at: SettingsStrategy, request_kinds: [&str; 2]) -> Se
 fn servers(context: &Context, request_kinds: [&str; 2]) -> SettingsStrategy {
     let (concurrency, service) = match context.clock {
         Clock::Seconds => (one_of([1, 2, 3]), realistic_service()),
-        // With many servers no request waits.
+        // At high concurrency, requests never queue.
         Clock::Coarse => (
             one_of([1_000, 1_000, 1_000, 100, 20, 12, 3, 1]),
             context.delay(),

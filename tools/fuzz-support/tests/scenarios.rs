@@ -1,4 +1,5 @@
-//! Runs the fuzzer's oracles on the corpus and on a fixed set of mutations.
+//! Runs the fuzz oracles as regression tests, using the seed corpus and a deterministic set of
+//! mutations.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Mutex, PoisonError};
@@ -7,13 +8,13 @@ use std::time::Duration;
 
 use edgelag_fuzz_support::{Input, Mutator, check_load, check_run, for_each_seed, read_corpus};
 
-/// Runs are canceled after this much CPU time.
+/// CPU time allowed before a run is canceled.
 const RUN_BUDGET: Duration = Duration::from_secs(10);
 const HANG_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// Prints the input if an oracle fails or hangs.
+/// Runs the oracles on `input`. Panics with the input text if one fails or hangs.
 fn check(input: Input) {
-    /// The oracles measure the time and memory of the whole process.
+    /// Serializes checks, because the oracles measure process-wide CPU time and memory.
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
 

@@ -1,4 +1,4 @@
-//! A history of operations, as `validate` reads it.
+//! Fuzzes the operation history parser and visibility analysis behind `validate`.
 
 #![no_main]
 

@@ -1,4 +1,5 @@
-//! Measurements in any format, up to the part of a scenario that `calibrate` writes.
+//! Fuzzes the measurement parsers for all formats and checks that `calibrate`'s scenario fragment
+//! is valid TOML.
 
 #![no_main]
 

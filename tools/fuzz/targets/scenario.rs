@@ -1,4 +1,5 @@
-//! A scenario, followed by the files that it names.
+//! Fuzzes scenario loading and simulation. Each input holds a scenario followed by the files it
+//! references.
 
 #![no_main]
 
@@ -15,7 +16,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
     trial::check_and_run(&Input::from_bytes(bytes));
 });
 
-// Half of the mutations edit the TOML tree. libFuzzer's byte mutations do the rest.
+// Split evenly between structure-aware TOML mutations and libFuzzer's byte-level mutations.
 libfuzzer_sys::fuzz_mutator!(|data: &mut [u8], size: usize, max_size: usize, seed: u32| {
     if seed.is_multiple_of(2) {
         let input = Input::from_bytes(&data[..size]);

@@ -1,4 +1,5 @@
-//! A trace in any format. The first byte selects the settings with which it is read.
+//! Fuzzes trace parsing and replay for all formats. The first input byte selects the parser
+//! settings.
 
 #![no_main]
 

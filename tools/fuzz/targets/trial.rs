@@ -1,4 +1,4 @@
-//! What the targets `scenario` and `trace` do with a scenario.
+//! The harness shared by the `scenario` and `trace` fuzz targets.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -7,25 +7,27 @@ use edgelag_fuzz_support::{Input, check_load, check_run, peak_memory_kib};
 use edgelag_scenario::Scenario;
 use edgelag_sim::{Execution, run_trial};
 
-/// A scenario may ask for any amount of work by raising its limits. These take their place.
+/// Overrides for the scenario's own limits, which an input could otherwise raise to demand
+/// unbounded work.
 const LIMITS: [&str; 3] = [
     "limits.cases=30",
     "limits.timers=20000",
     "limits.waiting=20000",
 ];
 
-/// A trial is canceled when it has reported its progress this often.
+/// The number of progress reports allowed before a trial is canceled.
 const MAX_REPORTS: u32 = 12;
 
-/// Larger trials are only checked. They would take the time of thousands of inputs.
+/// Trials with more operations skip the differential test, because one would take as long as
+/// thousands of other inputs.
 const MAX_OPERATIONS: f64 = 20_000.0;
 
-/// Runs are canceled after this much CPU time.
+/// CPU time allowed before a run is canceled.
 const RUN_BUDGET: Duration = Duration::from_millis(200);
 
 const MAX_MEMORY_KIB: u64 = 1 << 20;
 
-/// Loads a scenario and runs it briefly. Panics if an oracle fails.
+/// Loads `input` and simulates it briefly, panicking if any fuzz oracle fails.
 pub fn check_and_run(input: &Input) {
     let Some(scenario) = check_load(input, &LIMITS) else {
         return;
@@ -33,7 +35,8 @@ pub fn check_and_run(input: &Input) {
     check_run(&scenario, RUN_BUDGET);
     check_executions_agree(&scenario);
 
-    // libFuzzer reads the peak only once per second, and the next `check_load` resets it.
+    // Check peak memory here. libFuzzer polls it only once a second and could miss a spike before
+    // the next `check_load` resets it.
     let memory_kib = peak_memory_kib();
     assert!(
         memory_kib <= MAX_MEMORY_KIB,
@@ -41,7 +44,8 @@ pub fn check_and_run(input: &Input) {
     );
 }
 
-/// If both executions finish the first trial, their results must be equal.
+/// Asserts that partitioned and sequential execution give identical results for the first trial,
+/// provided both finish.
 fn check_executions_agree(scenario: &Scenario) {
     let case = &scenario.cases[0];
     if case.simulated_operations() > MAX_OPERATIONS {
@@ -56,7 +60,8 @@ fn check_executions_agree(scenario: &Scenario) {
     if let Ok(mut partitioned) = run(Execution::Partitioned)
         && let Ok(sequential) = run(Execution::Sequential)
     {
-        // Reads that are computed at once have fewer events.
+        // Ignore event counts, since partitioned execution computes some reads inline with fewer
+        // events.
         partitioned.events = sequential.events;
         assert!(
             partitioned.to_bytes() == sequential.to_bytes(),

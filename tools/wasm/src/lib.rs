@@ -1,13 +1,15 @@
-//! The playground's requests for WebAssembly: `input(length)` returns where to write a request,
-//! `answer()` answers it and returns the length of the answer, and `output()` returns where the
-//! answer is.
+//! Exposes the playground to JavaScript as a WebAssembly module.
+//!
+//! Messages pass through linear memory. The host writes a request to the buffer returned by
+//! `input(length)`, calls `answer()` to process it and get the response length, then reads the
+//! response at `output()`.
 
 use std::sync::{Mutex, PoisonError};
 
 static REQUEST: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 static RESPONSE: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 
-/// Reserves memory for a request and returns its address.
+/// Allocates a request buffer of `length` bytes and returns a pointer for the host to write to.
 #[unsafe(no_mangle)]
 pub extern "C" fn input(length: usize) -> *mut u8 {
     let mut request = REQUEST.lock().unwrap_or_else(PoisonError::into_inner);
@@ -15,7 +17,7 @@ pub extern "C" fn input(length: usize) -> *mut u8 {
     request.as_mut_ptr()
 }
 
-/// Answers the request in memory. Returns the length of the answer.
+/// Handles the buffered request and returns the response length in bytes.
 #[unsafe(no_mangle)]
 pub extern "C" fn answer() -> usize {
     let request = std::mem::take(&mut *REQUEST.lock().unwrap_or_else(PoisonError::into_inner));
@@ -24,7 +26,7 @@ pub extern "C" fn answer() -> usize {
     answer.len()
 }
 
-/// The address of the answer.
+/// Returns a pointer to the response, valid until the next call to `answer`.
 #[unsafe(no_mangle)]
 pub extern "C" fn output() -> *const u8 {
     RESPONSE

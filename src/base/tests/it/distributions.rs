@@ -1,4 +1,4 @@
-//! Random draws follow the distributions that scenarios name.
+//! Goodness-of-fit tests for the distributions available in scenarios.
 
 use edgelag_base::dist::{
     Dist, DistSpec, QuantileSpec, WeightedSpec, standard_exponential, standard_normal,
@@ -6,10 +6,12 @@ use edgelag_base::dist::{
 use edgelag_base::math::erfc;
 use edgelag_base::{Duration, Probability, RngStream};
 
-/// χ² over the values of `share`, the distribution function, in 1,000 equal parts. Its mean is 999
-/// and its standard deviation 44.7; five of them are allowed. Then the test of Kolmogorov and
-/// Smirnov at the ends of the parts: the largest difference times the root of the number of draws
-/// exceeds 2.2 with a probability of 2 exp(−2 · 2.2²), 1 in 8,000.
+/// Asserts that samples from `draw` fit `cdf`, using two tests over 1,000 equiprobable bins.
+///
+/// - Chi-squared: the statistic must be within five standard deviations (5 × 44.7) of its mean,
+///   999.
+/// - Kolmogorov-Smirnov, at the bin edges: √n times the largest CDF error must be below 2.2. A
+///   correct sampler fails with probability 2 exp(−2 · 2.2²), or 1 in 8,000.
 fn assert_fits(name: &str, cdf: impl Fn(f64) -> f64, mut draw: impl FnMut() -> f64) {
     const BINS: usize = 1_000;
     const DRAWS: u32 = 10_000_000;
@@ -39,12 +41,12 @@ fn assert_fits(name: &str, cdf: impl Fn(f64) -> f64, mut draw: impl FnMut() -> f
     assert!(distance < 2.2, "{name}: {distance}");
 }
 
-/// The distribution function of the normal distribution.
+/// Evaluates the standard normal CDF.
 fn normal_cdf(z: f64) -> f64 {
     erfc(-z / 2f64.sqrt()) / 2.0
 }
 
-/// Compares a distribution of times with its distribution function, whose unit is [`units`].
+/// Asserts that durations sampled from `spec` fit `cdf`, which takes its argument in [`units`].
 fn assert_durations_fit(spec: DistSpec<Duration>, cdf: impl Fn(f64) -> f64) {
     let name = format!("{spec:?}");
     let dist = Dist::new(spec).unwrap();
@@ -55,12 +57,12 @@ fn assert_durations_fit(spec: DistSpec<Duration>, cdf: impl Fn(f64) -> f64) {
     });
 }
 
-/// Long times, so that rounding to whole nanoseconds does not matter.
+/// Returns `count` × 1,000 s. The large unit makes nanosecond rounding negligible.
 fn units(count: f64) -> Duration {
     Duration::from_nanos_f64(count * 1e12)
 }
 
-/// The distribution functions are those of any textbook, with the standard library's mathematics.
+/// The reference CDFs are textbook formulas, evaluated with `std` math functions.
 #[test]
 #[ignore = "slow"]
 fn basic_distributions_fit_cdf() {
@@ -91,7 +93,7 @@ fn basic_distributions_fit_cdf() {
     };
     assert_durations_fit(pareto, |x| 1.0 - x.powf(-2.5));
 
-    // With shape 3 and mean 1, 3 x is the sum of three exponential values.
+    // For shape 3 and mean 1, 3x is a sum of three standard exponentials (an Erlang distribution).
     let erlang = DistSpec::Gamma {
         shape: 3.0,
         mean: unit,
@@ -100,7 +102,7 @@ fn basic_distributions_fit_cdf() {
         1.0 - (-3.0 * x).exp() * (1.0 + 3.0 * x + 4.5 * x * x)
     });
 
-    // With shape 1/2, x is the square of a normal value.
+    // For shape 1/2, x is a squared standard normal.
     let chi_square = DistSpec::Gamma {
         shape: 0.5,
         mean: unit,
@@ -108,7 +110,6 @@ fn basic_distributions_fit_cdf() {
     assert_durations_fit(chi_square, |x| 2.0 * normal_cdf(x.sqrt()) - 1.0);
 }
 
-/// The same for distributions with limits or with several parts.
 #[test]
 #[ignore = "slow"]
 fn bounded_and_composite_distributions_fit_cdf() {
@@ -119,7 +120,7 @@ fn bounded_and_composite_distributions_fit_cdf() {
     };
     assert_durations_fit(uniform, |x| (x - 1.0) / 2.0);
 
-    // Without the values below 0.
+    // The normal distribution is truncated at zero.
     let truncated_cdf =
         |x: f64| (normal_cdf(x - 1.0) - normal_cdf(-1.0)) / (1.0 - normal_cdf(-1.0));
     assert_durations_fit(DistSpec::Normal { mean: one, sd: one }, truncated_cdf);

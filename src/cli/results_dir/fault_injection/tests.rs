@@ -1,4 +1,4 @@
-//! A simulated disk on which one step fails.
+//! A fault injector that records file system operations and fails a chosen one.
 
 use std::cell::RefCell;
 use std::io::{Error, Result};
@@ -8,25 +8,25 @@ use rustix::io::Errno;
 
 use super::Step;
 
-/// The failure of one step.
+/// A fault to inject into a single file system operation.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DiskFailure {
-    /// The number of the step, from 0.
+    /// The zero-based index of the operation to fail.
     pub(crate) step: usize,
     pub(crate) error: Errno,
-    /// If the step is a write: whether half of its bytes are written before the failure.
+    /// Whether a failing write first writes half its bytes, simulating a torn write.
     pub(crate) writes_half: bool,
 }
 
 #[derive(Debug, Default)]
 struct DiskState {
     failure: Option<DiskFailure>,
-    /// All steps so far.
+    /// Every operation attempted so far.
     steps: Vec<Step>,
 }
 
-/// The disk of a thread. It applies to all folders that the thread opens and to their files,
-/// whichever thread uses them.
+/// A per-thread fault injector. Directories capture it when opened and pass it on to their files,
+/// so it still applies when another thread uses them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FaultInjector(Arc<Mutex<DiskState>>);
 
@@ -35,7 +35,8 @@ thread_local! {
 }
 
 impl FaultInjector {
-    /// Gives this thread a new disk, on which nothing fails except the given step.
+    /// Installs a fresh injector for the current thread. Every operation succeeds except the one
+    /// that `failure` selects.
     pub(crate) fn install(failure: Option<DiskFailure>) -> FaultInjector {
         let injector = FaultInjector::default();
         injector.state().failure = failure;
@@ -47,7 +48,7 @@ impl FaultInjector {
         INJECTOR.with_borrow(FaultInjector::clone)
     }
 
-    /// All steps so far, also the one that failed.
+    /// Returns every operation attempted so far, including the failed one.
     pub(crate) fn steps(&self) -> Vec<Step> {
         self.state().steps.clone()
     }
@@ -69,8 +70,8 @@ impl FaultInjector {
         Ok(if is_short_write { bytes / 2 } else { bytes })
     }
 
-    /// If the next step is to fail after half of its bytes, moves the failure to the step after it,
-    /// which writes the rest. Returns whether it has done so.
+    /// Delays a torn write's error by one step, so that the next write is short and the follow-up
+    /// write fails. Returns `false` if no torn write is due.
     fn postpone_failure(&self) -> bool {
         let mut state = self.state();
         let next_step = state.steps.len();

@@ -1,19 +1,21 @@
-//! The framing of a journal. Each entry is a marker, the length of its content, a checksum and the
-//! content, so a reader can skip damage and find the next entry.
+//! Frames journal entries so that one corrupt entry doesn't make the rest unreadable.
+//!
+//! An entry consists of a sync marker, the payload length, a checksum, and the payload. After a bad
+//! entry, the reader resynchronizes by scanning for the next marker.
 
 use std::io::{BufRead, Result, Seek, SeekFrom};
 
 use sha2::{Digest, Sha256};
 
-/// Marks the start of an entry. The digit is the version of the framing.
+/// The sync marker that starts every entry. The trailing digit is the framing version.
 const MARKER: [u8; 8] = *b"edgelag1";
-/// The size limit of an entry's content in bytes: a header with its files, or a trial.
+/// The size limit for one payload, which is either a trial or a header with its embedded files.
 const MAX_PAYLOAD_BYTES: u64 = 1 << 30;
 const CHECKSUM_BYTES: usize = 16;
-/// Bytes of marker, length and checksum.
+/// The per-entry overhead: marker, length, and checksum.
 const FRAME_BYTES: u64 = (MARKER.len() + size_of::<u64>() + CHECKSUM_BYTES) as u64;
 
-/// The bytes of an entry with this content.
+/// Builds an entry by prefixing `payload` with the marker, length, and checksum.
 pub(crate) fn frame(payload: &[u8]) -> Vec<u8> {
     let length = (payload.len() as u64).to_le_bytes();
     [&MARKER[..], &length, &checksum(length, payload), payload].concat()
@@ -27,30 +29,30 @@ fn checksum(length: [u8; 8], payload: &[u8]) -> [u8; CHECKSUM_BYTES] {
     std::array::from_fn(|index| hash[index])
 }
 
-/// A complete entry.
+/// An entry whose checksum has been verified.
 pub(crate) struct Entry {
-    /// The offset of its marker.
+    /// The file offset of the entry's marker.
     pub(crate) start: u64,
     pub(crate) payload: Vec<u8>,
 }
 
 impl Entry {
-    /// The offset after its content.
+    /// Returns the file offset just past the payload.
     pub(crate) fn end(&self) -> u64 {
         self.start + FRAME_BYTES + self.payload.len() as u64
     }
 }
 
-/// Reads the complete entries of a file.
+/// Reads entries from a file, skipping corrupt and truncated ones.
 pub(crate) struct EntryReader<F> {
     file: F,
     length: u64,
-    /// The offset where the search for the next entry continues.
+    /// The file offset where the next scan starts.
     position: u64,
 }
 
 impl<F: BufRead + Seek> EntryReader<F> {
-    /// Starts at the beginning of a file of `length` bytes.
+    /// Creates a reader that scans `file` from offset 0. `length` is the file size in bytes.
     pub(crate) fn new(file: F, length: u64) -> Self {
         EntryReader {
             file,
@@ -59,7 +61,7 @@ impl<F: BufRead + Seek> EntryReader<F> {
         }
     }
 
-    /// The next complete entry; `None` at the end of the file.
+    /// Returns the next valid entry, or `None` at EOF.
     pub(crate) fn next_entry(&mut self) -> Result<Option<Entry>> {
         while self.position + FRAME_BYTES <= self.length {
             if let Some(entry) = self.entry_at(self.position)? {
@@ -67,14 +69,14 @@ impl<F: BufRead + Seek> EntryReader<F> {
                 return Ok(Some(entry));
             }
 
-            // Continue at the next byte that can start a marker.
+            // Resynchronize by skipping to the next byte that could start a marker.
             self.file.seek(SeekFrom::Start(self.position + 1))?;
             self.position += self.file.skip_until(MARKER[0])?.max(1) as u64;
         }
         Ok(None)
     }
 
-    /// The entry at an offset, if it is complete.
+    /// Reads the entry at offset `start`, or returns `None` if no valid entry starts there.
     pub(crate) fn entry_at(&mut self, start: u64) -> Result<Option<Entry>> {
         let Some(remaining) = self.length.checked_sub(start + FRAME_BYTES) else {
             return Ok(None);

@@ -1,5 +1,5 @@
-//! The first entry of a journal: everything that is needed to load the run's cases again, on any
-//! machine, and to tell which trials belong into the journal.
+//! Makes a journal self-describing. Its first entry is a header with enough information to reload
+//! the run's cases on any machine and to determine which trials belong in the file.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,37 +17,37 @@ use crate::input::{self, IoFailureFlag};
 use crate::output::display_path;
 use crate::source::{InputFile, LoadRequest, LoadedScenario, ScenarioSource};
 
-/// Describes the run to which saved trials belong. It may come from a stranger.
+/// Describes the run that a journal belongs to. Treat a deserialized header as untrusted input.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct JournalHeader {
-    /// The version of edgelag.
+    /// The edgelag version that wrote the journal.
     pub version: String,
-    /// The name of the results.
+    /// The name used for the run's results.
     pub scenario: String,
-    /// The command that repeats the run.
+    /// The command line that reproduces the run.
     pub command: String,
-    /// The scenario, or those that are compared side by side, as the user wrote them.
+    /// The unmodified source of each scenario. A side-by-side comparison has more than one.
     pub texts: Vec<StoredText>,
-    /// The changes to them.
+    /// The overrides to apply to `texts`.
     pub edits: Edits,
-    /// The part of the trials that the journal is for; `None` for all.
+    /// The shard this journal covers, or `None` if the run isn't sharded.
     pub shard: Option<Shard>,
-    /// Whether the run searches, so that its cases change from step to step.
+    /// Whether the run is a search, where each step has different cases.
     pub is_search: bool,
-    /// The cases in order.
+    /// The run's cases, in scenario order.
     pub cases: Vec<PlannedCase>,
 }
 
-/// A case of a journal.
+/// A case's ID and trial limit, as recorded in the journal header.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PlannedCase {
-    /// What its saved trials call it.
+    /// The ID that journal entries use to refer to this case.
     pub(crate) id: CaseId,
-    /// The most trials that it can get.
+    /// The maximum number of trials the case can run.
     pub(crate) max_trials: u32,
 }
 
-/// The text of a scenario with the files that it names.
+/// A scenario's source text, bundled with the files it references.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StoredText {
     name: String,
@@ -58,9 +58,9 @@ pub struct StoredText {
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 struct StoredFile {
-    /// What the scenario calls it.
+    /// The file name as written in the scenario.
     name: String,
-    /// The path of the original, relative to the folder of the original command.
+    /// The original file's path, relative to the original run's working directory.
     path: String,
     content: StoredContent,
 }
@@ -68,46 +68,49 @@ struct StoredFile {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 enum StoredContent {
     Copy(Vec<u8>),
-    /// The SHA-256 of an original that is too large to copy.
+    /// The SHA-256 hash of a file that is too large to embed.
     Hash([u8; 32]),
 }
 
-/// Where a header is read.
+/// Specifies where a header must be loadable, which determines the size limit for embedded files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Portability {
-    /// Where it was written, so large traces need no copy.
+    /// The header stays on the machine that wrote it, so it can reference large traces by path.
     ThisMachine,
-    /// Anywhere: shards and tasks of executors.
+    /// The header may move to another machine as part of a shard or an executor task.
     AnyMachine,
 }
 
-/// The largest file that is copied for [`Portability::ThisMachine`], in bytes.
+/// The size limit for embedding a data file under [`Portability::ThisMachine`].
 const MAX_LOCAL_EMBED_BYTES: u64 = 1 << 20;
 
 impl JournalHeader {
-    /// Whether a header from a file describes a possible run.
+    /// Checks that a deserialized header has at least one scenario and that its shard, if any, is
+    /// valid.
     pub(crate) fn is_valid(&self) -> bool {
         !self.texts.is_empty() && self.shard.is_none_or(Shard::is_valid)
     }
 
-    /// Describes the cases of this scenario, which is that of the run or a step of its search.
+    /// Replaces the header's cases and edits. `scenario` is either the run's scenario or one of its
+    /// search steps.
     pub(crate) fn set_cases(&mut self, scenario: &Scenario, edits: &Edits) {
         self.edits.clone_from(edits);
         self.cases = PlannedCase::for_scenario(scenario);
     }
 
-    /// What the cases are loaded from.
+    /// Rebuilds the run's load request from the stored sources and edits.
     pub(crate) fn request(&self) -> Result<LoadRequest, CliError> {
         let sources = self.texts.iter().map(StoredText::to_source);
         Ok(LoadRequest {
             sources: sources.collect::<Result<_, _>>()?,
             edits: self.edits.clone(),
-            // They were checked when the header was written.
+            // The run that wrote this header already validated the workloads.
             workloads: WorkloadPolicy::Any,
         })
     }
 
-    /// Loads the cases again. `origin` names the header in errors.
+    /// Reloads the scenario and verifies that its case IDs match the header. `origin` identifies
+    /// the header in error messages.
     pub(crate) fn load(&self, origin: &str) -> Result<LoadedScenario, CliError> {
         let mut loaded = self.request()?.load()?;
         loaded.name.clone_from(&self.scenario);
@@ -138,7 +141,8 @@ impl PlannedCase {
 }
 
 impl StoredText {
-    /// Stores a scenario that has been loaded, and so has opened its files.
+    /// Captures `source` and the files it has opened. Load the scenario first, since loading is
+    /// what opens those files.
     pub(crate) fn new(
         source: &ScenarioSource,
         portability: Portability,
@@ -195,7 +199,8 @@ impl StoredContent {
 }
 
 impl StoredFile {
-    /// Opens the copy, or the original if it has not changed.
+    /// Opens the embedded copy if there is one. Otherwise, opens the original file and verifies its
+    /// hash.
     fn open(&self) -> Result<InputFile, CliError> {
         let path = PathBuf::from(&self.path);
         let content = match &self.content {
@@ -225,12 +230,13 @@ fn open_original(path: &Path, expected_hash: &[u8; 32]) -> Result<SourceFile, St
     Ok(content)
 }
 
-/// Answers questions about the trials of a header without a pass over its cases.
+/// An index for looking up a journal's trials without scanning the header's case list.
 #[derive(Clone, Debug)]
 pub(crate) struct TrialIndex {
     cases: Vec<PlannedCase>,
     case_index_by_id: BTreeMap<CaseId, usize>,
-    /// For each case, the number of trials of all cases before it.
+    /// The exclusive prefix sum of `max_trials`: each case's starting position in the run-wide
+    /// trial order.
     trial_offsets: Vec<u64>,
     shard: Option<Shard>,
 }
@@ -258,14 +264,15 @@ impl TrialIndex {
         self.cases[trial.case].id
     }
 
-    /// The trial that a saved one is; `None` if it does not belong into the journal.
+    /// Resolves a saved case ID and trial number to a `TrialId`. Returns `None` if the trial
+    /// doesn't belong in this journal.
     pub(crate) fn find(&self, case: CaseId, trial: u32) -> Option<TrialId> {
         let case = *self.case_index_by_id.get(&case)?;
         let id = TrialId { case, trial };
         self.contains(id).then_some(id)
     }
 
-    /// Whether the run can have this trial, and it belongs to the shard.
+    /// Returns true if `id` is in range for the run and assigned to this journal's shard.
     pub(crate) fn contains(&self, id: TrialId) -> bool {
         let Some(case) = self.cases.get(id.case) else {
             return false;
@@ -277,7 +284,7 @@ impl TrialIndex {
             .is_none_or(|shard| self.shard_for(id) == shard.number)
     }
 
-    /// All trials that belong into the journal.
+    /// Iterates over every trial assigned to this journal, whether or not it has run.
     pub(crate) fn trials(&self) -> impl Iterator<Item = TrialId> {
         self.cases
             .iter()
@@ -288,7 +295,8 @@ impl TrialIndex {
             .filter(|&trial| self.contains(trial))
     }
 
-    /// The number of a trial's shard, from 1. Trials are dealt out in turn over all cases.
+    /// Returns the 1-based shard number for a trial. Assignment is round-robin and continues across
+    /// case boundaries.
     pub(crate) fn shard_for(&self, id: TrialId) -> u32 {
         let shards = self.shard.map_or(1, |shard| shard.count);
         let position = self.trial_offsets[id.case] + u64::from(id.trial);

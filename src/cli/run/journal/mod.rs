@@ -1,5 +1,7 @@
-//! The file in which a run saves its finished trials. It is append-only, so a crash loses only the
-//! trials that were running. Damaged entries are skipped, and their trials run again.
+//! Checkpoints finished trials so that an interrupted run doesn't have to start over.
+//!
+//! The journal is an append-only log, so a crash loses only the trials in flight. Recovery skips
+//! corrupt entries, and the run repeats those trials.
 
 mod entries;
 mod header;
@@ -24,32 +26,33 @@ pub use header::JournalHeader;
 pub(crate) use header::StoredText;
 pub(super) use header::{Portability, TrialIndex};
 
-/// An open file of saved trials.
+/// An open journal file with an in-memory index of its saved trials.
 #[derive(Debug)]
 pub(super) struct Journal {
     dir: Directory,
-    /// Locked while it is read, because all threads share its position.
+    /// Readers must hold the lock because all threads share one file cursor.
     file: Mutex<PlainFile>,
     header: JournalHeader,
     index: TrialIndex,
-    /// The offset of each saved trial, by its case and number. A search has those of all its steps.
+    /// Maps a case ID and trial number to the entry's file offset. In a search, this covers every
+    /// step.
     offsets: BTreeMap<(CaseId, u32), u64>,
-    /// The offset of the next entry, after the last complete one.
+    /// The append offset, just past the last valid entry.
     end: u64,
 }
 
-/// What a folder contains under the name of a journal.
+/// The result of opening a journal file.
 #[derive(Debug)]
 pub(super) enum OpenedJournal {
-    /// No file, or an empty one.
+    /// The file is missing or empty.
     Missing,
-    /// Another file, or a damaged one.
+    /// The file isn't a journal, or its header is corrupt.
     Invalid,
     Valid(Box<Journal>),
 }
 
 impl Journal {
-    /// Creates a new file and replaces an existing one.
+    /// Creates a journal containing only `header`, atomically replacing any existing journal.
     pub(super) fn create(dir: &Directory, header: JournalHeader) -> io::Result<Journal> {
         let entry = frame(&postcard::to_stdvec(&header).map_err(io::Error::other)?);
         let mut file = dir.new_file(UNFINISHED_JOURNAL)?;
@@ -59,7 +62,7 @@ impl Journal {
             .and_then(|()| file.sync())
             .and_then(|()| dir.rename(UNFINISHED_JOURNAL, JOURNAL));
         if let Err(error) = result {
-            // The file is incomplete; a failure to remove it has no consequences.
+            // Cleanup is best-effort, since a leftover temporary file is harmless.
             let _ = dir.remove(UNFINISHED_JOURNAL);
             return Err(error);
         }
@@ -74,7 +77,7 @@ impl Journal {
         })
     }
 
-    /// Opens the journal of a folder to add trials.
+    /// Opens the journal in `dir` for appending.
     pub(super) fn open_for_append(dir: &Directory) -> io::Result<OpenedJournal> {
         Journal::from_file(dir, dir.file_in_place(JOURNAL, IfMissing::Fail))
     }
@@ -145,13 +148,14 @@ impl Journal {
         &self.index
     }
 
-    /// Turns to a step of the search. The file keeps the header of the first one.
+    /// Switches to the cases in a new search step. The on-disk header still describes the first
+    /// step.
     pub(super) fn set_cases(&mut self, step: &Scenario, edits: &Edits) {
         self.header.set_cases(step, edits);
         self.index = TrialIndex::new(&self.header);
     }
 
-    /// The saved trials of the current cases.
+    /// Iterates over the saved trials that belong to the current cases.
     pub(super) fn trials(&self) -> impl Iterator<Item = TrialId> {
         let keys = self.offsets.keys();
         keys.filter_map(|&(case, trial)| self.index.find(case, trial))
@@ -169,7 +173,8 @@ impl Journal {
         self.offsets.contains_key(&self.key(trial))
     }
 
-    /// Appends an entry of [`encode_entry`]. Overwrites an incomplete entry at the end.
+    /// Appends an entry produced by [`encode_entry`], overwriting any torn write at the end of the
+    /// file.
     pub(super) fn append(&mut self, trial: TrialId, entry: &[u8]) -> io::Result<()> {
         let file = self.file.get_mut().unwrap_or_else(PoisonError::into_inner);
         file.as_file().seek(SeekFrom::Start(self.end))?;
@@ -180,13 +185,14 @@ impl Journal {
         Ok(())
     }
 
-    /// Flushes the data to the disk.
+    /// Syncs all appended entries to disk.
     pub(super) fn sync(&mut self) -> io::Result<()> {
         let file = self.file.get_mut().unwrap_or_else(PoisonError::into_inner);
         file.sync()
     }
 
-    /// Reads a saved trial of this case.
+    /// Reads and decodes a saved trial. Fails if the entry is missing, is corrupt, or doesn't match
+    /// `case`.
     pub(super) fn read(&self, id: TrialId, case: &Case) -> Result<TrialResult, CliError> {
         let payload = self.read_payload(id)?;
         let Some(DecodedTrial {
@@ -198,7 +204,7 @@ impl Journal {
             return Err(self.read_error(error));
         };
 
-        // Its checksum is valid, so this is no damage.
+        // The checksum passed, so corruption can't explain a mismatch.
         if !matches_case(&observations, case) {
             return Err(CliError::user(format!(
                 "trial {} in {} does not match its scenario and was not written by edgelag\n  = \
@@ -210,7 +216,8 @@ impl Journal {
         Ok(observations)
     }
 
-    /// Reads an encoded trial; `None` if it is not saved, or no longer intact.
+    /// Reads a trial's payload without decoding it. Returns `None` if the entry is missing or
+    /// corrupt.
     pub(super) fn read_payload(&self, trial: TrialId) -> Result<Option<Vec<u8>>, CliError> {
         let Some(&offset) = self.offsets.get(&self.key(trial)) else {
             return Ok(None);
@@ -231,7 +238,7 @@ impl Journal {
     }
 }
 
-/// The error for a file with the name of a journal, but without a valid header.
+/// Builds the error for a journal file with no valid header. `next_step` completes the help text.
 pub(super) fn invalid_journal(dir: &Directory, next_step: &str) -> CliError {
     CliError::user(format!(
         "{} is damaged, or is not a file of saved trials",
@@ -240,12 +247,13 @@ pub(super) fn invalid_journal(dir: &Directory, next_step: &str) -> CliError {
     .with_help(format!("move or delete it, {next_step}"))
 }
 
-/// Encodes a trial as an entry.
+/// Encodes and frames a trial result as a journal entry.
 pub(super) fn encode_entry(index: &TrialIndex, id: TrialId, result: &TrialResult) -> Vec<u8> {
     frame(&encode(index.case_id(id), id.trial, result))
 }
 
-/// The complete entries among these bytes that are trials of the run.
+/// Splits `bytes` into framed entries, each paired with its trial ID. Skips corrupt entries and
+/// trials that aren't in `index`.
 pub(super) fn parse_entries(
     index: &TrialIndex,
     bytes: &[u8],
@@ -260,7 +268,7 @@ pub(super) fn parse_entries(
     Ok(trials)
 }
 
-/// The trial that the content of an entry is; `None` if the run has no such trial.
+/// Decodes `payload` and returns its trial ID, or `None` if it isn't a valid trial in `index`.
 fn decode_trial_id(index: &TrialIndex, payload: &[u8]) -> Option<TrialId> {
     let DecodedTrial { case, trial, .. } = decode(payload)?;
     index.find(case, trial)

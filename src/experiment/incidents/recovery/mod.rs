@@ -1,8 +1,10 @@
-//! Finds when errors, stale reads, backlog, and origin load are back at their baseline.
+//! Detects when errors, stale reads, backlog, and origin load return to baseline after an incident.
 //!
-//! Each signal gets a CUSUM: the running total of its excess over the baseline, less a tolerance.
-//! That total climbs while the signal is elevated and falls afterward, so its peak marks the end
-//! of recovery. Latency is not a signal, because a failover to a slower leader still recovers.
+//! Each signal is tracked with a CUSUM: its cumulative excess over the baseline, minus a tolerance.
+//! The sum rises while the signal is elevated and falls afterward, so its peak marks the end of
+//! recovery. For example, if a fault ends at 60 s and the sum peaks at 75 s, recovery took 15 s.
+//!
+//! Latency isn't a signal, because a system that fails over to a slower leader has still recovered.
 
 mod overlap;
 
@@ -24,41 +26,43 @@ use overlap::Overlap;
 /// A signal within this fraction of its baseline is back to normal.
 const RELATIVE_TOLERANCE: f64 = 0.1;
 
-/// An excess counts only beyond this many standard errors.
+/// An excess must be larger than this many standard errors to be significant.
 const STANDARD_ERRORS: f64 = 4.0;
 
-/// Recovery is over once a signal has been normal for as long as it was elevated, plus this.
+/// Recovery is confirmed once a signal has stayed normal for as long as it was elevated, plus this
+/// margin.
 const CONFIRMATION_MARGIN: Duration = Duration::from_secs(30);
 
-/// Under a daily curve, older traffic is too different to serve as a baseline.
+/// The baseline window under a daily traffic curve. Older traffic isn't comparable.
 const DAILY_BASELINE_WINDOW: Duration = Duration::from_secs(2 * 3_600);
 
-/// Bounds the work for scenarios with thousands of bursts.
+/// Caps the baseline size to keep scenarios with thousands of bursts cheap to analyze.
 const MAX_BASELINE_BINS: usize = 512;
 
-/// What followed one episode.
+/// The recovery analysis for one episode.
 pub(crate) struct Aftermath {
-    /// The steady bins before the episode. Empty if the trial starts with it.
+    /// The steady-state bins before the episode. Empty if the episode starts with the trial.
     pub(crate) baseline: Vec<usize>,
-    /// The time from the end of the episode to the next steady state, or [`Duration::MAX`].
+    /// The time from the episode's end to the next steady state, or [`Duration::MAX`] if none is
+    /// reached.
     pub(crate) settling_time: Duration,
-    /// The part of that time in which errors or backlogs haven't settled.
+    /// The settling time for errors and backlog alone.
     pub(crate) error_time: Duration,
-    /// Indexed by namespace.
+    /// The recovery results, indexed by namespace.
     pub(crate) recoveries: Vec<Recovery>,
 }
 
-/// How one namespace recovered from an episode.
+/// One namespace's recovery from an episode.
 pub(crate) struct Recovery {
-    /// The recovery time in seconds. If the calm ended first, the value is infinite and the
-    /// interval starts at the length of that calm.
+    /// The recovery time in seconds. If the calm period ends first, the estimate is right-censored:
+    /// the value is infinite, and the lower bound is the period's length.
     pub(crate) time: IntervalEstimate,
-    /// When errors were back at their baseline, unless the calm ended first.
+    /// The time at which errors returned to baseline, or `None` if the calm period ended first.
     pub(crate) errors_end: Option<Time>,
 }
 
 impl Recovery {
-    /// Returns true if `episode` leaves errors that are part of the steady state from then on.
+    /// Returns true if the errors from `episode` persist as part of the new steady state.
     pub(crate) fn has_permanent_errors(&self, episode: &Episode) -> bool {
         episode.has_permanent_fault
             && !episode.is_nested()
@@ -67,7 +71,7 @@ impl Recovery {
     }
 }
 
-/// Analyzes each episode of `grid`, in order.
+/// Analyzes recovery from each episode in `grid`, in order.
 pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath> {
     let case = trials.case;
     let Some(first) = grid.episodes().first() else {
@@ -134,7 +138,7 @@ pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Afte
     aftermaths
 }
 
-/// Applies an overlap to the episode in which it starts.
+/// Adjusts each namespace's recovery time for `overlap`, in the episode where the overlap starts.
 fn extend_recoveries(
     aftermaths: &mut [Aftermath],
     overlap: &Overlap,
@@ -178,14 +182,16 @@ fn names_where(incidents: &[Incident], has_kind: fn(IncidentKind) -> bool) -> BT
         .collect()
 }
 
-/// Returns true if damage that remains in the calm is blamed on the ongoing incidents, so that
-/// recovery starts when they end. Peaks don't excuse a fault or a cold start, because a system has
-/// to recover from those under whatever traffic it gets.
+/// Returns true if degradation after `episode` is attributed to its ongoing incidents, so the
+/// recovery clock starts only when they end.
+///
+/// An ongoing peak doesn't defer recovery from a fault or cold start, because a system must recover
+/// from those under any load.
 fn is_recovery_deferred(episode: &Episode, peaks: &BTreeSet<String>) -> bool {
     episode.is_nested() && (!episode.ongoing.is_subset(peaks) || episode.ended.is_subset(peaks))
 }
 
-/// Ends each unfinished recovery when the system recovers from the next episode.
+/// Treats each unfinished recovery as complete once the system recovers from the next episode.
 fn finish_interrupted_recoveries(
     aftermaths: &mut [Aftermath],
     episodes: &[Episode],
@@ -222,8 +228,8 @@ fn finish_interrupted_recoveries(
 
 /// Returns the bins that represent the steady state after an episode.
 ///
-/// Caches that fill together expire in waves, so the bins span a whole number of TTLs where the
-/// second half of the calm has room for that.
+/// Caches that fill together expire in waves. To average those out, the window spans a whole number
+/// of TTLs if that fits in the second half of the calm period.
 fn end_state_bins(case: &Case, grid: &TimeGrid, episode: &Episode) -> Vec<usize> {
     let half = episode.calm_until.since(episode.active.end).half();
     let tiers = case
@@ -241,7 +247,8 @@ fn end_state_bins(case: &Case, grid: &TimeGrid, episode: &Episode) -> Vec<usize>
     bins_before(grid, episode.calm_until, length).collect()
 }
 
-/// Returns the last quarter of the calm after an episode, which shows where the system ended up.
+/// Returns the bins in the last quarter of an episode's calm period, which reflect the system's
+/// final state.
 pub(crate) fn final_bins(grid: &TimeGrid, episode: &Episode) -> Range<usize> {
     let quarter = episode.calm_until.since(episode.active.end).half().half();
     bins_before(grid, episode.calm_until, quarter)
@@ -266,22 +273,22 @@ fn trim_baseline(bins: &mut Vec<usize>, case: &Case, grid: &TimeGrid) {
     }
 }
 
-/// One rate over time.
+/// A time series for one health indicator, such as the error rate.
 struct Signal {
-    /// Indexed by batch of trials, then by bin.
+    /// Event counts, indexed by trial batch and then by bin.
     batches: Vec<Vec<Counts>>,
-    /// An excess rate below this is negligible, even on a baseline of zero.
+    /// The absolute tolerance. A smaller excess rate is ignored, even if the baseline is zero.
     floor: f64,
-    /// How much a typical simulated event counts.
+    /// The sampling weight of a typical simulated event.
     weight: f64,
-    /// Whether a failover can raise its normal level for good.
+    /// Whether a failover can permanently raise the signal's normal level.
     follows_leader: bool,
-    /// Queues grow much faster than the traffic does.
+    /// Whether the signal is a queue length, which can grow much faster than traffic.
     is_backlog: bool,
 }
 
 impl Signal {
-    /// Estimates the signal's level in `bins`, without the `omitted` batch.
+    /// Estimates the signal's level over `bins`, excluding the `omitted` batch.
     fn level_in(&self, bins: &[usize], omitted: Option<usize>) -> Baseline {
         let counts: Vec<Counts> = leave_out(&self.batches, omitted)
             .map(|batch| bins.iter().map(|&bin| batch[bin]).sum())
@@ -296,13 +303,15 @@ impl Signal {
     }
 }
 
-/// Returns the excess over `baseline` that the relative tolerance and chance can explain.
+/// Returns the largest excess over `baseline` that still counts as normal, allowing for the
+/// relative tolerance and sampling noise.
 fn allowed_excess(baseline: Baseline, exposure: f64) -> f64 {
     RELATIVE_TOLERANCE * baseline.rate() * exposure
         + STANDARD_ERRORS * baseline.standard_error(exposure)
 }
 
-/// Returns true if no incident can reach a namespace, directly or through something that it shares.
+/// Returns true if no incident can affect the namespace, either directly or through a shared
+/// resource.
 fn is_isolated(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     if case.faults.is_empty() || is_hit_by_fault(case, index) {
@@ -350,7 +359,7 @@ fn is_hit_by_fault(case: &Case, index: NamespaceIx) -> bool {
         })
 }
 
-/// Returns the signals of a namespace, starting with its errors.
+/// Builds a namespace's recovery signals. The error signal is always first.
 fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Signal> {
     /// The smallest rate that summaries print.
     const ANOMALY_FLOOR: f64 = 1e-4;
@@ -364,7 +373,8 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
             .filter_map(|counters| Some(&counters.health.as_ref()?.bins)),
     );
 
-    // Noise in a bystander must not shift the phases of the namespaces that an incident does hit.
+    // Ignore events in an isolated namespace, so its noise can't shift phase boundaries for the
+    // affected ones.
     let is_isolated = is_isolated(case, index);
     let request_signal = |floor, fraction: fn(&HealthBin) -> (u64, u64)| {
         let counts = |(events, requests)| Counts {
@@ -386,7 +396,7 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
     let policy = &case.namespaces[index].policy;
     vec![
         request_signal(ANOMALY_FLOOR, |bin| (bin.disrupted, bin.requests)),
-        // Clients next to the old leader now read from a follower.
+        // After a failover, clients near the old leader read from a follower.
         Signal {
             follows_leader: policy.promotes() || policy.election().is_some(),
             ..request_signal(ANOMALY_FLOOR, |bin| (bin.stale, bin.reads))
@@ -398,7 +408,8 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
     ]
 }
 
-/// Sums the queues of a namespace's stations, because a failover moves load between them.
+/// Builds a namespace's backlog signal. Sums queue lengths across its stations, because a failover
+/// shifts load between them.
 fn backlog_signal(
     trials: &CaseTrials,
     grid: &TimeGrid,
@@ -432,7 +443,7 @@ fn backlog_signal(
         }
     }
 
-    // An average of less than one waiting request per machine is no backlog.
+    // A mean queue length below one request per machine doesn't count as a backlog.
     Signal {
         batches,
         floor: 1.0,
@@ -442,7 +453,7 @@ fn backlog_signal(
     }
 }
 
-/// Compares the calm after an episode with a baseline.
+/// A CUSUM scan that compares the calm period after an episode against a baseline.
 #[derive(Clone, Copy)]
 struct Scan<'a> {
     grid: &'a TimeGrid,
@@ -451,14 +462,15 @@ struct Scan<'a> {
     end_state: &'a [usize],
     /// Whether the episode includes a fault.
     may_fail_over: bool,
-    /// Whether a signal below its baseline is abnormal, too.
+    /// Whether a drop below the baseline also counts as abnormal.
     is_two_sided: bool,
-    /// The factor by which the ongoing incidents alone can raise a request signal.
+    /// The largest factor by which ongoing incidents alone can raise a per-request signal.
     max_rise: f64,
 }
 
 impl Scan<'_> {
-    /// Analyzes the `signals` of every namespace. The bins in `steady` precede the episode.
+    /// Measures settling and recovery times from every namespace's `signals`. `steady_bins` is the
+    /// baseline before the episode.
     fn aftermath(
         self,
         signals: &[Vec<Signal>],
@@ -489,8 +501,8 @@ impl Scan<'_> {
         }
     }
 
-    /// Times the unfinished recoveries again, up to the end of the `next` episode's calm. A mild
-    /// incident doesn't keep the system from recovering.
+    /// Rescans unfinished recoveries through the end of the `next` episode's calm period, since a
+    /// system can keep recovering during a mild incident.
     fn continue_through(
         self,
         next: &Episode,
@@ -514,8 +526,8 @@ impl Scan<'_> {
         }
     }
 
-    /// Returns the level that a signal has to return to. An ongoing incident or a new leader can
-    /// keep it above the baseline, with nothing to recover from.
+    /// Returns the level at which `signal` counts as recovered. An ongoing incident or a new leader
+    /// can legitimately hold this above the baseline.
     fn normal_level(self, signal: &Signal, omitted: Option<usize>) -> Baseline {
         let baseline = signal.level_in(self.baseline, omitted);
         let latest = signal.level_in(self.end_state, omitted);
@@ -570,7 +582,7 @@ impl Scan<'_> {
         time
     }
 
-    /// Returns the time of a recovery that outlasts the calm.
+    /// Returns a right-censored estimate for a recovery that outlasts the calm period.
     fn censored_recovery_time(self, trials: &CaseTrials) -> IntervalEstimate {
         let calm = self.episode.calm_until.since(self.episode.active.end);
         let count = trials.trials.len();
@@ -585,7 +597,8 @@ impl Scan<'_> {
             return (elapsed != Duration::MAX).then(|| self.episode.active.end + elapsed);
         }
 
-        // An ongoing incident can cause errors at any time, so only the end of the calm tells.
+        // An ongoing incident can cause errors at any time, so check only the end of the calm
+        // period.
         let baseline = errors.level_in(self.baseline, None);
         let latest: Counts = final_bins(self.grid, self.episode)
             .map(|bin| errors.counts_in(bin, None))
@@ -605,9 +618,11 @@ impl Scan<'_> {
             .unwrap_or_default()
     }
 
-    /// Returns [`Duration::MAX`] if the signal is still abnormal when the calm ends.
+    /// Returns how long `signal` takes to return to normal, or [`Duration::MAX`] if the calm period
+    /// ends first.
     fn time_to_baseline(self, signal: &Signal, omitted: Option<usize>) -> Duration {
-        /// A peak after this fraction of the calm can't be told from a total that keeps climbing.
+        /// A CUSUM that peaks after this fraction of the calm period is indistinguishable from one
+        /// that is still rising.
         const LATEST_PEAK: f64 = 0.9;
 
         let baseline = self.normal_level(signal, omitted);
@@ -618,7 +633,8 @@ impl Scan<'_> {
             let counts = signal.counts_in(bin, omitted);
             observed = observed + counts;
 
-            // A quiet bin can't save up its allowance, or it would hide a late catch-up burst.
+            // Don't carry over a quiet bin's unused tolerance, which could mask a late catch-up
+            // burst.
             let needed = baseline.excess(counts).abs().max(signal.weight);
             negligible += needed.min(signal.floor * counts.exposure);
 

@@ -1,11 +1,12 @@
-//! Times the recovery from an incident that ends while another fault is still active.
+//! Measures recovery from an incident that ends while another fault is still active.
 //!
-//! Either one could be causing the damage from then on. Say a slowdown ends at 120 s, another fault
-//! ends at 200 s, and the backlog is gone at 210 s. The trend just before 200 s decides:
+//! Either one could be causing any later degradation. Suppose a slowdown ends at 120 s, another
+//! fault ends at 200 s, and the backlog clears at 210 s. Attribution depends on the backlog's trend
+//! just before 200 s:
 //!
-//! - If the backlog was falling, it's left over from the slowdown, and recovery took 90 s.
-//! - If it was rising, the other fault was feeding it, and recovery took 10 s.
-//! - If it was flat, the data can't tell, so the confidence interval covers both.
+//! - Falling: the backlog is left over from the slowdown, and recovery took 90 s.
+//! - Rising: the other fault was feeding it, and recovery took 10 s.
+//! - Flat: the cause is ambiguous, so the confidence interval covers both.
 
 use std::ops::Range;
 
@@ -16,20 +17,22 @@ use edgelag_stats::{Counts, IntervalEstimate};
 use super::{Scan, Signal, allowed_excess};
 use crate::trials::CaseTrials;
 
-/// Damage that stops this soon after a fault ends was caused by that fault.
+/// Degradation that stops within this time of a fault's end is attributed to that fault.
 const ATTRIBUTION_WINDOW: Duration = Duration::from_secs(5);
 
-/// The time from the end of an incident until the faults that outlast it have ended.
+/// The interval from an incident's end until all faults still active at that point have ended.
 pub(super) struct Overlap {
     pub(super) times: Range<Time>,
-    /// The next start of any incident, or [`Time::NEVER`].
+    /// The next incident's start time, or [`Time::NEVER`] if there is none.
     next_start: Time,
-    /// Whether one of those faults started during the incident. Its failover looks like a recovery.
+    /// Whether an overlapping fault started during the incident. The resulting failover can be
+    /// mistaken for recovery.
     has_new_fault: bool,
 }
 
 impl Overlap {
-    /// Finds all overlaps. Permanent faults have none, because they lead to a new steady state.
+    /// Finds all overlaps among `incidents`. Skips permanent faults, which lead to a new steady
+    /// state.
     pub(super) fn find_all(incidents: &[Incident]) -> Vec<Overlap> {
         let temporary = incidents.iter().filter(|incident| !incident.is_permanent);
         let faults = temporary
@@ -58,8 +61,8 @@ impl Overlap {
         overlaps
     }
 
-    /// Raises a namespace's recovery `time` by the damage that the ongoing faults don't explain.
-    /// `last` scans the calm after those faults.
+    /// Extends a namespace's recovery `time` to cover degradation that the overlapping faults don't
+    /// explain. `last_scan` covers the calm period after those faults.
     pub(super) fn extend_recovery(
         &self,
         time: &mut IntervalEstimate,
@@ -101,7 +104,8 @@ impl Overlap {
         }
     }
 
-    /// Compares the last two quarters of the time from the incident's end to `end`.
+    /// Classifies the trend in `signal` by comparing the last two quarters of the interval from the
+    /// overlap's start to `end`.
     fn trend(&self, signal: &Signal, scan: Scan, end: Time) -> Trend {
         let quarter = end.since(self.times.start).half().half();
         let middle = end.earlier_by(quarter);
@@ -140,7 +144,7 @@ fn keep_longer(time: &mut IntervalEstimate, mut other: IntervalEstimate) {
     raise_upper_bound(time, other);
 }
 
-/// Raises the upper confidence bound of `time` to that of `other`.
+/// Raises `time`'s upper confidence bound to `other`'s, if that is higher.
 fn raise_upper_bound(time: &mut IntervalEstimate, other: IntervalEstimate) {
     if let (Some((_, high)), Some((_, other_high))) = (&mut time.interval, other.interval) {
         *high = high.max(other_high);

@@ -1,4 +1,4 @@
-//! Monthly costs: examples calculated by hand, and invariants.
+//! Checks monthly costs against hand calculations and invariants.
 
 mod machines;
 mod systems;
@@ -48,12 +48,14 @@ const CUSTOM_PRICED: &str = indoc! {"
     storage = { each_gb = 0.02, each_region = true }
 "};
 
-/// By hand: a month is 2,592 times 1,000 s, so it has 25.92 million reads, 2.592 million writes and
-/// 259,200 deletions. The price list includes 10 million reads, then 0.50 per million; 1 million
-/// writes, then 5.00; 1 million deletions; and 1 of 3 GB, then 0.50. The other list charges 0.40
-/// per million for all but 5 million reads. Without a cache all reads go to the replicas, and each
-/// transfers 1 MB twice: 25,920 GB. Its requests have units of 300 kB, so each read is four. Three
-/// replicas store 9 GB and are billed for 7.776 million writes.
+/// A month is 2,592 × 1,000 s, which gives 25.92 million reads, 2.592 million writes, and 259,200
+/// deletes.
+///
+/// - `listed` gets 10 million reads, 1 million writes, 1 million deletes, and 1 of its 3 GB free.
+///   Overage costs 0.50 per million reads, 5.00 per million writes, and 0.50 per GB.
+/// - `own` pays 0.40 per million reads after the first 5 million. It has no cache, so each 1 MB
+///   read counts as four 300 kB origin requests, and origin traffic and egress are 25,920 GB each.
+///   The three replicas store 9 GB and are billed for 7.776 million writes.
 #[test]
 fn costs_match_hand_calculation() {
     let scenario = load(&fixed_rate_workload(&format!("{LISTED}{CUSTOM_PRICED}")));
@@ -92,7 +94,7 @@ fn costs_match_hand_calculation() {
     }
 }
 
-/// The results for values of this size behind a cache of 1 MB.
+/// Runs a scenario with a 1 MB cache and the given value size setting.
 fn run_with_value_size(size: &str) -> Summary {
     let namespace = CUSTOM_PRICED
         .replace("size.constant = '1MB'", size)
@@ -108,9 +110,9 @@ fn run_with_value_size(size: &str) -> Summary {
     summary(&scenario, Execution::Sequential)
 }
 
-/// By hand: a value of 10^9 GB never fits into the cache, so the 10,000 reads of a trial fetch
-/// 10^13 GB, and a month has 2,592 times as much. Three replicas store 3,000 such values each. Of
-/// the Pareto sizes, one in 42 has the greatest size, which is 1.8 · 10^10 GB.
+/// A 10^9 GB value never fits in the cache, so a trial's 10,000 reads fetch 10^13 GB (× 2,592 per
+/// month). Each of the three replicas stores 3,000 values. With Pareto sizes, 1 value in 42
+/// saturates at the maximum of 1.8 · 10^10 GB.
 #[test]
 fn huge_byte_totals_do_not_overflow() {
     let constant = run_with_value_size("size.constant = '1000000000GB'");
@@ -128,8 +130,8 @@ fn huge_byte_totals_do_not_overflow() {
     assert!(actual > 10.0 * 1.8e10 * 3.0 * 0.02, "{actual}");
 }
 
-/// Hits count as egress too: eleven reads of 1 MB per second are 11 GB in 1,000 s, and 2,592 times
-/// as much in a month.
+/// Eleven 1 MB reads per second add up to 11 GB of egress in 1,000 s, cached or not. A month is
+/// 2,592 times as long.
 #[test]
 fn hits_count_as_egress_once() {
     let cached = LISTED.replace("count = 3_000", "count = 1").replace(
@@ -147,8 +149,8 @@ fn hits_count_as_egress_once() {
     }
 }
 
-/// The quota accepts one write per second. With a write every 400 ms that is one in three: 1,000 in
-/// 1,200 s, and 2,160 times as many in a month.
+/// Writes arrive every 400 ms against a quota of one per second, so every third write succeeds.
+/// That's 1,000 writes in 1,200 s, and a month is 2,160 times as long.
 #[test]
 fn rejected_writes_cost_nothing() {
     let rate_limited = LISTED
@@ -172,7 +174,7 @@ fn rejected_writes_cost_nothing() {
     assert!((actual - 1_000.0 * 2_160.0).abs() < 1e-6, "{actual}");
 }
 
-/// With operations at regular intervals, half the duration gives the same monthly cost.
+/// Arrivals are evenly spaced, so every duration extrapolates to exactly the same monthly cost.
 #[test]
 fn monthly_cost_is_independent_of_duration() {
     let text = fixed_rate_workload(LISTED);
@@ -183,8 +185,8 @@ fn monthly_cost_is_independent_of_duration() {
     }
 }
 
-/// Student's interval of five costs, each calculated by hand from the reads of a trial; t(4, 0.975)
-/// = 2.776445 (any table).
+/// Recomputes the Student's t interval from the five trials' read counts. Standard tables give t(4,
+/// 0.975) = 2.776445.
 #[test]
 fn cost_interval_matches_per_trial_costs() {
     let text = fixed_rate_workload(LISTED);
@@ -223,7 +225,7 @@ fn cost_interval_matches_per_trial_costs() {
     );
 }
 
-/// Cost never decreases with usage, included usage is free, and cost has no jumps.
+/// Cost must be continuous, nondecreasing in usage, and zero within the free allowance.
 #[test]
 fn cost_increases_with_usage() {
     let mut rng = RngStream::for_trial(6, 0).named("tariffs").rng();
@@ -253,8 +255,8 @@ fn cost_increases_with_usage() {
     }
 }
 
-/// All executions give the same cost, also for responses of varying size. Without a cache, and with
-/// a value for every key, answered bytes equal the bytes from the origin.
+/// Sequential and partitioned execution must agree on cost even when response sizes vary. If there
+/// is no cache and every key has a value, response bytes must also equal origin bytes.
 #[test]
 #[ignore = "slow"]
 fn execution_modes_agree_on_cost() {
@@ -291,7 +293,8 @@ fn execution_modes_agree_on_cost() {
     );
 }
 
-/// The scenario with values of varying size, and a price for everything.
+/// Returns a copy of `sample` with random value sizes and prices for operations, traffic, and
+/// storage.
 fn with_sizes_and_prices(sample: &GeneratedScenario) -> GeneratedScenario {
     let settings = "keys.size.uniform = { min = '10B', max = '9kB' }, \
                     price = { reads.each_million = 1, writes.each_million = 2, \

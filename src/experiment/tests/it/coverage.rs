@@ -1,7 +1,8 @@
-//! Coverage of 95% confidence intervals: scenarios with known answers, run with 400 seeds. Between
-//! 91% and 98.25% of the intervals must contain the true value. A correct interval fails this
-//! once in some thousand runs (binomial distribution, with one point of slack for Student's
-//! assumption of normality).
+//! Checks that 95% confidence intervals achieve their nominal coverage.
+//!
+//! Each test runs a scenario with a known true value under 400 seeds and requires 91% to 98.25%
+//! coverage. The limits come from the binomial distribution, plus one percentage point of slack
+//! because Student's t assumes normality. A correct interval fails once in a few thousand runs.
 
 mod rare_events;
 
@@ -13,7 +14,7 @@ use edgelag_test_support::scenario_text::scenario;
 
 const SEEDS: u32 = 400;
 
-/// The number of seeds whose interval contains each true value.
+/// Counts, for each metric, the seeds whose confidence interval covers the true value.
 fn count_covered<const N: usize>(
     text: &str,
     metrics: impl Fn(&Summary) -> [IntervalEstimate; N],
@@ -39,9 +40,9 @@ fn assert_nominal_coverage(label: &str, covered_count: u32) {
     );
 }
 
-/// Stale reads behind a TTL of 60 s with 0.5 reads/s and 0.05 writes/s: 0.66122 of all reads, and
-/// hits l T / (1 + l T) = 30 / 31. One write makes many reads stale. Intervals that treat reads as
-/// independent would contain the true value less than half of the time.
+/// With a TTL of T = 60 s, λ = 0.5 reads/s, and 0.05 writes/s, the stale rate is 0.66122 and the
+/// hit ratio is λT / (1 + λT) = 30/31. Stale reads are correlated because one write causes many, so
+/// treating reads as independent would give under 50% coverage.
 #[test]
 #[ignore = "slow"]
 fn rate_intervals_cover_true_value() {
@@ -55,7 +56,7 @@ fn rate_intervals_cover_true_value() {
     assert_nominal_coverage("hit ratio", hits);
 }
 
-/// Two variants that differ in the TTL of `kv` and in the latency of `plain`.
+/// A scenario whose two variants differ in `kv`'s TTL and `plain`'s latency.
 const TWO_VARIANTS: &str = r#"
 trials = 10
 warmup = "600s"
@@ -94,13 +95,13 @@ namespace.kv.cache.edge.ttl = "20s"
 network.legs.read_request.exponential.mean = "12ms"
 "#;
 
-/// The intervals of one difference, over all seeds.
+/// Confidence interval statistics for one difference between variants, accumulated across seeds.
 #[derive(Debug, Default)]
 struct IntervalStats {
     covered_count: u32,
-    /// The sum of their half-widths.
+    /// Sum of the paired intervals' half-widths.
     paired: f64,
-    /// The same if the variants were independent.
+    /// Sum of the half-widths that treating the variants as independent would give.
     unpaired: f64,
 }
 
@@ -120,11 +121,12 @@ fn half_width(estimate: IntervalEstimate) -> f64 {
         .map_or(0.0, |(_, high)| high - estimate.value)
 }
 
-/// Stale reads behind a TTL T with read rate l and write rate m: of the 1 + l T reads of a cycle, l
-/// (T − (1 − e^(−m T)) / m) are stale. For l = 0.5/s and m = 0.05/s that is 0.661222 with 60 s and
-/// 0.334436 with 20 s (the fetch time of 10 ms changes both by less than 0.001). Also exponential
-/// latencies with means of 10 and 12 ms, whose medians differ by 2 ln 2 ms. Unpaired variants would
-/// have wider intervals.
+/// Paired intervals must cover the true difference and be narrower than unpaired ones.
+///
+/// With TTL T, read rate λ, and write rate μ, a cache cycle has 1 + λT reads, of which λ(T − (1 −
+/// e^(−μT)) / μ) are stale. At λ = 0.5/s and μ = 0.05/s, the stale rate is 0.661222 for T = 60 s
+/// and 0.334436 for T = 20 s. The 10 ms fetch shifts both by less than 0.001. Latencies are
+/// exponential with means of 10 and 12 ms, so the medians differ by 2 ln 2 ms.
 #[test]
 #[ignore = "slow"]
 fn difference_intervals_cover_true_value() {
@@ -165,7 +167,7 @@ fn difference_intervals_cover_true_value() {
     }
 }
 
-/// Latencies that are exponential with mean 10 ms: median 10 ln 2, 99th percentile 10 ln 100, in
+/// Latency is exponential with a 10 ms mean, so the median is 10 ln 2 ms and the p99 is 10 ln 100
 /// ms.
 #[test]
 #[ignore = "slow"]

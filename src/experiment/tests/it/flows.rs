@@ -1,4 +1,4 @@
-//! The rows and metrics of flows, and their role in thresholds and comparisons.
+//! Tests flow metrics and the thresholds that use them.
 
 use indoc::indoc;
 
@@ -16,7 +16,7 @@ use edgelag_test_support::lab;
 use edgelag_test_support::lab::assert_near;
 use edgelag_test_support::scenario_text::SMALL;
 
-/// The results of a scenario with one case.
+/// A single-case scenario and its results.
 struct Run {
     scenario: Scenario,
     results: ExperimentResults,
@@ -57,7 +57,7 @@ fn by_cause(cause: FlowFailure) -> MetricKey {
     MetricKey::flow_failures_by(cause)
 }
 
-/// Half of the flows take 0.2 s without a retry, and half 3.2 s with three.
+/// Half the flows finish in 0.2 s with no retries. The rest need three retries and take 3.2 s.
 #[test]
 fn successful_flows_report_time_and_retries() {
     let run = Run::new(SIGNUP);
@@ -70,7 +70,8 @@ fn successful_flows_report_time_and_retries() {
     assert_eq!(run.number(max_retries), 3.0);
 }
 
-/// The last attempt is after 2.2 s, so all flows from `a` fail, although they read at `b`.
+/// Flows from `a` run out of retries at 2.2 s, so they all fail. The failures count toward `a` even
+/// though the reads happen at `b`.
 #[test]
 fn failures_are_grouped_by_cause_and_user_location() {
     let run = Run::new(&with_two_retries());
@@ -98,8 +99,9 @@ fn flow_time_is_missing_when_all_flows_fail() {
     );
 }
 
-/// With n independent chances, the bound for an event that never occurred is 1 − 0.05^(1/n). There
-/// are 4 × 5 deployments, not 10,000 visits; but each of 4 × 200 signups tests its own write.
+/// With no failures and an effective sample size of n, the upper bound is 1 − 0.05^(1/n). For the
+/// cached site, n counts the 4 × 5 deployments rather than the 10,000 visits. All 4 × 200 signups
+/// count, since each tests its own write.
 #[test]
 fn zero_failure_bound_depends_on_change_count() {
     for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
@@ -122,7 +124,8 @@ fn zero_failure_bound_depends_on_change_count() {
     );
 }
 
-/// Writes of one key alone make no version that belongs to a change.
+/// Versions created by standalone single-key writes aren't part of any deployment, so the count
+/// stays at 20.
 #[test]
 fn standalone_writes_do_not_count_as_changes() {
     let editors = indoc! {"
@@ -177,7 +180,8 @@ fn flow_without_changes_is_untested_despite_other_flows() {
     assert_eq!(other_flow_check.status, Status::Pass);
 }
 
-/// Pages stay for a day, so most visits fail. That takes hours, which pass before the measurement.
+/// Pages are cached for a day but old versions are dropped after 5 h, so most visits fail. Those
+/// hours elapse before measurement starts.
 #[test]
 #[ignore = "slow"]
 fn short_run_detects_versions_dropped_after_hours() {
@@ -217,7 +221,7 @@ fn deployment_counts_only_when_selected_or_failing() {
         5.0,
     );
 
-    // Its site is down all the time, which the visitors do not notice.
+    // Take the deployer's location down for the whole run. Visitors are unaffected.
     let cut_off = CACHED_SITE
         .replace("b = {} }", "b = {}, c = {} }")
         .replace("[client.deploy]\nat = \"a\"", "[client.deploy]\nat = 'c'");
@@ -235,7 +239,8 @@ fn deployment_counts_only_when_selected_or_failing() {
     assert_eq!(failure_rate.flow.as_deref(), Some("deploy"));
 }
 
-/// The users' own site is down for 20 of 100 s, so their first step fails at once.
+/// The users' location is down for 20 s out of 100. During the outage, the first step fails
+/// immediately.
 #[test]
 fn flow_failures_default_to_fault_period() {
     let text = r#"

@@ -1,5 +1,5 @@
-//! Percentiles are those of all trials together: one value that occurs, with an interval that
-//! covers.
+//! Checks that percentiles are pooled across trials. The estimate must be a value that actually
+//! occurs, and its confidence interval must cover the true percentile.
 
 use std::collections::BTreeMap;
 
@@ -44,9 +44,10 @@ fn geo_profile_is_reported_only_when_used() {
     }
 }
 
-/// A change passes two timers of 30 s, whose phases each trial draws once. Its delay is the sum of
-/// two uniform times, whose p99 is 60 s − 30 s · √0.02 = 55.76 s. The mean of the trials' p99 is
-/// 44.7 s. In the long run, a trial has the 1,000 values that such a mean needed.
+/// A write waits for two 30 s batch timers whose phases are drawn once per trial. The delay is a
+/// sum of two uniforms, so its p99 is 60 s − 30 s · √0.02 = 55.76 s. Averaging per-trial p99s would
+/// give 44.7 s. The longer duration gives each trial the 1,000 samples that used to trigger such
+/// averaging.
 #[test]
 #[ignore = "slow"]
 fn percentile_is_independent_of_duration() {
@@ -88,8 +89,8 @@ fn percentile_is_independent_of_duration() {
     }
 }
 
-/// Half of the users are beside the replica, where a read takes about 4 ms. The others need more
-/// than 250 ms. The mean of the trials' medians was 97 ms.
+/// Latency is bimodal: half the users are next to the replica (about 4 ms) and half are far away
+/// (over 250 ms). Averaging per-trial medians used to report 97 ms.
 #[test]
 fn bimodal_median_falls_in_one_mode() {
     for replica in ["FRA", "SYD"] {
@@ -109,8 +110,8 @@ fn bimodal_median_falls_in_one_mode() {
     }
 }
 
-/// Eight locations with edge caches, as in the quickstart. The slowest location has an eighth of
-/// the writes, so their p90 lies beside a gap.
+/// A quickstart-like scenario with eight edge caches. The slowest location issues an eighth of the
+/// writes, which puts the write p90 next to a gap in the latency distribution.
 const EIGHT_LOCATIONS: &str = r#"
     trials = 5
     warmup = "4s"
@@ -132,8 +133,8 @@ const EIGHT_LOCATIONS: &str = r#"
     access.lognormal = { median = "2ms", sigma = 0.5 }
 "#;
 
-/// 920 to 980 of 1,000 runs must have an interval that contains the true value. That comes from a
-/// run that is 300 times as long, with another seed.
+/// Coverage over 1,000 runs must be between 92% and 98%. A separately seeded run 300 times as long
+/// provides the reference values.
 #[test]
 #[ignore = "slow"]
 fn latency_intervals_cover_true_percentiles() {

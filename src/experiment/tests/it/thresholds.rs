@@ -1,4 +1,4 @@
-//! Checks of thresholds, and the search for the best case that meets them.
+//! Tests threshold verdicts and the search for the best passing case.
 
 mod checks;
 mod incidents;

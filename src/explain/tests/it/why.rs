@@ -1,4 +1,4 @@
-//! Explanations of stale reads match what happened in the trial.
+//! Checks stale-read explanations against what actually happened in the trial.
 
 use edgelag_experiment::ExperimentResults;
 use edgelag_explain::{Example, Narrative, StaleKey};
@@ -9,8 +9,8 @@ mod lost_updates;
 mod published;
 mod statements;
 
-/// Explains reads of random scenarios of all policies with faults. Each is in the history as a
-/// stale read, and has a chart whose texts can be read.
+/// Generates random scenarios with faults under every policy. Each explained read must be stale
+/// according to the history, and its chart labels must be legible.
 #[test]
 #[ignore = "slow"]
 fn explains_stale_read_under_any_policy() {

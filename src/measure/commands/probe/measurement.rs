@@ -1,4 +1,5 @@
-//! Writes numbered versions to a new key of a real store, and reads the key at the same time.
+//! Drives the probe workload: writes increasing versions to a fresh key in a real store while
+//! concurrent readers poll it.
 
 #![expect(
     clippy::disallowed_methods,
@@ -20,32 +21,32 @@ use super::process::{Output, Process, ProcessError};
 use super::process_tag::ProcessTag;
 use crate::args::{ProbeArgs, StoreCommand};
 
-/// The greatest number of simultaneous reads at a location.
+/// The maximum number of concurrent reads per location.
 pub(super) const READERS: u32 = 8;
-/// How soon the probe notices a signal.
+/// How often a sleeping thread checks for signals.
 const SIGNAL_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// How much of an unexpected output a message shows.
+/// Messages truncate unexpected command output to this length.
 const MAX_QUOTED_CHARACTERS: usize = 200;
 
-/// A measurement with the commands of the user. Dropping it kills what they have left running.
+/// A single probe run. Dropping it kills any processes that the user's commands left behind.
 pub(super) struct Probe<'a> {
     args: &'a ProbeArgs,
     signals: &'a Signals,
-    /// A random key, so that no data of the user is overwritten.
+    /// The test key, randomized to avoid overwriting user data.
     pub(super) key: String,
-    /// How long the measurement takes unless a signal ends it.
+    /// The planned run time. A signal can end the run early.
     pub(super) duration: Duration,
     tag: ProcessTag,
-    /// How many commands have been started.
     next_command_id: AtomicU64,
 }
 
-/// The reads at one location. They are numbered, and due at multiples of `--read-every`.
+/// The schedule shared by one location's reader threads. Read `n` is due at `n` times
+/// `--read-every`.
 struct ReadSchedule<'a> {
     get: &'a StoreCommand,
-    /// The number of the first read that no reader has taken.
+    /// The index of the next unclaimed read.
     next: AtomicU64,
-    /// How many reads began before the next one was due.
+    /// The number of reads that started before the following read was due.
     on_time_reads: AtomicU64,
 }
 
@@ -62,8 +63,8 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// Writes version 0 and waits until all readers see it, which shows that the commands work.
-    /// After a signal it returns at once, with or without an error.
+    /// Verifies that the commands work by writing version 0 and waiting for every location to see
+    /// it. If a signal arrives, returns early with either `Ok` or `Err`.
     pub(super) fn write_first_value(&self) -> Result<TimedOperation<'a>, CliError> {
         let put = &self.args.put;
         let start = Instant::now();
@@ -90,7 +91,7 @@ impl<'a> Probe<'a> {
         write_started_at: Instant,
         put_output: &str,
     ) -> Result<(), CliError> {
-        // Only the first attempt shows its errors; the others would repeat them.
+        // Show stderr for the first attempt only, since retries would repeat the same errors.
         let mut stderr = Stdio::inherit();
 
         loop {
@@ -117,13 +118,14 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// Starts a command for the first value. Unlike later, it is an error if that is impossible.
+    /// Spawns a command that writes or reads the initial value. A spawn failure is fatal during
+    /// this setup phase.
     fn spawn_setup(&self, command: &StoreCommand, stderr: Stdio) -> Result<Process, CliError> {
         self.spawn(command, 0, stderr)
             .map_err(|error| CliError::user(format!("cannot run `{}`: {error}", command.program())))
     }
 
-    /// Writes and reads until the time is over, or a signal arrives.
+    /// Runs the workload until the duration elapses or a signal arrives.
     pub(super) fn measure(&self, first_write: TimedOperation<'a>) -> Measurement<'a> {
         let mut schedules = Vec::new();
         for get in &self.args.get {
@@ -167,8 +169,8 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// The times are independent, so that they have no relation to the times of reads and of
-    /// expiring caches.
+    /// Issues writes at independent, uniformly random times, so that they can't phase-lock with
+    /// reads or cache expiration.
     fn write_at_random_times(&self, start: Instant) -> Vec<TimedOperation<'a>> {
         let mut times = Vec::new();
         for _ in 0..self.args.writes {
@@ -187,14 +189,16 @@ impl<'a> Probe<'a> {
         writes
     }
 
-    /// Reads in turn with the other readers of a location. One reader alone would skip reads while
-    /// the store is slow, as in a miss of a cache, when responses are fresh (coordinated omission).
+    /// Runs one reader thread, claiming reads from the location's shared schedule.
+    ///
+    /// Using several readers avoids coordinated omission. A lone reader would skip reads whenever
+    /// the store is slow, such as during a cache miss, which is exactly when responses are fresh.
     fn run_reader(&self, schedule: &ReadSchedule<'a>, start: Instant) -> Vec<TimedOperation<'a>> {
         let interval = self.args.read_every;
 
         let mut reads = Vec::new();
         loop {
-            // Missed reads are skipped. To catch up would give too much weight to this moment.
+            // Skip missed slots. A catch-up burst would oversample this moment.
             let current = self.intervals_in(start.elapsed());
             schedule.next.fetch_max(current, Ordering::Relaxed);
             let slot = schedule.next.fetch_add(1, Ordering::Relaxed);
@@ -206,7 +210,8 @@ impl<'a> Probe<'a> {
 
             let read_start = Instant::now();
             let process = self.spawn(schedule.get, 0, Stdio::null());
-            // On a busy machine, starting the process can take longer than waking up.
+            // Check for lateness after spawning, which can take longer than the wakeup on a busy
+            // machine.
             if start.elapsed() < due + interval {
                 schedule.on_time_reads.fetch_add(1, Ordering::Relaxed);
             }
@@ -214,12 +219,12 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// How many whole intervals between reads a time has.
+    /// Returns the number of whole `--read-every` intervals in `time`.
     fn intervals_in(&self, time: Duration) -> u64 {
         (time.as_nanos() / self.args.read_every.as_nanos()) as u64
     }
 
-    /// Returns `false` as soon as a signal arrives.
+    /// Sleeps until `deadline` and returns `true`, or returns `false` early if a signal arrives.
     fn sleep_until(&self, deadline: Instant) -> bool {
         while self.signals.exit_code().is_none() {
             let remaining = deadline.saturating_duration_since(Instant::now());
@@ -266,7 +271,7 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// Starts a command on the key. If it writes, its value is that of `version`.
+    /// Spawns `command` against the test key. For a write, `version` determines the value.
     fn spawn(&self, command: &StoreCommand, version: u64, stderr: Stdio) -> io::Result<Process> {
         let value = format!("{}{version}", self.value_prefix());
         let argv = command.expand(&self.key, &value);
@@ -274,12 +279,13 @@ impl<'a> Probe<'a> {
         Process::spawn(&argv, self.tag.child(id), stderr)
     }
 
-    /// During the measurement, a command that could not be started is a failed operation.
+    /// Waits for a command's output. A spawn error counts as a failed operation and doesn't abort
+    /// the run.
     fn finish(&self, process: io::Result<Process>) -> Result<Output, ProcessError> {
         process?.finish(self.args.limit, self.signals)
     }
 
-    /// What a read that has succeeded with this output has found.
+    /// Parses the output of a successful read.
     fn parse_value(&self, output: &str) -> Value {
         match self.parse_version(output) {
             Some(version) => Value::Version(version),
@@ -289,15 +295,15 @@ impl<'a> Probe<'a> {
         }
     }
 
-    /// The newest version in an output. It may contain other text, and earlier versions, as the
-    /// response of a store with siblings or with a log does.
+    /// Extracts the highest version from `output`. The output may include unrelated text, as well
+    /// as older versions if the store returns siblings or a log.
     fn parse_version(&self, output: &str) -> Option<u64> {
         let prefix = self.value_prefix();
         let after_prefixes = output.split(&prefix).skip(1);
         after_prefixes.filter_map(leading_number).max()
     }
 
-    /// A value is this text, followed by its version.
+    /// Returns the text that precedes the version number in every written value.
     fn value_prefix(&self) -> String {
         format!("{}-version-", self.key)
     }
@@ -318,7 +324,7 @@ fn excerpt(output: &str) -> String {
     output.trim().chars().take(MAX_QUOTED_CHARACTERS).collect()
 }
 
-/// The standard library has random numbers only for hash tables.
+/// Returns a random number via `RandomState`, the only source of randomness in `std`.
 fn random() -> u64 {
     RandomState::new().hash_one(())
 }

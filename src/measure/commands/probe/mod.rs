@@ -1,4 +1,5 @@
-//! `edgelag probe`: measures with commands of the user how stale the reads of a real store are.
+//! `edgelag probe`: measures staleness in a real store by running user-supplied read and write
+//! commands.
 
 mod measurement;
 mod operation;
@@ -20,7 +21,7 @@ use crate::history::MeasuredHistory;
 use crate::visibility::{Visibility, visibility};
 use measurement::Probe;
 
-/// Measures, writes all operations to a file, and prints a summary.
+/// Runs the probe, saves its history to a file, and prints a summary.
 pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
     let out = args.force.claim(&args.out)?;
 
@@ -53,7 +54,8 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
     problems::warn_late_reads(&measurement);
     if let Some(code) = signals.exit_code() {
         if problems::check_writes(&measurement).is_ok() {
-            // After a hangup, the terminal is gone. The file has everything.
+            // Printing can fail after SIGHUP because the terminal is gone. The results are already
+            // saved.
             let _ = print_summary(&csv);
         }
         return Ok(ExitCode::from(code));
@@ -66,7 +68,8 @@ pub(crate) fn probe(args: &ProbeArgs) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Checks the text of the file, so that `edgelag validate` later finds the same numbers in it.
+/// Prints a summary for each location. Works from the serialized CSV so that the numbers match what
+/// `edgelag validate` later computes from the file.
 fn print_summary(csv: &str) -> Result<(), CliError> {
     let history = MeasuredHistory::read(csv).map_err(CliError::user)?;
     let locations = visibility(&history).map_err(CliError::user)?;
@@ -83,7 +86,7 @@ fn print_summary(csv: &str) -> Result<(), CliError> {
     print(&text)
 }
 
-/// What the reads at a location show, for people.
+/// Formats one location's stale-read rate, median read latency, and time to visibility.
 fn format_summary(location: &str, reads: &Visibility) -> String {
     let stale = match reads.stale_rate() {
         Some(rate) => format_estimate(&rate, Unit::Fraction),
@@ -101,7 +104,7 @@ fn format_summary(location: &str, reads: &Visibility) -> String {
     text
 }
 
-/// The bounds of the time after which this share of the writes is visible.
+/// Formats the bounds on time to visibility at quantile `q`.
 fn format_delay(reads: &Visibility, q: f64) -> String {
     match reads.time_to_visibility(q) {
         (0.0, f64::INFINITY) => "needs more writes".to_owned(),

@@ -1,4 +1,4 @@
-//! The reads and writes of a probe, and their history.
+//! Stores a probe's operations and serializes them as a history file.
 
 use std::time::Instant;
 
@@ -7,43 +7,44 @@ use edgelag_model::workload::OpKind;
 use super::process::ProcessError;
 use crate::commands::files::HISTORY_COLUMNS;
 
-/// A read or a write of the probe.
+/// A read or write issued by the probe.
 pub(super) struct TimedOperation<'a> {
     pub(super) location: &'a str,
     pub(super) kind: OpKind,
     pub(super) value: Value,
     pub(super) start: Instant,
-    /// When the command answered, or why it did not.
+    /// When the response arrived, or the error if the command failed.
     pub(super) end: Result<Instant, ProcessError>,
 }
 
-/// What an operation has written or read.
+/// The value that an operation wrote or read.
 pub(super) enum Value {
     Version(u64),
-    /// A read has succeeded without a value of the probe: the store has lost the key.
+    /// The read succeeded but returned none of the probe's values, which implies that the store
+    /// lost the key.
     Missing {
-        /// The beginning of what the command printed instead.
+        /// The command's output, truncated.
         output: String,
     },
-    /// A read has failed.
+    /// The read failed.
     Unknown,
 }
 
-/// Everything that a probe has measured.
+/// The raw results of a probe run.
 pub(super) struct Measurement<'a> {
-    /// The write of version 0, which all locations had seen before `start`.
+    /// The setup write (version 0). Every location observed it before `start`.
     pub(super) first_write: TimedOperation<'a>,
     pub(super) start: Instant,
-    /// In the order of their start.
+    /// Sorted by start time.
     pub(super) operations: Vec<TimedOperation<'a>>,
-    /// How many reads were due, at all locations together.
+    /// The number of reads scheduled across all locations.
     pub(super) scheduled_reads: u64,
-    /// How many of them began before the next one was due.
+    /// The number of reads that started before the following read was due.
     pub(super) on_time_reads: u64,
 }
 
 impl<'a> Measurement<'a> {
-    /// The measured writes.
+    /// Returns all writes except `first_write`.
     pub(super) fn writes(&self) -> Vec<&TimedOperation<'a>> {
         self.operations
             .iter()
@@ -58,10 +59,11 @@ impl<'a> Measurement<'a> {
             .collect()
     }
 
-    /// The operations on `key` in the format of `edgelag history export`.
+    /// Serializes the run as operations on `key`, in `edgelag history export` format.
     pub(super) fn to_csv(&self, key: &str) -> String {
         let mut text = format!("{HISTORY_COLUMNS}\n");
-        // Without the first write, a checker would take a missing value for the initial one.
+        // Include the setup write, or a consistency checker would mistake a lost key for the
+        // initial state.
         text.push_str(&self.csv_row(&self.first_write, key));
         for operation in &self.operations {
             text.push_str(&self.csv_row(operation, key));
@@ -72,13 +74,13 @@ impl<'a> Measurement<'a> {
     fn csv_row(&self, operation: &TimedOperation, key: &str) -> String {
         let (value, version) = match operation.value {
             Value::Version(version) => (version.to_string(), version.to_string()),
-            // No value is older than none.
+            // A missing value ranks as the oldest version.
             Value::Missing { .. } => (String::new(), "0".to_owned()),
             Value::Unknown => (String::new(), String::new()),
         };
         let (end, status) = match operation.end {
             Ok(end) => (self.offset_nanos(end).to_string(), "ok"),
-            // A write without a response may have taken effect.
+            // The outcome is indeterminate: an unacknowledged write may still have been applied.
             Err(_) => (String::new(), "info"),
         };
 
@@ -88,7 +90,7 @@ impl<'a> Measurement<'a> {
         format!("{location},{kind},{key},{value},{start},{end},{status},{version}\n")
     }
 
-    /// A time counted from the start of the measurement; negative before it.
+    /// Converts `time` to nanoseconds since the run started. Earlier times are negative.
     fn offset_nanos(&self, time: Instant) -> i128 {
         match time.checked_duration_since(self.start) {
             Some(elapsed) => elapsed.as_nanos().cast_signed(),

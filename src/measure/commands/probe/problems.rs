@@ -1,4 +1,4 @@
-//! What makes a measurement doubtful or useless.
+//! Sanity checks that flag unreliable or unusable probe results.
 
 use itertools::Itertools;
 
@@ -10,10 +10,12 @@ use super::operation::{Measurement, TimedOperation, Value};
 use super::process::ProcessError;
 use crate::args::ProbeArgs;
 
-/// A smaller share of late reads hardly moves the results, and occurs on any machine.
+/// The late-read fraction above which the probe warns. Lower rates occur on any machine and barely
+/// affect the results.
 const MAX_LATE_FRACTION: f64 = 0.1;
 
-/// Warns of failed operations and of missing values, each with a count and the first example.
+/// Warns about failed operations and missing values. Each warning includes a count and the first
+/// occurrence.
 pub(super) fn warn_bad_responses(measurement: &Measurement, args: &ProbeArgs) {
     warn_failures(&measurement.writes(), "writes");
 
@@ -28,7 +30,7 @@ fn warn_failures(operations: &[&TimedOperation], name: &str) {
     let mut failures = Vec::new();
     for operation in operations {
         match &operation.end {
-            // The store is not to blame for a signal.
+            // An interrupt isn't a store failure.
             Ok(_) | Err(ProcessError::Interrupted) => {}
             Err(failure) => failures.push(failure),
         }
@@ -61,12 +63,13 @@ fn warn_missing_values(reads: &[&TimedOperation], location: &str) {
     }
 }
 
-/// Reads that wait for the machine or for one another miss the moments in which the store is slow.
+/// Warns if too many reads missed their slot. Reads held up by a busy machine or by other reads
+/// undersample the store's slow periods.
 pub(super) fn warn_late_reads(measurement: &Measurement) {
     let due = measurement.scheduled_reads;
     let late = due.saturating_sub(measurement.on_time_reads);
 
-    // A single read can be late on any machine, or be cut off by a signal.
+    // Always allow one late read, which scheduling jitter or a signal can cause on any machine.
     if late > 1 && late as f64 > due as f64 * MAX_LATE_FRACTION {
         print_message(&format!(
             "warning: {late} of {due} reads were late or not sent, so the results may be wrong\n  \
@@ -76,7 +79,8 @@ pub(super) fn warn_late_reads(measurement: &Measurement) {
     }
 }
 
-/// Writes run one after the other, so slow ones can leave no time for the last.
+/// Warns if the run ended before all planned writes were sent. Writes are sequential, so slow ones
+/// can push the rest past the deadline.
 pub(super) fn warn_unsent_writes(measurement: &Measurement, planned: u32) {
     let sent = measurement.writes().len();
     if sent < planned as usize {
@@ -86,7 +90,8 @@ pub(super) fn warn_unsent_writes(measurement: &Measurement, planned: u32) {
     }
 }
 
-/// Fails if no measured write has succeeded: then no read can be stale, whatever the store does.
+/// Fails if no write succeeded after setup. Without a newer version, no read could be stale,
+/// regardless of how the store behaves.
 pub(super) fn check_writes(measurement: &Measurement) -> Result<(), CliError> {
     if any_succeeded(&measurement.writes()) {
         return Ok(());
@@ -96,7 +101,7 @@ pub(super) fn check_writes(measurement: &Measurement) -> Result<(), CliError> {
     ))
 }
 
-/// Fails if a location has no successful read.
+/// Fails unless every location had at least one successful read.
 pub(super) fn check_reads(measurement: &Measurement, args: &ProbeArgs) -> Result<(), CliError> {
     for get in &args.get {
         if !any_succeeded(&measurement.reads_at(&get.location)) {

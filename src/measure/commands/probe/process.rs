@@ -1,4 +1,4 @@
-//! Runs a program of the user with a limit of time, and leaves none of its processes behind.
+//! Runs a user-supplied command with a timeout, without leaking child processes.
 
 #![expect(
     clippy::disallowed_methods,
@@ -17,21 +17,21 @@ use edgelag_cli::signals::Signals;
 
 use super::process_tag::ProcessTag;
 
-/// A longer output is cut off.
+/// Output is truncated at this size.
 const MAX_OUTPUT_BYTES: u64 = 1 << 20;
-/// How soon a signal or the limit stops a program.
+/// How often to check for a signal or timeout while waiting for output.
 const CHECK_INTERVAL: Duration = Duration::from_millis(10);
-/// How often a program that has closed its output is asked whether it has ended.
+/// How often to poll for exit once the child has closed stdout.
 const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// What a program has printed.
+/// A command's captured stdout.
 pub(super) struct Output {
     pub(super) text: String,
-    /// When the output ended. The program may have needed longer to exit.
+    /// When the output ended. The process may have exited later.
     pub(super) ended_at: Instant,
 }
 
-/// Why a program returned no result.
+/// An error from running a command.
 #[derive(Debug, Error)]
 pub(super) enum ProcessError {
     #[error("could not run: {0}")]
@@ -44,7 +44,7 @@ pub(super) enum ProcessError {
     Interrupted,
 }
 
-/// A running program. Dropping it kills the program and its process group.
+/// A running child process. Dropping it kills the child's entire process group.
 pub(super) struct Process {
     child: Child,
     tag: ProcessTag,
@@ -52,7 +52,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    /// Starts the program that is the first of `words`, and sends its standard error to `errors`.
+    /// Spawns the command line `argv`, capturing stdout and redirecting standard error to `stderr`.
     pub(super) fn spawn(argv: &[String], tag: ProcessTag, stderr: Stdio) -> io::Result<Process> {
         let mut command = Command::new(&argv[0]);
         command
@@ -61,7 +61,8 @@ impl Process {
             .stdout(Stdio::piped())
             .stderr(stderr);
         tag.apply_to(&mut command);
-        // Its children inherit the group. It also keeps Ctrl-C from looking like a failing store.
+        // A new process group lets us kill descendants too. It also shields the child from Ctrl-C,
+        // which would look like a store failure.
         #[cfg(unix)]
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
 
@@ -72,14 +73,15 @@ impl Process {
         })
     }
 
-    /// Waits until the program has succeeded, at most until `limit` after its start.
+    /// Waits for the process to exit successfully and returns its output. `timeout` is measured
+    /// from spawn time.
     pub(super) fn finish(
         mut self,
         timeout: Duration,
         signals: &Signals,
     ) -> Result<Output, ProcessError> {
         let result = self.wait(timeout, signals);
-        // Commands that hang must not pile up until the end of the probe.
+        // Kill hung descendants now, so that they don't accumulate over the run.
         if matches!(result, Err(ProcessError::TimedOut)) {
             self.tag.kill_processes();
         }
@@ -96,14 +98,15 @@ impl Process {
                 Err(RecvTimeoutError::Timeout) => self.check_canceled(timeout, signals)?,
                 Err(RecvTimeoutError::Disconnected) => unreachable!("the reader always sends"),
             }
-            // A process that the program has left in the background would keep the output open.
+            // Once the child exits, kill any background descendants, which would hold the pipe
+            // open.
             if self.child.try_wait()?.is_some() {
                 self.kill();
                 self.tag.kill_processes();
             }
         };
 
-        // The program can close its output and continue.
+        // The child may keep running after it closes stdout.
         loop {
             match self.child.try_wait()? {
                 Some(status) if status.success() => return Ok(output),
@@ -114,7 +117,7 @@ impl Process {
         }
     }
 
-    /// Fails if the program must not run any longer.
+    /// Fails if a signal has arrived or the timeout has expired.
     fn check_canceled(&self, timeout: Duration, signals: &Signals) -> Result<(), ProcessError> {
         if signals.exit_code().is_some() {
             return Err(ProcessError::Interrupted);
@@ -125,7 +128,8 @@ impl Process {
         Ok(())
     }
 
-    /// Errors only mean that nothing is left to kill.
+    /// Kills the child and its process group. Ignores errors, which just mean that the processes
+    /// are already gone.
     fn kill(&mut self) {
         #[cfg(unix)]
         {
@@ -139,16 +143,16 @@ impl Process {
 impl Drop for Process {
     fn drop(&mut self) {
         self.kill();
-        // This only removes the entry in the table of processes.
+        // Reap the zombie.
         let _ = self.child.wait();
     }
 }
 
-/// Reads on a thread of its own, because reading from a pipe has no timeout.
+/// Drains `stdout` on a dedicated thread, because pipe reads don't support timeouts.
 fn read_in_background(stdout: ChildStdout) -> io::Result<Receiver<io::Result<Output>>> {
     let (sender, receiver) = mpsc::channel();
     thread::Builder::new().spawn(move || {
-        // Nobody waits for it after the limit.
+        // The receiver is gone if the command timed out.
         let _ = sender.send(read_output(stdout));
     })?;
     Ok(receiver)

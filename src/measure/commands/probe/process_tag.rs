@@ -1,27 +1,29 @@
-//! Finds the processes of a command that have left its process group, as `timeout` and `setsid` do.
+//! Cleans up descendants that escape a command's process group, as they do under `timeout` or
+//! `setsid`.
 //!
-//! They still inherit its environment, so a variable there marks them. A subreaper could adopt
-//! them, but would not know to which of the simultaneous commands they belong.
+//! These processes still inherit the environment, so we tag each command with an environment
+//! variable. A subreaper could adopt them instead, but couldn't tell which concurrent command they
+//! came from.
 
 use std::process::Command;
 
 const ENV_VAR: &str = "EDGELAG_PROBE";
 
-/// Identifies the processes of a probe, or those of one of its commands.
+/// A hierarchical tag that identifies the processes spawned by a probe or by one of its commands.
 pub(super) struct ProcessTag {
-    /// Ends with a slash, so that the mark of part 1 is not a prefix of the mark of part 10.
+    /// Always ends in a slash, so that child 1's tag isn't a prefix of child 10's.
     path: String,
 }
 
 impl ProcessTag {
-    /// The mark of a probe. No other probe may have the same key.
+    /// Creates a probe's root tag. `key` must be unique across probes.
     pub(super) fn new(key: &str) -> ProcessTag {
         ProcessTag {
             path: format!("{key}/"),
         }
     }
 
-    /// The mark of a numbered part of these processes.
+    /// Creates a tag nested under this one.
     pub(super) fn child(&self, id: u64) -> ProcessTag {
         ProcessTag {
             path: format!("{}{id}/", self.path),
@@ -32,20 +34,22 @@ impl ProcessTag {
         command.env(ENV_VAR, &self.path);
     }
 
-    /// Kills all processes with this mark or that of a part. It looks at every process of the
-    /// machine, which is too slow to do after each read. Only Linux shows their environments.
+    /// Kills every process with this tag or a nested one.
+    ///
+    /// This scans all processes on the machine, so it is too slow to call after every read. It
+    /// needs Linux's `/proc` and is a no-op elsewhere.
     pub(super) fn kill_processes(&self) {
         let entry = format!("{ENV_VAR}={}", self.path);
         kill_processes_with(entry.as_bytes());
     }
 }
 
-/// Kills the processes that have an entry with this beginning in their environment.
+/// Kills every process with an environment entry that starts with `prefix`.
 #[cfg(target_os = "linux")]
 fn kill_processes_with(prefix: &[u8]) {
     use rustix::process::{Pid, Signal, kill_process};
 
-    // A process can start another one before it is killed, so search until none is new.
+    // A process can fork before we kill it, so rescan until no new PIDs turn up.
     let mut killed = std::collections::BTreeSet::new();
     loop {
         let killed_before = killed.len();
@@ -53,7 +57,7 @@ fn kill_processes_with(prefix: &[u8]) {
             if killed.insert(pid)
                 && let Some(process) = Pid::from_raw(pid)
             {
-                // It may have ended by itself.
+                // The process may have already exited.
                 let _ = kill_process(process, Signal::KILL);
             }
         }

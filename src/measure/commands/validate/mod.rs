@@ -1,4 +1,4 @@
-//! `edgelag validate`: compares what a scenario predicts with what the user has measured.
+//! `edgelag validate`: checks a scenario's predictions against real measurements.
 
 mod prediction;
 mod replay;
@@ -29,7 +29,7 @@ use crate::validation::{Validation, ValidationStatus, predictor};
 use prediction::{LocationResolver, Prediction};
 use replay::Replay;
 
-/// Prints measured and predicted values side by side. The exit code says whether they agree.
+/// Prints measured and predicted values side by side and returns the verdict as an exit code.
 pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     let mut subject = InputScenario::read(&args.scenario, &args.edits)?;
     input::register(&args.files);
@@ -52,7 +52,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
         omissions,
     } = observations(files, &aliases).map_err(CliError::user)?;
     for observation in &mut observations {
-        // A value without a location is about all locations together.
+        // An empty location denotes an aggregate over all locations.
         if !observation.location.is_empty() {
             observation.location = resolver.resolve(&observation.location)?;
         }
@@ -92,7 +92,8 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     Ok(exit_code(results.verdict()))
 }
 
-/// Measurements name neither a case nor a namespace, so there must be no choice.
+/// Returns the scenario's only case. Requires exactly one case and one namespace, because
+/// measurements don't identify either.
 fn only_case(scenario: &Scenario) -> Result<&Case, CliError> {
     match &scenario.cases[..] {
         [case] if case.namespaces.len() == 1 => Ok(case),
@@ -102,7 +103,7 @@ fn only_case(scenario: &Scenario) -> Result<&Case, CliError> {
     }
 }
 
-/// Predicts measured values by the trials of the scenario as it is written.
+/// Runs the scenario as written and pairs each observation with its prediction.
 fn predict_values(
     scenario: &Scenario,
     observations: Vec<Observation>,
@@ -134,7 +135,7 @@ fn predict_values(
     Ok(predictions)
 }
 
-/// Compares each measured value with its prediction. At least one must have a prediction.
+/// Compares each measurement with its prediction. Fails if no measurement has one.
 fn compare(predictions: Vec<Prediction>) -> Result<Validation, CliError> {
     let mut results = Validation::default();
     for prediction in predictions {
@@ -150,7 +151,7 @@ fn compare(predictions: Vec<Prediction>) -> Result<Validation, CliError> {
     Ok(results)
 }
 
-/// Prints the comparison, and writes its chart if the arguments ask for one.
+/// Prints the validation report, and writes the chart if one was requested.
 fn write_report(
     args: &ValidateArgs,
     chart: Option<&OutputFile>,
@@ -174,7 +175,6 @@ fn write_report(
     }
 }
 
-/// The exit code of a verdict on measurements or on a history.
 fn exit_code(verdict: ValidationStatus) -> ExitCode {
     match verdict {
         ValidationStatus::Pass => ExitCode::SUCCESS,

@@ -1,4 +1,4 @@
-//! Pairs what was measured with what the scenario predicts for the same location.
+//! Matches measurements to predictions by resolving their location names.
 
 use std::collections::BTreeSet;
 
@@ -10,19 +10,19 @@ use crate::aliases::{LocationAliases, resolve_location};
 use crate::file::unused_aliases;
 use crate::observation::Observation;
 
-/// A measured value and its counterpart in the simulation.
+/// A measurement paired with the corresponding simulated estimate.
 pub(super) struct Prediction {
     pub(super) measured: Observation,
-    /// `None` if the simulation has no such value.
+    /// `None` if the simulation doesn't produce this value.
     pub(super) predicted: Option<IntervalEstimate>,
 }
 
-/// Translates the names in measurements into the locations of a case.
+/// Resolves names in measurement files to a case's locations.
 pub(super) struct LocationResolver<'a> {
     case: &'a Case,
-    /// The values of `--location`.
+    /// The mappings from `--location`.
     aliases: &'a LocationAliases,
-    /// The keys of `aliases` that it was asked for.
+    /// The aliases looked up so far.
     used_aliases: BTreeSet<&'a str>,
 }
 
@@ -35,12 +35,14 @@ impl<'a> LocationResolver<'a> {
         }
     }
 
-    /// A warning for each `--location` that nothing has needed so far: probably a typing error.
+    /// Returns a warning for each `--location` alias that hasn't been used, since it is probably a
+    /// typo.
     pub(super) fn warnings(&self) -> Vec<String> {
         unused_aliases(self.aliases, &self.used_aliases)
     }
 
-    /// The location that a name or an address stands for, as the scenario spells it.
+    /// Resolves a name or address to a location and returns the scenario's spelling. Location names
+    /// are case-insensitive.
     pub(super) fn resolve(&mut self, name: &str) -> Result<String, CliError> {
         if let Some((key, _)) = self.aliases.get_key_value(name) {
             self.used_aliases.insert(key);

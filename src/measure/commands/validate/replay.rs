@@ -1,5 +1,5 @@
-//! Predicts what the reads of a recorded history saw of its writes. The simulation repeats the
-//! operations, and the same rules check both histories.
+//! Predicts staleness for a recorded history using trace-driven simulation. The simulator replays
+//! the recorded operations, and both histories then go through the same analysis.
 
 use std::path::Path;
 
@@ -29,18 +29,18 @@ const FIRST_TRIAL: TrialArgs = TrialArgs {
     trial: 0,
 };
 
-/// A scenario whose clients are replaced by the operations of histories.
+/// Replays recorded histories through a scenario in place of its own clients.
 pub(super) struct Replay<'a, 'l> {
-    /// It has one case with one namespace.
+    /// Must have exactly one case and one namespace.
     pub(super) scenario: &'a Scenario,
-    /// The text and the changes that `scenario` was loaded from.
+    /// The source text and overrides that produced `scenario`.
     pub(super) source: &'a mut ScenarioSource,
     pub(super) overrides: &'a OverrideArgs,
     pub(super) resolver: &'a mut LocationResolver<'l>,
 }
 
 impl Replay<'_, '_> {
-    /// The values that the history in a file shows, each with its prediction.
+    /// Computes metrics from the history at `path` and pairs each with its prediction.
     pub(super) fn predict(&mut self, path: &Path) -> Result<Vec<Prediction>, CliError> {
         let file = display_path(path);
         let history = read_history(path)?;
@@ -73,7 +73,7 @@ impl Replay<'_, '_> {
         Ok(predictions)
     }
 
-    /// Runs the operations as a trace with the name `file`, and checks the simulated history.
+    /// Replays `history` as a trace named `file` and returns the simulated history's metrics.
     fn simulate(
         &mut self,
         history: &MeasuredHistory,
@@ -86,7 +86,8 @@ impl Replay<'_, '_> {
         overrides.set.extend([
             "client={}".to_owned(),
             self.client_override(file),
-            // Nothing is known before the history, and a probe's key is new.
+            // Start cold: the state before the history is unknown, and a probe always uses a fresh
+            // key.
             "start=cold".to_owned(),
             "warmup=0s".to_owned(),
             "sample=off".to_owned(),
@@ -103,7 +104,7 @@ impl Replay<'_, '_> {
     fn build_trace(&mut self, history: &MeasuredHistory) -> Result<String, CliError> {
         let mut trace = "location,operation,key,time\n".to_owned();
         for operation in &history.operations {
-            // A simulated key has its initial value from the start.
+            // Skip the setup write, since simulated keys already hold their initial value.
             if operation.is_write() && operation.version == Some(0) {
                 continue;
             }
@@ -119,8 +120,8 @@ impl Replay<'_, '_> {
         Ok(trace)
     }
 
-    /// After the start of the last operation, and not before the duration of the scenario, which
-    /// may have faults until then.
+    /// Returns a duration that covers both the last operation's start and the scenario's original
+    /// duration, which may contain scheduled faults.
     fn duration_in_seconds(&self, history: &MeasuredHistory) -> u64 {
         let mut end = self.scenario.cases[0].duration.as_nanos();
         for operation in &history.operations {
@@ -129,7 +130,7 @@ impl Replay<'_, '_> {
         end / NANOS_PER_SECOND + 1
     }
 
-    /// The assignment that replaces all clients by the trace in `file`.
+    /// Builds the override that replaces all clients with the trace in `file`.
     fn client_override(&self, file: &str) -> String {
         let case = &self.scenario.cases[0];
         let locations: Vec<&str> = case
@@ -139,7 +140,7 @@ impl Replay<'_, '_> {
             .map(|location| location.name.as_str())
             .collect();
 
-        // Strings and lists of JSON are also TOML.
+        // JSON strings and arrays are also valid TOML.
         let mut keys = vec![
             format!("at = {}", json!(locations)),
             format!("namespace = {}", json!(case.namespaces[0].name)),
@@ -151,8 +152,9 @@ impl Replay<'_, '_> {
         format!("client={{ history = {{ {} }} }}", keys.join(", "))
     }
 
-    /// The first `access` of the scenario's clients, as TOML. The time until a read reaches its
-    /// location, such as the start of a command, makes it fresher.
+    /// Returns the first `access` setting among the scenario's client groups, as TOML. Access
+    /// latency, such as process startup, affects staleness because a read that arrives later sees
+    /// fresher data.
     fn access_time(&self) -> Option<String> {
         let document = self.scenario.single_case(0);
         let client_groups = &self.scenario.cases[0].client_groups;
@@ -162,8 +164,9 @@ impl Replay<'_, '_> {
     }
 }
 
-/// Both histories have the same operations, so their variation counts once, in the measured value.
-/// An interval without an upper end stays: it says that the value is only a lower bound.
+/// Strips the sampling error from a replayed estimate. Both histories contain the same operations,
+/// so the measured interval already accounts for it. An unbounded interval is kept because it marks
+/// the value as a lower bound.
 fn without_sampling_error(estimate: IntervalEstimate) -> IntervalEstimate {
     IntervalEstimate {
         interval: estimate.interval.filter(|(_, high)| high.is_infinite()),
@@ -172,8 +175,8 @@ fn without_sampling_error(estimate: IntervalEstimate) -> IntervalEstimate {
     }
 }
 
-/// The operations of a trial as they are read from its export, so that the same rules check trials
-/// and files. Writes end at their commit.
+/// Converts a trial to a history by round-tripping it through the export format, so that trials and
+/// files get the same analysis. Each write's end time is its commit time.
 fn trial_history(case: &Case, trial: &Trial) -> Result<MeasuredHistory, CliError> {
     let mut text = Vec::new();
     write_history(

@@ -1,4 +1,4 @@
-//! The output of `aws cloudwatch get-metric-statistics`.
+//! Parses the JSON output of `aws cloudwatch get-metric-statistics`.
 
 use std::collections::BTreeMap;
 
@@ -34,7 +34,7 @@ struct Datapoint {
     maximum: Option<f64>,
     sum: Option<f64>,
     sample_count: Option<f64>,
-    /// By names such as `p99.9`.
+    /// Percentile values keyed by name, such as `p99.9`.
     #[serde(default)]
     extended_statistics: BTreeMap<String, f64>,
 }

@@ -1,5 +1,7 @@
-//! What the columns of a dashboard's table mean. Every word of a name must be understood: one that
-//! is ignored could turn `p99_9_ms` into p99, or `queue_p99` into a latency.
+//! Infers what each dashboard column contains from its free-form header.
+//!
+//! A header matches only if the parser recognizes every word in it. Skipping unknown words could
+//! misread `p99_9_ms` as p99, or `queue_p99` as request latency.
 
 use itertools::Itertools;
 
@@ -11,39 +13,40 @@ use crate::text::SkipReason;
 use crate::text::number::{MICROSECOND, MILLISECOND, SECOND, is_amount};
 use crate::text::table::words;
 
-/// The meaning of a column.
+/// The kind of data in a column.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) enum Column {
     Location,
     Operation,
-    /// One of several servers or processes that share the traffic.
+    /// The server or process that reported the row, when several split the traffic.
     Instance,
-    /// When the row was measured.
+    /// The row's timestamp.
     Date,
     Requests(CountUnit),
-    /// Bare numbers count in `unit` nanoseconds. `GET p99` names its operation.
+    /// A latency statistic. `unit` converts unitless cells to nanoseconds. `operation` is set if
+    /// the header names one, as in `GET p99`.
     Latency {
         metric: DashboardMetric,
         operation: Option<Operation>,
         unit: Option<f64>,
     },
-    /// Some of the requests, such as the hits.
+    /// A subset of the row's requests, such as cache hits.
     Subset(DashboardMetric, CountUnit),
     Unknown,
 }
 
-/// What a number of requests is.
+/// How a column or cell expresses request volume.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(super) enum CountUnit {
     Count,
-    /// Per this many seconds.
+    /// A rate, with its period in seconds. `Per(60.0)` means requests per minute.
     Per(f64),
     Fraction,
     Percent,
 }
 
 impl Column {
-    /// The name is in lower case.
+    /// Classifies a column by its header, which must be lowercase.
     pub(super) fn from_header(name: &str) -> Column {
         let name = restore_decimal_points(name)
             .replace('/', " per ")
@@ -63,7 +66,8 @@ impl Column {
         }
     }
 
-    /// One statistic, and at most one operation and one unit: `GET latency p99 (ms)`.
+    /// Parses a latency header such as `GET latency p99 (ms)`. The header must name exactly one
+    /// statistic, at most one operation, and at most one unit.
     fn parse_latency(words: &[&str]) -> Option<Column> {
         const FILLER_WORDS: [&str; 8] = [
             "latency",
@@ -99,7 +103,8 @@ impl Column {
         })
     }
 
-    /// Which requests, and then how they are counted: `cache hit ratio (%)`, `requests/min`.
+    /// Parses a request volume header such as `cache hit ratio (%)` or `requests/min`. An optional
+    /// subset name comes first, followed by the unit.
     fn parse_requests(words: &[&str]) -> Option<Column> {
         let (subset, rest) = match words {
             ["cache", "hit" | "hits", rest @ ..] | ["hit" | "hits", rest @ ..] => {
@@ -143,7 +148,8 @@ impl Column {
         }))
     }
 
-    /// Whether two columns would compete for the same value.
+    /// Returns whether both columns supply the same value, ignoring units. Date and instance
+    /// columns never conflict.
     pub(super) fn conflicts_with(self, other: Column) -> bool {
         let without_unit = |column| match column {
             Column::Latency {
@@ -166,7 +172,8 @@ impl Column {
     }
 }
 
-/// Names often can't contain a point, so p99.9 becomes `p99_9`.
+/// Replaces each underscore between two digits with a decimal point. Many tools disallow dots in
+/// names and spell p99.9 as `p99_9`.
 fn restore_decimal_points(name: &str) -> String {
     let mut restored = name.to_owned();
     for (index, _) in name.match_indices('_') {
@@ -178,19 +185,20 @@ fn restore_decimal_points(name: &str) -> String {
     restored
 }
 
-/// In nanoseconds.
+/// Parses a time unit such as `ms` and returns its length in nanoseconds.
 fn parse_time_unit(word: &str) -> Option<f64> {
     Some(match word {
         "s" | "sec" | "secs" | "seconds" => SECOND,
         "ms" | "msec" | "millis" | "milliseconds" => MILLISECOND,
-        // The micro sign and the Greek letter are different characters.
+        // Accept both the micro sign (U+00B5) and the Greek letter mu (U+03BC).
         "us" | "µs" | "μs" | "usec" | "micros" | "microseconds" => MICROSECOND,
         "ns" | "nanos" | "nanoseconds" => 1.0,
         _ => return None,
     })
 }
 
-/// `p99`, `99th`, `median`, `avg`, or `0.99` as a label of Prometheus.
+/// Parses a latency statistic such as `p99`, `99th`, `median`, `avg`, or the Prometheus quantile
+/// label `0.99`.
 fn parse_statistic(word: &str) -> Option<DashboardMetric> {
     let name = match word {
         "median" => "p50".to_owned(),
@@ -208,7 +216,7 @@ fn parse_statistic(word: &str) -> Option<DashboardMetric> {
     })
 }
 
-/// The requests in a cell, such as `8 req/s`, `1.2K`, `97%` or `1e3`.
+/// A request volume parsed from a cell such as `8 req/s`, `1.2K`, `97%`, or `1e3`.
 #[derive(Clone, Copy)]
 pub(super) enum RequestAmount {
     Count(f64),
@@ -226,8 +234,8 @@ impl RequestAmount {
         }
     }
 
-    /// The cell has a decimal point, if any, and no separators. A bare number has the `scale` of its
-    /// column.
+    /// Parses a cell, falling back to the column's `scale` if the cell has no unit. The cell must
+    /// already be normalized: `.` as the decimal mark and no thousands separators.
     pub(super) fn parse(cell: &str, scale: CountUnit) -> Result<RequestAmount, SkipReason> {
         let invalid = || SkipReason::invalid(cell, "a number");
         let end = cell.find(|c: char| !c.is_ascii_digit() && c != '.');

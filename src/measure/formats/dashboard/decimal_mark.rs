@@ -1,8 +1,9 @@
-//! Whether `1,200` is 1200 or 1.2. Dashboards write numbers in the language of their user.
+//! Normalizes locale-dependent numbers. Dashboards export in the user's locale, so `1,200` can mean
+//! either 1200 or 1.2.
 
 use crate::text::{SkipReason, excerpt};
 
-/// What stands before the fraction of a number. The other one separates thousands.
+/// The decimal separator. Whichever character is not the decimal mark separates thousands.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DecimalMark {
     Point,
@@ -10,8 +11,8 @@ pub(super) enum DecimalMark {
 }
 
 impl DecimalMark {
-    /// The only mark with which the number in a cell is valid; `None` if it is with both or
-    /// neither.
+    /// Infers the decimal mark from a single cell. Returns `None` unless exactly one mark yields a
+    /// valid number.
     pub(super) fn infer(cell: &str) -> Option<DecimalMark> {
         let with_point = DecimalMark::Point.rewrite(cell);
         let with_comma = DecimalMark::Comma.rewrite(cell);
@@ -22,7 +23,8 @@ impl DecimalMark {
         }
     }
 
-    /// The cell with a decimal point and no separators; `None` if it cannot have this mark.
+    /// Rewrites `cell` with a decimal point and no thousands separators. Returns `None` if the
+    /// number is malformed under this mark.
     fn rewrite(self, cell: &str) -> Option<String> {
         let (mark, separator) = match self {
             DecimalMark::Point => ('.', ','),
@@ -45,8 +47,10 @@ impl DecimalMark {
     }
 }
 
-/// A cell with a decimal point and no separators. If the cell does not show its mark, that of its
-/// table decides. Without either, a point is a decimal point, and a comma is rejected.
+/// Normalizes `cell` to use a decimal point and no thousands separators.
+///
+/// An ambiguous cell falls back to `table_mark`. If that is `None`, `1.200` reads as 1.2 and
+/// `1,200` is an error.
 pub(super) fn normalize_number(
     cell: &str,
     table_mark: Option<DecimalMark>,

@@ -1,5 +1,5 @@
-//! Percentiles and shares from dashboards: exported panels, statistics of CloudWatch, and tables
-//! made by hand.
+//! Imports pre-aggregated percentiles and ratios from dashboard panel exports, CloudWatch
+//! statistics, and handwritten tables.
 
 pub(super) mod cloudwatch;
 mod columns;

@@ -1,4 +1,5 @@
-//! A table of percentiles, shares and rates: the CSV of a Grafana panel, or one made by hand.
+//! Parses tables of percentiles, ratios, and rates, either handwritten or exported from a Grafana
+//! panel as CSV.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,9 +28,10 @@ pub(in crate::formats) const FORMAT: Format = Format {
     read,
 };
 
-/// No dashboard has more, and some work grows with the square of their number.
+/// Caps the table width, because some steps are quadratic in the column count. Real dashboards stay
+/// within this limit.
 const MAX_COLUMNS: usize = 200;
-/// What stands in a cell that was not measured.
+/// Placeholders that mark a cell as having no data.
 const MISSING: [&str; 6] = ["", "-", "–", "n/a", "N/A", "null"];
 
 fn read(input: &Input) -> Result<ParsedFile, FormatError> {
@@ -49,10 +51,11 @@ fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     Ok(ParsedFile::new(lines, measurements))
 }
 
-/// The meaning of each column.
+/// A table's inferred column types and number format.
 struct Layout {
     columns: Vec<Column>,
-    /// `None` if no cell shows it, or if cells disagree.
+    /// The table-wide decimal mark, or `None` if the cells are all ambiguous or contradict each
+    /// other.
     decimal_mark: Option<DecimalMark>,
 }
 
@@ -89,13 +92,13 @@ impl Layout {
         })
     }
 
-    /// The cells of a row that are not missing, each with its meaning.
+    /// Iterates over a row's cells and their column types, skipping missing values.
     fn cells<'r>(&self, row: Row<'r>) -> impl Iterator<Item = (Column, &'r str)> {
         let cells = self.columns.iter().copied().zip(row.fields);
         cells.filter(|(_, cell)| !MISSING.contains(cell))
     }
 
-    /// The text in the columns with this meaning; empty if there is none.
+    /// Joins the row's cells of type `kind` with spaces. Returns an empty string if there are none.
     fn text(&self, row: Row, kind: Column) -> String {
         self.cells(row)
             .filter(|&(column, _)| column == kind)
@@ -121,7 +124,8 @@ impl Layout {
             return Err(SkipReason::invalid(total, "one instance or location"));
         }
 
-        // A column can name an operation of its own, but the traffic of the row counts once.
+        // Headers like `GET p99` split a row into one window per operation. Only the window for the
+        // row's own operation contributes traffic, which avoids double counting.
         let mut by_operation = BTreeMap::from([(operation, template.clone())]);
         for (column, cell) in self.cells(row) {
             let (column_operation, metric, value) = match column {
@@ -199,8 +203,8 @@ impl Layout {
         Ok(nanos)
     }
 
-    /// The origin requests per second in a cell, or for other measures their share of `all`
-    /// requests.
+    /// Parses a request subset cell. Returns requests per second for `OriginRequests`, and a
+    /// fraction of `total` for any other metric.
     fn parse_subset(
         &self,
         cell: &str,
@@ -243,7 +247,8 @@ fn is_total(cell: &str) -> bool {
         .any(|total| cell.eq_ignore_ascii_case(total))
 }
 
-/// The mark on which all numbers of a table agree.
+/// Infers the table-wide decimal mark. Returns `None` if the numeric cells are all ambiguous or
+/// contradict each other.
 fn infer_decimal_mark(table: &Table, columns: &[Column]) -> Option<DecimalMark> {
     let mut marks = BTreeSet::new();
     let mut has_count_with_comma = false;
@@ -259,7 +264,7 @@ fn infer_decimal_mark(table: &Table, columns: &[Column]) -> Option<DecimalMark> 
         Ok(())
     });
 
-    // A count is whole, so its comma separates thousands.
+    // Counts are integers, so a comma in a count must be a thousands separator.
     if marks.is_empty() && has_count_with_comma {
         return Some(DecimalMark::Point);
     }

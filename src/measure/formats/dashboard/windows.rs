@@ -1,5 +1,7 @@
-//! The rows of a dashboard: windows of time, instances, or both. A calibration averages their
-//! values, and a validation compares each. Rates add up over the instances.
+//! Turns dashboard rows into measurements. Each row covers a time window, an instance, or both.
+//!
+//! Calibration averages the rows, while validation compares each row separately. Request rates are
+//! summed across instances: two servers that each report 50/s for the same timestamp total 100/s.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,17 +19,18 @@ use crate::observation::{Observation, point_estimate, proportion_estimate};
 use crate::text::number::{SECOND, mean_far_from_median, rounded};
 use crate::text::{SkipReason, excerpt};
 
-/// What a dashboard shows.
+/// A metric that can be imported from a dashboard.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum DashboardMetric {
-    /// A time in nanoseconds, which this many millionths of the requests do not exceed.
+    /// A latency percentile, in nanoseconds. The field is the quantile level in parts per million,
+    /// so p99 is 990,000.
     Percentile(u32),
-    /// A time in nanoseconds.
+    /// Mean latency, in nanoseconds.
     Mean,
     StaleRate,
     HitRatio,
     ErrorRate,
-    /// Per second.
+    /// Origin load, in requests per second.
     OriginRequests,
 }
 
@@ -39,11 +42,11 @@ impl DashboardMetric {
     }
 }
 
-/// How many requests the values of a window rest on.
+/// The request volume behind a window's metrics.
 #[derive(Clone, Copy, Default)]
 pub(super) enum Weight {
     Count(f64),
-    /// Per second.
+    /// Requests per second.
     Rate(f64),
     #[default]
     Unknown,
@@ -57,7 +60,8 @@ impl Weight {
         }
     }
 
-    /// The number of requests in a window of this many `seconds`, as far as it is known.
+    /// Returns the request count, if known. Converting a rate to a count requires `seconds`, the
+    /// window length.
     fn count(self, seconds: Option<f64>) -> Option<f64> {
         match self {
             Weight::Count(count) => Some(count),
@@ -66,21 +70,23 @@ impl Weight {
     }
 }
 
-/// The values of one row for one group of requests. Its texts are empty if the row lacks them.
+/// One row's metrics for one request group. String fields are empty if the row omits them.
 #[derive(Clone, Default)]
 pub(super) struct Window {
     pub(super) date: String,
     pub(super) instance: String,
-    /// The operation as it is written; `GET` and `HEAD` are in the same group.
+    /// The raw operation name. It distinguishes methods that share a request group, such as `GET`
+    /// and `HEAD`.
     pub(super) method: String,
     pub(super) values: BTreeMap<DashboardMetric, f64>,
     pub(super) weight: Weight,
-    /// Whether another window of the same row adds this weight to the traffic.
+    /// Whether another window from the same row already counts this weight as traffic.
     pub(super) repeats_traffic: bool,
 }
 
 impl Window {
-    /// A column in another unit, or a swapped one, shows as percentiles that fall.
+    /// Rejects decreasing percentiles, which indicate swapped columns or mismatched units. Also
+    /// rejects nonzero metrics in a window with no requests.
     pub(super) fn validate(&self) -> Result<(), SkipReason> {
         let percentiles = self
             .values
@@ -109,7 +115,8 @@ impl Window {
         matches!(self.weight, Weight::Count(0.0) | Weight::Rate(0.0))
     }
 
-    /// Tells it from the other windows of its group, among which it is the `nth`.
+    /// Builds a label that identifies this window within its group. Uses the date and instance, or
+    /// the position `nth` if both are missing.
     fn label(&self, nth: usize) -> String {
         match format!("{} {}", self.date, self.instance).trim() {
             "" => format!("#{nth}"),
@@ -163,7 +170,8 @@ impl Windows {
             }
 
             let mut rate = rates.iter().sum::<f64>() / rates.len().max(1) as f64;
-            // A total includes the reads and the writes, which come before it.
+            // Total rows include reads and writes. Those groups sort first and are already counted,
+            // so subtract them.
             if group.operation == Operation::Any
                 && let Some(counts) = traffic.by_location.get(&group.location_name)
             {
@@ -176,7 +184,7 @@ impl Windows {
     }
 }
 
-/// Adds up a rate over the windows of each date.
+/// Sums `rate` across windows that share a timestamp.
 fn sums_by_date(
     windows: &[Window],
     rate: impl Fn(&Window) -> Option<f64>,
@@ -201,7 +209,8 @@ fn sums_by_date(
         }
     }
 
-    // Instances may come and go, but they must be sampled together.
+    // Instances can join and leave, but summing them requires aligned samples. At least one series
+    // must cover every timestamp.
     if series.len() > 1 && series.values().all(|dates| dates.len() < sums.len()) {
         let problem = "its instances have different times, so their rates can't be added";
         return Err(FormatError::Invalid(problem.to_owned()));
@@ -209,7 +218,8 @@ fn sums_by_date(
     Ok(sums)
 }
 
-/// The shortest time between two windows, if they have dates.
+/// Estimates the window length as the smallest gap between timestamps. Returns `None` with fewer
+/// than two distinct timestamps.
 fn seconds_per_window(windows: &[Window]) -> Option<f64> {
     let dates = windows
         .iter()
@@ -303,7 +313,10 @@ struct WeightedSum {
     weight: f64,
 }
 
-/// Weighted by requests if all windows have them. Otherwise a window without would hardly count.
+/// Averages the windows' latency statistics and records the result.
+///
+/// The average is weighted by request volume only if every window reports one. Otherwise the
+/// weights are equal, since a default weight of 1 would be negligible next to real volumes.
 fn add_averages(group: RequestGroup, windows: &[Window], measurements: &mut Measurements) {
     let warning = format!(
         "the values of {} rows are averaged; for percentiles, that is an approximation",

@@ -1,5 +1,7 @@
-//! The compressed encoding V2 of a histogram. The crate `hdrhistogram` reads it, too, but rejects
-//! the headers that hdr-histogram-js writes, and allocates whatever a header asks for.
+//! Decodes HdrHistogram's V2 compressed format.
+//!
+//! We avoid the `hdrhistogram` crate's decoder because it rejects headers written by
+//! hdr-histogram-js and lets an untrusted header dictate how much memory to allocate.
 
 use std::io::Read;
 
@@ -14,13 +16,14 @@ const COMPRESSED_COOKIE: u32 = 0x1c84_9314;
 const UNCOMPRESSED_COOKIE: u32 = 0x1c84_9313;
 const MAX_SIGNIFICANT_DIGITS: u32 = 5;
 
-/// Decodes the histograms of one file, which together may only be so large.
+/// A histogram decoder with a per-file output budget, which guards against decompression bombs.
 pub(super) struct Decoder {
     remaining_bytes: usize,
 }
 
 impl Decoder {
-    /// Real histograms are compressed to about a third.
+    /// Creates a decoder whose budget scales with the file size. Real histograms expand only about
+    /// 3x, well within the limit.
     pub(super) fn for_file(bytes: usize) -> Decoder {
         const MAX_EXPANSION: usize = 16;
         const MIN_BUDGET: usize = 1 << 20;
@@ -30,7 +33,8 @@ impl Decoder {
         }
     }
 
-    /// The middle of each bucket that has samples, in ascending order.
+    /// Decodes one histogram into the midpoint and count of each nonempty sub-bucket, in ascending
+    /// order.
     pub(super) fn decode(&mut self, base64: &str) -> Result<Vec<Frequency>, SkipReason> {
         let compressed = STANDARD.decode(base64).map_err(|_| corrupt_histogram())?;
         let mut compressed = Bytes(&compressed);
@@ -63,12 +67,12 @@ impl Decoder {
     }
 }
 
-/// Which value each count belongs to. Buckets have linear steps, and each is twice as wide as the
-/// one before.
+/// The log-linear bucket layout that maps count indices to values. Buckets double in width, and
+/// each is split into equal sub-buckets.
 struct Layout {
-    /// A bucket adds 2 to the power of this many steps; the first one has twice as many.
+    /// Log2 of the sub-bucket count per bucket. The first bucket has twice as many sub-buckets.
     sub_bucket_bits: u32,
-    /// The narrowest step is 2 to the power of this.
+    /// Log2 of the smallest sub-bucket width.
     unit_bits: u32,
 }
 
@@ -94,7 +98,7 @@ impl Layout {
         let mut counts = Vec::new();
         let mut index = 0u64;
         while !payload.0.is_empty() {
-            // A negative number stands for that many empty steps.
+            // Zeros are run-length encoded: `-n` skips `n` empty sub-buckets.
             let number = payload.zigzag()?;
             if number > 0 {
                 counts.push(Frequency {
@@ -117,12 +121,12 @@ impl Layout {
 
         let sub_bucket = index - (bucket << self.sub_bucket_bits);
         let width = 1u64 << width_bits;
-        // Values are whole numbers, so the narrowest steps have only one.
+        // Recorded values are integers, so a sub-bucket of width 1 maps to its exact value.
         Ok((sub_bucket * width + width / 2) as f64)
     }
 }
 
-/// What remains to be read.
+/// A cursor over the unread input.
 struct Bytes<'b>(&'b [u8]);
 
 impl Bytes<'_> {
@@ -136,8 +140,8 @@ impl Bytes<'_> {
         self.take().map(u32::from_be_bytes)
     }
 
-    /// A signed integer in groups of seven bits, the lowest first; the ninth byte has eight bits.
-    /// The lowest bit is the sign.
+    /// Reads a ZigZag-encoded LEB128 varint. Each byte carries seven bits, least significant first,
+    /// except that the ninth carries eight. The lowest bit holds the sign.
     fn zigzag(&mut self) -> Result<i64, SkipReason> {
         let mut number = 0u64;
         for group in 0..9 {

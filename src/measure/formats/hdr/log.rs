@@ -1,4 +1,4 @@
-//! Logs with one histogram for each interval and tag (`.hlog`).
+//! Parses HdrHistogram interval logs (`.hlog`), which hold one histogram per interval and tag.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,14 +22,14 @@ pub(in crate::formats) const FORMAT: Format = Format {
 
 const HEADER: &str = "\"StartTimestamp\"";
 
-/// `Tag=read,0.000,5.000,381.182,HISTFAAAAIN4…`
+/// One log line, such as `Tag=read,0.000,5.000,381.182,HISTFAAAAIN4…`.
 struct Interval {
     operation: Operation,
-    /// In seconds, like `length`.
+    /// Start time. Both `start` and `length` are in seconds.
     start: f64,
     length: f64,
     max_millis: f64,
-    /// Ascending, in a unit that the file does not name.
+    /// Latency counts, sorted by ascending value. The log doesn't specify the unit.
     samples: Vec<Frequency>,
 }
 
@@ -63,7 +63,7 @@ fn read(input: &Input) -> ParsedFile {
         if line.starts_with('#') || line.starts_with(HEADER) {
             return Ok(());
         }
-        // The time of an interval counts once, so its requests must, too.
+        // A duplicate interval would add requests without adding time, inflating the rate.
         if seen.contains(line) {
             return Err(SkipReason::Unneeded("copies of earlier intervals"));
         }
@@ -107,7 +107,7 @@ fn read(input: &Input) -> ParsedFile {
     ParsedFile::new(lines, measurements)
 }
 
-/// The intervals with the same start: one for each tag.
+/// Groups consecutive intervals by start time. Each group has one interval per tag.
 fn group_by_start(intervals: &[Interval]) -> impl Iterator<Item = &[Interval]> {
     intervals.chunk_by(|a, b| a.start == b.start)
 }
@@ -131,7 +131,8 @@ fn remove_warm_up(intervals: &mut Vec<Interval>, measurements: &mut Measurements
     }
 }
 
-/// The maximum of an interval is in milliseconds, so its ratio to the highest value shows the unit.
+/// Infers the histograms' time unit by comparing each interval's highest value with its logged
+/// maximum, which is in milliseconds. For example, a ratio near 1,000 implies microseconds.
 fn nanos_per_unit(intervals: &[Interval]) -> f64 {
     let ratios = intervals.iter().filter_map(|interval| {
         let highest = interval.samples.last()?.value;
@@ -153,7 +154,8 @@ fn recorded_seconds(intervals: &[Interval], measurements: &mut Measurements) -> 
     };
     let span = last.start + last.length - first.start;
 
-    // Tags can start a few milliseconds apart, so what overlaps counts once.
+    // Take the union of the intervals, because different tags overlap and can start a few
+    // milliseconds apart.
     let mut seconds = 0.0;
     let mut end = first.start;
     for interval in intervals {

@@ -1,4 +1,4 @@
-//! HdrHistogram: <https://github.com/HdrHistogram/HdrHistogram>.
+//! Parsers for HdrHistogram output: <https://github.com/HdrHistogram/HdrHistogram>.
 
 mod encoding;
 pub(super) mod log;

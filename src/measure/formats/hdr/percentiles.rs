@@ -1,4 +1,4 @@
-//! Tables of percentiles (`.hgrm`), with which the output of wrk2 ends, too.
+//! Parses HdrHistogram percentile tables, found in `.hgrm` files and at the end of wrk2 output.
 
 use itertools::Itertools;
 
@@ -35,7 +35,7 @@ enum Section {
 #[derive(Default)]
 struct PercentileTable {
     section: Section,
-    /// Values in the unit of the file, each with the number of samples up to there.
+    /// Latencies in the file's unit, with cumulative sample counts.
     rows: Vec<Frequency>,
     highest_q: f64,
     mean: Option<f64>,
@@ -46,7 +46,8 @@ fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     let mut table = PercentileTable::default();
     let lines = read_lines(input.text, |line| table.add(line));
 
-    // Counts would pass for all samples, and the tail would be missing.
+    // Reject a truncated table. Its last count would be mistaken for the total, silently dropping
+    // the tail.
     if table.highest_q < 1.0 {
         let reason = "its percentile table ends before 100%";
         return Err(FormatError::Invalid(reason.to_owned()));
@@ -78,7 +79,7 @@ fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     Ok(ParsedFile::new(lines, measurements))
 }
 
-/// The lines in which wrk2 counts failed requests.
+/// Returns whether `line` is one of wrk2's error counts.
 fn reports_errors(line: &str) -> bool {
     line.contains("Non-2xx") || line.contains("Socket errors")
 }
@@ -103,7 +104,8 @@ impl PercentileTable {
         Ok(())
     }
 
-    /// `8.983 0.100000000000 4011 1.11`
+    /// Parses and appends a row such as `8.983 0.100000000000 4011 1.11`. The first three fields
+    /// are the value, quantile level, and cumulative count.
     fn add_row(&mut self, line: &str) -> Result<(), SkipReason> {
         let Some((value, q, count)) = fields(line).next_tuple() else {
             return Err(SkipReason::unreadable("the row has too few fields"));
@@ -126,11 +128,11 @@ impl PercentileTable {
 
     fn nanos_per_unit(&self, text: &str, measurements: &mut Measurements) -> f64 {
         if text.contains("Detailed Percentile spectrum") {
-            // wrk2 always writes milliseconds.
+            // This heading identifies wrk2, which always reports milliseconds.
             return MILLISECOND;
         }
 
-        // A store that always needs more than a second is improbable.
+        // Guess the unit by assuming that the fastest request took less than a second.
         let (name, nanos) = match self.rows.first().map(|row| row.value) {
             Some(1e6..) => ("ns", 1.0),
             Some(1e3..) => ("µs", MICROSECOND),

@@ -1,8 +1,8 @@
-//! The types that metrics and traces share.
+//! OTLP types shared by the metric and trace parsers.
 
 use serde::Deserialize;
 
-/// The machine or service that has sent the data.
+/// The host or service that emitted the telemetry.
 #[derive(Clone, Default, Deserialize)]
 pub(super) struct Resource {
     #[serde(default)]
@@ -37,12 +37,12 @@ struct AnyValue {
 }
 
 impl Attributes {
-    /// The text of the first of these attributes that is present.
+    /// Looks up `keys` in order and returns the first match's value, if it is a string.
     pub(super) fn text(&self, keys: &[&str]) -> Option<&str> {
         self.find(keys)?.text.as_deref()
     }
 
-    /// The HTTP response status.
+    /// Returns the HTTP response status code, if present.
     pub(super) fn status(&self) -> Option<u16> {
         let value = self.find(&["http.response.status_code", "http.status_code"])?;
         match &value.text {
@@ -59,7 +59,7 @@ impl Attributes {
     }
 }
 
-/// An integer of 64 bits, with or without a sign.
+/// A signed or unsigned 64-bit integer.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(try_from = "WrittenInteger")]
 pub(super) struct Integer(i128);
@@ -70,7 +70,8 @@ impl Integer {
     }
 }
 
-/// The encoding asks for text, because JavaScript would round the number. Not all writers obey.
+/// An integer's JSON representation. OTLP specifies strings because JavaScript numbers lose
+/// precision, but some exporters emit numbers anyway.
 #[derive(Deserialize)]
 #[serde(untagged, expecting = "an integer")]
 enum WrittenInteger {
@@ -91,7 +92,7 @@ impl TryFrom<WrittenInteger> for Integer {
     }
 }
 
-/// A value of an enumeration, by its number or its name.
+/// A protobuf enum value, encoded as either its number or its name.
 #[derive(Deserialize)]
 #[serde(untagged, expecting = "a number or a name")]
 pub(super) enum EnumValue {

@@ -1,4 +1,4 @@
-//! Histograms of durations among the metrics of OpenTelemetry.
+//! Extracts latency histograms from OpenTelemetry metric exports.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -66,23 +66,24 @@ struct DataPoint {
     #[serde(default)]
     start_time_unix_nano: Integer,
     sum: Option<f64>,
-    /// One more than there are bounds.
+    /// One count per bound, plus one for the overflow bucket.
     #[serde(default)]
     bucket_counts: Vec<Integer>,
     #[serde(default)]
     explicit_bounds: Vec<f64>,
 }
 
-/// What cumulative points that replace each other share. A restart begins a new series.
+/// Identifies a cumulative time series, in which each data point supersedes the previous one. A
+/// process restart changes `start` and so creates a new series.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Series {
-    /// The index among all resources.
+    /// The resource's ID in `Export::resources`.
     resource: usize,
     attributes: Attributes,
     start: Integer,
 }
 
-/// The histograms of the first metric that has times.
+/// Parser state that accumulates histograms for the first latency metric in the file.
 struct Export {
     metric: Option<String>,
     other_metrics: BTreeSet<String>,
@@ -143,7 +144,8 @@ impl Export {
         }
     }
 
-    /// Returns whether the metric is the one in use.
+    /// Records the data points if `metric` is the selected latency metric, and returns whether it
+    /// is.
     fn add_metric(
         &mut self,
         metric: &Metric,
@@ -179,7 +181,8 @@ impl Export {
 }
 
 impl Metric {
-    /// `None` for sizes and numbers.
+    /// Returns the metric's unit in nanoseconds, or `None` for non-time metrics such as sizes and
+    /// counts.
     fn nanos_per_unit(&self) -> Option<f64> {
         match self.unit.as_str() {
             "s" | "seconds" => Some(SECOND),

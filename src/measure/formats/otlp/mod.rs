@@ -1,5 +1,6 @@
-//! The JSON encoding of OpenTelemetry: <https://opentelemetry.io/docs/specs/otlp/>. It omits all
-//! fields that have their default value.
+//! Parsers for OpenTelemetry's OTLP/JSON encoding: <https://opentelemetry.io/docs/specs/otlp/>.
+//!
+//! The encoding omits default-valued fields, which is why many fields use `#[serde(default)]`.
 
 mod common;
 pub(super) mod metrics;

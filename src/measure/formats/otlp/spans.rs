@@ -1,5 +1,8 @@
-//! Traces of OpenTelemetry. Roots are the requests of users, spans without children are the work
-//! of the store, and a client's span around that of a server shows a round trip.
+//! Derives traffic, service times, and round-trip times from OpenTelemetry traces.
+//!
+//! Root spans represent user requests, and leaf spans represent work in the store. A server span
+//! nested in a client span reveals the network delay: 30 ms at the client and 10 ms at the server
+//! leave 20 ms for the round trip.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -49,10 +52,10 @@ struct RawSpan {
     #[serde(default)]
     trace_id: String,
     span_id: String,
-    /// Empty at the root.
+    /// Empty for a root span.
     #[serde(default)]
     parent_span_id: String,
-    /// `GET /item`, `SELECT table`.
+    /// The span name, such as `GET /item` or `SELECT table`.
     name: String,
     kind: Option<EnumValue>,
     start_time_unix_nano: Integer,
@@ -74,7 +77,7 @@ struct SpanId {
     span: String,
 }
 
-/// What is needed of a span.
+/// A validated span, reduced to the fields that the analysis uses.
 struct Span {
     id: SpanId,
     parent: Option<SpanId>,
@@ -83,7 +86,7 @@ struct Span {
     operation: Operation,
     outcome: Outcome,
     key: Option<String>,
-    /// Seconds since 1970.
+    /// Start time, in seconds since the Unix epoch.
     started_at: f64,
     duration_nanos: f64,
 }
@@ -246,7 +249,7 @@ fn add_round_trips(spans: &Spans, measurements: &mut Measurements) {
                 .unwrap_or(UNNAMED_SERVER)
                 .to_owned(),
         };
-        // A client that has given up is done before its server.
+        // Skip calls that the client abandoned, where the server span outlasts the client span.
         if client.duration_nanos >= server.duration_nanos {
             differences
                 .entry(endpoints)

@@ -1,4 +1,4 @@
-//! From files of measurements to a valid part of a scenario.
+//! Tests calibration, which turns measurement files into a valid scenario fragment.
 
 mod accounting;
 mod damage;
@@ -21,7 +21,8 @@ fn try_calibrate(name: &str, text: &str) -> Result<Fragment, ReadError> {
     fragment(vec![file], &LocationAliases::new())
 }
 
-/// The part of a scenario for a file. A scenario with replicas at its sites can be loaded.
+/// Returns the scenario fragment for a measurement file, after checking that it loads in a scenario
+/// with a replica at each of its locations.
 #[track_caller]
 fn calibrate(name: &str, text: &str) -> String {
     let text = match try_calibrate(name, text) {
@@ -57,9 +58,11 @@ fn calibrate(name: &str, text: &str) -> String {
     text
 }
 
-/// Waits for a server depend on the first two moments of its service time (Pollaczek and
-/// Khinchine). A straight line from the last quantile to the maximum would double the second one.
-/// Between quantiles a and b, the mean of the squares is (a² + ab + b²) / 3.
+/// Checks that the quantile table preserves the first two moments of the service time, which
+/// determine queueing delay (Pollaczek–Khinchine). Interpolating linearly from the last quantile to
+/// the maximum would double the second moment.
+///
+/// A linear segment from a to b has a second moment of (a² + ab + b²) / 3.
 #[test]
 fn quantile_table_does_not_inflate_tail() {
     for count in [300, 3_000, 100_000] {
@@ -86,7 +89,7 @@ fn quantile_table_does_not_inflate_tail() {
     }
 }
 
-/// The share and the time in ms of each `{ at = …, value = "…" }` in a part of a scenario.
+/// Parses each `{ at = …, value = "…" }` in a fragment into a (quantile level, milliseconds) pair.
 fn quantile_table(text: &str) -> Vec<(f64, f64)> {
     let mut points = Vec::new();
     for entry in text.split("at = ").skip(1) {
@@ -99,7 +102,7 @@ fn quantile_table(text: &str) -> Vec<(f64, f64)> {
     points
 }
 
-/// Milliseconds of a time with one unit.
+/// Parses a single-unit duration, such as `1.5s`, into milliseconds.
 fn parse_millis(text: &str) -> f64 {
     let number_end = text.find(|c: char| c.is_ascii_alphabetic()).unwrap();
     let unit = match &text[number_end..] {

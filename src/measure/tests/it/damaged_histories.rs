@@ -1,5 +1,5 @@
-//! Each line of a history is checked, or counted as skipped, or named as the reason for a
-//! rejection.
+//! Tests that the history parser never silently drops a line. Every line must be checked, counted
+//! as skipped, or cited in an error.
 
 use indoc::{formatdoc, indoc};
 use rand::rngs::Xoshiro256PlusPlus;
@@ -9,8 +9,8 @@ use rand::{RngExt, SeedableRng};
 use edgelag_measure::{MeasuredHistory, visibility};
 use edgelag_test_support::measurement_files::{HISTORY_COLUMNS, STALE_HISTORY};
 
-/// The rows of a history of a correct store. Clients are numbers, and the last column is unknown to
-/// edgelag, so that two joined rows begin like a valid one.
+/// Generates history rows for a correct store. Client IDs are numeric and edgelag ignores the last
+/// column, so two concatenated rows still start with a valid row.
 fn valid_rows(rng: &mut Xoshiro256PlusPlus) -> Vec<Vec<u8>> {
     let mut version = 0;
     let mut rows = Vec::new();
@@ -34,7 +34,8 @@ fn valid_rows(rng: &mut Xoshiro256PlusPlus) -> Vec<Vec<u8>> {
     rows
 }
 
-/// Damages the row at `at`, which is not the last. It may become two lines, or join the next.
+/// Randomly corrupts `rows[index]`, possibly splitting it or merging it with the next row. `index`
+/// must not refer to the last row.
 fn corrupt_row(rows: &mut Vec<Vec<u8>>, index: usize, rng: &mut Xoshiro256PlusPlus) {
     let cut = rng.random_range(0..rows[index].len());
     match rng.random_range(0..7) {
@@ -80,7 +81,7 @@ fn every_line_is_used_or_reported() {
         let history = match MeasuredHistory::read(&text) {
             Ok(history) => history,
             Err(error) => {
-                // A conflict of versions names two lines.
+                // A version conflict cites two lines, and either one may be the corrupted line.
                 let message = format!("{error} ");
                 let cites_line = [index + 2, index + 3].iter().any(|line| {
                     error.line == *line as u64 || message.contains(&format!("line {line} "))
@@ -97,7 +98,7 @@ fn every_line_is_used_or_reported() {
         let skipped: usize = skipped.iter().map(|group| group.count).sum();
         assert_eq!(checked.count() + skipped, rows.len(), "{lossy_text}");
 
-        // No operation has vanished in another's line, and each knows its own line.
+        // Merged lines must not swallow an operation, and line numbers must stay accurate.
         assert_eq!(
             history.operations.len(),
             original_len - usize::from(was_erased),
@@ -204,7 +205,7 @@ fn rejects_duplicate_column() {
     );
 }
 
-/// Following each write at each of these locations would take 10 GB.
+/// Tracking 20,000 writes at 20,000 locations would need 10 GB.
 #[test]
 fn small_file_cannot_exhaust_memory() {
     let mut text = format!("{HISTORY_COLUMNS}\n");
@@ -215,7 +216,7 @@ fn small_file_cannot_exhaust_memory() {
     assert!(error.starts_with("it has 400000000 pairs"), "{error}");
 }
 
-/// As floats of seconds, the start of the read and the end of the write would be equal.
+/// In floating-point seconds, the read's start and the write's end would round to the same value.
 #[test]
 fn unix_timestamps_keep_nanosecond_precision() {
     const START: i64 = 1_800_000_000_000_000_000;

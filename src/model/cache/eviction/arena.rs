@@ -1,12 +1,12 @@
-//! Objects in linked lists, the data structure of all eviction policies. All lists share one arena,
-//! so an access allocates no memory.
+//! Intrusive linked lists for the eviction policies. All of a cache's lists share one arena, so a
+//! cache hit never allocates.
 
 use std::num::NonZeroU32;
 
 use edgelag_base::{KeyId, NamespaceIx};
 
-/// A cached object: a key of a namespace. Both are packed into one number, so that objects compare
-/// and hash in one step.
+/// A cached object's ID: its namespace and key, packed into a `u64` for fast comparison and
+/// hashing.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Object(u64);
 
@@ -15,19 +15,19 @@ impl Object {
         Object(((namespace.0 as u64) << 32) | key.0 as u64)
     }
 
-    /// The namespace that the key belongs to.
+    /// Returns the object's namespace.
     pub const fn namespace(self) -> NamespaceIx {
         NamespaceIx((self.0 >> 32) as u16)
     }
 
-    /// The key within the namespace.
+    /// Returns the object's key within its namespace.
     pub const fn key(self) -> KeyId {
         KeyId(self.0 as u32)
     }
 }
 
-/// Identifies the node of an object in the arena. It stores the node's index plus one, so that an
-/// `Option<Slot>` needs only four bytes.
+/// A handle to an arena node. It stores the index plus one so that `Option<Slot>` fits in four
+/// bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Slot(NonZeroU32);
 
@@ -41,28 +41,29 @@ impl Slot {
     }
 }
 
-/// The content of a slot.
+/// An object's eviction metadata and intrusive links.
 #[derive(Clone, Copy, Debug)]
 struct ArenaNode {
     key: KeyId,
     namespace: NamespaceIx,
-    /// The id of the [`List`] that contains the object.
+    /// The ID of the [`List`] that this node is linked into.
     list_id: u8,
-    /// Whether the object is cached. If not, the slot is free or holds a *ghost*: a record of an
-    /// evicted object, by which a policy recognizes the object when it returns.
+    /// False for a free slot or a *ghost*. A ghost is metadata kept after eviction so that the
+    /// policy can recognize the object if it's reinserted.
     is_cached: bool,
-    /// The part of the cache's limit that the object uses.
+    /// How much cache capacity the object consumes.
     weight: u64,
-    /// The next newer object in the list; for a free slot, the next free one.
+    /// The neighbor toward the list's newest end. Free slots reuse this field as the free list
+    /// link.
     newer: Option<Slot>,
     older: Option<Slot>,
-    /// A counter or flag, whose meaning the policy defines; 0 at first.
+    /// A policy-defined counter or flag, initially 0.
     mark: u32,
-    /// The next object in the same bucket of the hash table.
+    /// The next node in the hash chain.
     next_in_bucket: Option<Slot>,
 }
 
-// Two nodes fill a cache line of the processor.
+// Keep nodes small enough to fit two per CPU cache line.
 const _: () = assert!(size_of::<ArenaNode>() == 32);
 
 impl ArenaNode {
@@ -71,16 +72,16 @@ impl ArenaNode {
     }
 }
 
-/// The cached objects and the ghosts of evicted ones, with a hash table that finds them by name.
+/// A slab of cached objects and ghosts (evicted objects), with a hash index for lookups.
 #[derive(Debug)]
 pub(crate) struct Arena {
     nodes: Vec<ArenaNode>,
-    /// The beginning of the list of free slots.
+    /// The head of the free list.
     first_free: Option<Slot>,
-    /// The hash table, with separate chaining: the first object of each bucket. The number of
-    /// buckets is a power of two, and at least as large as the number of nodes.
+    /// The chain heads of a hash table with separate chaining. The length is a power of two and at
+    /// least `nodes.len()`.
     buckets: Vec<Option<Slot>>,
-    /// The maximum total weight of the cached objects.
+    /// The cache's capacity, as a total weight.
     limit: u64,
     used_weight: u64,
 }
@@ -96,17 +97,17 @@ impl Arena {
         }
     }
 
-    /// The total weight of the cached objects. Ghosts do not count.
+    /// Returns the total weight of all cached objects, excluding ghosts.
     pub(crate) fn used_weight(&self) -> u64 {
         self.used_weight
     }
 
-    /// Whether an object of this weight fits into the free space.
+    /// Returns whether an object of size `weight` fits without an eviction.
     pub(crate) fn fits(&self, weight: u64) -> bool {
         u128::from(self.used_weight) + u128::from(weight) <= u128::from(self.limit)
     }
 
-    /// All cached objects, in arbitrary order.
+    /// Iterates over the cached objects in arbitrary order.
     pub(crate) fn objects(&self) -> impl Iterator<Item = Object> + '_ {
         self.nodes
             .iter()
@@ -114,29 +115,30 @@ impl Arena {
             .map(ArenaNode::object)
     }
 
-    /// The slot of an object, if it is cached.
+    /// Looks up a cached object, ignoring ghosts.
     #[inline]
     pub(crate) fn find(&self, object: Object) -> Option<Slot> {
         self.find_slot(object)
             .filter(|&slot| self.node(slot).is_cached)
     }
 
-    /// The slot of an object, if it is a ghost.
+    /// Looks up the ghost left behind by an evicted object.
     pub(super) fn find_ghost(&self, object: Object) -> Option<Slot> {
         self.find_slot(object)
             .filter(|&slot| !self.node(slot).is_cached)
     }
 
-    /// Loads the first node in the bucket of an object into the processor's cache.
+    /// Prefetches the head of `object`'s hash chain into the CPU cache.
     #[inline]
     pub(crate) fn prefetch(&self, object: Object) -> u64 {
-        // If the bucket is empty, load node 0. Skipping the load would need a branch, which stalls
-        // until the bucket has arrived from memory.
+        // Load node 0 for an empty bucket to stay branchless. A branch would stall until the bucket
+        // arrives from memory.
         let index = self.buckets[self.bucket(object)].map_or(0, Slot::index);
         self.nodes.get(index).map_or(0, |node| node.weight)
     }
 
-    /// Adds an object that is neither cached nor a ghost. The caller puts it into a list.
+    /// Adds `object`, which must not already be cached or a ghost. The caller must link the
+    /// returned slot into a list.
     pub(super) fn add(&mut self, object: Object, weight: u64) -> Slot {
         debug_assert!(
             self.find_slot(object).is_none(),
@@ -164,13 +166,13 @@ impl Arena {
         slot
     }
 
-    /// Turns a cached object into a ghost, which takes no space in the cache.
+    /// Turns a cached object into a ghost, which doesn't count toward capacity.
     pub(super) fn make_ghost(&mut self, slot: Slot) {
         self.node_mut(slot).is_cached = false;
         self.used_weight -= self.weight(slot);
     }
 
-    /// Frees the slot of an object or ghost that is in no list.
+    /// Frees an object's or ghost's slot. The slot must already be unlinked from its list.
     pub(super) fn release(&mut self, slot: Slot) {
         if self.node(slot).is_cached {
             self.make_ghost(slot);
@@ -189,7 +191,7 @@ impl Arena {
         self.node(slot).weight
     }
 
-    /// The number that the policy keeps for an object; 0 at first.
+    /// Returns the object's policy-defined counter or flag, initially 0.
     pub(super) fn mark(&self, slot: Slot) -> u32 {
         self.node(slot).mark
     }
@@ -198,12 +200,12 @@ impl Arena {
         self.node_mut(slot).mark = mark;
     }
 
-    /// The id of the list that contains an object.
+    /// Returns the ID of the list that contains `slot`.
     pub(super) fn list_id(&self, slot: Slot) -> u8 {
         self.node(slot).list_id
     }
 
-    /// The next newer object in the same list.
+    /// Returns the neighbor of `slot` toward the newest end of its list.
     pub(super) fn newer(&self, slot: Slot) -> Option<Slot> {
         self.node(slot).newer
     }
@@ -216,7 +218,7 @@ impl Arena {
         &mut self.nodes[slot.index()]
     }
 
-    /// Puts a node into a free slot, or else into a new one.
+    /// Stores `node`, reusing a free slot if there is one.
     fn allocate(&mut self, node: ArenaNode) -> Slot {
         let Some(slot) = self.first_free else {
             self.nodes.push(node);
@@ -228,11 +230,12 @@ impl Arena {
         slot
     }
 
-    /// The hash function. It deliberately puts consecutive keys into consecutive buckets. Keys are
-    /// numbered by popularity or by first use, so the buckets of the hottest objects then share a
-    /// few cache lines of the processor.
+    /// Hashes `object` to a bucket index.
+    ///
+    /// Consecutive keys map to consecutive buckets for locality. Keys are numbered by popularity or
+    /// first use, so the hottest buckets fit in a few CPU cache lines.
     fn bucket(&self, object: Object) -> usize {
-        // About 2³² divided by the golden ratio. It places the namespaces far from each other.
+        // Fibonacci hashing: a stride of about 2³² over the golden ratio spreads namespaces apart.
         const NAMESPACE_STRIDE: u32 = 0x9E37_79B1;
 
         let offset = u32::from(object.namespace().0).wrapping_mul(NAMESPACE_STRIDE);
@@ -240,7 +243,7 @@ impl Arena {
         hash as usize & (self.buckets.len() - 1)
     }
 
-    /// The slot of an object, cached or a ghost.
+    /// Looks up `object`, whether it's cached or a ghost.
     #[inline]
     fn find_slot(&self, object: Object) -> Option<Slot> {
         let mut slot = self.buckets[self.bucket(object)]?;
@@ -250,8 +253,8 @@ impl Arena {
         Some(slot)
     }
 
-    /// Appends an object to the chain of its bucket. Objects that stay cached for long tend to be
-    /// the most popular, so a lookup should find them first.
+    /// Appends `slot` to the tail of its hash chain. Long-lived objects tend to be the hottest, so
+    /// they should stay at the front.
     fn add_to_bucket(&mut self, slot: Slot) {
         self.node_mut(slot).next_in_bucket = None;
         let bucket = self.bucket(self.object(slot));
@@ -264,7 +267,7 @@ impl Arena {
         *self.link_to(bucket, Some(slot)) = next;
     }
 
-    /// The link in the chain of a bucket that points to `target`; for `None`, the last link.
+    /// Returns the link in `bucket`'s chain that points to `target`, or the tail link for `None`.
     fn link_to(&mut self, bucket: usize, target: Option<Slot>) -> &mut Option<Slot> {
         let mut previous = None;
         let mut current = self.buckets[bucket];
@@ -280,7 +283,7 @@ impl Arena {
         }
     }
 
-    /// Rebuilds the hash table with twice as many buckets. No slot may be free.
+    /// Doubles the bucket count and rehashes every node. The free list must be empty.
     #[cold]
     fn double_buckets(&mut self) {
         self.buckets = vec![None; self.buckets.len() * 2];
@@ -290,8 +293,8 @@ impl Arena {
     }
 }
 
-/// A doubly linked list of objects in an [`Arena`], in order of insertion. An object is in at most
-/// one list.
+/// An intrusive doubly linked list of [`Arena`] nodes, in insertion order. A node can be in only
+/// one list at a time.
 #[derive(Debug, Default)]
 pub(super) struct List {
     id: u8,
@@ -301,8 +304,8 @@ pub(super) struct List {
 }
 
 impl List {
-    /// An empty list with an id. [`Arena::list_id`] returns this id for every object in the list,
-    /// so a policy with several lists can find the list of an object.
+    /// Creates an empty list that tags its nodes with `id`. A policy with several lists can then
+    /// use [`Arena::list_id`] to find which one holds an object.
     pub(super) fn with_id(id: u8) -> List {
         List {
             id,
@@ -318,12 +321,12 @@ impl List {
         self.newest.is_none()
     }
 
-    /// The total weight of the objects in the list.
+    /// Returns the total weight of the list's objects.
     pub(super) fn weight(&self) -> u64 {
         self.weight
     }
 
-    /// Adds an object that is in no list, as the newest.
+    /// Appends `slot` as the newest object. It must not already be in a list.
     pub(super) fn push(&mut self, arena: &mut Arena, slot: Slot) {
         let node = arena.node_mut(slot);
         node.list_id = self.id;
@@ -338,7 +341,7 @@ impl List {
         self.newest = Some(slot);
     }
 
-    /// Removes an object from this list. It stays in the arena.
+    /// Removes `slot` from this list without freeing it.
     pub(super) fn unlink(&mut self, arena: &mut Arena, slot: Slot) {
         let node = *arena.node(slot);
         self.weight -= node.weight;
@@ -353,7 +356,7 @@ impl List {
         }
     }
 
-    /// Moves an object of this list to its newest end.
+    /// Makes `slot` the newest object. It must already be in this list.
     pub(super) fn move_to_newest(&mut self, arena: &mut Arena, slot: Slot) {
         if self.newest != Some(slot) {
             self.unlink(arena, slot);

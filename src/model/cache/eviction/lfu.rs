@@ -1,36 +1,38 @@
-//! Least frequently used, in constant time with a list of counts (K. Shah, A. Mitra, D. Matani, An
-//! O(1) algorithm for implementing the LFU cache eviction scheme, 2010). Use counts start when an
-//! object is stored and are lost on eviction.
+//! Least frequently used (LFU) eviction in constant time, using a frequency list (K. Shah, A.
+//! Mitra, D. Matani, An O(1) algorithm for implementing the LFU cache eviction scheme, 2010).
+//!
+//! This is in-cache LFU: an object's use count starts at insertion and is discarded on eviction.
 
 use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// Evicts the object with the fewest uses. Among objects with equally few uses, it evicts the
-/// object that reached this count first.
+/// Evicts the object with the lowest use count. Ties go to the object that reached that count
+/// first.
 ///
-/// Objects with the same number of uses form a group, and the groups form a linked list in order of
-/// uses. The mark of an object is the index of its group.
+/// Objects are grouped by use count, and the groups form a sorted linked list. Each object's arena
+/// mark holds its group index.
 #[derive(Debug, Default)]
 pub(super) struct Lfu {
-    /// Storage for the groups. A group is either in the linked list and not empty, or unused and
-    /// waiting for reuse.
+    /// The group slab. Each group is either nonempty and on the frequency list, or on the free
+    /// list.
     groups: Vec<FrequencyGroup>,
-    /// The group with the fewest uses.
+    /// The head of the frequency list, which has the lowest use count.
     lowest: Option<GroupIx>,
-    /// The beginning of the list of unused groups.
+    /// The head of the free list.
     first_free: Option<GroupIx>,
 }
 
 /// An index into [`Lfu::groups`].
 type GroupIx = u32;
 
-/// All objects with the same number of uses, in the order in which they reached it.
+/// The objects that share a use count, ordered by when they reached it.
 #[derive(Debug)]
 struct FrequencyGroup {
     uses: u64,
     objects: List,
     lower: Option<GroupIx>,
-    /// The group with the next higher number of uses; for an unused group, the next unused one.
+    /// The group with the next higher use count. Free groups reuse this field as the free list
+    /// link.
     higher: Option<GroupIx>,
 }
 
@@ -39,8 +41,8 @@ impl Lfu {
         &mut self.groups[index as usize]
     }
 
-    /// Returns the group of objects with this number of uses, and creates it if necessary. `lower`
-    /// is the group that precedes it in the list; `None` if it belongs at the front.
+    /// Returns the group for the count `uses`, creating it if needed. `lower` is its predecessor in
+    /// the frequency list, or `None` if it belongs at the head.
     fn find_or_create_group(&mut self, lower: Option<GroupIx>, uses: u64) -> GroupIx {
         let higher = match lower {
             Some(lower) => self.group_mut(lower).higher,
@@ -63,7 +65,7 @@ impl Lfu {
         index
     }
 
-    /// Stores a group in a free slot, or else in a new one.
+    /// Stores `group`, reusing a free slot if there is one.
     fn allocate(&mut self, group: FrequencyGroup) -> GroupIx {
         let Some(index) = self.first_free else {
             self.groups.push(group);
@@ -75,7 +77,7 @@ impl Lfu {
         index
     }
 
-    /// Makes two groups neighbors; `None` is an end of the list.
+    /// Links two groups as neighbors. `None` represents the start or end of the list.
     fn link(&mut self, lower: Option<GroupIx>, higher: Option<GroupIx>) {
         match lower {
             Some(lower) => self.group_mut(lower).higher = higher,
@@ -91,7 +93,7 @@ impl Lfu {
         self.group_mut(index).objects.push(arena, slot);
     }
 
-    /// Removes an object from its group, and the group from the list if it becomes empty.
+    /// Unlinks `slot` from its group, and frees the group if it's now empty.
     fn leave_group(&mut self, arena: &mut Arena, slot: Slot) {
         let index = arena.mark(slot);
         let group = self.group_mut(index);
@@ -110,7 +112,7 @@ impl Lfu {
 
 impl EvictionPolicy for Lfu {
     fn record_use(&mut self, arena: &mut Arena, slot: Slot) {
-        // Find the next group first: the current one disappears with its last object.
+        // Find the next group first, because leaving the current one may free it.
         let current = arena.mark(slot);
         let uses = self.group_mut(current).uses + 1;
         let next = self.find_or_create_group(Some(current), uses);

@@ -1,5 +1,7 @@
-//! Eviction policies. A policy is a state machine over the objects of one cache: it is notified of
-//! uses, insertions and removals, and selects the next victim. It knows neither times nor values.
+//! Eviction policies, which choose what to drop when a cache is full.
+//!
+//! Each policy is a state machine that observes one cache's hits, insertions, and removals and
+//! picks the next victim. Policies never see timestamps or values.
 
 mod arena;
 mod lfu;
@@ -20,27 +22,28 @@ use s3_fifo::S3Fifo;
 use sieve::Sieve;
 
 edgelag_base::named! {
-    /// Eviction policy: selects the objects that a full cache removes.
+    /// Eviction policy: how a full cache chooses which object to remove.
     #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
     #[serde(rename_all = "kebab-case")]
     pub enum EvictionSpec {
-        /// First in, first out: evicts the object that was stored first.
+        /// First in, first out: evicts the oldest object.
         Fifo = "fifo",
         /// Evicts the least recently used object.
         Lru = "lru",
-        /// Least frequently used: evicts the object with the fewest uses since it was stored. In a
-        /// tie, it evicts the object that reached this count first.
+        /// Least frequently used: evicts the object with the fewest accesses since insertion. Ties
+        /// go to the object that reached that count first.
         Lfu = "lfu",
-        /// SIEVE: a moving pointer evicts objects that were not used since its last pass (NSDI
-        /// 2024).
+        /// SIEVE: sweeps a pointer over the cache and evicts objects that have not been accessed
+        /// since its last pass (NSDI 2024).
         Sieve = "sieve",
-        /// S3-FIFO: a small queue filters objects before the main queue (SOSP 2023).
+        /// S3-FIFO: a small probationary queue keeps rarely used objects out of the main queue
+        /// (SOSP 2023).
         S3Fifo = "s3-fifo",
     }
 }
 
 impl EvictionSpec {
-    /// Creates the state for a cache with this weight limit.
+    /// Instantiates the policy for a cache that holds a total weight of `limit`.
     pub(super) fn create_policy(self, limit: u64) -> Box<dyn EvictionPolicy> {
         match self {
             EvictionSpec::Fifo => Box::new(Queue::fifo()),
@@ -52,26 +55,27 @@ impl EvictionSpec {
     }
 }
 
-/// An eviction policy. The cache passes it only slots of cached objects.
+/// The interface between a bounded cache and its eviction algorithm. Every slot that the cache
+/// passes in must hold a cached object.
 ///
-/// To store an object, the cache calls `prepare_insert`, then `select_victim` and `evict` until the
-/// object fits, and then `insert`.
+/// To store an object, the cache calls `prepare_insert`, repeats `select_victim` and `evict` until
+/// the object fits, and finally calls `insert`.
 pub(super) trait EvictionPolicy: Debug + Send {
     /// Records a hit on a cached object.
     fn record_use(&mut self, arena: &mut Arena, slot: Slot);
 
-    /// Tells the policy which object will be inserted next, before anything is evicted for it.
+    /// Notifies the policy of an upcoming insertion, before any evictions make room for it.
     fn prepare_insert(&mut self, _arena: &mut Arena, _object: Object) {}
 
     /// Selects the next victim. The cache must not be empty.
     fn select_victim(&mut self, arena: &mut Arena) -> Slot;
 
-    /// Evicts the selected victim. Unlike `remove`, this may keep a ghost of the object.
+    /// Evicts the selected victim. Unlike `remove`, this may leave a ghost entry behind.
     fn evict(&mut self, arena: &mut Arena, slot: Slot) {
         self.remove(arena, slot);
     }
 
-    /// Stores the object that was passed to `prepare_insert`. The cache has made room for it.
+    /// Inserts the object passed to `prepare_insert`. The caller must have made room for it.
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64);
 
     /// Removes an object for a reason other than eviction, such as expiry.

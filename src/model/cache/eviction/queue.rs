@@ -1,14 +1,13 @@
-//! One queue of objects, of which the oldest is evicted: first in, first out (FIFO), or least
-//! recently used (LRU).
+//! FIFO and LRU eviction. Both use a single queue and differ only in whether a hit reorders it.
 
 use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// Evicts the object that has been in the queue longest.
+/// Evicts the object at the front of a queue.
 #[derive(Debug)]
 pub(super) struct Queue {
     objects: List,
-    /// Whether a use makes an object the newest.
+    /// Whether a hit moves the object to the back of the queue, which turns FIFO into LRU.
     promotes_on_hit: bool,
 }
 

@@ -1,42 +1,44 @@
-//! S3-FIFO (J. Yang, Y. Zhang, Z. Qiu, Y. Yue, K. V. Rashmi, FIFO queues are all you need for cache
-//! eviction, SOSP 2023): three FIFO queues.
+//! S3-FIFO eviction, which uses three FIFO queues to drop one-hit wonders quickly (J. Yang, Y.
+//! Zhang, Z. Qiu, Y. Yue, K. V. Rashmi, FIFO queues are all you need for cache eviction, SOSP
+//! 2023).
 
 use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// The ids of the three queues.
+/// List IDs for the three queues.
 const SMALL: u8 = 0;
 const MAIN: u8 = 1;
 const GHOSTS: u8 = 2;
 
-/// Shares of the capacity for the small queue and the ghost queue, as in the paper.
+/// Small and ghost queue sizes as fractions of cache capacity, taken from the paper.
 const SMALL_FRACTION: f64 = 0.1;
 const GHOST_FRACTION: f64 = 0.9;
 
-/// Number of uses in the small queue that moves an object to the main queue.
+/// The number of hits needed for promotion from the small queue to the main queue.
 const USES_FOR_PROMOTION: u32 = 2;
-/// Use counts saturate here.
+/// The value at which an object's hit counter saturates.
 const MAX_USES: u32 = 3;
 
-/// New objects enter the small queue. They move to the main queue if they are used twice or return
-/// soon after eviction. The mark of an object counts its uses.
+/// Admits new objects to a small probationary queue, and promotes them to the main queue if they
+/// get two hits or are reinserted soon after eviction. Each object's arena mark holds its hit
+/// count.
 #[derive(Debug)]
 pub(super) struct S3Fifo {
     small: List,
     main: List,
-    /// The objects that were evicted from the small queue most recently.
+    /// Ghost entries for objects recently evicted from the small queue.
     ghosts: List,
     small_limit: u64,
     main_limit: u64,
     ghost_limit: u64,
-    /// Whether the object that is about to be inserted was in the ghost queue.
+    /// Whether `prepare_insert` found the incoming object in the ghost queue.
     was_ghost: bool,
     /// Whether the cache has ever been full.
     has_evicted: bool,
 }
 
 impl S3Fifo {
-    /// Creates the queues for a cache with this weight limit.
+    /// Creates empty queues sized for a total weight of `limit`.
     pub(super) fn new(limit: u64) -> S3Fifo {
         let small_limit = ((limit as f64 * SMALL_FRACTION) as u64).max(1);
         S3Fifo {
@@ -51,8 +53,8 @@ impl S3Fifo {
         }
     }
 
-    /// Selects the victim in the small queue. Older objects with enough uses move to the main queue
-    /// instead. Returns `None` if all objects have moved.
+    /// Scans the small queue for a victim, oldest first, promoting objects with enough hits along
+    /// the way. Returns `None` if every object was promoted.
     fn select_small_victim(&mut self, arena: &mut Arena) -> Option<Slot> {
         while let Some(slot) = self.small.oldest() {
             if arena.mark(slot) < USES_FOR_PROMOTION {
@@ -66,8 +68,8 @@ impl S3Fifo {
         None
     }
 
-    /// Selects the victim in the main queue. An object that has been used is spared: its count
-    /// drops by one, and it goes to the back of the queue.
+    /// Scans the main queue for a victim. An object with a nonzero hit count gets a second chance:
+    /// it's requeued with its count decremented.
     fn select_main_victim(&mut self, arena: &mut Arena) -> Option<Slot> {
         while let Some(slot) = self.main.oldest() {
             let uses = arena.mark(slot);
@@ -81,8 +83,8 @@ impl S3Fifo {
         None
     }
 
-    /// Evicts an object from the small queue and adds its ghost to the ghost queue. If the ghost
-    /// queue is full, its oldest ghosts are dropped.
+    /// Moves `slot` from the small queue to the ghost queue, dropping the oldest ghosts to make
+    /// room.
     fn evict_to_ghosts(&mut self, arena: &mut Arena, slot: Slot) {
         self.small.unlink(arena, slot);
 
@@ -108,7 +110,7 @@ impl EvictionPolicy for S3Fifo {
     }
 
     fn prepare_insert(&mut self, arena: &mut Arena, object: Object) {
-        // Look for the ghost now: the evictions for this object could push it out of its queue.
+        // Check for a ghost now, because making room for this object could push its ghost out.
         let ghost = arena.find_ghost(object);
         self.was_ghost = ghost.is_some();
         if let Some(ghost) = ghost {
@@ -142,8 +144,7 @@ impl EvictionPolicy for S3Fifo {
     fn insert(&mut self, arena: &mut Arena, object: Object, weight: u64) {
         let slot = arena.add(object, weight);
 
-        // Until the first eviction, objects that do not fit into the small queue go to the main
-        // queue.
+        // Until the first eviction, overflow from the small queue spills into the main queue.
         let overflows_small = !self.has_evicted && self.small.weight() >= self.small_limit;
         if self.was_ghost || overflows_small {
             self.main.push(arena, slot);

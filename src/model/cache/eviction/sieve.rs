@@ -1,19 +1,19 @@
-//! SIEVE (Y. Zhang, J. Yang, Y. Yue, Y. Vigfusson, K. V. Rashmi, SIEVE is simpler than LRU, NSDI
-//! 2024).
+//! SIEVE eviction (Y. Zhang, J. Yang, Y. Yue, Y. Vigfusson, K. V. Rashmi, SIEVE is simpler than
+//! LRU, NSDI 2024).
 
 use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// The marks of objects: whether they were used since the hand last passed them.
+/// Arena marks that record whether an object was hit since the hand last passed it.
 const UNVISITED: u32 = 0;
 const VISITED: u32 = 1;
 
-/// A pointer, the hand, moves from the oldest to the newest object. It evicts objects that were not
-/// used since its last pass and leaves the others in place.
+/// Sweeps a pointer (the *hand*) from oldest to newest, evicting objects that haven't been hit
+/// since its last pass. Survivors keep their queue position.
 #[derive(Debug, Default)]
 pub(super) struct Sieve {
     queue: List,
-    /// The next position of the hand; the oldest object if `None`.
+    /// The next object to examine. `None` means start from the oldest.
     hand: Option<Slot>,
 }
 
@@ -24,7 +24,7 @@ impl EvictionPolicy for Sieve {
 
     fn select_victim(&mut self, arena: &mut Arena) -> Slot {
         loop {
-            // After the newest object, the hand starts again at the oldest.
+            // Wrap around to the oldest object after passing the newest.
             self.hand = self.hand.or(self.queue.oldest());
             let slot = self.hand.expect("the cache is not empty");
             if arena.mark(slot) == UNVISITED {

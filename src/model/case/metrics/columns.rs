@@ -1,4 +1,4 @@
-//! The values of the columns `op`, `stat` and `unit` of `summary.csv`.
+//! Types for the `op`, `stat`, and `unit` columns in `summary.csv`.
 
 use std::fmt;
 
@@ -11,17 +11,17 @@ use crate::case::FlowFailure;
 use crate::price::CostItem;
 use crate::workload::OpKind;
 
-/// What a row is about: the column `op` of tables, and the label `op` of thresholds.
+/// A row's subject, as shown in a table's `op` column and selected by a threshold's `op` label.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum OpLabel {
-    /// All operations together, or none in particular. For costs, the whole bill.
+    /// All operations combined, or no specific operation. For costs, this is the total bill.
     All,
-    /// One kind of operation.
+    /// A single operation kind.
     Op(OpKind),
-    /// Writes, updates and deletes together. Only the latency has such rows, and only if more than
-    /// one of these kinds occurs.
+    /// Writes, updates, and deletes combined. Only latency has these rows, and only when at least
+    /// two of the three kinds occur.
     AllWrites,
-    /// One item of a bill.
+    /// One line item on the bill.
     Cost(CostItem),
     /// The requests to one cache tier.
     Tier(Tier),
@@ -33,7 +33,7 @@ impl OpLabel {
     pub const UPDATE: OpLabel = OpLabel::Op(OpKind::Update);
     pub const DELETE: OpLabel = OpLabel::Op(OpKind::Delete);
 
-    /// Whether it includes the operations of `other`.
+    /// Returns true if this label equals `other` or is a group that contains it.
     pub fn includes(self, other: OpLabel) -> bool {
         match (self, other) {
             (OpLabel::All, _) => !matches!(other, OpLabel::Tier(_)),
@@ -42,7 +42,7 @@ impl OpLabel {
         }
     }
 
-    /// The name in files and thresholds; `*` for all.
+    /// Returns the name used in output files and thresholds. `All` is written as `*`.
     pub const fn name(self) -> &'static str {
         match self {
             OpLabel::All => "*",
@@ -61,11 +61,11 @@ impl fmt::Display for OpLabel {
 }
 
 edgelag_base::named! {
-    /// A statistic of a metric. For a failure rate, it can also select a single cause.
+    /// A metric's summary statistic, or a single cause within a failure rate.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     #[non_exhaustive]
     pub enum Stat {
-        /// A share, or a number per second.
+        /// A fraction or a per-second rate.
         Rate = "rate",
         /// The mean.
         Mean = "mean",
@@ -83,27 +83,27 @@ edgelag_base::named! {
         P99_99 = "p99.99",
         /// The maximum.
         Max = "max",
-        /// The expected total for one incident.
+        /// The expected total per incident.
         PerIncident = "per_incident",
-        /// A cost per month of 30 days.
+        /// The cost per 30-day month.
         PerMonth = "per_month",
         /// Operations that timed out.
         TimedOut = Failure::TimedOut.name(),
         /// Operations that exceeded a quota.
         Throttled = Failure::Throttled.name(),
-        /// Updates whose value had changed since they read it.
+        /// Updates that failed because the value changed after they read it.
         Conflict = Failure::Conflict.name(),
-        /// Operations that needed a location that was down.
+        /// Operations that failed because a required location was down.
         Unavailable = Failure::Unavailable.name(),
-        /// Operations that a full queue rejected.
+        /// Operations rejected by a full queue.
         Overloaded = Failure::Overloaded.name(),
-        /// Operations to which the store responded with an error.
+        /// Operations that got an error response from the store.
         StoreError = Failure::StoreError.name(),
-        /// Flows that required a version that was no longer kept.
+        /// Flows whose required version was no longer retained.
         TooNew = FlowFailure::TooNew.name(),
-        /// Flows that found an older version than they required.
+        /// Flows that read an older version than they required.
         TooOld = FlowFailure::TooOld.name(),
-        /// Flows that missed their own write.
+        /// Flows that violated read-your-writes consistency.
         ReadYourWrites = FlowFailure::ReadYourWrites.name(),
         /// Flows in which an operation failed.
         Error = FlowFailure::Error.name(),
@@ -111,7 +111,8 @@ edgelag_base::named! {
 }
 
 impl Stat {
-    /// For a percentile, the share of the values that do not exceed it, such as 0.99 for `p99`.
+    /// Returns a percentile's quantile level, such as 0.99 for `p99`, or `None` for other
+    /// statistics.
     pub const fn quantile(self) -> Option<f64> {
         match self {
             Stat::P50 => Some(0.5),
@@ -124,7 +125,7 @@ impl Stat {
         }
     }
 
-    /// Whether it counts events, in all or for one cause, instead of summarizing values.
+    /// Returns true for event rates, whether overall or for a single failure cause.
     pub fn is_rate(self) -> bool {
         self.quantile().is_none()
             && !matches!(
@@ -133,12 +134,12 @@ impl Stat {
             )
     }
 
-    /// Whether it is the failure rate for a single cause.
+    /// Returns true if this is the failure rate for a single cause.
     pub fn is_cause(self) -> bool {
         self.is_rate() && self != Stat::Rate
     }
 
-    /// The human-readable name.
+    /// Returns the display name.
     pub fn label(self) -> &'static str {
         match self {
             Stat::TimedOut => "timeout",
@@ -153,7 +154,7 @@ impl Stat {
         }
     }
 
-    /// The statistic with this name in tables, if there is one.
+    /// Looks up a statistic by its name in the `stat` column.
     pub fn from_name(name: &str) -> Option<Stat> {
         Stat::ALL.into_iter().find(|stat| stat.name() == name)
     }

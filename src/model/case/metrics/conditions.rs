@@ -1,11 +1,11 @@
-//! The conditions under which a metric has a value, and under which that value is meaningful.
+//! Conditions that determine whether a case reports a metric and whether the value is meaningful.
 
 /// The feature that a case needs in order to report a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Prerequisite {
-    /// No optional feature.
+    /// The metric needs no optional feature.
     Nothing,
-    /// A price.
+    /// Configured pricing.
     Price,
     /// A scheduled fault, a peak, or a cold start anywhere in the case.
     Incidents,
@@ -13,7 +13,7 @@ pub enum Prerequisite {
     Caches,
     /// Caches or replicas that poll.
     Polling,
-    /// Purges of edge caches.
+    /// Edge cache purging.
     EdgePurges,
     /// Edge caches with limited capacity.
     BoundedCaches,
@@ -25,7 +25,7 @@ pub enum Prerequisite {
     Leader,
     /// A leader or session tokens, which can make reads wait.
     LeaderOrTokens,
-    /// Writes that are ordered by timestamp.
+    /// Timestamp-ordered writes.
     Clocks,
     /// A way to lose committed writes, such as a disk failure or a failover.
     WriteLoss,
@@ -33,33 +33,33 @@ pub enum Prerequisite {
     Servers,
     /// A location with servers or a link.
     ServersOrLink,
-    /// A flow that can fail for a cause that the metric counts.
+    /// A flow with a failure mode that the metric counts.
     FlowFailures,
     /// A flow step with retries.
     FlowRetries,
     /// A flow step with a fallback.
     FlowFallbacks,
-    /// A flow step that requires a version that changes.
+    /// A flow step whose required version changes over time.
     FlowChanges,
 }
 
-/// What must happen in a run before a metric can show a bad value. Without it, a threshold on the
-/// metric is untested and doesn't pass.
+/// The conditions that a run must exercise for a metric to reveal a problem. If they never occur, a
+/// threshold on the metric is untested instead of passing vacuously.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum TestedBy {
     /// Any run that reports the metric tests it.
     AnyTraffic,
-    /// Writes, because the metric compares what operations see with what was written.
+    /// The run needs writes, because the metric compares observed values against written ones.
     Writes,
-    /// A workload or fault that puts a guarantee at risk, such as a failover for durability. The
-    /// metric must have no rows in runs without one.
+    /// The run needs a workload or fault that threatens the guarantee, such as a failover for
+    /// durability. Runs without such a hazard must emit no rows for the metric.
     Hazards,
-    /// Both, as for session guarantees.
+    /// The run needs both writes and a hazard, as session guarantees do.
     WritesAndHazards,
 }
 
 impl TestedBy {
-    /// Whether a run without writes leaves the metric untested.
+    /// Returns true if a run without writes leaves the metric untested.
     pub fn needs_writes(self) -> bool {
         match self {
             TestedBy::Writes | TestedBy::WritesAndHazards => true,
@@ -67,7 +67,8 @@ impl TestedBy {
         }
     }
 
-    /// Whether a run without rows for the metric leaves it untested.
+    /// Returns true if testing the metric requires a hazard, so that missing rows mean it's
+    /// untested.
     pub fn needs_hazards(self) -> bool {
         match self {
             TestedBy::Hazards | TestedBy::WritesAndHazards => true,

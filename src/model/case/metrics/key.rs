@@ -1,4 +1,4 @@
-//! Identifies a number that edgelag reports, such as `read.p99`.
+//! Typed keys for reported values, such as `read.p99`.
 
 use std::fmt;
 
@@ -15,9 +15,9 @@ use crate::workload::OpKind;
 /// The operations that metrics count as writes.
 pub const WRITE_KINDS: [OpKind; 3] = [OpKind::Write, OpKind::Update, OpKind::Delete];
 
-/// One statistic of one metric, for an operation or a group of operations.
+/// Identifies a reported value by operation (or operation group), metric, and statistic.
 ///
-/// A key displays as the shortest text that selects it in a threshold.
+/// The `Display` impl writes the key's shortest form in threshold syntax.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct MetricKey {
     /// One of [`MetricDefinition::ops`], or a group of them. See [`MetricKey::row_keys`].
@@ -89,8 +89,8 @@ impl MetricKey {
         }
     }
 
-    /// Creates a key for a group of operations. If the metric covers only one of them, the key
-    /// names that one, so `staleness` and `read.staleness` compare equal.
+    /// Creates a key for an operation group. If the metric covers only one operation in the group,
+    /// the key is normalized to it, so `staleness` and `read.staleness` compare equal.
     pub fn for_group(op: OpLabel, name: MetricName, stat: Stat) -> Self {
         let key = Self { op, name, stat };
         match key.row_keys()[..] {
@@ -151,13 +151,14 @@ impl MetricKey {
         Self { op, ..self }
     }
 
-    /// Lists the main statistics of every metric in table order, with reads and writes separate.
+    /// Iterates over every metric's main statistics in table order, with separate keys for reads
+    /// and writes.
     pub fn all() -> impl Iterator<Item = Self> {
         METRICS.iter().flat_map(main_keys)
     }
 
-    /// Returns the `summary.csv` rows behind this key: one per operation if it names a group.
-    /// The definition of the metric says how they combine.
+    /// Expands this key into its `summary.csv` rows, one per operation for a group. The metric's
+    /// `aggregation` determines how the rows combine.
     pub fn row_keys(self) -> Vec<Self> {
         let ops = self.definition().ops;
         if self.op != OpLabel::AllWrites && ops.contains(&self.op) {
@@ -219,9 +220,10 @@ impl MetricKey {
         }
     }
 
-    /// Returns the level at which a summary reports this metric unprompted, if there is one.
+    /// Returns the level at which this metric raises an alert in summaries, if any.
     pub fn alert_level(self) -> Option<AlertLevel> {
-        // The total is at least as high as any one cause, so reporting both would be redundant.
+        // The total is at least as high as any single cause, so a per-cause alert would be
+        // redundant.
         if self.stat.is_cause() {
             return None;
         }
@@ -254,8 +256,8 @@ impl MetricKey {
         }
     }
 
-    /// Returns true if the key has no value for the whole run once a case has incidents. A maximum
-    /// does have one, because calm time can't dilute it.
+    /// Returns true if the key averages over time, and so has no whole-run value in a case with
+    /// incidents. Maximums are exempt because calm periods can't dilute them.
     pub fn is_time_average(self) -> bool {
         matches!(
             self.coverage(),
@@ -299,7 +301,8 @@ impl fmt::Display for MetricKey {
             OpLabel::READ | OpLabel::UPDATE | OpLabel::DELETE => write!(f, "{op}.{name}"),
             OpLabel::AllWrites => write!(f, "write.{name}"),
             OpLabel::Tier(_) => write!(f, "{name}{{tier={op}}}"),
-            // The `write` prefix includes updates, so it's exact only if they have no rows.
+            // The `write` prefix also matches updates, so it's only exact if the metric has no
+            // update rows.
             OpLabel::WRITE if !ops.contains(&OpLabel::UPDATE) => write!(f, "write.{name}"),
             _ => write!(f, "{name}{{op={op}}}"),
         }?;

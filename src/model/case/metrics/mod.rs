@@ -1,5 +1,7 @@
-//! The metrics of `summary.csv`: meaning, unit, statistics and range. Thresholds, confidence
-//! bounds, `edgelag list metrics`, the page and the README use this table.
+//! Defines the meaning, unit, statistics, and range of every metric in `summary.csv`.
+//!
+//! This table is the single source of truth for thresholds, confidence bounds,
+//! `edgelag list metrics`, the HTML report, and the README.
 
 mod columns;
 mod conditions;
@@ -11,20 +13,19 @@ pub use conditions::{Prerequisite, TestedBy};
 pub use key::{MetricKey, WRITE_KINDS};
 pub use table::{METRICS, MetricName};
 
-/// The `location` label that selects every location separately.
+/// The `location` label value that evaluates each location separately.
 pub const EACH_LOCATION: &str = "each";
 
-/// The time that a metric's values describe.
+/// The time span that each value of a metric covers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum TimeCoverage {
-    /// Each phase has its own value, because an average across phases would depend on the trial
-    /// length.
+    /// One value per phase, because an average across phases would depend on the trial length.
     Phase,
-    /// Each incident has one value, which includes its recovery.
+    /// One value per incident, including its recovery.
     Incident,
-    /// The case has one value.
+    /// One value per case.
     Case,
-    /// The value is known only at the end of a trial, so a case with incidents has none.
+    /// One value per case, known only once a trial ends. Cases with incidents don't report it.
     SteadyCase,
 }
 
@@ -35,34 +36,35 @@ pub enum Polarity {
     Lower,
     /// Higher values are better.
     Higher,
-    /// The metric describes the workload, not its quality.
+    /// The metric describes the workload, so neither direction is better.
     Neither,
 }
 
-/// How the rows that a selector matches combine into one value.
+/// The rule for reducing a selector's matching rows to one value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Aggregation {
-    /// The worst operation in the worst namespace counts.
+    /// Takes the worst value across operations and namespaces.
     Worst,
-    /// A namespace's operations form one sample, and the worst namespace counts.
+    /// Pools operations within each namespace, then takes the worst namespace.
     Pooled,
-    /// Operations and namespaces add up.
+    /// Sums across operations and namespaces.
     Sum,
 }
 
-/// From which share a metric is a harm: something that every summary reports without being asked.
+/// The level at which a metric raises an alert. Summaries always report alerts, even for metrics
+/// that the user didn't request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AlertLevel {
-    /// From the first occurrence.
+    /// Alerts on any occurrence.
     Any,
-    /// From 1%.
+    /// Alerts at 1% or more.
     OnePercent,
-    /// From 90%, above which the wait in a queue grows steeply.
+    /// Alerts at 90% or more, where queueing delay climbs steeply.
     Saturation,
 }
 
 impl AlertLevel {
-    /// The lowest share that is a harm, above 0 and below 1.
+    /// Returns the smallest fraction that raises an alert, strictly between 0 and 1.
     pub fn min_fraction(self) -> f64 {
         match self {
             AlertLevel::Any => f64::MIN_POSITIVE,
@@ -72,73 +74,76 @@ impl AlertLevel {
     }
 }
 
-/// The kind of event that counts as independent for a share.
+/// The kind of event that counts as one independent sample when estimating a fraction.
 ///
-/// One event often decides the outcome of many operations: a single slow write can cause a thousand
-/// stale reads. So if a share is 0 in all trials, its upper confidence bound depends on the number
-/// of these events, not on the number of operations.
+/// Operation outcomes are often correlated: one slow write can cause a thousand stale reads. When a
+/// fraction is 0 in every trial, its upper confidence bound must therefore use the independent
+/// event count instead of the operation count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IndependenceUnit {
-    /// Trials, as for every mean and percentile.
+    /// Each trial is one sample, as for all means and percentiles.
     Trials,
-    /// Operations, for example if each one can lose its own message.
+    /// Each operation is one sample, as when messages are lost independently.
     Operations,
-    /// Writes: a single write can cause many stale reads.
+    /// Each write is one sample, since it can cause many stale reads.
     Writes,
-    /// Fetches: a single fetch can cause many hits.
+    /// Each fetch is one sample, since it can produce many cache hits.
     Fetches,
-    /// Bursts of writes: a single failover loses all writes that have not been replicated.
+    /// Each write burst is one sample, since a failover loses all unreplicated writes at once.
     Bursts,
-    /// Changes that could make a flow fail: a single deployment can affect many flows.
+    /// Each change that could break a flow is one sample, since one deployment can affect many
+    /// flows.
     Changes,
 }
 
-/// A metric of `summary.csv`.
+/// Static metadata for one metric in `summary.csv`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct MetricDefinition {
-    /// Its name in code.
+    /// The identifier used in code.
     pub id: MetricName,
-    /// Its name in `summary.csv`.
+    /// The name used in `summary.csv`.
     pub name: &'static str,
-    /// What summaries call it, in lower case.
+    /// The lowercase display name used in summaries.
     pub label: &'static str,
-    /// Its definition, as a sentence without a full stop.
+    /// A one-sentence definition with no trailing period.
     pub meaning: &'static str,
-    /// Unit of its values.
+    /// The unit of measurement.
     pub unit: Unit,
-    /// Statistics over all locations; empty if it exists only for single locations. The first one
-    /// is the default in thresholds.
+    /// The statistics reported across all locations, or empty if the metric is per-location only.
+    /// Thresholds default to the first.
     pub stats: &'static [Stat],
-    /// Statistics for single locations; empty if it exists only for all locations together.
+    /// The statistics reported per location, or empty if the metric has no per-location breakdown.
     pub location_stats: &'static [Stat],
     pub coverage: TimeCoverage,
-    /// Operations that it is reported for. See [`MetricDefinition::default_op`].
+    /// The operations that report this metric. See [`MetricDefinition::default_op`].
     pub ops: &'static [OpLabel],
     pub aggregation: Aggregation,
-    /// How comparisons rank its values.
+    /// The direction that counts as better when comparing values.
     pub polarity: Polarity,
-    /// `None` if no value is a harm.
+    /// The level that raises an alert, or `None` if the metric never alerts.
     pub alert_level: Option<AlertLevel>,
-    /// For a share: the independent events behind it.
+    /// The event that counts as one independent sample. Applies only to fractions.
     pub independence_unit: IndependenceUnit,
-    /// Whether it describes the flows of a client, which can span namespaces. Its locations are
-    /// those of the users.
+    /// Whether the metric describes flows, which can span namespaces. Flow metrics are attributed
+    /// to the user's location.
     pub is_flow_metric: bool,
-    /// Whether it only counts requests or bytes, so that short waits in queues don't change it.
+    /// Whether the metric only counts requests or bytes, which makes it insensitive to short
+    /// queueing delays.
     pub counts_traffic: bool,
-    /// The feature without which a case has no rows for it.
+    /// The feature that a case needs to report this metric.
     pub requires: Prerequisite,
-    /// What a run needs before a threshold on it can pass.
+    /// The conditions that a run must exercise before a threshold on this metric can pass.
     pub tested_by: TestedBy,
 }
 
 impl MetricDefinition {
-    /// The metric with this name in `summary.csv`, if there is one.
+    /// Looks up a metric by its `summary.csv` name.
     pub fn from_name(name: &str) -> Option<&'static MetricDefinition> {
         METRICS.iter().find(|metric| metric.name == name)
     }
 
-    /// The statistics for a location, or for all. The first one is the default in thresholds.
+    /// Returns the statistics available at `location`, or across all locations for `None`.
+    /// Thresholds default to the first.
     pub fn stats_at(&self, location: Option<&str>) -> &'static [Stat] {
         if location.is_some() || self.stats.is_empty() {
             self.location_stats
@@ -147,7 +152,7 @@ impl MetricDefinition {
         }
     }
 
-    /// The range of its default statistic, in words for the reference.
+    /// Describes the default statistic's range for the reference manual.
     pub fn range(&self) -> &'static str {
         match self.unit {
             Unit::Seconds => "0 s or more",
@@ -161,14 +166,15 @@ impl MetricDefinition {
         }
     }
 
-    /// The statistic that is used if none is named.
+    /// Returns the statistic to use when a selector doesn't specify one.
     pub fn default_stat(&self, location: Option<&str>) -> Stat {
         self.stats_at(location)[0]
     }
 
-    /// What a selection without an operation means: the row for all operations together, if that is
-    /// the first of [`MetricDefinition::ops`]. Otherwise `None`, which selects the row of each
-    /// operation.
+    /// Returns the operation to use when a selector doesn't specify one.
+    ///
+    /// The default is `OpLabel::All` if it comes first in [`MetricDefinition::ops`]. Otherwise, the
+    /// result is `None`, which selects every per-operation row.
     pub fn default_op(&self) -> Option<OpLabel> {
         self.ops.first().copied().filter(|&op| op == OpLabel::All)
     }

@@ -1,8 +1,8 @@
-//! The table of all metrics.
+//! Defines every metric in one table.
 //!
-//! Each entry starts with a constructor, which takes the metric's name, unit, statistics and
-//! operations. The name of the constructor says where the metric is reported. Methods then set what
-//! differs from the defaults.
+//! Each entry starts with a constructor that takes the name, unit, statistics, and (usually)
+//! operation labels. The constructor determines where the metric is reported, and builder methods
+//! override the remaining defaults.
 
 use std::fmt;
 
@@ -15,7 +15,7 @@ use super::{
 use crate::cache::Tier;
 use crate::price::CostItem;
 
-// Statistics. The first one of a list is the default in thresholds.
+// Statistic lists. A threshold that names no statistic uses the first entry.
 const RATE: &[Stat] = &[Rate];
 const PER_INCIDENT: &[Stat] = &[PerIncident];
 const MEAN: &[Stat] = &[Mean];
@@ -25,7 +25,7 @@ const PER_LOCATION_LATENCIES: &[Stat] = &[Mean, P50, P95, P99, Max];
 const FLOW_TIMES: &[Stat] = &[Mean, P50, P90, P95, P99, P99_9, Max];
 const VISIBILITY_QUANTILES: &[Stat] = &[P99, P50, P90, P95, P99_9, P99_99];
 
-// A share of failures, and its parts by cause.
+// The overall failure rate, followed by a breakdown by cause.
 const ERRORS: &[Stat] = &[
     Rate,
     Stat::TimedOut,
@@ -43,7 +43,7 @@ const FLOW_FAILURES: &[Stat] = &[
     Stat::Error,
 ];
 
-// Operations.
+// Operation label lists.
 const ANY: &[OpLabel] = &[
     OpLabel::READ,
     OpLabel::WRITE,
@@ -70,7 +70,7 @@ const READ_OR_TIER: &[OpLabel] = &[
 ];
 const OVERALL: &[OpLabel] = &[OpLabel::All];
 
-/// In the rows of costs, the column for the operation holds the item of the bill instead.
+/// Cost rows reuse the operation column for the billing line item.
 const COST_ITEMS: &[OpLabel] = &[
     OpLabel::All,
     OpLabel::Cost(CostItem::Reads),
@@ -85,7 +85,7 @@ const COST_ITEMS: &[OpLabel] = &[
     OpLabel::Cost(CostItem::Base),
 ];
 
-/// A metric that is not yet reported anywhere.
+/// Returns a base definition with no statistics or operations, for other constructors to fill in.
 const fn with_defaults(id: MetricName, name: &'static str, unit: Unit) -> MetricDefinition {
     MetricDefinition {
         id,
@@ -108,7 +108,7 @@ const fn with_defaults(id: MetricName, name: &'static str, unit: Unit) -> Metric
     }
 }
 
-/// A metric that is reported for all locations together and for each one.
+/// Defines a metric that is reported both globally and per location.
 const fn global_and_per_location(
     id: MetricName,
     name: &'static str,
@@ -124,7 +124,7 @@ const fn global_and_per_location(
     }
 }
 
-/// A metric that is reported only for all locations together.
+/// Defines a metric with no per-location breakdown.
 const fn global_only(
     id: MetricName,
     name: &'static str,
@@ -139,7 +139,7 @@ const fn global_only(
     }
 }
 
-/// A metric of servers and links, reported for each pool of servers or each link.
+/// Defines a metric that is reported per server pool or link.
 const fn resource_metric(
     id: MetricName,
     name: &'static str,
@@ -153,7 +153,8 @@ const fn resource_metric(
     }
 }
 
-/// A metric that counts operations whose results a write has made wrong.
+/// Defines a metric that counts consistency anomalies. Writes cause the anomalies, so writes are
+/// the independent events.
 const fn anomaly_metric(
     id: MetricName,
     name: &'static str,
@@ -166,7 +167,7 @@ const fn anomaly_metric(
         .lower_is_better()
 }
 
-/// A metric that counts failed attempts.
+/// Defines a metric that counts failed attempts.
 const fn failure_metric(
     id: MetricName,
     name: &'static str,
@@ -179,7 +180,7 @@ const fn failure_metric(
         .lower_is_better()
 }
 
-/// A metric of the flows of a client.
+/// Defines a metric that measures whole flows rather than individual operations.
 const fn flow_metric(
     id: MetricName,
     name: &'static str,
@@ -195,7 +196,7 @@ const fn flow_metric(
 }
 
 impl MetricDefinition {
-    /// Sets the statistics for single locations.
+    /// Sets the statistics reported per location.
     const fn at_locations(self, at_locations: &'static [Stat]) -> MetricDefinition {
         MetricDefinition {
             location_stats: at_locations,
@@ -242,7 +243,7 @@ impl MetricDefinition {
         }
     }
 
-    /// Sets the independent events behind a share.
+    /// Sets which events count as independent observations when estimating a ratio.
     const fn independent_events(self, unit: IndependenceUnit) -> MetricDefinition {
         MetricDefinition {
             independence_unit: unit,
@@ -267,10 +268,11 @@ impl MetricDefinition {
     }
 }
 
-/// Declares the table of metrics, and an enum with a variant for each. The documentation of a
-/// variant is made from the meaning and the unit, so `.means(…)` must follow the label.
-/// `.requires(…)` and `.tested_by(…)` must follow, because a wrong default would let an untested
-/// threshold pass.
+/// Generates the `METRICS` table and the matching `MetricName` enum.
+///
+/// Every entry must call `.labeled`, `.means`, `.requires`, and `.tested_by` first, in that order.
+/// The `.means` text and the unit become the variant's docs. The last two calls are mandatory
+/// because a wrong default would let an untested threshold pass.
 macro_rules! metrics {
     ($(
         $Variant:ident = $constructor:ident($name:expr, $unit:ident, $($argument:expr),*)
@@ -280,7 +282,7 @@ macro_rules! metrics {
             .tested_by($tested_by:ident)
             $(.$method:ident($($value:expr)?))*,
     )*) => {
-        /// All metrics, in the order of `summary.csv`.
+        /// Every metric definition, in `summary.csv` order.
         pub static METRICS: &[MetricDefinition] = &[$(
             $constructor(MetricName::$Variant, $name, Unit::$unit, $($argument),*)
                 .labeled($label)
@@ -290,7 +292,7 @@ macro_rules! metrics {
                 $(.$method($($value)?))*,
         )*];
 
-        /// A metric. `edgelag list metrics` prints the same list.
+        /// Identifies a metric. The variants match the output of `edgelag list metrics`.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
         #[non_exhaustive]
         pub enum MetricName {
@@ -301,15 +303,15 @@ macro_rules! metrics {
         }
 
         impl MetricName {
-            /// All of them.
+            /// Every metric, in `summary.csv` order.
             pub const ALL: &[MetricName] = &[$(MetricName::$Variant,)*];
 
-            /// The name in tables.
+            /// Returns the name used in output tables, such as `error_rate`.
             pub const fn name(self) -> &'static str {
                 self.definition().name
             }
 
-            /// Its entry in the table of metrics.
+            /// Looks up this metric in `METRICS`.
             #[doc(hidden)]
             pub const fn definition(self) -> &'static MetricDefinition {
                 &METRICS[self as usize]

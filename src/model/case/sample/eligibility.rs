@@ -1,7 +1,9 @@
-//! What may be left out of a trial without changing what happens to the rest.
+//! Decides which operations sampling can skip without affecting the ones it keeps.
 //!
-//! The [`ExecutionConstraints`] of a case name each feature that can depend on omitted operations. Many do so only
-//! together with others, or at some values; that is decided here.
+//! A case's [`ExecutionConstraints`] conservatively list every feature that might depend on skipped
+//! operations. Many of these blockers apply only in certain combinations or at certain settings, so
+//! this module filters out the harmless ones. For example, a retry budget matters only if requests
+//! can fail.
 
 use edgelag_base::words::quoted;
 use edgelag_base::{Duration, NamespaceIx, ReplicaIx, Time};
@@ -17,31 +19,33 @@ use crate::quota::QuotaSpec;
 use crate::replication::{Coupling, ReplicaLags};
 use crate::workload::OpKind;
 
-/// A lag beyond this quantile is too rare to change a metric.
+/// The quantile treated as worst-case lag. Longer lags are too rare to move a metric.
 const MAX_LAG_QUANTILE: f64 = 0.9999;
-/// A lag is well within a limit if it usually is at most this share of it.
+/// A staleness bound can be ignored if lag almost always stays within this fraction of it.
 const SAFE_LAG_FRACTION: f64 = 0.5;
 
-/// A write can restart the cycle of a cached entry, which changes the fetches until the next write
-/// by at most half of one. With this many TTLs between writes, that is 1%.
+/// The spacing at which periodic writes count as independent. A write can reset an entry's refresh
+/// cycle, which adds or removes at most half a fetch before the next write. Over 50 TTLs, that is a
+/// 1% error.
 const MIN_TTLS_BETWEEN_WRITES: f64 = 50.0;
 
-/// The largest namespace for which [`Case::needs_every_key`] is affordable.
+/// The most keys we can afford to simulate in a namespace where [`Case::needs_every_key`] holds.
 const MAX_UNSAMPLED_KEYS: usize = 10_000;
 
-/// Why a sample cannot leave out some operations of a case.
+/// A user-facing explanation of why a case can't be sampled along some dimension.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SamplingObstacle {
-    /// A clause for users.
+    /// The cause, phrased as a clause to embed in a message.
     pub reason: String,
-    /// The dotted key of the scenario that causes it, or a key below that; `*` stands for any name.
+    /// The dotted path of the offending scenario key or of a key nested under it. `*` matches any
+    /// name.
     pub key: String,
-    /// What to change so that it is gone, and what else that changes.
+    /// A suggested fix, including its side effects.
     pub fix: String,
 }
 
 impl SamplingObstacle {
-    /// The obstacle in `[table.name]`.
+    /// Creates an obstacle that points at the scenario's `[table.name]` section.
     fn in_table(table: &str, name: &str, blocker: SamplingBlocker) -> SamplingObstacle {
         let explanation = blocker.explain();
         SamplingObstacle {
@@ -62,37 +66,39 @@ impl SamplingObstacle {
 }
 
 impl Case {
-    /// Why a key would behave differently if most others were absent; `None` if it would not.
+    /// Returns the first obstacle to key sampling, or `None` if a key behaves the same with most
+    /// other keys removed.
     pub fn sampling_obstacle(&self) -> Option<SamplingObstacle> {
         self.first_obstacle(SamplingDimension::Keys)
     }
 
-    /// Why a read of these clients can change something although it starts no fetch; `None` if it
-    /// cannot.
+    /// Returns the first obstacle to thinning this group's reads, or `None` if reads that trigger
+    /// no fetch have no side effects.
     pub fn thinning_obstacle(&self, clients: &ClientGroup) -> Option<SamplingObstacle> {
         self.client_group_obstacle(clients, SamplingDimension::HotReads)
             .or_else(|| self.namespace_obstacle(clients.namespace, SamplingDimension::HotReads))
     }
 
-    /// Why a window of calm time is not like the time around it, even after a margin; `None` if it
-    /// is.
+    /// Returns the first obstacle to time sampling, or `None` if a window with margins is
+    /// representative of the incident-free time around it.
     pub fn time_sampling_obstacle(&self) -> Option<SamplingObstacle> {
         self.first_obstacle(SamplingDimension::Time)
     }
 
-    /// Whether there is no [`Case::thinning_obstacle`].
+    /// Returns true if [`Case::thinning_obstacle`] finds nothing for this group.
     pub fn may_thin_reads(&self, clients: &ClientGroup) -> bool {
         self.thinning_obstacle(clients).is_none()
     }
 
-    /// Whether there is no [`Case::time_sampling_obstacle`].
+    /// Returns true if [`Case::time_sampling_obstacle`] finds nothing.
     pub fn may_sample_time(&self) -> bool {
         self.time_sampling_obstacle().is_none()
     }
 
-    /// Whether keys may be written more often than they truly are, if they count less for it. That
-    /// changes nothing for other keys or later times only if they share no cache room
-    /// or log, and if every key always has a value.
+    /// Returns true if rare writes can be oversampled and then down-weighted.
+    ///
+    /// The extra writes must not affect other keys or later windows, so keys can't compete for
+    /// cache capacity or share a log, and every key must always have a value.
     pub fn may_split_rare_writes(&self) -> bool {
         let shares_capacity = |namespace: &Namespace| {
             let mut tiers = namespace.tiers();
@@ -153,7 +159,7 @@ impl Case {
             }
         }
 
-        // The number of keys belongs to the step, so the needs of the population lack it.
+        // The key count is set on the step, so the client group's constraints don't cover it.
         let has_several_keys = self.step_for(clients).is_some_and(|step| step.keys > 1);
         if has_several_keys && SamplingBlocker::SeveralKeys.blocks(dimension) {
             return Some(obstacle(SamplingBlocker::SeveralKeys));
@@ -168,7 +174,7 @@ impl Case {
         None
     }
 
-    /// Returns true if a sample must keep all keys of a namespace, and can only thin their reads.
+    /// Returns true if sampling must keep every key in the namespace. Reads can still be thinned.
     pub fn needs_every_key(&self, index: NamespaceIx) -> bool {
         self.namespaces[index].purges_by_tag()
             || self
@@ -176,16 +182,17 @@ impl Case {
                 .any(|clients| self.draws_own_item(clients))
     }
 
-    /// Returns true if plain Poisson reads can stand in for this step of the unsampled flows.
+    /// Returns true if background Poisson reads can replace `step` in the flows that sampling
+    /// skips.
     ///
-    /// If a page reads its user's key and then one of 20 flags, a sample of 1% of the users would
-    /// leave the flags cold. So the other 99% of the flag reads arrive as background traffic.
+    /// Suppose a page reads a user's key and then one of 20 flags. Sampling 1% of users would leave
+    /// the flags cold, so the other 99% of flag reads must arrive as background traffic.
     fn can_run_in_background(&self, step: StepRef, dimension: SamplingDimension) -> bool {
         let flow = &self.flows[step.flow];
         let (earlier, step) = (&flow.steps[..step.index], &flow.steps[step.index]);
         let namespace = &self.namespaces[step.namespace];
         if dimension == SamplingDimension::QuietTime {
-            // A flow's weight doesn't make up for oversampled writes to another item.
+            // A flow's weight doesn't correct for oversampled writes to a different item.
             return flow.writing_steps().next().is_none()
                 && namespace.tiers().all(|tier| tier.purge.is_none());
         }
@@ -229,8 +236,8 @@ impl Case {
             && self.may_thin_reads(clients)
     }
 
-    /// Whether the clients take a step of a flow that changes nothing after a hit: all later steps
-    /// read straight from replicas, which keep no trace of them.
+    /// Returns true if `clients` belongs to a flow that has no side effects once its first read
+    /// hits the cache. All later steps must be uncached reads that leave replica state unchanged.
     fn has_passive_steps(&self, clients: &ClientGroup) -> bool {
         let Some(StepRef { flow, .. }) = clients.step else {
             return false;
@@ -262,8 +269,8 @@ impl Case {
             && !steps[1..].iter().any(uses_cache)
     }
 
-    /// Whether periodic clients only write, and so seldom that one write has nothing to do with the
-    /// next. Then each window can draw their phase anew, and the writes in the gaps do not matter.
+    /// Returns true if `clients` is write-only and its periodic writes are far enough apart to be
+    /// independent. Each window can then draw a fresh phase and ignore writes between windows.
     fn has_isolated_writes(&self, clients: &ClientGroup) -> bool {
         let only_writes = match clients.step {
             Some(step) => self.flows[step.flow]
@@ -307,7 +314,8 @@ impl Case {
         Some(SamplingObstacle::in_table("namespace", name, blocker))
     }
 
-    /// Whether a feature of a namespace, or of its clients, does rule out an omission.
+    /// Returns true if `blocker`, raised by a namespace or its clients, actually prevents sampling
+    /// along `dimension` with this case's settings.
     fn blocker_applies(
         &self,
         blocker: SamplingBlocker,
@@ -320,7 +328,7 @@ impl Case {
         let latency_depends_on_key = namespace.policy.copies_per_key(placement) < placement.count();
 
         match blocker {
-            // Strata are drawn from items, but a shuffle orders single keys.
+            // Strata contain whole items, but a shuffle permutes individual keys.
             SamplingBlocker::ShuffledItems => {
                 let mut steps = self.flows.iter().flat_map(|flow| &flow.steps);
                 let quota = namespace.quota.filter(QuotaSpec::has_partition_limits);
@@ -333,29 +341,30 @@ impl Case {
                     || namespace.catalog.count() > MAX_UNSAMPLED_KEYS
             }
             SamplingBlocker::RetryBudget => namespace.may_fail,
-            // The simulation makes up for absent reads in the log if it knows their rate.
+            // Background traffic can replace the skipped log reads, but only if their rate is
+            // known.
             SamplingBlocker::ReadsInLog => {
                 dimension == SamplingDimension::HotReads || namespace.has_caches()
             }
             SamplingBlocker::LogPositions => {
                 dimension == SamplingDimension::QuietTime || self.depends_on_log_positions(index)
             }
-            // Otherwise the simulation makes up for the absent messages.
+            // Without message loss, background traffic can replace the skipped messages.
             SamplingBlocker::MessageOrder => self.faults.iter().any(loses_messages),
             SamplingBlocker::GroupedMessages => self.depends_on_bunching(index),
             SamplingBlocker::AbsentValues => {
                 dimension == SamplingDimension::QuietTime || self.has_biased_gap_writes(index)
             }
             SamplingBlocker::HybridClocks => self.hybrid_clocks_can_jump(namespace),
-            // A copy can fill another cache, and a quantile counts thinned reads too little.
+            // A hedge can fill a second cache, and the hedging quantile underweights thinned reads.
             SamplingBlocker::HedgedReads => first_rules.is_some() || latency_depends_on_key,
             SamplingBlocker::MeasuredHedges => first_rules.is_none() && latency_depends_on_key,
             SamplingBlocker::AccessDelay => first_rules.is_some_and(|rules| rules.purge.is_some()),
-            // A cache knows for how long its hits find a value.
+            // With a cache in front, we know how long hits will keep returning a value.
             SamplingBlocker::WritesOnMiss => {
                 dimension == SamplingDimension::Time || first_rules.is_none()
             }
-            // Behind a cache, only fetches repair.
+            // Cache hits never trigger read repair; only fetches do.
             SamplingBlocker::ReadRepair => first_rules.is_none(),
             SamplingBlocker::Trace
             | SamplingBlocker::ClosedLoop
@@ -378,8 +387,8 @@ impl Case {
         }
     }
 
-    /// Whether the last writes that a sample draws for a gap differ from the true ones. It draws
-    /// them at the rate of all locations together.
+    /// Returns true if the writes drawn for the gaps between windows would be biased. The sampler
+    /// draws them at the aggregate rate, which ignores each home location's daily cycle.
     fn has_biased_gap_writes(&self, index: NamespaceIx) -> bool {
         self.clients(index).any(|clients| {
             let has_homes = clients.write_keys.iter().any(|keys| keys.home.is_some());
@@ -391,11 +400,13 @@ impl Case {
         })
     }
 
-    /// Messages that have waited for the same slow one are answered or forwarded together, but the
-    /// simulation lets absent ones leave independently. Returns whether that changes latencies.
+    /// Returns true if ignoring message bunching would noticeably distort latency.
+    ///
+    /// After head-of-line blocking, the delayed messages are acknowledged or forwarded in a burst.
+    /// Background traffic treats their departures as independent.
     fn depends_on_bunching(&self, index: NamespaceIx) -> bool {
-        /// The p99 of a delay above its least value is its *spread*. Beside full runs, the error
-        /// was this share of it for writes, and twice as much for reads in the log.
+        /// The write latency error measured against full runs, as a fraction of the delay *spread*
+        /// (p99 minus minimum). Reads that go through the log showed twice this error.
         const WRITE_LATENCY_ERROR: f64 = 0.07;
         const NEGLIGIBLE_ERROR: f64 = 0.01;
 
@@ -408,7 +419,7 @@ impl Case {
             clients.map(ClientGroup::writes_per_second).sum()
         };
 
-        // With less than one message in a spread, hardly any waits for another.
+        // Messages rarely block each other if their mean spacing exceeds the spread.
         let spread = self.network.extra_delay_tail_bound(100.0).as_secs_f64();
         if mean_rate * self.max_peak_factor() * spread < 1.0 {
             return false;
@@ -417,7 +428,7 @@ impl Case {
             return false;
         };
 
-        // Each leg takes about the spread longer.
+        // Head-of-line blocking adds roughly one spread in each direction.
         let round_trip = 2.0 * (trip.as_secs_f64() + spread);
         let error = if logs_reads {
             2.0 * WRITE_LATENCY_ERROR
@@ -427,8 +438,10 @@ impl Case {
         error * spread > NEGLIGIBLE_ERROR * round_trip
     }
 
-    /// The typical time from the leader to the nearest replica that forwards a write, or to the one
-    /// whose vote completes a majority; `None` if the leader waits for no other replica.
+    /// Returns the median one-way delay from the leader to the replica it waits on: either the
+    /// nearest relay or the voter that completes a majority.
+    ///
+    /// Returns `None` if the leader doesn't wait on another replica.
     fn critical_replica_delay(&self, namespace: &Namespace) -> Option<Duration> {
         let policy = &namespace.policy;
         let rank = match policy.election() {
@@ -445,17 +458,19 @@ impl Case {
         Some(self.network.median_delay(Leg::WriteRequest, from, to))
     }
 
-    /// Whether the writes of other keys can decide when or where a read of a namespace is answered.
+    /// Returns true if writes to other keys can change when or where a read is served, by advancing
+    /// the namespace's log.
     fn depends_on_log_positions(&self, index: NamespaceIx) -> bool {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
 
-        // Such a read waits for all earlier commits. In a sample, hardly any would wait.
+        // A synchronized follower read waits for every earlier commit. Sampling drops most commits,
+        // so almost no read would wait.
         if policy.reads_sync_with_leader() {
             return true;
         }
 
-        // Otherwise positions matter only to a replica that is further behind than a limit.
+        // Otherwise, log positions matter only if a replica can exceed a staleness bound.
         let min_safe_age = self.tail_lag(namespace).as_secs_f64() / SAFE_LAG_FRACTION;
         let age = policy.read_lookback().or(namespace.policy.max_age());
         if age.is_some_and(|age| age.as_secs_f64() < min_safe_age) {
@@ -472,14 +487,15 @@ impl Case {
         namespace.has_faults || f64::from(versions) < min_safe_age * writes * self.max_peak_factor()
     }
 
-    /// The time after which nearly every write has reached all replicas that are connected.
+    /// Estimates how long all but the slowest writes take to reach every connected replica. Returns
+    /// `Duration::MAX` if writes are relayed.
     fn tail_lag(&self, namespace: &Namespace) -> Duration {
         let policy = &namespace.policy;
         if namespace.policy.relays() {
             return Duration::MAX;
         }
 
-        // With no room for random lags, the typical lag is the interval between transfers.
+        // Capping random lag at zero leaves just the transfer interval.
         let interval = policy.typical_lag(namespace.placement.count(), Duration::ZERO);
         let mut lag = interval + policy.commit_notice_delay();
         for distribution in policy.lags().map_or(&[][..], ReplicaLags::distributions) {
@@ -501,8 +517,8 @@ impl Case {
         lag + trip
     }
 
-    /// Whether a write can reach a replica whose clock is still behind its time stamp. Only then
-    /// does a hybrid clock differ from a physical one.
+    /// Returns true if the namespace uses hybrid clocks and a write can arrive with a timestamp
+    /// ahead of the receiver's clock. Otherwise, hybrid clocks behave like physical ones.
     fn hybrid_clocks_can_jump(&self, namespace: &Namespace) -> bool {
         let ConflictsSpec::HybridClock(clocks) = &namespace.conflicts else {
             return false;
@@ -518,7 +534,8 @@ impl Case {
             .any(|trip| trip < difference)
     }
 
-    /// The typical time in which a write travels from each replica to each other one.
+    /// Returns the median one-way write delay for each ordered pair of replicas in different
+    /// locations.
     pub(super) fn inter_replica_delays(
         &self,
         namespace: &Namespace,

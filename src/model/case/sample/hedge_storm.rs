@@ -1,9 +1,9 @@
-//! Detects the loads at which hedged reads can overload a replica by themselves.
+//! Detects loads at which hedged reads alone can push a replica into overload.
 //!
-//! Hedging at the p99 normally adds 1% more reads. But while a queue grows, every read is slower
-//! than the p99 so far. With a read quorum of two, hedges then turn 80% utilization into 120%, and
-//! the queue never drains (a metastable failure). One long queue is enough to start this, and a
-//! sample doesn't see individual queues.
+//! Hedging at the p99 normally adds 1% more reads. But while a queue is growing, every read exceeds
+//! the historical p99 and gets hedged. With a read quorum of two, 80% utilization becomes 120%, and
+//! the queue never drains (a metastable failure). A single queue spike can trigger the storm, and
+//! sampling doesn't reproduce individual spikes.
 
 use edgelag_base::math::{exp, pow};
 
@@ -12,11 +12,11 @@ use crate::faults::{FaultEffect, LinkImpairment};
 use crate::hedge_delay::HedgeAfter;
 use crate::station::{ServiceKind, StationSpec, waiting_probability};
 
-/// A storm is practically impossible if at most this fraction of requests could start one.
+/// The per-request probability of triggering a storm that is low enough to ignore.
 const NEGLIGIBLE_RISK: f64 = 1e-9;
 
 impl Case {
-    /// Returns an unknown queue if a sample could miss a hedge storm under this load.
+    /// Reports `resource` as unmodeled if sampling could miss a hedge storm under `load`.
     pub fn hedge_storm(&self, resource: Resource, load: Load) -> Option<UnmodeledQueue> {
         let Resource::Servers(index) = resource else {
             return None;
@@ -36,7 +36,10 @@ impl Case {
         })
     }
 
-    /// Returns the probability of a wait at which hedges use up all spare capacity, if they can.
+    /// Estimates the probability that queueing delay triggers enough hedges to exhaust the
+    /// station's spare capacity.
+    ///
+    /// Returns `None` if hedging can't tip the station into overload.
     fn storm_risk(&self, namespace: &Namespace, station: &StationSpec, load: Load) -> Option<f64> {
         let HedgeAfter::Quantile(quantile) = namespace.policy.hedge()? else {
             return None;
@@ -45,7 +48,8 @@ impl Case {
         let concurrency = f64::from(station.concurrency?);
         let busy = load.busy.max(load.peak_busy);
 
-        // The fraction of reads whose hedges fit. If none do, a sample sees the overload anyway.
+        // The fraction of reads that can be hedged without exceeding capacity. A negative value
+        // means the station is already overloaded, which sampling does detect.
         let hedge_headroom = quorum * (concurrency / busy - 1.0);
         if !(0.0..1.0).contains(&hedge_headroom) {
             return None;
@@ -64,7 +68,8 @@ impl Case {
         let critical_wait =
             (read_time(quantile.as_f64()) - read_time(1.0 - hedge_headroom)).max(0.0);
 
-        // Waits have an exponential tail (Kingman, On queues in heavy traffic, JRSS B 24, 1962).
+        // Queueing delay has an exponential tail (Kingman, On queues in heavy traffic, JRSS B 24,
+        // 1962).
         let decay_rate = 2.0 * (concurrency - busy) / load.service;
         Some(waiting_probability(concurrency, busy) * exp(-decay_rate * critical_wait))
     }

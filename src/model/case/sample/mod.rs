@@ -1,20 +1,22 @@
-//! The plan by which each trial of a large case simulates only a weighted sample of its traffic.
+//! Sampling plans for cases that are too large to simulate in full.
 //!
-//! The case keeps its true rates, keys and duration. A sample leaves out operations in three ways,
-//! none of which changes what happens to a simulated key:
+//! The case keeps its real rates, keys, and duration, but each trial simulates only a weighted
+//! subset of the traffic. Three techniques cut the work without changing how a simulated key
+//! behaves:
 //!
-//! - **Keys.** The ranks are cut into *strata*. One key is drawn from each, and counts for all.
-//! - **Time.** The duration is cut into periods. One *sampling window* of each is measured, and
-//!   counts for the whole period.
-//! - **Hot reads.** Reads of popular keys that would change nothing are *thinned*: they arrive n
-//!   times less often, and count n times.
+//! - **Stratified key sampling.** Keys are grouped into *strata* by popularity rank, and one random
+//!   key represents each stratum.
+//! - **Time sampling.** The trial is divided into periods, and one *sampling window* represents
+//!   each period.
+//! - **Thinning.** Hot-key reads with no side effects arrive at 1/n of their rate and carry weight
+//!   n.
 //!
-//! Keys that hardly ever change get more than their share of windows with a write; see
-//! [`RareWrites`].
+//! For rarely written keys, windows that contain a write are oversampled; see [`RareWrites`].
 //!
-//! The weight of an operation is the inverse of its chance to be measured, so weighted counts have
-//! the expectation of the full counts (D. G. Horvitz, D. J. Thompson, A generalization of sampling
-//! without replacement from a finite universe, JASA 47, 1952).
+//! Each operation is weighted by its inverse inclusion probability: with 1 key in 100 and 1 window
+//! in 10, a read counts 1,000 times. Weighted counts are therefore unbiased (D. G. Horvitz, D. J.
+//! Thompson, A generalization of sampling without replacement from a finite universe, JASA 47,
+//! 1952).
 
 mod eligibility;
 mod hedge_storm;
@@ -36,46 +38,49 @@ pub use queues::{
 pub use rare_writes::{LossyPurge, RareWrites, occurrence_probability};
 pub use typical_weights::{TypicalWeights, WeightMeans};
 
-/// What each trial of a case simulates. The trials draw their keys and windows themselves.
+/// Describes how to sample a case. All trials share the plan, but each draws its own keys and
+/// windows.
 #[derive(Clone, Debug)]
 pub struct SamplingPlan {
-    /// The strata of each group of namespaces that flows or streams of changes link.
+    /// One set of strata per group of namespaces linked by flows or change streams.
     pub items: Vec<ItemStrata>,
-    /// In the order of the namespaces of the case.
+    /// Per-namespace settings, parallel to `Case::namespaces`.
     pub namespaces: Vec<SampledNamespace>,
-    /// They cover the time from zero to the end of the trial, in order.
+    /// Consecutive periods from time zero to the end of the trial.
     pub periods: Vec<SampledPeriod>,
-    /// How long traffic runs before and after each window without being counted, so that caches,
-    /// replicas and flows are as in a long run.
+    /// How long unmeasured traffic runs on either side of a window, so that caches, replicas, and
+    /// flows are in steady state during the window.
     pub margin: Duration,
-    /// The first part of a margin, in which caches fill and no request queues.
+    /// The time at the start of a margin during which caches warm up and queueing is disabled.
     pub cache_fill_time: Duration,
-    /// All traffic is simulated until this time, because the backlog after a cold start is over too
-    /// quickly for a sample to resolve. [`Time::MIN`] in other cases.
+    /// The time until which all traffic is simulated, because a cold-start backlog drains too
+    /// quickly for a sample to resolve. [`Time::MIN`] if there is no such backlog.
     pub unsampled_until: Time,
-    /// `None` if all keys are written at their true rates in every window.
+    /// Oversampling settings for rare writes, or `None` if every window uses the real write rates.
     pub rare_writes: Option<RareWrites>,
-    /// The times in which a write is caught by the start of a fault; ascending and disjoint. Each
-    /// stratum has one key that is not written then, and can have a second one that is.
+    /// Sorted, disjoint intervals during which a new write would still be in flight when a fault
+    /// starts. Each stratum has one key with no write in these intervals, and may have a second key
+    /// with one.
     pub writes_in_flight: Vec<Range<Time>>,
-    /// The flows that hardly any randomly drawn key would have. Likewise, each stratum can have an
-    /// extra key on which such a flow starts in a measured window. Empty with `rare_writes`.
+    /// Flows too rare to show up on randomly drawn keys. Each stratum may add a key on which one of
+    /// these flows starts inside a measured window. Empty if `rare_writes` is set.
     pub rare_flows: Vec<FlowIx>,
-    /// Whether limited caches become as full as with all the time. If not, their hits are still
-    /// true, but their evictions and their contents are not known.
+    /// Whether bounded caches reach the same occupancy as without time sampling. If not, hit ratios
+    /// are still valid, but evictions and cache contents are unknown.
     pub fills_caches: bool,
-    /// The approximate work of a trial, in operations.
+    /// Estimated work per trial, in operations.
     pub operations: f64,
-    /// The weights that follow from all this, in the order of the namespaces.
+    /// The weights implied by this plan, indexed by namespace.
     pub weights: Vec<TypicalWeights>,
 }
 
 impl SamplingPlan {
-    /// Each key gets this many last writes in each gap. Three writes that are all concurrent are
-    /// rare for a key that has none in a margin.
+    /// The maximum number of writes simulated per key in a gap between windows. Only the latest
+    /// writes are kept. Two are enough, because a key that goes a whole margin without a write
+    /// rarely has three concurrent ones.
     pub const MAX_WRITES_PER_GAP: u64 = 2;
 
-    /// The time that is measured in a trial, including the warm-up.
+    /// Returns the total length of a trial's sampling windows, including warm-up.
     pub fn measured_span(&self) -> Duration {
         let mut span = Duration::ZERO;
         for period in &self.periods {
@@ -85,44 +90,45 @@ impl SamplingPlan {
     }
 }
 
-/// How the keys of one namespace are sampled.
+/// Key sampling and read thinning settings for one namespace.
 #[derive(Clone, Copy, Debug)]
 pub struct SampledNamespace {
-    /// The position of its strata in [`SamplingPlan::items`].
+    /// Index of this namespace's strata in [`SamplingPlan::items`].
     pub strata_index: usize,
-    /// The number of neighboring keys that form an item, and are drawn together; at least 1.
+    /// The size of an *item*, a run of consecutive keys that are sampled together. At least 1.
     pub keys_per_item: u32,
-    /// The rate per second to which the reads of a hot key by one population are thinned, over all
-    /// its locations. A key is hot if it has twice this rate.
+    /// The target rate for thinning, in reads per second per key and client group, summed over the
+    /// group's locations. A key counts as hot at twice this rate.
     pub thinned_read_rate: f64,
-    /// The most reads that one thinned read represents, at least 1. Heavier reads would add too
-    /// much noise to a busy queue.
+    /// The cap on the thinning factor, at least 1. Larger weights would add too much variance to a
+    /// busy queue.
     pub max_thinning: u32,
-    /// Thinning leaves a cache at least this many reads of a key per second, so that its entry
-    /// neither becomes idle nor is evicted.
+    /// The floor for thinning, in reads per second per key and cache. The floor keeps hot entries
+    /// from going idle or being evicted.
     pub min_cache_read_rate: f64,
 }
 
 impl SampledNamespace {
-    /// The keys that form an item.
+    /// Returns the consecutive keys that make up `item`.
     pub fn item_keys(&self, item: Item) -> impl Iterator<Item = KeyId> + use<> {
         let first = item.0 * self.keys_per_item;
         (first..first + self.keys_per_item).map(KeyId)
     }
 }
 
-/// The strata of the items that some namespaces share.
+/// Sampling strata for the items shared by a group of linked namespaces.
 #[derive(Clone, Debug)]
 pub struct ItemStrata {
-    /// The number of all items.
+    /// The total item count before sampling.
     pub count: u32,
-    /// One for each order in which clients find the items popular. An item belongs to the ranking
-    /// that samples it most densely; of several, to the first.
+    /// One ranking per distinct popularity order among the clients. Each item belongs to the
+    /// ranking that samples it most densely, with ties going to the first.
     pub rankings: Vec<Ranking>,
 }
 
 impl ItemStrata {
-    /// The number of items that a trial draws; at most this many if there are several rankings.
+    /// Returns the number of items sampled per trial. With multiple rankings, this is an upper
+    /// bound.
     pub fn drawn_count(&self) -> u64 {
         let bands = self.rankings.iter().flat_map(|ranking| &ranking.bands);
         let strata: u64 = bands.map(|band| u64::from(band.strata_count())).sum();
@@ -130,48 +136,48 @@ impl ItemStrata {
     }
 }
 
-/// An order of the items, cut into bands.
+/// A popularity order over the items, partitioned into bands.
 #[derive(Clone, Debug)]
 pub struct Ranking {
-    /// Whose shuffle gives the order; `None` for the order of their numbers.
+    /// The key shuffle that defines the order, or `None` if items are ranked by index.
     pub shuffled_by: Option<KeyChooser>,
-    /// They cover all ranks, in order.
+    /// Consecutive bands that cover every rank.
     pub bands: Vec<Band>,
 }
 
 impl Ranking {
-    /// The width of the strata at a rank.
+    /// Returns the maximum stratum size in the band that contains `rank`.
     pub fn width_at(&self, rank: u32) -> u32 {
         let position = self.bands.partition_point(|band| band.ranks.end <= rank);
         self.bands[position].width
     }
 }
 
-/// A population, as it chooses the keys for one kind of operations.
+/// Identifies the key distribution that a client group uses for its reads or its writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct KeyChooser {
-    /// Its shuffle is drawn anew in each trial.
+    /// The group that picks the keys. Each trial reshuffles the group's key order.
     pub client_group: ClientGroupIx,
-    /// `Read`, or `Write` for all kinds that write.
+    /// Either `Read` or `Write`, where `Write` also covers updates and deletes.
     pub kind: OpKind,
 }
 
-/// Successive ranks of nearly equal popularity.
+/// A contiguous range of ranks with nearly equal popularity.
 #[derive(Clone, Debug)]
 pub struct Band {
-    /// Counted from 0.
+    /// The zero-based popularity ranks in this band.
     pub ranks: Range<u32>,
-    /// The greatest number of ranks in one of its strata, at least 1.
+    /// The maximum number of ranks per stratum, at least 1.
     pub width: u32,
 }
 
 impl Band {
-    /// The number of its strata.
+    /// Returns how many strata this band splits into.
     pub fn strata_count(&self) -> u32 {
         (self.ranks.end - self.ranks.start).div_ceil(self.width)
     }
 
-    /// The ranks of each stratum. Their numbers differ by at most 1.
+    /// Splits the band into one rank range per stratum. The range lengths differ by at most 1.
     pub fn strata(&self) -> impl Iterator<Item = Range<u32>> {
         let ranks = u64::from(self.ranks.end - self.ranks.start);
         let count = u64::from(self.strata_count());
@@ -180,19 +186,19 @@ impl Band {
     }
 }
 
-/// A run of whole slices of the timeline, in which the traffic is about the same.
+/// Consecutive timeline slices with roughly constant traffic, represented by one sampling window.
 #[derive(Clone, Debug)]
 pub struct SampledPeriod {
-    /// The numbers of its slices, from 0.
+    /// Zero-based indices of the slices in this period.
     pub slices: Range<usize>,
-    /// Its time. The last period ends with the trial.
+    /// The period's time span. The last period stops at the end of the trial.
     pub times: Range<Time>,
-    /// The number of equal windows, of which a trial measures one; at least 1.
+    /// How many equal windows the period splits into, at least 1. Each trial measures one of them.
     pub weight: u64,
 }
 
 impl SampledPeriod {
-    /// The length of the window that is measured.
+    /// Returns the length of this period's sampling window.
     pub fn window_length(&self) -> Duration {
         let length = self.times.end.since(self.times.start);
         Duration::from_nanos(length.as_nanos() / self.weight)
@@ -200,21 +206,21 @@ impl SampledPeriod {
 }
 
 impl Case {
-    /// Returns true if a flow is one of [`SamplingPlan::rare_flows`].
+    /// Returns true if `flow` is listed in [`SamplingPlan::rare_flows`].
     pub fn oversamples(&self, flow: FlowIx) -> bool {
         self.sample
             .as_ref()
             .is_some_and(|sample| sample.rare_flows.contains(&flow))
     }
 
-    /// Whether trials measure the evictions of limited caches.
+    /// Returns true unless sampling leaves bounded caches too empty to measure evictions.
     pub fn measures_evictions(&self) -> bool {
         let sample = self.sample.as_ref();
         sample.is_none_or(|sample| sample.fills_caches)
     }
 
-    /// The approximate work of a trial, in operations: [`Case::operations`], or fewer if it is
-    /// sampled.
+    /// Estimates the work per trial, in operations. Without sampling, this equals
+    /// [`Case::operations`].
     pub fn simulated_operations(&self) -> f64 {
         match &self.sample {
             Some(sample) => sample.operations,
@@ -222,7 +228,8 @@ impl Case {
         }
     }
 
-    /// The number of keys in all namespaces. One with a source has the keys of that source.
+    /// Counts the keys across all namespaces. Namespaces fed by a change stream are skipped, since
+    /// they share their source's keys.
     pub fn declared_keys(&self) -> u64 {
         let mut keys = 0;
         for namespace in &self.namespaces {
@@ -233,7 +240,7 @@ impl Case {
         keys
     }
 
-    /// About how many of [`Case::declared_keys`] a trial simulates.
+    /// Estimates how many of the [`Case::declared_keys`] each trial simulates.
     pub fn simulated_keys(&self) -> u64 {
         let Some(sample) = &self.sample else {
             return self.declared_keys();

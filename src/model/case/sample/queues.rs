@@ -1,10 +1,11 @@
-//! The allow-list of queues, links and quotas that a sample can reproduce.
+//! Decides which queues, links, and quotas can be modeled accurately under sampling.
 //!
-//! A sampled queue assumes that requests arrive independently of one another. Servers may be under
-//! any load, but links need a steady one, and quotas must never throttle. Anything else is
-//! *unknown* unless practically no request waits, and results leave out what it affects.
+//! The sampled queue model assumes independent arrivals, so this module acts as an allowlist.
+//! Servers qualify at any load, links only at steady load, and quotas only if they never throttle.
+//! Any other resource is *unmodeled* unless it has practically no queueing, and the metrics it
+//! affects are omitted from the results.
 //!
-//! A feature joins the list only after `benches/audit/sampled_vs_full.py` shows that it holds.
+//! Validate a feature with `benches/audit/sampled_vs_full.py` before allowing it here.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,85 +23,93 @@ use crate::station::{
 };
 use crate::workload::OpKind;
 
-/// A queue is quiet if at most this share of requests waits, which no percentile up to p99.9 shows.
+/// The highest waiting probability for an uncontended queue. Waits this rare don't show up at p99.9
+/// or below.
 const MAX_WAITING_PROBABILITY: f64 = 1e-4;
-/// Thresholds on errors can be far smaller, so rejections must be practically impossible.
+/// The highest rejection probability we ignore. Error rate thresholds can be very strict, so this
+/// limit is far below the one for waiting.
 const MAX_REJECTION_PROBABILITY: f64 = 1e-9;
-/// Long queues are at most this many times as long as with exponential service times.
+/// The assumed bound on tail queue length, as a multiple of the length under exponential service
+/// times.
 const MAX_VARIABILITY: f64 = 10.0;
 
-/// Waits grow as 1 / (1 − utilization). With this many standard errors to the capacity, the noise
-/// of the measured load raises the p99 of the wait by less than 4%.
+/// The required headroom below capacity, in standard errors of the measured load. Waits scale with
+/// 1 / (1 − utilization), and this much headroom keeps noise from inflating the p99 wait by 4% or
+/// more.
 const HEADROOM_SIGMAS: f64 = 8.0;
-/// A load that exceeds the capacity by this many standard errors is an overload.
+/// How far load must exceed capacity to count as overload, in standard errors.
 const OVERLOAD_SIGMAS: f64 = 4.0;
 
-/// A burst is negligible below this share of the usual fluctuation of the busy servers.
+/// The largest burst we ignore, as a fraction of the normal fluctuation in busy servers
+/// (√concurrency).
 const NEGLIGIBLE_BURST: f64 = 0.1;
-/// A wait is negligible below this fraction of a trip between replicas.
+/// The longest wait we ignore, as a fraction of the one-way delay between replicas.
 const NEGLIGIBLE_WAIT: f64 = 0.03;
 
-/// Something for which the requests of all keys compete.
+/// A capacity-limited resource that requests contend for across keys.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Resource {
-    /// A limited number of servers.
+    /// A station with limited concurrency.
     Servers(StationIx),
-    /// The outgoing link of a location, if its bandwidth is limited.
+    /// A location's bandwidth-limited egress link.
     Link(LocationIx),
-    /// A limit of the quota of a namespace, in its busiest partition.
+    /// One rate limit in a namespace's quota, as applied to the busiest partition.
     Quota(NamespaceIx, PartitionLimit),
 }
 
-/// The load that all traffic offers to a [`Resource`], or to its busiest machine.
+/// The offered load on a [`Resource`] from the full, unsampled traffic. For a sharded resource,
+/// this describes the busiest machine.
 #[derive(Clone, Copy, Debug)]
 pub struct Load {
-    /// The mean number of servers that it keeps busy outside of peaks.
+    /// The mean number of busy servers, excluding peaks.
     pub busy: f64,
-    /// The same at the worst time, or 0 if that's unknown.
+    /// The mean number of busy servers at peak load, or 0 if unknown.
     pub peak_busy: f64,
-    /// E(S²) / E(S) of the service times S, in seconds.
+    /// The size-biased mean service time, E(S²) / E(S), in seconds.
     pub service: f64,
-    /// The standard error of `busy`, as a share of it.
+    /// The relative standard error of `busy`.
     pub relative_error: f64,
 }
 
-/// How a sample treats a [`Resource`].
+/// How a [`Resource`] is modeled under sampling.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum QueueModel {
-    /// No request waits or is rejected.
+    /// Requests are never queued or rejected.
     Uncontended,
-    /// Requests wait as they would among all traffic.
+    /// Requests see the same queueing delay as under full traffic.
     Busy,
-    /// Waits and rejections may be wrong.
+    /// Sampling can't reliably reproduce the waits and rejections.
     Unmodeled(UnmodeledQueue),
 }
 
-/// A queue, link or quota that a sample can't reproduce.
+/// A queue, link, or quota whose behavior sampling can't reproduce.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnmodeledQueue {
-    /// Such as "the servers of `kv` in FRA".
+    /// The resource's display name, such as "the servers of `kv` in FRA".
     pub name: String,
-    /// Why, as words that follow the name: "with hedged reads".
+    /// The cause, phrased to follow `name` in a message, such as "with hedged reads".
     pub reason: String,
-    /// What it may change.
+    /// Which results the queue may distort.
     pub reach: QueueImpact,
 }
 
-/// What an [`UnmodeledQueue`] may change, in ascending order.
+/// How much an [`UnmodeledQueue`] can distort results, ordered from least to most severe.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum QueueImpact {
-    /// When requests are served, and so what they return, but not how many there are.
+    /// The queue affects when requests are served, and thus what they return, but not request
+    /// counts.
     Timing,
-    /// Also the number of requests, by retries, hedges, rejections or a long backlog.
+    /// The queue also affects request counts, through retries, hedges, rejections, or a long
+    /// backlog.
     Traffic,
-    /// Everything: it grows without bound.
+    /// The queue grows without bound, which affects everything except utilization.
     Overload,
 }
 
 impl UnmodeledQueue {
-    /// Whether the true value of a measure may differ from that of the sample.
+    /// Returns true if this queue makes the sampled value of `metric` unreliable.
     pub fn affects(&self, metric: MetricKey) -> bool {
-        // Demand is known without simulating the queue.
+        // In overload, utilization is demand over capacity, which needs no queue model.
         if self.reach == QueueImpact::Overload && metric == MetricKey::UTILIZATION {
             return false;
         }
@@ -111,13 +120,13 @@ impl UnmodeledQueue {
     }
 }
 
-/// The size of a [`Resource`].
+/// The service and queueing capacity of a [`Resource`].
 #[derive(Clone, Copy, Debug)]
 pub struct QueueSize {
     pub sharding: Sharding,
-    /// The requests that one machine serves at once.
+    /// The maximum number of requests in service per machine.
     pub concurrency: f64,
-    /// The requests that may wait at one machine; unlimited if `None`.
+    /// The maximum queue length per machine, or `None` if unbounded.
     pub slots: Option<u32>,
 }
 
@@ -127,8 +136,8 @@ impl QueueSize {
     }
 }
 
-/// The direction in which a trial errs when its sample leaves a queue's load in doubt. Confidence
-/// intervals cover the results of both kinds of trials.
+/// Which way a trial errs when sampling leaves a queue's load uncertain. Trials alternate between
+/// the two biases, and confidence intervals cover both.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum QueueBias {
     Pessimistic,
@@ -145,7 +154,7 @@ impl QueueBias {
     }
 }
 
-/// How likely requests are to queue at the worst time.
+/// An estimate of queueing and rejection risk at peak load.
 struct Congestion {
     utilization: f64,
     waiting_probability: f64,
@@ -168,16 +177,16 @@ impl Congestion {
     }
 }
 
-/// Decides the [`QueueModel`] of each resource of a case.
+/// Selects a [`QueueModel`] for each resource in a case.
 pub struct QueueRules<'a> {
     case: &'a Case,
     constraints: ExecutionConstraints,
-    /// The highest rate of any stream, divided by its mean rate; at least 1.
+    /// The highest peak-to-mean rate ratio of any traffic stream, at least 1.
     peak_to_mean: f64,
 }
 
 impl<'a> QueueRules<'a> {
-    /// Reads all clients and namespaces of the case.
+    /// Builds the rules for `case` by scanning all of its client groups and namespaces.
     pub fn new(case: &'a Case) -> QueueRules<'a> {
         QueueRules {
             case,
@@ -186,7 +195,7 @@ impl<'a> QueueRules<'a> {
         }
     }
 
-    /// Decides how a sample treats a resource under this load.
+    /// Classifies `resource` as uncontended, busy, or unmodeled under `load`.
     pub fn model(&self, resource: Resource, load: Load) -> QueueModel {
         if load.busy == 0.0 {
             return QueueModel::Uncontended;
@@ -262,8 +271,10 @@ impl<'a> QueueRules<'a> {
         })
     }
 
-    /// Returns the largest burst at one machine, in requests, or 0 if that's too large to model.
-    /// Pessimistic trials put part of it ahead of each request.
+    /// Returns the largest per-machine burst, in requests. Pessimistic trials queue part of this
+    /// burst ahead of each request.
+    ///
+    /// Returns 0 for links, quotas, and bursts too large to model.
     pub fn tolerated_burst(&self, resource: Resource) -> f64 {
         let Resource::Servers(station) = resource else {
             return 0.0;
@@ -278,7 +289,8 @@ impl<'a> QueueRules<'a> {
         }
     }
 
-    /// Returns the largest burst that drains within one service time, or that network delays hide.
+    /// Returns the largest burst the model can handle, in requests. At a station, a burst must
+    /// drain within one service time or be masked by network delay.
     fn max_burst(&self, resource: Resource, service: f64) -> f64 {
         let concurrency = self.case.queue_size(resource).concurrency;
         let trip = self.min_replica_delay(resource);
@@ -291,12 +303,14 @@ impl<'a> QueueRules<'a> {
         }
     }
 
-    /// Returns true if a retry comes back before a short queue has drained, so that it isn't
-    /// independent of the attempt before it.
+    /// Returns true if a retry can arrive before a short queue has drained, which would correlate
+    /// it with the rejected attempt.
     fn retries_hit_full_queue(&self, size: QueueSize, service: f64) -> bool {
-        /// Longer queues fill up only in an overload, and then stay full anyway.
+        /// Queues with at least this many slots fill up only under overload, and then stay full
+        /// regardless of retry timing.
         const SHORT_QUEUE: u32 = 100;
-        /// New arrivals keep a queue full for several times as long as it takes to drain.
+        /// How long a full queue takes to recover, in drain times. New arrivals keep refilling the
+        /// queue as it drains.
         const RECOVERY_DRAIN_TIMES: f64 = 5.0;
 
         let Some(slots) = size.slots.filter(|&slots| slots < SHORT_QUEUE) else {
@@ -311,7 +325,8 @@ impl<'a> QueueRules<'a> {
         rules.any(|rule| rule.mean_backoff_nanos(0) / 1e9 < RECOVERY_DRAIN_TIMES * drain_time)
     }
 
-    /// The copies of one write that queue behind the first one.
+    /// Returns how many replication messages queue behind the first when a write fans out over a
+    /// link. Returns 0 for other resources.
     fn fanout_backlog(&self, resource: Resource) -> f64 {
         let Resource::Link(_) = resource else {
             return 0.0;
@@ -326,8 +341,8 @@ impl<'a> QueueRules<'a> {
         f64::from(replicas.max().unwrap_or(0).saturating_sub(2))
     }
 
-    /// The relative error of the load of a link that comes from the sizes of the drawn keys. A
-    /// sample without any of a few huge values can't show it.
+    /// Returns the relative standard error that value size variance adds to a link's sampled load.
+    /// The sample itself can't reveal this error, since it may miss the few huge values entirely.
     fn value_size_error(&self, resource: Resource) -> f64 {
         let Resource::Link(_) = resource else {
             return 0.0;
@@ -343,8 +358,8 @@ impl<'a> QueueRules<'a> {
         (variances.fold(0.0, f64::max) / self.case.simulated_keys() as f64).sqrt()
     }
 
-    /// Whether the load exceeds the capacity even without incidents. Caches coalesce more fetches
-    /// the longer those wait, so the queues behind them don't grow without bound.
+    /// Returns true if the queue grows without bound even with no incident. Queues behind caches
+    /// never do, because longer waits make the caches coalesce more fetches.
     fn is_overloaded(&self, resource: Resource, load: Load) -> bool {
         let size = self.case.queue_size(resource);
         let mut namespaces = self.namespaces_using(resource);
@@ -377,7 +392,8 @@ impl<'a> QueueRules<'a> {
             || client_groups.iter().any(|group| group.timeout.is_some())
     }
 
-    /// The expected number of requests that arrive within one `service` time because of one event.
+    /// Estimates how many requests a single event can trigger within `service` seconds. Returns
+    /// infinity if the traffic has bursts that the model can't bound.
     fn largest_burst(&self, resource: Resource, service: f64) -> f64 {
         let has_unseen_surges = !matches!(resource, Resource::Servers(_))
             && self
@@ -399,8 +415,8 @@ impl<'a> QueueRules<'a> {
         self.namespaces_using(resource).map(burst).sum::<f64>() * self.peak_to_mean
     }
 
-    /// The shortest trip between two replicas that send each other requests through a resource, in
-    /// seconds; infinite if there are none.
+    /// Returns the shortest one-way delay, in seconds, between replicas that communicate through
+    /// `resource`, or infinity if none do.
     fn min_replica_delay(&self, resource: Resource) -> f64 {
         let namespaces = self.namespaces_using(resource);
         let trips = namespaces
@@ -408,8 +424,9 @@ impl<'a> QueueRules<'a> {
         trips.min().map_or(f64::INFINITY, Duration::as_secs_f64)
     }
 
-    /// The namespaces whose writes or fetches may use a resource. The first tier of caches gets
-    /// each read as it comes, whatever happens behind it.
+    /// Returns the namespaces whose writes or fetches may use `resource`. The first cache tier
+    /// doesn't count, because its reads come straight from clients regardless of what happens
+    /// upstream.
     fn namespaces_using(&self, resource: Resource) -> impl Iterator<Item = NamespaceIx> {
         let case = self.case;
         case.namespace_indices()
@@ -432,7 +449,8 @@ impl<'a> QueueRules<'a> {
             })
     }
 
-    /// Whether one miss can wait in the same queue for its read and then for its fill.
+    /// Returns true if a cache miss can queue at `resource` twice: once for the read and again for
+    /// the fill.
     fn is_visited_twice(&self, resource: Resource) -> bool {
         let Resource::Servers(station) = resource else {
             return false;
@@ -448,7 +466,7 @@ impl<'a> QueueRules<'a> {
 }
 
 impl Case {
-    /// All that the requests of different keys compete for.
+    /// Lists every station, link, and quota limit with finite capacity.
     pub fn resources(&self) -> Vec<Resource> {
         let stations = self.limited_stations();
         let mut resources: Vec<_> = stations
@@ -468,7 +486,7 @@ impl Case {
         resources
     }
 
-    /// Names a resource in a message, such as "the servers of `kv` in FRA".
+    /// Formats a resource name for messages, such as "the servers of `kv` in FRA".
     pub fn resource_name(&self, resource: Resource) -> String {
         match resource {
             Resource::Servers(station) => format!("the servers of {}", self.station_name(station)),
@@ -477,11 +495,11 @@ impl Case {
         }
     }
 
-    /// An upper bound of the load on a limit of a quota, if this many reads per second reach the
-    /// replicas of the namespace.
+    /// Returns an upper bound on the load against a quota `limit` when `reads` reads per second
+    /// reach the namespace's replicas.
     ///
-    /// Successive keys belong to the partitions in turn, so none gets more than the hottest key
-    /// and an even share of the rest.
+    /// Keys are assigned to partitions round-robin, so a partition gets at most the hottest key's
+    /// traffic plus an even split of the rest.
     pub fn quota_load(&self, index: NamespaceIx, limit: PartitionLimit, reads: f64) -> Load {
         let quota = self.namespaces[index].quota;
         let even_fraction = quota.map_or(1.0, |quota| 1.0 / f64::from(quota.partitions));
@@ -507,7 +525,7 @@ impl Case {
         }
     }
 
-    /// One of the limits of a namespace's quota, if it is set.
+    /// Looks up `limit` in the namespace's quota. Returns `None` if it isn't configured.
     pub fn rate_limit(&self, index: NamespaceIx, limit: PartitionLimit) -> Option<RateLimit> {
         self.namespaces[index].quota?.rate_for(limit)
     }
@@ -526,7 +544,8 @@ impl Case {
                 concurrency: 1.0,
                 slots: None,
             },
-            // A quota rejects no more than one server for each request of a burst would.
+            // Model the quota as a loss system with one server per request of burst allowance,
+            // which gives an upper bound on rejections.
             Resource::Quota(index, limit) => QueueSize {
                 sharding: Sharding::ONE_MACHINE,
                 concurrency: self
@@ -537,7 +556,8 @@ impl Case {
         }
     }
 
-    /// The largest share that one key has among the operations of any clients of a namespace.
+    /// Returns the fraction of `kind` operations that go to the hottest key, taking the maximum
+    /// over the namespace's client groups.
     pub fn hottest_key_fraction(&self, index: NamespaceIx, kind: OpKind) -> f64 {
         let default_popularity = self.namespaces[index].catalog.popularity();
         let fraction = |clients: &ClientGroup| {
@@ -549,9 +569,9 @@ impl Case {
         self.clients(index).map(fraction).fold(0.0, f64::max)
     }
 
-    /// The writes that a replica receives together, because they were batched or held up.
+    /// Estimates how many writes reach a replica at once due to batching or head-of-line blocking.
     fn write_burst_size(&self, index: NamespaceIx) -> f64 {
-        /// Longer delays than one of this many are too rare to matter.
+        /// Delays rarer than one in this many draws are ignored.
         const DRAWS: f64 = 100.0;
 
         let Namespace {
@@ -560,7 +580,7 @@ impl Case {
         let spread =
             |lag: &Dist<Duration>| lag.tail_bound(DRAWS).as_secs_f64() - lag.median().as_secs_f64();
 
-        // With no room for random lags, the typical lag is the interval between transfers.
+        // Capping random lag at zero leaves just the transfer interval.
         let mut seconds = policy
             .typical_lag(placement.count(), Duration::ZERO)
             .as_secs_f64();
@@ -568,7 +588,7 @@ impl Case {
             seconds += policy.time_to_repair().as_secs_f64();
         }
         if policy.keeps_message_order() {
-            // A replay lag starts only after the write has left its server.
+            // Only receive lag counts. Replay lag starts after the write has left the server.
             let receive_lag = |replica| {
                 let lags = policy.lags()?;
                 Some(&lags.distributions()[lags.distribution_index(LagStep::Receive, replica)?])
@@ -586,8 +606,8 @@ impl Case {
         self.write_rate(index) * seconds
     }
 
-    /// The fetches within this many seconds after several caches have lost an entry together, by a
-    /// batch of purges or because they share its time of expiry.
+    /// Estimates the size of a cache stampede: the number of fetches within `seconds` after a purge
+    /// batch or shared expiry time invalidates an entry in several caches at once.
     fn fetch_burst_size(&self, index: NamespaceIx, seconds: f64) -> f64 {
         let namespace = &self.namespaces[index];
         let writes = self.write_rate(index);
@@ -611,7 +631,7 @@ impl Case {
     }
 }
 
-/// The highest rate of any stream that follows the day, divided by its mean rate; at least 1.
+/// Returns the highest peak-to-mean rate ratio among streams with a daily cycle, at least 1.
 fn daily_peak_to_mean(case: &Case) -> f64 {
     const STEPS: u64 = 96;
 

@@ -1,39 +1,42 @@
-//! How a sample gets enough of the writes of keys that hardly ever change.
+//! Oversamples writes to keys that rarely change, which most sampling windows would otherwise miss.
 //!
-//! Such a key would have no write in nearly all windows. So periods form pairs, and the key can be
-//! *split* in a pair: it is written around one window, and not around the other. Each of the two
-//! then counts for the share of time that is truly like it. This is stratified sampling, so all
-//! counts keep their expectation, and the weights of the key still add up to the whole time.
+//! Periods are paired up, and a key can be *split* across a pair: one window is forced to have a
+//! write in or near it, and the other to have none. If 1% of real windows have a write, the two
+//! represent 1% and 99% of the pair's time. This is stratified sampling, so counts stay unbiased
+//! and the key's weights still sum to the full duration.
 //!
-//! Rarely lost purges get the same treatment: once the writes of a key are drawn, a window either
-//! loses one of their purges or none, and counts accordingly.
+//! Rare purge losses are stratified the same way. After a key's writes are drawn, a window either
+//! loses one of their purges or loses none, and is weighted accordingly.
 
 use edgelag_base::NamespaceIx;
 use edgelag_base::math::{exp_m1, ln_1p};
 
 use crate::case::{CacheGroup, Case};
 
-/// An event is rare if a padded window expects fewer. With more, over 40% of the windows
-/// have one anyway.
+/// The expected count per padded window below which an event is rare. Above it, about 40% or more
+/// of windows contain the event without oversampling.
 const RARE_BELOW: f64 = 0.5;
 
-/// The plan for the rarely written keys of a sample. All its periods are calm and equally long.
+/// Parameters for oversampling rare writes. Requires equal-length periods with no incidents.
 #[derive(Clone, Copy, Debug)]
 pub struct RareWrites {
-    /// The length of a sampling window with both its margins, in seconds.
+    /// The sampling window length plus both margins, in seconds.
     pub padded_window: f64,
-    /// The number of windows that fit into a period.
+    /// The number of windows per period.
     pub windows: f64,
 }
 
 impl RareWrites {
-    /// Whether a key with this many writes per second is rarely written.
+    /// Returns true if a write `rate` (per key per second) is nonzero and low enough to need
+    /// oversampling.
     pub fn is_rare(self, rate: f64) -> bool {
         rate > 0.0 && rate * self.padded_window < RARE_BELOW
     }
 
-    /// The probability that a key is split in a pair, if it has this many writes per second and
-    /// stands for `stratum` keys. It is just high enough that each of its writes counts once.
+    /// Returns the probability of splitting a key across a pair of periods.
+    ///
+    /// The key gets `rate` writes per second and represents `stratum_size` keys. The probability is
+    /// just high enough to bring each write's weight down to 1, where possible.
     pub fn split_probability(self, rate: f64, stratum_size: f64) -> f64 {
         if !self.is_rare(rate) {
             return 0.0;
@@ -42,7 +45,8 @@ impl RareWrites {
             .min(1.0)
     }
 
-    /// How many times as often such a key is written in the sample as in the traffic; at least 1.
+    /// Returns a key's oversampling factor: its simulated write rate divided by its real `rate`.
+    /// The factor is at least 1.
     pub fn boost(self, rate: f64, stratum_size: f64) -> f64 {
         if !self.is_rare(rate) {
             return 1.0;
@@ -51,14 +55,14 @@ impl RareWrites {
             / (2.0 * occurrence_probability(rate * self.padded_window))
     }
 
-    /// Whether a key with this many writes per second seldom loses a purge in a window, even if it
-    /// is written there. `hazard` is the sum of [`LossyPurge::hazard`] for one write.
+    /// Returns true if lost purges are rare even in windows where the key is written. `rate` is in
+    /// writes per second, and `hazard` is the total [`LossyPurge::hazard`] per write.
     pub fn has_rare_losses(self, rate: f64, hazard: f64) -> bool {
         rate > 0.0 && hazard > 0.0 && self.expected_losses(rate, hazard) < RARE_BELOW
     }
 
-    /// As [`RareWrites::boost`], for the writes that lose a purge, and a key that stands for
-    /// itself.
+    /// Returns the oversampling factor (see [`RareWrites::boost`]) for writes that lose a purge,
+    /// assuming a single-key stratum.
     pub fn loss_boost(self, rate: f64, hazard: f64) -> f64 {
         let write_factor = self.boost(rate, 1.0);
         if !self.has_rare_losses(rate, hazard) {
@@ -73,19 +77,19 @@ impl RareWrites {
     }
 }
 
-/// A purge that each write sends once and by itself, and that may be lost.
+/// A purge that can be lost and is sent once per write, with no batching or repeats.
 #[derive(Clone, Copy, Debug)]
 pub struct LossyPurge {
-    /// The namespace of the write.
+    /// The namespace whose writes trigger the purge.
     pub namespace: NamespaceIx,
-    /// The receivers.
+    /// The caches that the purge targets.
     pub caches: CacheGroup,
-    /// −ln(1 − p), where p is the probability of a loss. Hazards of independent losses add up.
+    /// The loss probability p, expressed as −ln(1 − p) so that independent losses are additive.
     pub hazard: f64,
 }
 
 impl Case {
-    /// The [`LossyPurge`]s of a write to a namespace.
+    /// Lists the [`LossyPurge`]s that each write to the namespace triggers.
     pub fn lossy_purges(&self, index: NamespaceIx) -> Vec<LossyPurge> {
         let lossy = |caches: CacheGroup| {
             let (_, purge) = caches.purge(&self.namespaces[index])?;
@@ -102,7 +106,7 @@ impl Case {
     }
 }
 
-/// The probability of at least one event of a Poisson process, if this many are expected.
+/// Returns the probability that a Poisson count with mean `expected` is at least 1.
 pub fn occurrence_probability(expected: f64) -> f64 {
     -exp_m1(-expected)
 }

@@ -1,22 +1,28 @@
-//! How much less evidence the counts of a sample are than their size suggests.
+//! Converts weighted counts to effective sample sizes.
+//!
+//! Weighted counts overstate the evidence: 10 simulated reads with weight 1,000 count as 10,000
+//! reads, but are still only 10 observations.
 
 use edgelag_base::NamespaceIx;
 
 use crate::case::{Case, Flow, OpLabel};
 use crate::workload::OpKind;
 
-/// The weights of one kind of operations, apart from those of time. Rare writes can have
-/// weights below 1, but their products with those of time are at least 1.
+/// Two averages of one sampling weight factor (read, write, or time).
+///
+/// Read and write weights exclude the time weight. An oversampled write can weigh less than 1, but
+/// its product with the time weight is at least 1.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct WeightMeans {
-    /// The mean over the simulated operations.
+    /// The mean weight per simulated operation, Σw / n.
     pub arithmetic: f64,
-    /// The mean over the operations that they stand for, Σw² / Σw. It is greater if weights differ.
+    /// The mean weight over the represented operations, Σw² / Σw. Exceeds `arithmetic` when the
+    /// weights vary.
     pub typical: f64,
 }
 
 impl WeightMeans {
-    /// Those of operations that are all simulated.
+    /// Unit weights, for when every operation is simulated.
     pub const ONE: WeightMeans = WeightMeans {
         arithmetic: 1.0,
         typical: 1.0,
@@ -30,39 +36,41 @@ impl WeightMeans {
     }
 }
 
-/// The weights that the plan of a sample lets expect in a namespace.
+/// A namespace's expected weights under a sampling plan.
 ///
-/// A weighted count divided by the typical weight is the *effective number* of its operations: as
-/// many of equal weight would be as precise (L. Kish, Survey sampling, 1965, section 11.7).
+/// Dividing a weighted count by the typical weight gives the *effective sample size*: the number of
+/// equally weighted operations that would yield the same precision (L. Kish, Survey sampling, 1965,
+/// section 11.7).
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct TypicalWeights {
-    /// Of reads, with their thinning.
+    /// Read weights, including the thinning factor.
     pub reads: WeightMeans,
-    /// Of writes, updates and deletes.
+    /// Weights for writes, updates, and deletes.
     pub writes: WeightMeans,
-    /// Of the measured time.
+    /// Sampling window weights, which multiply both the read and the write weights.
     pub time: WeightMeans,
 }
 
 impl TypicalWeights {
-    /// Those of a case that is not sampled.
+    /// Unit weights, for an unsampled case.
     pub const ONE: TypicalWeights = TypicalWeights {
         reads: WeightMeans::ONE,
         writes: WeightMeans::ONE,
         time: WeightMeans::ONE,
     };
 
-    /// The typical weight of a read.
+    /// Returns the typical read weight, including the time weight.
     pub fn read_weight(self) -> f64 {
         self.reads.typical * self.time.typical
     }
 
-    /// The typical weight of a write.
+    /// Returns the typical write weight, including the time weight.
     pub fn write_weight(self) -> f64 {
         self.writes.typical * self.time.typical
     }
 
-    /// The typical weight of these operations; of the heavier kind if they include both.
+    /// Returns the typical weight for `op`. Labels that aren't specifically reads or writes get the
+    /// larger of the two weights.
     pub fn weight_for(self, op: OpLabel) -> f64 {
         match op {
             OpLabel::Op(OpKind::Read) => self.read_weight(),
@@ -71,12 +79,12 @@ impl TypicalWeights {
         }
     }
 
-    /// The expected number of simulated writes behind a weighted count.
+    /// Estimates how many simulated writes produced the weighted `count`.
     pub fn simulated_writes(self, count: f64) -> f64 {
         count / (self.writes.arithmetic * self.time.arithmetic)
     }
 
-    /// The weights within a time that is simulated in full.
+    /// Resets the time weight to 1, for an interval that is simulated from start to finish.
     #[must_use]
     pub fn without_gaps(self) -> TypicalWeights {
         TypicalWeights {
@@ -95,7 +103,7 @@ impl TypicalWeights {
 }
 
 impl Case {
-    /// The weights of the operations of a namespace; all 1 without a sample.
+    /// Returns the sampling weights for `namespace`, or unit weights if the case isn't sampled.
     pub fn typical_weights(&self, namespace: NamespaceIx) -> TypicalWeights {
         match &self.sample {
             Some(sample) => sample.weights[namespace],
@@ -103,7 +111,7 @@ impl Case {
         }
     }
 
-    /// The greatest weights in the namespaces of a flow.
+    /// Returns the field-wise maximum weights over the namespaces that `flow` uses.
     pub fn typical_flow_weights(&self, flow: &Flow) -> TypicalWeights {
         let step_weights = flow
             .steps
@@ -112,7 +120,8 @@ impl Case {
         step_weights.fold(TypicalWeights::ONE, TypicalWeights::max)
     }
 
-    /// The greatest weights in all namespaces, which share the servers.
+    /// Returns the field-wise maximum weights over all namespaces. Use these for servers, which
+    /// namespaces share.
     pub fn max_typical_weights(&self) -> TypicalWeights {
         let weights = self.sample.iter().flat_map(|sample| &sample.weights);
         weights

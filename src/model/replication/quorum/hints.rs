@@ -1,5 +1,5 @@
-//! Hinted handoff (DeCandia et al., SOSP 2007, section 4.6): another node stores a write for a
-//! replica that missed it, and delivers it when the replica is back.
+//! Hinted handoff (DeCandia et al., SOSP 2007, section 4.6). When a replica misses a write, another
+//! node keeps the write as a *hint* and replays it once the replica recovers.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -12,27 +12,25 @@ use crate::replication::effect::{Delivery, Effect, Message, Participant, Timer};
 use crate::replication::placement::Placement;
 use crate::replication::replica_op::ReplicaOp;
 
-/// Hinted handoff: writes that a replica missed are stored and delivered later.
+/// Hinted handoff: saves the writes that a replica misses and replays them later.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct HintsSpec {
-    /// Timeout: a replica that has not acknowledged a write after this time counts as having missed
-    /// it; default 2s.
+    /// How long to wait for a replica to acknowledge a write before storing a hint; default 2s.
     #[serde(default = "defaults::seconds::<2>")]
     pub(crate) after: Duration,
-    /// Longest outage for which hints are stored, like `max_hint_window` in Cassandra; default
-    /// unlimited. A replica gets no more hints once the coordinator has known it to be down for
-    /// longer.
+    /// Hint window, like Cassandra's `max_hint_window`; default unlimited. The coordinator stops
+    /// storing hints for a replica that has been marked down for longer than this.
     pub(crate) window: Option<Duration>,
-    /// Interval between delivery attempts; default 10s. An attempt is skipped while an earlier one
-    /// is still in transit or queued at the replica, as in Cassandra, whose hint dispatcher waits
-    /// for the acknowledgment.
+    /// Interval between delivery attempts; default 10s. An attempt is skipped if an earlier one is
+    /// still in flight or queued at the replica. This matches Cassandra's hint dispatcher, which
+    /// waits for the acknowledgment.
     #[serde(default = "defaults::seconds::<10>")]
     pub(crate) retry: Duration,
 }
 
 impl HintsSpec {
-    /// Checks that time passes between delivery attempts.
+    /// Rejects a zero retry interval.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         if self.retry == Duration::ZERO {
             return Err(ConfigError::new("hints", "`retry` must be longer than 0s"));
@@ -41,7 +39,7 @@ impl HintsSpec {
         Ok(())
     }
 
-    /// Whether `home` had been down for no longer than the `window` when a write began.
+    /// Returns whether `home`'s known downtime was within the hint window when `write` started.
     pub(super) fn is_within_window(
         &self,
         home: ReplicaIx,
@@ -52,14 +50,16 @@ impl HintsSpec {
             return true;
         };
 
-        // For a replica that is not known to be down, this is `NEVER`. `since` then saturates at
-        // zero, which is within any window.
+        // `down_since` is `NEVER` unless the replica is marked down. In that case `since` saturates
+        // to zero, which fits any window.
         let down_since = placement.down_since(write.coordinator, home);
         write.started_at.since(down_since) <= window
     }
 
-    /// Schedules the next attempt of `holder` to deliver a hint to `home`. The model has no store
-    /// of hints: a hint is this timer, which keeps the exchange of the write alive.
+    /// Schedules `holder`'s next attempt to deliver a hint to `home`.
+    ///
+    /// There is no hint store. The pending timer represents the hint and keeps the write's replica
+    /// op alive.
     pub(super) fn schedule_delivery(
         &self,
         holder: Participant,
@@ -73,7 +73,7 @@ impl HintsSpec {
         });
     }
 
-    /// Makes one attempt to deliver a hint. The attempts end when `home` has the write.
+    /// Tries to deliver a hint and schedules a retry. Retries stop once `home` has the write.
     pub(super) fn hand_off(
         &self,
         holder: Participant,
@@ -97,7 +97,7 @@ impl HintsSpec {
             });
         }
 
-        // Schedule another attempt even if the hint was just sent, because the message can be lost.
+        // The message may be lost, so schedule a retry even after sending.
         self.schedule_delivery(holder, home, context);
     }
 }

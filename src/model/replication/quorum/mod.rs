@@ -1,10 +1,12 @@
-//! Leaderless replication with N, R and W, as in Dynamo (DeCandia et al., SOSP 2007) and modeled
-//! by PBS (Bailis et al., VLDB 2012). A write commits when W acknowledgments have reached the
-//! coordinator; [`QuorumScope`] says which acknowledgments count. Reads change replicas only through
-//! read repair.
+//! Leaderless quorum replication, as in Dynamo (DeCandia et al., SOSP 2007) and the PBS model
+//! (Bailis et al., VLDB 2012).
 //!
-//! The N replicas that store a key are its *home replicas*. In a sloppy quorum, a *stand-in* takes
-//! the place of a home replica that is down.
+//! Each key lives on N *home replicas*. A read waits for R responses, and a write commits once the
+//! coordinator has W acknowledgments from within the [`QuorumScope`]. With N = 3, R = W = 2 makes
+//! read and write quorums overlap, while R = W = 1 allows stale reads. Reads never modify replicas
+//! except through read repair.
+//!
+//! In a sloppy quorum, a *stand-in* substitutes for a home replica that is down.
 
 mod hints;
 pub(super) mod regions;
@@ -34,18 +36,18 @@ use super::replica_set::ReplicaSet;
 use super::requester::Destination;
 use crate::hedge_delay::HedgeAfter;
 
-/// The three numbers that define a quorum.
+/// A quorum's N, R, and W parameters.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct QuorumSizes {
-    /// The number of replicas that store a key.
+    /// Replication factor: the number of replicas per key.
     pub n: u16,
-    /// The number of responses that a read waits for.
+    /// Number of responses required to complete a read.
     pub r: u16,
-    /// The number of acknowledgments that a write waits for.
+    /// Number of acknowledgments required to commit a write.
     pub w: u16,
 }
 
-/// A [`Coordinator`] whose location has been looked up.
+/// A [`Coordinator`] with its location name resolved to an index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum ResolvedCoordinator {
     Nearest,
@@ -78,7 +80,7 @@ impl ResolvedCoordinator {
     }
 }
 
-/// A checked quorum policy. [`QuorumSpec`] explains the fields of the same names.
+/// A validated quorum policy. See [`QuorumSpec`] for field documentation.
 #[derive(Clone, Debug)]
 pub struct Quorum {
     pool: ReplicaPool,
@@ -93,7 +95,7 @@ pub struct Quorum {
     hedge: Option<HedgeAfter>,
 }
 
-/// Construction, and what follows from the parameters alone.
+/// Construction and derived properties.
 impl Quorum {
     pub(super) fn new(
         spec: &QuorumSpec,
@@ -103,7 +105,7 @@ impl Quorum {
         let replica_count = placement.count();
         spec.check_sloppy(replica_count)?;
         let n = spec.resolve_n(placement)?;
-        // Regions are sets of replicas, so this limit is checked before they are built.
+        // Check the `ReplicaSet` capacity first, because each region is stored in one.
         spec.check_replica_count(replica_count)?;
 
         let regions = if spec.is_regional() {
@@ -125,7 +127,8 @@ impl Quorum {
         spec.check_hedge()?;
         spec.check_repair(n, replica_count)?;
 
-        // These are cluster-wide settings, which some consistency levels leave with nothing to do.
+        // Hedging and read repair are configured cluster-wide but are no-ops at some consistency
+        // levels.
         let has_spare_replica = r < regions.as_ref().map_or(n, Regions::smallest_size);
         let read_repair = match spec.read_repair {
             ReadRepair::Blocking if r == 1 => ReadRepair::None,
@@ -151,17 +154,18 @@ impl Quorum {
         })
     }
 
-    /// Returns true if stand-ins can replace home replicas, so that quorums need not overlap.
+    /// Returns whether stand-ins can replace home replicas, in which case quorums may not overlap.
     pub fn is_sloppy(&self) -> bool {
         self.pool.sloppy
     }
 
-    /// N, R and W; `None` if responses count by region, so that no single number describes them.
+    /// Returns N, R, and W, or `None` for a regional quorum, which has no cluster-wide R and W.
     pub fn sizes(&self) -> Option<QuorumSizes> {
         self.pool.regions.is_none().then(|| self.sizes_in_scope())
     }
 
-    /// N, R and W. With a `scope`, R and W count within a region, and N counts all replicas.
+    /// Returns N, R, and W. For a regional quorum, R and W are per region, while N spans all
+    /// regions.
     pub fn sizes_in_scope(&self) -> QuorumSizes {
         QuorumSizes {
             n: self.pool.n,
@@ -170,9 +174,10 @@ impl Quorum {
         }
     }
 
-    /// N, R and W of a quorum in its textbook form, for which formulas are known: each operation is
-    /// coordinated where it enters, goes to all replicas, and has no other effects. `None` for all
-    /// other quorums.
+    /// Returns N, R, and W if the textbook quorum formulas apply, or `None` otherwise.
+    ///
+    /// The formulas assume that each operation is coordinated at its entry location, goes to all
+    /// replicas, and has no side effects such as read repair.
     pub fn classical_sizes(&self) -> Option<QuorumSizes> {
         let is_classical = self.coordinator == ResolvedCoordinator::Local
             && self.reads_to == ReadsTo::All
@@ -188,7 +193,7 @@ impl Quorum {
         self.sizes()
     }
 
-    /// Whether every read quorum overlaps every write quorum.
+    /// Returns whether read and write quorums must overlap: R + W > N, counted cluster-wide.
     fn is_strict(&self) -> bool {
         self.pool.regions.is_none() && self.r + self.w > self.pool.n
     }
@@ -219,8 +224,8 @@ impl Quorum {
             .is_some_and(GossipScheduleSpec::expires_tombstones)
     }
 
-    /// Whether every write goes to all replicas and waits for any W acknowledgments, and every
-    /// read takes one round.
+    /// Returns whether a write can be computed in isolation. Writes must go to all replicas and
+    /// commit on any W acknowledgments, and reads must take a single round trip.
     pub(super) fn is_isolable(&self) -> bool {
         self.read_plan().path() == ReadPath::Collected
             && self.pool.regions.is_none()
@@ -231,17 +236,18 @@ impl Quorum {
 
 /// Availability.
 impl Quorum {
-    /// Whether the coordinator knows that too few replicas are available for an operation.
+    /// Returns whether the coordinator already knows that too many replicas are down to reach a
+    /// quorum.
     pub(super) fn lacks_replicas(&self, replica_op: &ReplicaOp, placement: &Placement) -> bool {
-        // `available.count()` would be too low if the namespace has more replicas than a
-        // `ReplicaSet` can hold, so `count` is kept separately.
+        // Keep a separate counter, because `available.count()` undercounts when the namespace
+        // exceeds `ReplicaSet`'s capacity.
         let mut available = ReplicaSet::EMPTY;
         let mut count = 0;
         let mut count_if_available = |home| {
             let replica = self.pool.home_or_stand_in(home, replica_op, placement);
             let is_down = placement.is_known_down(replica_op.coordinator, replica);
 
-            // One stand-in for two home replicas counts once.
+            // Don't double-count a stand-in that covers two home replicas.
             if !is_down && !available.contains(replica) {
                 available.insert(replica);
                 count += 1;
@@ -264,7 +270,7 @@ impl Quorum {
     }
 }
 
-/// Writes, with hinted handoff and anti-entropy.
+/// The write path, including hinted handoff and anti-entropy.
 impl Quorum {
     fn write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         let placement = context.placement;
@@ -297,7 +303,7 @@ impl Quorum {
         write: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
-        // A replica that has received the write twice, once as a hint, counts once.
+        // Ignore duplicate acks. A replica can receive both the original write and a hint.
         if write.responded.contains(replica) {
             return;
         }
@@ -312,8 +318,8 @@ impl Quorum {
         }
     }
 
-    /// Stores hints for the home replicas that have not acknowledged a write before the timeout. In
-    /// a sloppy quorum their stand-ins hold the hints, otherwise the coordinator does.
+    /// Creates hints for home replicas that missed the acknowledgment timeout. The coordinator
+    /// holds the hints, except in a sloppy quorum, where the stand-ins do.
     fn store_hints(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         let Some(hints) = &self.hints else {
             return;
@@ -326,7 +332,7 @@ impl Quorum {
             }
 
             if self.pool.sloppy {
-                // The stand-in may already have the write, as the stand-in for another replica.
+                // The stand-in may already have this write from covering another home replica.
                 let stand_in = self.pool.stand_in(home, placement);
                 if !write.responded.contains(stand_in) {
                     context.send_to(stand_in, Message::Store);
@@ -338,7 +344,7 @@ impl Quorum {
         }
     }
 
-    /// Makes one attempt to deliver the hint that `holder` has for `home`.
+    /// Tries once to deliver a hint from `holder` to `home`.
     fn hand_off(
         &self,
         holder: Participant,
@@ -346,7 +352,7 @@ impl Quorum {
         write: &ReplicaOp,
         context: &mut PolicyContext,
     ) {
-        // The hint for a delete is dropped when the tombstone of that delete has expired.
+        // Drop a hinted delete once its tombstone expires.
         if let Some(schedule) = &self.anti_entropy
             && schedule.tombstone_has_expired(write, context.now)
         {
@@ -358,7 +364,8 @@ impl Quorum {
         }
     }
 
-    /// The spread of a key's writes by anti-entropy; `None` without it.
+    /// Returns the anti-entropy process that spreads writes to `key`, or `None` if anti-entropy is
+    /// off.
     fn epidemic(&self, key: KeyId, placement: &Placement) -> Option<Epidemic<'_>> {
         Some(Epidemic {
             spec: self.anti_entropy.as_ref()?,
@@ -380,7 +387,7 @@ impl Quorum {
     }
 }
 
-/// Dispatch of messages and timers to the methods above.
+/// Message and timer dispatch.
 impl Quorum {
     fn receive_at_replica(
         &self,
@@ -424,7 +431,7 @@ impl Protocol for Quorum {
         let writes_to_all = self.writes_to == WritesTo::All;
         let reaches_homes = writes_to_all || self.anti_entropy.is_some();
 
-        // To merge a write, its coordinator must be a replica that stores the key.
+        // A coordinator can merge a write only if it holds a copy of the key.
         let merges = self.coordinator == ResolvedCoordinator::Nearest && writes_to_all && !has_ring;
 
         Capabilities {

@@ -1,5 +1,5 @@
-//! Regions of replicas, for quorums within a region, such as LOCAL_QUORUM and EACH_QUORUM in
-//! Cassandra.
+//! Groups replicas into regions to support consistency levels like Cassandra's LOCAL_QUORUM and
+//! EACH_QUORUM.
 
 use rand::RngExt;
 
@@ -13,17 +13,18 @@ use crate::replication::placement::Placement;
 use crate::replication::replica_op::ReplicaOp;
 use crate::replication::replica_set::ReplicaSet;
 
-/// A partition of all replicas into regions, and which of them a write waits for.
+/// Disjoint regions that cover all replicas, plus the rule for which regions must acknowledge a
+/// write.
 #[derive(Clone, Debug)]
 pub(crate) struct Regions {
-    /// The replicas of each region.
+    /// One replica set per region.
     members: Vec<ReplicaSet>,
-    /// Whether a write needs a quorum in each region, or only in the coordinator's region.
+    /// Whether a write needs a quorum in every region rather than just the coordinator's.
     requires_all_regions: bool,
 }
 
 impl Regions {
-    /// Groups the replicas as the scenario specifies; by default, each location is a region.
+    /// Builds and validates the regions in `spec`, defaulting to one region per location.
     pub(crate) fn new(
         spec: &QuorumSpec,
         placement: &Placement,
@@ -55,7 +56,7 @@ impl Regions {
         Ok(regions)
     }
 
-    /// A majority of the replicas in a region, which must be the same number in all regions.
+    /// Returns the per-region majority size. Fails if that size differs between regions.
     pub(super) fn majority(&self) -> Result<u16, ConfigError> {
         let smallest = majority(self.smallest_size());
         let mut majorities = self.members.iter().map(|region| majority(region.count()));
@@ -69,7 +70,7 @@ impl Regions {
         Err(ConfigError::new("scope", problem))
     }
 
-    /// The number of replicas in the smallest region.
+    /// Returns the smallest region's replica count.
     pub(super) fn smallest_size(&self) -> u16 {
         self.members
             .iter()
@@ -78,8 +79,7 @@ impl Regions {
             .unwrap_or(0)
     }
 
-    /// The replicas in a coordinator's region. A coordinator belongs to the region of its nearest
-    /// replica.
+    /// Returns the coordinator's region, defined as the one containing its nearest replica.
     pub(crate) fn local_region(&self, replica_op: &ReplicaOp, placement: &Placement) -> ReplicaSet {
         self.region_containing(placement.nearest_to(replica_op.coordinator, replica_op.rng_stream))
     }
@@ -89,9 +89,11 @@ impl Regions {
         *region.expect("every replica is in a region")
     }
 
-    /// Sends a write to each replica in the coordinator's region, and to one relay in every other
-    /// region, as in Cassandra (`StorageProxy.pickReplica`). The relay is a random replica that is
-    /// not known to be down.
+    /// Sends a write directly to every replica in the local region, and through one relay per
+    /// remote region.
+    ///
+    /// As in Cassandra's `StorageProxy.pickReplica`, each relay is picked at random from the
+    /// replicas not marked down.
     pub(super) fn send_write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         let placement = context.placement;
         let local_region = self.local_region(write, placement);
@@ -117,7 +119,7 @@ impl Regions {
         }
     }
 
-    /// Forwards a write from a relay to the other replicas in its region.
+    /// Fans a write out from `relay` to the rest of its region.
     pub(super) fn forward_write(&self, relay: ReplicaIx, context: &mut PolicyContext) {
         let mut peers = self.region_containing(relay);
         peers.remove(relay);
@@ -131,7 +133,8 @@ impl Regions {
         }
     }
 
-    /// Whether `replicas` include `w` replicas of each region that a write waits for.
+    /// Returns whether `replicas` contains at least `w` members from every region that must
+    /// acknowledge `write`.
     pub(super) fn is_write_quorum(
         &self,
         replicas: ReplicaSet,
@@ -149,7 +152,7 @@ impl Regions {
     }
 }
 
-/// The default regions, in the order of their first replicas.
+/// Groups replicas by location, ordering the groups by their first replica.
 fn one_region_per_location(placement: &Placement) -> Vec<ReplicaSet> {
     let mut regions = Vec::new();
 
@@ -164,7 +167,8 @@ fn one_region_per_location(placement: &Placement) -> Vec<ReplicaSet> {
     regions
 }
 
-/// The regions that the scenario lists by the names of their locations.
+/// Resolves lists of location names to replica sets. Rejects empty regions, duplicates, and
+/// locations without a replica.
 fn resolve_regions(
     lists: &[Vec<String>],
     placement: &Placement,

@@ -1,4 +1,4 @@
-//! The parameters of a leaderless quorum, and the checks that they fit together.
+//! Configuration and validation for leaderless quorums.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -12,52 +12,53 @@ use crate::replication::gossip_schedule::GossipScheduleSpec;
 use crate::replication::placement::Placement;
 use crate::replication::replica_set::ReplicaSet;
 
-/// Leaderless quorum replication with N, R and W.
+/// Leaderless quorum replication with configurable N, R, and W.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuorumSpec {
-    /// N, the number of replicas that store each key; default all. With more than N replicas, each
-    /// key is on N consecutive replicas of a ring: the first key starts at the first replica, the
-    /// second key at the second replica, and so on. With `sloppy`, the first N replicas store all
-    /// keys, and the remaining replicas stand in for replicas that are down.
+    /// N, the number of replicas that store each key; default all. If there are more than N
+    /// replicas, they form a ring and each key is stored on N consecutive ones: the first key
+    /// starts at the first replica, the second key at the second, and so on. With `sloppy`, the
+    /// first N replicas store every key, and the rest stand in for replicas that are down.
     pub n: Option<u16>,
-    /// R, the number of responses that a read waits for; 1 to N. By default a majority of N, or of
-    /// a region with `scope`.
+    /// R, the number of responses required to complete a read; 1 to N. By default a majority of N,
+    /// or of one region if `scope` is regional.
     pub(super) r: Option<u16>,
-    /// W, the number of acknowledgments that a write waits for; 1 to N. By default a majority, as
-    /// for `r`.
+    /// W, the number of acknowledgments required to commit a write; 1 to N. By default a majority,
+    /// as for `r`.
     pub(super) w: Option<u16>,
     /// Which node coordinates an operation; default `nearest`.
     #[serde(default)]
     pub(crate) coordinator: Coordinator,
-    /// Replicas that a read contacts; default `all`.
+    /// Which replicas a read queries; default `all`.
     #[serde(default)]
     pub(crate) reads_to: ReadsTo,
-    /// Replicas that a write is sent to; default `all`.
+    /// Which replicas receive a write; default `all`.
     #[serde(default)]
     pub(crate) writes_to: WritesTo,
-    /// Replicas whose responses count; default `all`.
+    /// Which replicas count toward a quorum; default `all`.
     #[serde(default)]
     pub scope: QuorumScope,
-    /// Regions for `scope`, as lists of locations; by default each location is a region.
+    /// Regions used by `scope`, each given as a list of locations; by default each location is a
+    /// region.
     pub(crate) regions: Option<Vec<Vec<String>>>,
-    /// Read repair: how a read updates replicas that returned older versions; default `none`.
+    /// Read repair: how a read updates replicas that returned stale versions; default `none`.
     #[serde(default)]
     pub(crate) read_repair: ReadRepair,
-    /// Hinted handoff: stores writes for replicas that missed them; default off.
+    /// Hinted handoff: saves the writes that a replica misses and replays them later; default off.
     pub(crate) hints: Option<HintsSpec>,
-    /// Sloppy quorum: whether other replicas stand in for home replicas that are down; default
+    /// Sloppy quorum: whether spare replicas stand in when a key's home replicas are down; default
     /// false. Stand-ins start empty. Requires `n` and `hints`.
     #[serde(default)]
     pub(crate) sloppy: bool,
-    /// Anti-entropy: replicas periodically compare their data in pairs; default off.
+    /// Anti-entropy: pairs of replicas periodically sync their data; default off.
     pub(crate) anti_entropy: Option<GossipScheduleSpec>,
-    /// Hedged reads: a read without enough responses after this time contacts one more replica, as
-    /// with `speculative_retry` in Cassandra; default off.
+    /// Hedged reads: how long a read waits for a quorum before querying one extra replica, like
+    /// Cassandra's `speculative_retry`; default off.
     pub(crate) hedge: Option<HedgeAfter>,
 }
 
-/// More than half of `count` replicas.
+/// Returns the smallest majority of `count` replicas.
 pub fn majority(count: u16) -> u16 {
     count / 2 + 1
 }
@@ -66,73 +67,71 @@ pub fn majority(count: u16) -> u16 {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Coordinator {
-    /// The replica nearest to where the operation enters.
+    /// The replica nearest to the operation's entry location.
     #[default]
     Nearest,
-    /// The location where the operation enters, with or without a replica.
+    /// The operation's entry location, even if it has no replica.
     Local,
-    /// This location, with or without a replica.
+    /// The named location, even if it has no replica.
     At(String),
 }
 
-/// Replicas that a read contacts.
+/// Which replicas a read queries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ReadsTo {
-    /// All N; the first R responses count.
+    /// Queries all N replicas and uses the first R responses.
     #[default]
     All,
-    /// The R nearest to the coordinator.
+    /// Queries the R replicas nearest to the coordinator.
     Nearest,
-    /// R random replicas; with a `scope`, in the coordinator's region.
+    /// Queries R random replicas. A regional `scope` limits the choice to the coordinator's region.
     Random,
 }
 
-/// Replicas that a write is sent to.
+/// Which replicas receive a write.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum WritesTo {
-    /// All N.
+    /// Writes to all N replicas.
     #[default]
     All,
-    /// W random replicas; the others never receive the write (a non-expanding quorum, for
-    /// teaching).
+    /// Writes to only W random replicas and skips the rest. This non-expanding quorum is meant for
+    /// teaching.
     Random,
 }
 
-/// Replicas whose responses count.
+/// Which replicas count toward a quorum.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum QuorumScope {
-    /// All replicas.
+    /// Every replica counts, regardless of region.
     #[default]
     All,
-    /// Replicas in the coordinator's region: R or W of them must respond, as with LOCAL_QUORUM in
-    /// Cassandra.
+    /// Only replicas in the coordinator's region count toward R and W, like Cassandra's
+    /// LOCAL_QUORUM.
     Local,
-    /// Writes wait for W replicas in each region, reads for R in the coordinator's region, as with
-    /// EACH_QUORUM in Cassandra.
+    /// Writes wait for W replicas in every region, like Cassandra's EACH_QUORUM. Reads wait for R
+    /// replicas in the coordinator's region.
     Each,
 }
 
-/// How a read updates replicas that returned older versions.
+/// How a read updates replicas that returned stale versions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ReadRepair {
-    /// No repair.
+    /// Disables read repair.
     #[default]
     None,
-    /// The read sends the newest version to these replicas, and responds to the client without
-    /// waiting for them.
+    /// Sends the newest version to stale replicas in the background, without delaying the response.
     Asynchronous,
-    /// The read responds to the client only after these replicas have acknowledged the newest
-    /// version.
+    /// Holds the response until the stale replicas acknowledge the newest version.
     Blocking,
 }
 
 impl QuorumSpec {
-    /// Rejects a sloppy quorum that no value of `n` could make valid. This check runs first, so
-    /// that the user gets no useless advice about `n`.
+    /// Rejects sloppy quorums that are invalid for every `n`. Call this first, so the user isn't
+    /// told to change `n` when that can't help.
     pub(super) fn check_sloppy(&self, replica_count: u16) -> Result<(), ConfigError> {
         if !self.sloppy {
             return Ok(());
@@ -151,8 +150,7 @@ impl QuorumSpec {
         Ok(())
     }
 
-    /// Returns N, the number of copies of each key, after checking it against the number of
-    /// replicas.
+    /// Resolves the replication factor N and validates it against the replica count.
     pub(super) fn resolve_n(&self, placement: &Placement) -> Result<u16, ConfigError> {
         let replica_count = placement.count();
         let n = self.n.unwrap_or(replica_count);
@@ -186,12 +184,13 @@ impl QuorumSpec {
         Ok(n)
     }
 
-    /// Whether responses count by region.
+    /// Returns whether quorums are counted per region.
     pub(super) fn is_regional(&self) -> bool {
         self.scope != QuorumScope::All
     }
 
-    /// Checks that R and W are from 1 to `max`. The message describes this limit as `max_name`.
+    /// Checks that R and W, if set, are in `1..=max`. `max_name` describes the limit in the error
+    /// message.
     pub(super) fn check_sizes(&self, max: u16, max_name: &str) -> Result<(), ConfigError> {
         for (field, size) in [("r", self.r), ("w", self.w)] {
             if let Some(size) = size
@@ -206,7 +205,7 @@ impl QuorumSpec {
         Ok(())
     }
 
-    /// Checks that all replicas fit into a [`ReplicaSet`], if an option needs such sets.
+    /// Enforces the [`ReplicaSet`] capacity limit if any enabled option uses replica sets.
     pub(super) fn check_replica_count(&self, replica_count: u16) -> Result<(), ConfigError> {
         let needs_sets = self.read_repair != ReadRepair::None
             || self.sloppy
@@ -226,7 +225,7 @@ impl QuorumSpec {
         Ok(())
     }
 
-    /// Checks for options that contradict each other, or have no effect without another one.
+    /// Rejects conflicting options and options with a missing prerequisite.
     pub(super) fn check_combinations(&self) -> Result<(), ConfigError> {
         if self.sloppy && self.hints.is_none() {
             let problem = "a sloppy quorum needs hinted handoff; add `hints = {}`";
@@ -270,10 +269,10 @@ impl QuorumSpec {
         }
     }
 
-    /// Checks the settings of anti-entropy and of hinted handoff, with `n` copies of each key.
+    /// Validates the anti-entropy and hinted handoff settings for replication factor `n`.
     pub(super) fn check_repair(&self, n: u16, replica_count: u16) -> Result<(), ConfigError> {
         if let Some(schedule) = &self.anti_entropy {
-            // The stand-ins of a sloppy quorum take no part in anti-entropy.
+            // Stand-ins don't participate in anti-entropy.
             let participants = if self.sloppy { n } else { replica_count };
             schedule
                 .check(participants)

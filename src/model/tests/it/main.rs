@@ -1,4 +1,4 @@
-//! The integration tests of this crate: one binary with a module per topic.
+//! Integration tests, built as a single binary with one module per topic.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
 #![allow(

@@ -1,8 +1,9 @@
-//! The table of metrics.
+//! Tests the metric definitions in `METRICS`.
 
 use edgelag_model::case::{METRICS, MetricDefinition};
 
-/// Descriptions are unique, have no full stop, and fit on a line.
+/// Names and descriptions must be unique. Descriptions must be capitalized and have no trailing
+/// period.
 #[test]
 fn metric_definitions_are_unique_and_well_formed() {
     for (index, metric) in METRICS.iter().enumerate() {

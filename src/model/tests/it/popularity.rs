@@ -1,10 +1,10 @@
-//! Keys are drawn with the popularity that scenarios name.
+//! Tests that sampled keys follow the configured popularity distribution.
 
 use edgelag_base::{Duration, Probability, RngStream, Time};
 use edgelag_model::workload::PopularitySpec;
 
-/// χ² of ten million keys. The i-th of n keys has the probability i^-s / (1 + 2^-s + … + n^-s).
-/// Neighbors are pooled until at least 1,000 are expected.
+/// Runs a χ² goodness-of-fit test on ten million draws. With n keys, rank i has probability i^-s /
+/// (1 + 2^-s + … + n^-s). Adjacent ranks share a bin until its expected count reaches 1,000.
 #[test]
 fn keys_follow_zipf_distribution() {
     const DRAWS: u32 = 10_000_000;

@@ -1,4 +1,4 @@
-//! The rows of a trace in a compact form, which each trial replays without parsing the file again.
+//! Caches parsed trace rows in memory so that trials don't have to reparse the file.
 
 use std::sync::Arc;
 
@@ -7,33 +7,34 @@ use edgelag_base::{Duration, KeyId, LocationIx, Time};
 
 use crate::workload::OpKind;
 
-/// A trace with fewer rows than this was probably written by hand. Its oddities are then likely to
-/// be intended, so some warnings do not apply.
+/// The row count below which a trace is assumed to be handwritten. Some warnings are suppressed for
+/// such traces, since their quirks are probably deliberate.
 pub const MANY_ROWS: usize = 1_000;
 
-/// A row that a trial replays.
+/// A trace operation that is ready to replay.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReplayedRow {
-    /// When the operation begins, in the time of the trial.
+    /// The operation's start time within the trial.
     pub at: Time,
-    /// The location of the client, if the trace contains it.
+    /// The client's location, if recorded.
     pub location: Option<LocationIx>,
-    /// What the client does with the key.
+    /// The operation type.
     pub kind: OpKind,
-    /// The key, as numbered by [`TraceKeys`](super::TraceKeys).
+    /// The key ID assigned by [`TraceKeys`](super::TraceKeys).
     pub key: KeyId,
-    /// Time to live in caches, if the trace contains it.
+    /// The cache TTL, if recorded.
     pub ttl: Option<Duration>,
-    /// Time after which the written value expires, if the trace contains it.
+    /// The written value's lifetime, if recorded.
     pub expires: Option<Duration>,
 }
 
-/// A [`ReplayedRow`] in 16 bytes. Most traces have no TTLs, so those are stored separately.
+/// A [`ReplayedRow`] packed into 16 bytes. TTLs are stored out of line because most traces have
+/// none.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct CompactRow {
     at: Time,
     key: KeyId,
-    /// [`NO_LOCATION`] if the trace does not contain it; an `Option` would not fit.
+    /// The client's location, or [`NO_LOCATION`]. An `Option` would push the row past 16 bytes.
     location: LocationIx,
     kind: OpKind,
     ttl_flags: TtlFlags,
@@ -41,11 +42,11 @@ struct CompactRow {
 
 const _: () = assert!(size_of::<CompactRow>() == 16);
 
-/// No scenario has a location with this index.
+/// The sentinel for a missing location. No real location has this index.
 const NO_LOCATION: LocationIx = LocationIx(u16::MAX);
 
-/// Which of [`ReplayedRow::ttl`] (for caches) and [`ReplayedRow::expires`] (for the value) a row
-/// has, in one byte.
+/// A one-byte tag recording whether a row has a cache TTL ([`ReplayedRow::ttl`]), a value TTL
+/// ([`ReplayedRow::expires`]), or both.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum TtlFlags {
     None,
@@ -89,20 +90,20 @@ impl CompactRow {
     }
 }
 
-/// The replayed rows of a trace, in order of time.
+/// An in-memory trace, sorted by time.
 #[derive(PartialEq, Eq, Debug, Default)]
 pub struct CompactRows {
     rows: Vec<CompactRow>,
-    /// All TTLs, in the order of the rows. A row contributes up to two: first its `ttl`, then its
-    /// `expires`. [`CompactRow::ttl_flags`] says which of them it has.
+    /// A side table of TTLs in row order, with each row's `ttl` before its `expires`. A row's
+    /// `ttl_flags` indicate which entries are present.
     ttls: Vec<Duration>,
     sha256: [u8; 32],
     has_reads_before_writes: bool,
 }
 
 impl CompactRows {
-    /// Adds a row. Rows beyond the limit of [`COMPACT_TRACE_ROWS`] are dropped, and
-    /// [`CompactRows::finish`] then returns `None`.
+    /// Appends a row. Once [`COMPACT_TRACE_ROWS`] rows are stored, further rows are dropped, which
+    /// makes [`CompactRows::finish`] return `None`.
     pub fn push(&mut self, row: ReplayedRow) {
         if self.rows.len() >= COMPACT_TRACE_ROWS {
             return;
@@ -117,11 +118,12 @@ impl CompactRows {
         }
     }
 
-    /// Spreads each group of rows with the same time evenly over `period`, keeping their order.
-    /// With a period of 1 s, four rows at 5 s move to 5, 5.25, 5.5 and 5.75 s. The period is
-    /// shortened if the next group or the duration comes earlier.
+    /// Spaces rows that share a timestamp evenly across `period`, preserving their order.
+    ///
+    /// For example, a 1 s period moves four rows stamped 5 s to 5, 5.25, 5.5, and 5.75 s. A group
+    /// is squeezed as needed to end before the next timestamp or the trial's `duration`.
     pub fn spread(&mut self, period: Duration, duration: Time) {
-        // Backwards, so that the original time of the next group is known.
+        // Iterate in reverse to carry along the next group's original timestamp.
         let mut next_time = duration;
         for group in self.rows.chunk_by_mut(|a, b| a.at == b.at).rev() {
             let time = group[0].at;
@@ -136,9 +138,10 @@ impl CompactRows {
         }
     }
 
-    /// Ends the collection of rows. `row_count` is the number of calls of [`CompactRows::push`],
-    /// and `sha256` is the hash of the file. Returns `None` if there were too many rows to keep in
-    /// memory.
+    /// Freezes the rows for sharing between trials, or returns `None` if they didn't all fit.
+    ///
+    /// `row_count` must be the number of [`CompactRows::push`] calls, and `sha256` the file's
+    /// digest.
     pub fn finish(mut self, row_count: u64, sha256: [u8; 32]) -> Option<Arc<CompactRows>> {
         if self.rows.len() as u64 != row_count {
             return None;
@@ -153,9 +156,10 @@ impl CompactRows {
         Some(Arc::new(self))
     }
 
-    /// Whether reads and writes seem to coincide only because their times were rounded to `period`.
-    /// This is assumed if the trace has many rows, contains both reads and writes, has all its
-    /// times at multiples of `period`, and has some rows with equal times.
+    /// Returns true if timestamp ties look like an artifact of rounding to `period`.
+    ///
+    /// The heuristic requires at least `MANY_ROWS` rows, a mix of reads and writes, and at least
+    /// one tie. Every timestamp must also be a multiple of `period`.
     pub fn looks_rounded_to(&self, period: Duration) -> bool {
         if self.rows.len() < MANY_ROWS {
             return false;
@@ -176,33 +180,33 @@ impl CompactRows {
         has_reads && has_writes && has_ties
     }
 
-    /// Whether a write follows a read at the same instant.
+    /// Returns true if any read precedes a write with the same timestamp.
     pub(crate) fn has_reads_before_writes(&self) -> bool {
         self.has_reads_before_writes
     }
 
-    /// The number of rows, at most [`COMPACT_TRACE_ROWS`].
+    /// Returns the row count, which never exceeds [`COMPACT_TRACE_ROWS`].
     pub fn count(&self) -> usize {
         self.rows.len()
     }
 
-    /// The row with this index, without its TTLs. The position of a row's TTLs depends on all
-    /// earlier rows, so only a [`CompactReader`] can return them.
+    /// Returns the row at `index` with its TTLs unset. Locating the TTLs requires a sequential
+    /// scan, so use a [`CompactReader`] if you need them.
     ///
     /// # Panics
-    /// The index is not below [`CompactRows::count`].
+    /// Panics if `index` is out of bounds.
     #[inline]
     pub fn without_ttls(&self, index: u32) -> ReplayedRow {
         self.rows[index as usize].without_ttls()
     }
 
-    /// The SHA-256 of the file, by which a trial notices that it has changed.
+    /// Returns the file's SHA-256 digest, which trials use to detect that the file has changed.
     pub fn sha256(&self) -> [u8; 32] {
         self.sha256
     }
 }
 
-/// Iterates over compact rows, with their TTLs.
+/// An iterator that unpacks each row, including its TTLs.
 pub struct CompactReader {
     trace: Arc<CompactRows>,
     next_row: usize,
@@ -210,7 +214,7 @@ pub struct CompactReader {
 }
 
 impl CompactReader {
-    /// Starts at the first row.
+    /// Creates a reader positioned at the first row.
     pub fn new(trace: Arc<CompactRows>) -> CompactReader {
         CompactReader {
             trace,
@@ -254,7 +258,7 @@ mod tests {
         Duration::from_millis(millis)
     }
 
-    /// The times of reads after they were spread. All times are in milliseconds.
+    /// Spreads a trace of reads and returns their new times. All arguments are in milliseconds.
     fn spread(times: &[u64], period: u64, duration: u64) -> Vec<Time> {
         let mut compact = CompactRows::default();
         for &time in times {
@@ -276,8 +280,8 @@ mod tests {
         Time::ZERO + millis(time)
     }
 
-    /// By hand: the third of four rows in a second begins after half a second. A period of ten
-    /// seconds ends at the next row.
+    /// Computed by hand: the third of four tied rows moves by half of the 1 s period. The 10 s
+    /// period is cut short by the next row.
     #[test]
     fn spreads_tied_rows_in_order() {
         assert_eq!(

@@ -1,26 +1,28 @@
-//! Parses dates in the format of RFC 3339, such as `2024-05-01T00:00:01.250Z`.
+//! Parses RFC 3339 timestamps, such as `2024-05-01T00:00:01.250Z`.
 
 use std::borrow::Cow;
 
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::Offset;
 
-/// Parses a date with a time, as nanoseconds since 1970. A space may replace the `T`; without an
-/// offset, the time is UTC. `None` for other text, and for times before 1970 or after 2554.
+/// Parses an RFC 3339 timestamp into nanoseconds since the Unix epoch.
+///
+/// Accepts a space in place of the `T`, and assumes UTC if there is no offset. Returns `None` if
+/// `text` is malformed, before 1970, or too late for a `u64` (the year 2554).
 pub fn parse_date_time(text: &[u8]) -> Option<u64> {
     let text = truncate_to_nanoseconds(text);
     let pieces = Pieces::parse(&*text).ok()?;
 
     let offset = match pieces.to_numeric_offset() {
         Some(offset) => offset,
-        // Only a database could give the offset of a zone such as `[Europe/Berlin]`.
+        // Resolving a name like `[Europe/Berlin]` would require a time zone database.
         None if pieces.time_zone_annotation().is_some() => return None,
         None => Offset::UTC,
     };
     let local_time = pieces.date().to_datetime(pieces.time()?);
     let mut nanos = offset.to_timestamp(local_time).ok()?.as_nanosecond();
 
-    // jiff reads a leap second as second 59, which would put its rows before earlier ones.
+    // jiff clamps leap seconds to `:59`, which would make time run backward.
     let after_minutes = text.get("2016-12-31T23:59".len()..);
     if after_minutes.is_some_and(|rest| rest.starts_with(b":60")) {
         nanos += 1_000_000_000;
@@ -28,7 +30,7 @@ pub fn parse_date_time(text: &[u8]) -> Option<u64> {
     u64::try_from(nanos).ok()
 }
 
-/// Removes the decimals after the ninth. RFC 3339 allows any number of them, but jiff does not.
+/// Truncates fractional seconds to nine digits, the most that jiff accepts. RFC 3339 has no limit.
 fn truncate_to_nanoseconds(text: &[u8]) -> Cow<'_, [u8]> {
     const MAX_DECIMALS: usize = 9;
 
@@ -48,8 +50,8 @@ fn truncate_to_nanoseconds(text: &[u8]) -> Cow<'_, [u8]> {
 mod tests {
     use super::*;
 
-    /// Expected seconds from `date --date=… +%s` of GNU coreutils. The leap second counts as the
-    /// first second of 2017, as in POSIX.
+    /// Expected values come from GNU `date --date=… +%s`. Following POSIX, the leap second maps to
+    /// the first second of 2017.
     #[test]
     fn parses_valid_timestamps() {
         for (text, nanos) in [

@@ -1,4 +1,4 @@
-//! Interprets the first line of a trace: finds the columns or explains why the file is not a trace.
+//! Resolves a CSV trace's columns from its first line, and diagnoses files that aren't traces.
 
 use edgelag_base::InputError;
 use edgelag_base::csv_line::FieldSplitter;
@@ -6,10 +6,10 @@ use edgelag_base::csv_line::FieldSplitter;
 use super::reader::{TraceReader, operation_kind};
 use super::spec::ColumnRef;
 
-/// The first bytes of files compressed by zstd, xz, bzip2 and zip.
+/// Magic numbers for the unsupported compression formats: zstd, xz, bzip2, and zip.
 const COMPRESSED_MAGIC: [&[u8]; 4] = [b"\x28\xB5\x2F\xFD", b"\xFD7zXZ", b"BZh", b"PK\x03\x04"];
 
-/// Common column names in traces. A line without any of them is probably not a header.
+/// Typical trace column names. A real header usually contains at least one.
 const COMMON_NAMES: [&str; 16] = [
     "time",
     "timestamp",
@@ -29,13 +29,13 @@ const COMMON_NAMES: [&str; 16] = [
     "ttl",
 ];
 
-/// Longer fields are not taken for column names.
+/// The maximum length of a plausible column name.
 const MAX_NAME_BYTES: usize = 40;
 
-/// Maximum number of column names in a message.
+/// The most column names to list in an error message.
 const MAX_LISTED_COLUMNS: usize = 20;
 
-/// Where the columns of a trace are: indices of fields, from 0.
+/// The zero-based field index of each trace column.
 #[derive(Clone, Debug)]
 pub(super) struct ColumnLayout {
     pub(super) time: usize,
@@ -45,17 +45,17 @@ pub(super) struct ColumnLayout {
     pub(super) size: Option<usize>,
     pub(super) ttl: Option<usize>,
     pub(super) expires: Option<usize>,
-    /// The number of fields that each row must have.
+    /// The required number of fields per row.
     pub(super) field_count: usize,
-    /// The names of unused columns; empty if the file has no recognizable header.
+    /// Header names that map to no trace field. Empty if no header was recognized.
     pub(super) unused_columns: Vec<String>,
 }
 
 impl ColumnLayout {
-    /// Finds the columns by the first line of a file. Without a header, this line is a row.
+    /// Resolves the layout from the file's first line, which may be a header or a data row.
     ///
     /// # Errors
-    /// The file is not CSV, or a column is missing or ambiguous.
+    /// Fails if the file isn't CSV, or if a column is missing or ambiguous.
     pub(super) fn new(line: &[u8], reader: &TraceReader) -> Result<ColumnLayout, InputError> {
         check_file_type(line)?;
         let first_line = FirstLine {
@@ -81,7 +81,7 @@ impl ColumnLayout {
             operation = operation.or(first_line.find(None, "op")?);
         }
         let size = first_line.find(columns.size.as_ref(), "size")?;
-        // A TTL is only useful for a namespace with caches.
+        // Cache TTLs have no effect unless the namespace has a cache.
         let ttl = if reader.has_cache {
             first_line.find(columns.ttl.as_ref(), "ttl")?
         } else {
@@ -122,26 +122,25 @@ impl ColumnLayout {
     }
 }
 
-/// The first line of a file.
 struct FirstLine<'a> {
     text: &'a [u8],
     fields: Vec<String>,
-    /// Whether the scenario says that the fields are column names.
+    /// Whether the scenario declares this line to be a header.
     is_header: bool,
 }
 
 impl FirstLine<'_> {
-    /// As [`FirstLine::find`], for a column that every trace needs.
+    /// Calls [`FirstLine::find`], treating a missing column as an error.
     fn require(&self, selector: Option<&ColumnRef>, setting: &str) -> Result<usize, InputError> {
         self.find(selector, setting)?
             .ok_or_else(|| self.missing_column_error(setting, setting))
     }
 
-    /// Finds the index of a column. `setting` is its name in the scenario, such as `time` for
-    /// `columns.time`, and `selected` is the value of that setting.
+    /// Resolves the scenario's `columns.<setting>` key, whose value is `selector`, to a field
+    /// index.
     ///
-    /// A column that the scenario selects must exist. Without a selection, this looks for a column
-    /// named `setting`, and returns `None` if there is no such column.
+    /// An explicit selector must match a column. If the key is unset, the lookup falls back to the
+    /// column named `setting` and returns `None` if there isn't one.
     fn find(
         &self,
         selector: Option<&ColumnRef>,
@@ -184,7 +183,7 @@ impl FirstLine<'_> {
             return Ok(Some(first));
         };
 
-        // If the repeated name is a number, the line is a row of data and not a header.
+        // A repeated numeric "name" means this line is really a data row.
         if is_number(name) {
             return Err(self.missing_header_error());
         }
@@ -196,7 +195,7 @@ impl FirstLine<'_> {
         )))
     }
 
-    /// The problem that the column `name` is missing, with help for the most probable reason.
+    /// Builds the error for a missing column, with a hint about the likely cause.
     fn missing_column_error(&self, name: &str, setting: &str) -> InputError {
         if !self.is_header {
             return InputError::new("it has no header")
@@ -226,7 +225,7 @@ impl FirstLine<'_> {
         ))
     }
 
-    /// What seems to separate the columns, if commas do not.
+    /// Names the delimiter if the line appears to use semicolons or tabs instead of commas.
     fn unsupported_delimiter(&self) -> Option<&'static str> {
         if self.fields.len() != 1 {
             None
@@ -239,10 +238,10 @@ impl FirstLine<'_> {
         }
     }
 
-    /// The problem that the line contains data instead of names.
+    /// Builds the error for a data row found in place of the header.
     fn missing_header_error(&self) -> InputError {
-        // Columns of Twitter's cache traces: time, key, key size, value size, client, operation,
-        // TTL.
+        // Twitter's cache traces use this layout: time, key, key size, value size, client,
+        // operation, TTL.
         let is_twitter =
             self.fields.len() == 7 && operation_kind(self.fields[5].as_bytes()).is_some();
         let columns = if is_twitter {
@@ -256,15 +255,15 @@ impl FirstLine<'_> {
         ))
     }
 
-    /// Whether the fields may appear in messages. A file that is not a trace may contain
-    /// confidential data.
+    /// Returns true if the fields look enough like column names to echo in diagnostics. Quoting an
+    /// arbitrary file could leak secrets.
     fn is_safe_to_quote(&self) -> bool {
         self.fields.iter().all(|field| looks_like_name(field))
             && self.fields.iter().any(|field| is_common_name(field))
     }
 }
 
-/// The fields of the first line, as trimmed text.
+/// Splits the first line into trimmed strings.
 fn split_fields(line: &[u8]) -> Result<Vec<String>, InputError> {
     let mut splitter = FieldSplitter::new(b',');
     let record = splitter
@@ -294,7 +293,7 @@ fn is_common_name(field: &str) -> bool {
         .any(|name| field.eq_ignore_ascii_case(name))
 }
 
-/// Rejects common file types that are not traces, by their first line.
+/// Sniffs the first line to reject common unsupported file types.
 fn check_file_type(line: &[u8]) -> Result<(), InputError> {
     if COMPRESSED_MAGIC.iter().any(|magic| line.starts_with(magic)) {
         let error = InputError::new("it is compressed");

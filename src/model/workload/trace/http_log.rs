@@ -1,8 +1,7 @@
-//! Logs as traces: access logs of web servers, the standard logs of CloudFront, and Cloudflare's
-//! Logpush files of HTTP requests.
+//! Reads web server access logs, CloudFront standard logs, and Cloudflare Logpush files as traces.
 //!
-//! A CDN collects its log from many servers, so the lines are only roughly in order of time. They
-//! are sorted here, within a window of bounded size.
+//! Replay needs requests in time order, but a CDN merges logs from many servers, which leaves them
+//! only roughly sorted. A bounded reorder buffer (a min-heap) restores the order.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -23,18 +22,18 @@ use super::time_unit::TimeUnit;
 const VERSION_DIRECTIVE: &[u8] = CLOUDFRONT_VERSION.as_bytes();
 const FIELDS_DIRECTIVE: &[u8] = CLOUDFRONT_FIELDS.as_bytes();
 
-/// A request in a log. Requests sort by time, and then in the order of the file.
+/// A parsed log entry, ordered by time with ties broken by line number.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(super) struct LoggedRequest {
-    /// Nanoseconds since 1970.
+    /// Nanoseconds since the Unix epoch.
     pub(super) time: u64,
-    /// Line number in the file, from 1.
+    /// The one-based line number.
     pub(super) line: u64,
-    /// What the CDN caches the response by.
+    /// The CDN's cache key.
     pub(super) key: Vec<u8>,
-    /// The code of the point of presence; empty if the log does not say.
+    /// The point of presence (PoP) code, or empty if not logged.
     pub(super) location: Vec<u8>,
-    /// The HTTP method; empty if the log does not say.
+    /// The HTTP method, or empty if not logged.
     pub(super) method: Vec<u8>,
 }
 
@@ -45,28 +44,29 @@ impl LoggedRequest {
 }
 
 enum LogFormat {
-    /// With the columns of the last `#Fields` line: joined files can have different ones.
+    /// Holds the layout from the latest `#Fields` line, which can change in concatenated logs.
     CloudFront(CloudFrontColumns),
     Cloudflare,
     Access,
 }
 
-/// Reads the requests of a log in order of time.
+/// A log reader that yields requests in time order.
 pub(super) struct HttpLog {
     format: LogFormat,
-    /// Whether the log names points of presence.
+    /// Whether the log records each request's PoP.
     pub(super) has_locations: bool,
-    /// Whether the current line of the reader has yet to be parsed.
+    /// Whether the `LineReader`'s current line is still unparsed.
     is_line_pending: bool,
     window: BinaryHeap<Reverse<LoggedRequest>>,
     window_bytes: usize,
 }
 
 impl HttpLog {
-    /// Recognizes a log by the current line, which is the first. `None` for any other file.
+    /// Detects the log format, returning `None` if the file isn't an HTTP log. `lines` must be
+    /// positioned on the first line.
     ///
     /// # Errors
-    /// It is a log of CloudFront without the necessary fields.
+    /// Fails if a CloudFront header is unreadable or lacks a required field.
     pub(super) fn open(lines: &mut LineReader) -> Result<Option<HttpLog>, InputError> {
         if lines.line().starts_with(VERSION_DIRECTIVE) {
             let to_input_error = |error: io::Error| InputError::new(error.to_string());
@@ -102,10 +102,11 @@ impl HttpLog {
         }
     }
 
-    /// The earliest remaining request, or an invalid line; `None` at the end.
+    /// Refills the reorder buffer and pops the earliest request. Returns a malformed line as soon
+    /// as it is read, and `None` once the log is exhausted.
     ///
     /// # Errors
-    /// The rest of the file cannot be read.
+    /// Fails if reading the file fails.
     pub(super) fn read(
         &mut self,
         lines: &mut LineReader,
@@ -137,7 +138,7 @@ impl HttpLog {
 }
 
 impl LogFormat {
-    /// The request on a line; `None` for a line of a header.
+    /// Parses one log line, returning `None` for a header directive.
     fn parse(&mut self, line: &[u8]) -> Result<Option<LoggedRequest>, InputError> {
         let columns = match self {
             LogFormat::CloudFront(columns) => columns,
@@ -170,7 +171,7 @@ fn parse_access_line(line: &[u8]) -> Option<LoggedRequest> {
     })
 }
 
-/// The positions of the fields in a line of CloudFront, from 0.
+/// Zero-based field indices for a CloudFront log line.
 struct CloudFrontColumns {
     date: usize,
     time: usize,
@@ -181,7 +182,7 @@ struct CloudFrontColumns {
 }
 
 impl CloudFrontColumns {
-    /// Finds the columns in what follows `#Fields:`.
+    /// Resolves the layout from the column names in a `#Fields:` directive.
     fn from_names(names: &[u8]) -> Result<CloudFrontColumns, InputError> {
         let names = String::from_utf8_lossy(names);
         let names: Vec<&str> = names.split_ascii_whitespace().collect();
@@ -216,7 +217,7 @@ impl CloudFrontColumns {
             return Err(InputError::new(format!("{field} is not a date and time")));
         };
 
-        // By default, CloudFront does not cache by the query.
+        // CloudFront's default cache key excludes the query string.
         let optional = |column: Option<usize>| column.map(|index| fields[index].to_vec());
         Ok(LoggedRequest {
             time,
@@ -230,7 +231,7 @@ impl CloudFrontColumns {
 
 impl CloudflareLine<IgnoredAny> {
     fn parse(line: &[u8]) -> Result<Self, InputError> {
-        // serde would also fill the fields from an array.
+        // Require an object, since serde also deserializes structs from arrays.
         if line.starts_with(b"{")
             && let Ok(entry) = serde_json::from_slice(line)
         {
@@ -262,10 +263,11 @@ impl CloudflareLine<IgnoredAny> {
     }
 }
 
-/// Parses a date, or an integer since 1970, as nanoseconds. The log does not name the unit of an
-/// integer, but only one unit makes it a recent date.
+/// Parses a date string or Unix timestamp into nanoseconds since the epoch. Logs don't record an
+/// integer's unit, so it is inferred from the magnitude: only one unit yields a recent date.
 fn parse_timestamp(value: &Value) -> Option<u64> {
-    /// In March 1973. Any later time is a thousand times too early in the next finer unit.
+    /// A cutoff in March 1973. A timestamp read in too fine a unit is at least 1,000 times too
+    /// small and falls below it.
     const EARLIEST_NANOS: u64 = 100_000_000_000_000_000;
 
     if let Some(text) = value.as_str() {

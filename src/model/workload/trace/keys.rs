@@ -1,7 +1,7 @@
-//! Keys of traces, numbered in order of first appearance.
+//! Interns trace keys, assigning IDs in order of first appearance.
 //!
-//! A trace can name millions of keys, so most lookups miss the processor's cache. [`RowBlock`]
-//! therefore looks up the keys of many rows together, and their loads from memory overlap.
+//! With millions of keys, most hash table lookups miss the CPU cache. [`RowBlock`] hides that
+//! latency by batching lookups so that their memory loads overlap.
 
 use std::borrow::Cow;
 use std::hash::Hasher;
@@ -13,37 +13,36 @@ use edgelag_base::{Bytes, KeyId};
 
 use super::rows::TraceRow;
 
-/// The size of the hash table after its first insertion.
+/// The table size allocated on the first insert.
 const MIN_SLOTS: usize = 16;
 
-/// Number of rows in a full block.
+/// The number of lookups per batch.
 const BLOCK_ROWS: usize = 64;
 
-/// All keys in the traces of one namespace, and their value sizes, if given.
+/// A key interner shared by a namespace's traces. It also stores any recorded value sizes.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TraceKeys {
-    /// The names, one after another in the order of their numbers. Keys that appear often usually
-    /// appear early, so their data shares cache lines.
+    /// Key names, concatenated in ID order. Hot keys tend to appear early, so they share cache
+    /// lines.
     names: Vec<u8>,
-    /// Where the name of each key ends in `names`.
+    /// Each key's end offset in `names`.
     name_ends: Vec<usize>,
     sizes: Vec<Option<Bytes>>,
-    /// A hash table with linear probing. Its length is a power of two, or 0 at first.
+    /// A linear-probing hash table. The length is zero initially and a power of two afterward.
     slots: Vec<KeySlot>,
 }
 
-/// A key in the hash table.
+/// A hash table entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct KeySlot {
     key: KeyId,
-    /// The hash of the key's name. A lookup compares names only if their hashes match, and the
-    /// table can grow without hashing the names again.
+    /// The cached name hash, which avoids most string comparisons and all rehashing on resize.
     hash: u32,
 }
 
 impl KeySlot {
-    /// Marks an empty slot by a number that no key has. An `Option<KeySlot>` would take 12 bytes
-    /// instead of 8.
+    /// The empty-slot sentinel, which uses an ID that is never assigned. `Option<KeySlot>` would
+    /// grow each slot from 8 bytes to 12.
     const EMPTY: KeySlot = KeySlot {
         key: KeyId(u32::MAX),
         hash: 0,
@@ -55,17 +54,17 @@ impl KeySlot {
 }
 
 impl TraceKeys {
-    /// The number of distinct keys. They are numbered from 0.
+    /// Returns the number of distinct keys. IDs span `0..count`.
     pub fn count(&self) -> usize {
         self.sizes.len()
     }
 
-    /// The value size of each key, from the first row that contains one.
+    /// Returns the first recorded value size for each key, indexed by ID.
     pub fn sizes(&self) -> &[Option<Bytes>] {
         &self.sizes
     }
 
-    /// The key with this name, if a trace contains it.
+    /// Looks up a key's ID by name.
     #[inline]
     pub fn find(&self, name: &[u8]) -> Option<KeyId> {
         if self.slots.is_empty() {
@@ -80,7 +79,7 @@ impl TraceKeys {
         }
     }
 
-    /// The name of a key, if a trace contains it. Bytes that are not UTF-8 are replaced.
+    /// Returns the key's name, lossily decoded as UTF-8, or `None` if the ID is unknown.
     pub fn name_lossy(&self, key: KeyId) -> Option<Cow<'_, str>> {
         if key.index() >= self.count() {
             return None;
@@ -96,10 +95,11 @@ impl TraceKeys {
         &self.names[start..self.name_ends[key]]
     }
 
-    /// The key with this name and hash. A new name receives the next number.
+    /// Returns the ID for `name`, assigning the next one if the name is new. `hash` must be
+    /// `hash_name(name)`.
     #[inline]
     fn intern(&mut self, name: &[u8], hash: u32) -> KeyId {
-        // The load factor is at most 3/4.
+        // Cap the load factor at 3/4.
         if self.count() * 4 >= self.slots.len() * 3 {
             self.grow();
         }
@@ -115,7 +115,8 @@ impl TraceKeys {
         self.slots[index].key
     }
 
-    /// The slot of a key, or the empty slot where it would be inserted. The table must have slots.
+    /// Probes for `name` and returns the index of its slot, or of the first empty slot. The table
+    /// must already be allocated.
     fn find_slot(&self, name: &[u8], hash: u32) -> usize {
         let mask = self.slots.len() - 1;
         let mut index = hash as usize & mask;
@@ -128,7 +129,7 @@ impl TraceKeys {
         }
     }
 
-    /// Doubles the size of the hash table.
+    /// Doubles the table's capacity.
     fn grow(&mut self) {
         let slot_count = (self.slots.len() * 2).max(MIN_SLOTS);
         let old_slots = std::mem::replace(&mut self.slots, vec![KeySlot::EMPTY; slot_count]);
@@ -143,10 +144,10 @@ impl TraceKeys {
         }
     }
 
-    /// Loads the memory that the lookups of these rows will read into the processor's cache.
+    /// Warms the CPU cache before looking up `rows`.
     ///
-    /// A lookup reads a slot, then the end of a name, then the name; each address depends on the
-    /// previous load. The loads of different rows are independent, so each step has its own pass.
+    /// Each lookup is a chain of three dependent loads: slot, name offset, and name. Rows don't
+    /// depend on each other, so making one pass per load lets their cache misses overlap.
     fn prefetch(&self, rows: &[PendingRow]) {
         for row in rows {
             black_box(self.home_slot(row.name_hash));
@@ -161,14 +162,14 @@ impl TraceKeys {
         }
     }
 
-    /// The slot at which the search for a hash begins.
+    /// Returns the first slot in the probe sequence for `hash`.
     fn home_slot(&self, hash: u32) -> KeySlot {
         let mask = self.slots.len().saturating_sub(1);
         let slot = self.slots.get(hash as usize & mask);
         slot.copied().unwrap_or(KeySlot::EMPTY)
     }
 
-    /// Where the name in that slot ends; 0 if the slot is empty.
+    /// Returns the end offset of the name in `hash`'s home slot, or 0 if that slot is empty.
     fn home_slot_name_end(&self, hash: u32) -> usize {
         let key = self.home_slot(hash).key;
         self.name_ends.get(key.index()).copied().unwrap_or(0)
@@ -181,28 +182,27 @@ fn hash_name(name: &[u8]) -> u32 {
     hasher.finish() as u32
 }
 
-/// Consecutive rows of a trace whose keys are numbered together.
+/// A batch of consecutive rows whose keys are interned together.
 #[derive(Debug, Default)]
 pub struct RowBlock {
     rows: Vec<PendingRow>,
-    /// The names of their keys, one after another.
+    /// The rows' key names, concatenated.
     names: Vec<u8>,
 }
 
-/// A row whose key has no number yet.
+/// A row waiting for its key ID.
 #[derive(Debug)]
 struct PendingRow {
-    /// The row, with an empty `key`. The name was borrowed from the line buffer, which the next
-    /// line overwrites, so it is copied to [`RowBlock::names`].
+    /// The row with its `key` cleared. The key is copied to [`RowBlock::names`] because it borrowed
+    /// from a line buffer that gets reused.
     row: TraceRow<'static>,
-    /// Where the name of its key ends in [`RowBlock::names`].
+    /// The key's end offset in [`RowBlock::names`].
     name_end: usize,
-    /// The hash of that name.
     name_hash: u32,
 }
 
 impl RowBlock {
-    /// Adds a row. Returns `true` if the block is now full and should be emptied with
+    /// Appends a row and returns true if the block is full. The caller should then drain it with
     /// [`RowBlock::assign_key_ids`].
     pub fn push(&mut self, row: &TraceRow) -> bool {
         self.names.extend_from_slice(row.key);
@@ -214,8 +214,8 @@ impl RowBlock {
         self.rows.len() >= BLOCK_ROWS
     }
 
-    /// Looks up the key of each row in `keys`, adding new keys, and empties the block. Calls
-    /// `visit` with each row and its key, in order. The `key` field of these rows is empty.
+    /// Drains the block in order, interning each row's key in `keys` and passing the row and its
+    /// key ID to `visit`. Visited rows have an empty `key` field.
     pub fn assign_key_ids(
         &mut self,
         keys: &mut TraceKeys,
@@ -230,7 +230,7 @@ impl RowBlock {
 
             let key = keys.intern(name, pending.name_hash);
             if let Some(size) = pending.row.size {
-                // The first size of a key counts.
+                // The first recorded size wins.
                 keys.sizes[key].get_or_insert(size);
             }
             visit(&pending.row, key);

@@ -9,15 +9,15 @@ use super::text::TraceText;
 
 const BYTE_ORDER_MARK: &[u8] = b"\xEF\xBB\xBF";
 
-/// Bytes of text that are read at once.
+/// The read buffer size for decompressed text.
 const BUFFER_BYTES: usize = 1 << 16;
 
-/// A row that cannot be replayed.
+/// A trace row that failed parsing or validation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BadRow {
-    /// Line number in the file, from 1.
+    /// The one-based line number.
     pub line: u64,
-    /// What is wrong, in one line. Rows with the same error have the same text.
+    /// A single-line error message, identical for rows that fail in the same way.
     pub problem: String,
 }
 
@@ -30,17 +30,17 @@ impl BadRow {
     }
 }
 
-/// A cursor over the lines of a file that are not blank.
+/// A cursor over a file's nonblank lines.
 pub(super) struct LineReader {
     text: BufReader<TraceText>,
-    /// The current line, without a byte order mark, and without white space at its end.
+    /// The current line, stripped of any byte order mark and trailing whitespace.
     line: Vec<u8>,
-    /// The number of the current line, from 1. Blank lines count.
+    /// The one-based line number, counting blank lines.
     number: u64,
 }
 
 impl LineReader {
-    /// Starts before the first line.
+    /// Creates a reader positioned before the first line.
     pub(super) fn new(file: Box<dyn Read + Send>) -> io::Result<LineReader> {
         Ok(LineReader {
             text: BufReader::with_capacity(BUFFER_BYTES, TraceText::new(file)?),
@@ -57,22 +57,22 @@ impl LineReader {
         self.number
     }
 
-    /// The SHA-256 of the file, after its last line has been read.
+    /// Returns the file's SHA-256 digest. The result is only valid at EOF.
     pub(super) fn sha256(&self) -> [u8; 32] {
         self.text.get_ref().sha256()
     }
 
-    /// Moves to the next line that is not blank. Returns `false` at the end of the file.
+    /// Advances to the next nonblank line, returning false at EOF.
     ///
     /// # Errors
-    /// The line cannot be read or exceeds the length limit. The rest of a long line is not read,
-    /// because it may be endless.
+    /// Fails on an I/O error or an overlong line. An overlong line may never end, so the reader
+    /// doesn't try to skip it.
     pub(super) fn advance(&mut self) -> io::Result<bool> {
         loop {
             self.line.clear();
             self.number += 1;
 
-            // One byte beyond the limit is the line break, or shows that the line is too long.
+            // Allow one extra byte, which is either the newline or proof that the line is too long.
             let mut limited = self.text.by_ref().take(TRACE_LINE_BYTES as u64 + 1);
             if limited.read_until(b'\n', &mut self.line)? == 0 {
                 return Ok(false);
@@ -86,7 +86,7 @@ impl LineReader {
                 return Err(io::Error::new(ErrorKind::InvalidData, message));
             }
 
-            // Not only in the first line: a trace may consist of files that were joined.
+            // Concatenated files can have a byte order mark on any line.
             if self.line.starts_with(BYTE_ORDER_MARK) {
                 self.line.drain(..BYTE_ORDER_MARK.len());
             }
@@ -102,7 +102,7 @@ impl LineReader {
 mod tests {
     use super::*;
 
-    /// The lines of a text, each after its number.
+    /// Reads `text` and formats each line as `number:line`.
     fn numbered_lines(text: String) -> io::Result<Vec<String>> {
         let mut reader = LineReader::new(Box::new(io::Cursor::new(text)))?;
         let mut lines = Vec::new();

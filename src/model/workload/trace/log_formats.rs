@@ -1,5 +1,4 @@
-//! What the logs of CDNs and web servers look like, both for traces that replay them and for
-//! measurements.
+//! CDN and web server log formats, shared by trace replay and measurement parsing.
 //!
 //! - nginx and Apache: <https://httpd.apache.org/docs/current/logs.html#common>
 //! - CloudFront: <https://docs.aws.amazon.com/AmazonCloudFront/latest/DeveloperGuide/standard-logs-reference.html>
@@ -9,48 +8,49 @@ use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// Begins the first line of a log of CloudFront. Joined files have it several times.
+/// The directive that opens a CloudFront log. It repeats in concatenated logs.
 pub const CLOUDFRONT_VERSION: &str = "#Version:";
-/// Begins the line with which CloudFront names the columns of the following ones.
+/// The CloudFront directive that lists the column names for subsequent lines.
 pub const CLOUDFRONT_FIELDS: &str = "#Fields:";
 
-/// A line of Cloudflare's data set `http_requests`. The user chooses the fields of a Logpush job,
-/// so nearly all are optional.
+/// An entry in Cloudflare's `http_requests` dataset. Most fields are optional because each Logpush
+/// job selects its own.
 ///
-/// `Number` is the type of the numbers about the response. A reader that needs none of them uses
-/// [`IgnoredAny`](serde::de::IgnoredAny), so that it rejects no line because of them.
+/// `Number` is the type of the numeric response fields. Use [`IgnoredAny`](serde::de::IgnoredAny)
+/// if you don't need them, so that a bad value can't fail the line.
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct CloudflareLine<Number> {
-    /// A date, or a number since 1970, as `timestamp_format` of the job says.
+    /// The request's start time, as a date string or Unix timestamp depending on the job's
+    /// `timestamp_format`.
     pub edge_start_timestamp: Value,
-    /// In the same format as the start.
+    /// The end time, in the same format as `edge_start_timestamp`.
     pub edge_end_timestamp: Option<Value>,
-    /// The code of an airport.
+    /// The edge data center's airport code.
     pub edge_colo_code: Option<String>,
-    /// Such as `GET`.
+    /// The HTTP method, such as `GET`.
     pub client_request_method: Option<String>,
     client_request_host: Option<String>,
     #[serde(rename = "ClientRequestURI")]
     client_request_uri: Option<String>,
     client_request_path: Option<String>,
-    /// Such as `hit` or `expired`.
+    /// The cache status, such as `hit` or `expired`.
     pub cache_cache_status: Option<String>,
-    /// The status code of HTTP.
+    /// The HTTP status code.
     pub edge_response_status: Option<Number>,
-    /// Without the headers.
+    /// The response size, excluding headers.
     pub edge_response_body_bytes: Option<Number>,
-    /// With the headers.
+    /// The response size, including headers.
     pub edge_response_bytes: Option<Number>,
-    /// As the edge measures it, so without the way to the client.
+    /// The time to first byte at the edge, which excludes network latency to the client.
     pub edge_time_to_first_byte_ms: Option<Number>,
-    /// 0 for a hit.
+    /// The origin's response time, or 0 on a cache hit.
     pub origin_response_duration_ms: Option<Number>,
 }
 
 impl<Number> CloudflareLine<Number> {
-    /// Host, path and query, by which Cloudflare caches by default, as far as the log has them.
-    /// `None` without a path.
+    /// Reconstructs Cloudflare's default cache key (host, path, and query) from whichever parts
+    /// were logged. Returns `None` if the path is missing.
     pub fn cache_key(&self) -> Option<String> {
         let host = self.client_request_host.as_deref().unwrap_or_default();
         let path_and_query = self.client_request_uri.as_deref();
@@ -59,24 +59,24 @@ impl<Number> CloudflareLine<Number> {
     }
 }
 
-/// The parts of a line in the common or the combined log format:
+/// An access log line in Common or Combined Log Format, such as:
 /// `192.0.2.1 - - [21/Dec/2026:08:40:09 +0530] "GET /a HTTP/1.1" 200 512 "-" "curl"`.
 #[derive(Clone, Copy, Debug)]
 pub struct AccessLine<'l> {
-    /// All that precedes the date: the address, the user, and perhaps a virtual host.
+    /// The fields before the date: client address, user, and optional virtual host.
     pub sender: &'l str,
-    /// Without its brackets.
+    /// The timestamp, with brackets stripped.
     pub date: &'l str,
-    /// Such as `GET`.
+    /// The HTTP method, such as `GET`.
     pub method: &'l str,
-    /// With the query; `None` for a malformed request.
+    /// The path and query string, or `None` if the request is malformed.
     pub path: Option<&'l str>,
-    /// The status, the size, and all further fields.
+    /// The rest of the line, starting with the status code and response size.
     pub response: &'l str,
 }
 
 impl<'l> AccessLine<'l> {
-    /// `None` if the line has another format.
+    /// Splits `line` into its parts, or returns `None` if it isn't an access log line.
     pub fn split(line: &'l str) -> Option<AccessLine<'l>> {
         let (sender, rest) = line.split_once(" [")?;
         let (date, rest) = rest.split_once("] \"")?;
@@ -92,7 +92,8 @@ impl<'l> AccessLine<'l> {
         })
     }
 
-    /// The date in seconds since 1970; `None` if it is invalid or earlier.
+    /// Parses the date into seconds since the Unix epoch. Returns `None` for an invalid or pre-1970
+    /// date.
     pub fn seconds(&self) -> Option<u64> {
         let timestamp = Timestamp::strptime("%d/%b/%Y:%H:%M:%S %z", self.date).ok()?;
         u64::try_from(timestamp.as_second()).ok()

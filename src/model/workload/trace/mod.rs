@@ -1,6 +1,7 @@
-//! Traces: recorded operations, one per row of a CSV file or line of a CDN's log. The text is never
-//! held in memory as a whole. Trials replay the rows in a compact form, or read the file again if it
-//! has too many.
+//! Reads traces of recorded operations from CSV files and HTTP logs.
+//!
+//! A trace may not fit in memory, so its text is always streamed. Trials replay a compact copy of
+//! the rows, or reread the file if even that copy would be too large.
 
 mod compact;
 mod date_time;

@@ -1,4 +1,4 @@
-//! How to read the times, locations and operations of a trace: a checked [`TraceSpec`].
+//! Validates a [`TraceSpec`] and parses the trace's timestamps, locations, and operation names.
 
 use std::ops::Range;
 
@@ -12,46 +12,45 @@ use super::spec::TraceSpec;
 use super::time_unit::TimeUnit;
 use crate::workload::OpKind;
 
-/// Nanoseconds since 1970.
+/// January 1, 2000, in nanoseconds since the Unix epoch.
 const YEAR_2000: u64 = 946_684_800_000_000_000;
 const YEAR_2200: u64 = 7_258_118_400_000_000_000;
-/// Times in this range are probably counted from 1970, not from the start of a recording.
+/// Timestamps in this range are probably Unix times rather than offsets into a recording.
 const PLAUSIBLE_DATES: Range<u64> = YEAR_2000..YEAR_2200;
 
-/// The other format of times, for messages.
+/// An error message suffix that points out that dates are also accepted.
 const OR_DATE: &str = "or a date such as 2026-01-31T12:00:00Z";
 
-/// Maximum number of locations in a message.
+/// The most locations to list in an error message.
 const MAX_LISTED_LOCATIONS: usize = 8;
-/// Maximum number of characters of a field in a message.
+/// Error messages truncate quoted fields to this length.
 const MAX_QUOTED_CHARS: usize = 40;
 
-/// The settings for reading one trace.
+/// Validated settings for parsing one trace.
 ///
-/// A *time of the file* is a number of nanoseconds as the file counts them. Subtracting the start
-/// turns it into a time of the trial.
+/// *Trace time* is measured in nanoseconds on the trace's own clock. *Trial time* is trace time
+/// minus `start`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct TraceReader {
     pub(super) spec: TraceSpec,
-    /// The time of the file at which trials start, if the scenario sets it.
+    /// The trace time at which trials start, if configured.
     pub(super) start: Option<u64>,
-    /// Whether the namespace has an edge cache, without which TTLs are not read.
+    /// Whether the namespace has an edge cache. If not, the `ttl` column is ignored.
     pub(super) has_cache: bool,
-    /// The locations of the clients, by their exact names.
+    /// Client locations, keyed by exact name.
     locations: FxHashMap<Vec<u8>, LocationIx>,
-    /// The locations of the clients, by their aliases in lower case. The value is `None` if several
-    /// locations share the alias.
+    /// Client locations, keyed by lowercase alias. An ambiguous alias maps to `None`.
     aliases: FxHashMap<String, Option<LocationIx>>,
 }
 
 impl TraceReader {
-    /// Checks the settings.
+    /// Validates `spec` and indexes the client locations.
     ///
-    /// A row may name its location exactly as in `locations`, or by an alias in upper or lower
-    /// case. `aliases_of` returns the aliases of a name.
+    /// Rows can refer to a location by its exact name or by any alias that `aliases_for` returns
+    /// for that name. Aliases are case-insensitive.
     ///
     /// # Errors
-    /// The start time or the time scale is invalid, or a TTL column is set without a cache.
+    /// Fails if `start` is invalid, or if `columns.ttl` is set without an edge cache.
     pub fn new<'a>(
         spec: &TraceSpec,
         has_cache: bool,
@@ -91,31 +90,30 @@ impl TraceReader {
         })
     }
 
-    /// The path of the file, relative to the scenario.
+    /// Returns the trace's path, relative to the scenario.
     pub fn file(&self) -> &str {
         &self.spec.file
     }
 
-    /// The period over which rows with the same time are spread.
+    /// Returns the configured timestamp resolution. Tied rows are spread across this interval.
     pub fn resolution(&self) -> Option<Duration> {
         self.spec.resolution
     }
 
-    /// Parses a time as the file writes it, and converts it to a time of the trial. `start` is the
-    /// time of the file at which trials begin. `None` if the text is not a time or lies before
-    /// `start`.
+    /// Parses a trace timestamp into trial time, given the trace time `start` at which trials
+    /// start. Returns `None` if the timestamp is malformed or precedes `start`.
     pub(crate) fn parse_trial_time(&self, text: &str, start: u64) -> Option<Time> {
         let time = self.parse_time(text.trim().as_bytes())?;
         let since_start = time.checked_sub(start)?;
         Some(Time::ZERO + Duration::from_nanos(since_start))
     }
 
-    /// Whether the text is a time as in the file.
+    /// Returns true if `text` is a valid timestamp for this trace.
     pub(crate) fn is_time(&self, text: &str) -> bool {
         self.parse_time(text.trim().as_bytes()).is_some()
     }
 
-    /// A time of the file in its unit, and as a date if it probably is one.
+    /// Formats a timestamp in the trace's unit, appending the date if it looks like a Unix time.
     pub(crate) fn describe_time(&self, nanos: u64) -> String {
         let unit = self.spec.unit;
         let number = format!("{} {}", nanos as f64 / unit.nanos() as f64, unit.name());
@@ -133,11 +131,10 @@ impl TraceReader {
         }
     }
 
-    /// Guesses which unit the scenario should have set. Returns the name of a coarser unit in which
-    /// `start`, a time of the file, would be a plausible date. For example, 1700000000 read as
-    /// milliseconds lies in 1970, but read as seconds it lies in 2023.
+    /// Suggests a coarser `unit` setting that would make the timestamp `start` a plausible date.
+    /// For example, 1700000000 falls in 1970 as milliseconds, but in 2023 as seconds.
     ///
-    /// `None` if `start` is already a plausible date, or if no coarser unit makes it one.
+    /// Returns `None` if `start` is already plausible or no coarser unit helps.
     pub fn suggest_unit(&self, start: u64) -> Option<&'static str> {
         if PLAUSIBLE_DATES.contains(&start) {
             return None;
@@ -155,20 +152,20 @@ impl TraceReader {
         None
     }
 
-    /// Parses a time of the file.
+    /// Parses a timestamp into nanoseconds on the trace's clock.
     #[inline]
     pub(super) fn parse_time(&self, text: &[u8]) -> Option<u64> {
         parse_time_in_unit(self.spec.unit, text)
     }
 
-    /// Describes a field that is not a time. `description` is how the message refers to the field:
-    /// its quoted text, or "this field" if the text may be confidential.
+    /// Builds the error for an invalid timestamp. The message refers to the field as `description`,
+    /// which is either its quoted text or, if that could leak a secret, "this field".
     pub(super) fn invalid_time_error(&self, field: &[u8], description: &str) -> InputError {
         let unit = self.spec.unit;
         let message = format!("{description} is not a time in {}", unit.name());
 
-        // A time since 1970 in a finer unit overflows when it is read in this unit. Find the unit
-        // in which the number would be a date before 2200.
+        // A Unix timestamp overflows if it's parsed in too coarse a unit. Look for a finer unit
+        // that yields a date before 2200.
         let likely_unit = [TimeUnit::Millis, TimeUnit::Micros, TimeUnit::Nanos]
             .into_iter()
             .find(|finer| finer.parse(field).is_some_and(|nanos| nanos < YEAR_2200));
@@ -183,7 +180,7 @@ impl TraceReader {
         }
     }
 
-    /// The location of the clients that a field names.
+    /// Resolves a name, alias, or CDN point of presence code to a client location.
     pub(super) fn find_location(&self, name: &[u8]) -> Result<LocationIx, InputError> {
         if let Some(&location) = self.locations.get(name) {
             return Ok(location);
@@ -210,7 +207,8 @@ impl TraceReader {
         *self.aliases.get(&alias)?
     }
 
-    /// Suggests a location that differs from `name` only in case, or else lists the locations.
+    /// Builds the hint for an unknown location: a case-insensitive match if there is one, or else a
+    /// list of valid names.
     fn suggest_location(&self, name: &[u8]) -> String {
         let mut candidates: Vec<&[u8]> = self.locations.keys().map(Vec::as_slice).collect();
         candidates.sort_unstable();
@@ -235,15 +233,15 @@ impl TraceReader {
     }
 }
 
-/// The airport code in the name of a point of presence, such as `LAX1` or `SEA19-C1`: three capital
-/// letters before a digit.
+/// Extracts the airport code from a point of presence name like `LAX1` or `SEA19-C1`. The name must
+/// start with three uppercase letters and a digit.
 fn airport_code(name: &[u8]) -> Option<&[u8]> {
     let (code, rest) = name.split_at_checked(3)?;
     let is_airport = code.iter().all(u8::is_ascii_uppercase) && rest.first()?.is_ascii_digit();
     is_airport.then_some(code)
 }
 
-/// The time of the file that `start` sets, if any.
+/// Parses the optional `start` setting into nanoseconds on the trace's clock.
 fn parse_start(spec: &TraceSpec) -> Result<Option<u64>, InputError> {
     let Some(text) = &spec.start else {
         return Ok(None);
@@ -258,21 +256,22 @@ fn parse_start(spec: &TraceSpec) -> Result<Option<u64>, InputError> {
     }
 }
 
-/// Parses a number in this unit, or a date with a time, as nanoseconds.
+/// Parses either a numeric timestamp in `unit` or an RFC 3339 date into nanoseconds.
 fn parse_time_in_unit(unit: TimeUnit, text: &[u8]) -> Option<u64> {
     unit.parse(text).or_else(|| parse_date_time(text))
 }
 
-/// Formats a field for a message: truncated and escaped.
+/// Truncates, escapes, and quotes a field for use in an error message.
 pub(super) fn quote_field(field: &[u8]) -> String {
     let text = String::from_utf8_lossy(field);
     let prefix: String = text.chars().take(MAX_QUOTED_CHARS).collect();
     format!("`{}`", prefix.escape_debug())
 }
 
-/// The operation type for a word in the operation column. Accepts the names of edgelag, memcached's
-/// protocol and Twitter's cache traces (Yang, Yue, Rashmi, OSDI 2020), HTTP and YCSB. Operations
-/// that change a value after reading it are updates.
+/// Parses an operation name, ignoring case. Read-modify-write operations map to updates.
+///
+/// Recognizes the names used by edgelag, HTTP, YCSB, memcached, and Twitter's cache traces (Yang,
+/// Yue, and Rashmi, OSDI 2020).
 pub fn operation_kind(word: &[u8]) -> Option<OpKind> {
     const WORDS: [(OpKind, &[&str]); 4] = [
         (OpKind::Read, &["read", "get", "gets", "head", "select"]),

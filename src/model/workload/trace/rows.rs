@@ -1,4 +1,4 @@
-//! Reads the rows of a trace file, one after another.
+//! Streams validated rows from a CSV trace or HTTP log.
 
 use std::io;
 
@@ -16,50 +16,50 @@ use super::time_unit::{TimeUnit, parse_digits};
 use crate::workload::OpKind;
 use crate::workload::keys::MAX_VALUE_SIZE;
 
-/// One operation of a trace.
+/// A parsed trace operation whose key hasn't been interned yet.
 #[derive(Clone, Copy, Debug)]
 pub struct TraceRow<'a> {
-    /// When the operation begins; `None` if that is before the start of the trial.
+    /// The operation's start time, or `None` if it precedes the trial.
     pub at: Option<Time>,
-    /// The location of the client, if the trace contains it.
+    /// The client's location, if recorded.
     pub location: Option<LocationIx>,
-    /// What the client does with the key; a read if the trace does not say.
+    /// The operation type. Defaults to a read.
     pub kind: OpKind,
-    /// The name of the key. It need not be UTF-8.
+    /// The key name, which may not be valid UTF-8.
     pub key: &'a [u8],
-    /// The size of the value, if the trace contains it.
+    /// The value size, if recorded.
     pub(crate) size: Option<Bytes>,
-    /// Time to live in caches, if the trace contains it.
+    /// The cache TTL, if recorded.
     pub ttl: Option<Duration>,
-    /// Time after which the written value expires, if the trace contains it.
+    /// The written value's lifetime, if recorded.
     pub expires: Option<Duration>,
 }
 
-/// An open trace file.
+/// A streaming row reader for one trace file.
 pub struct TraceRows {
     lines: LineReader,
     format: TraceFormat,
     parser: RowParser,
 }
 
-/// The format of a trace, with what is needed to read it.
+/// Format-specific parser state.
 enum TraceFormat {
     Csv {
         splitter: Box<FieldSplitter>,
         columns: ColumnLayout,
-        /// Whether [`TraceRows::read`] still has to return the current line. This is the case for
-        /// the first line of a file without a header, which `open` has read to count the columns.
+        /// Whether [`TraceRows::read`] must parse the current line before advancing. In a
+        /// headerless file, `open` has already read the first data row to count the columns.
         is_line_pending: bool,
     },
     Log {
         log: HttpLog,
-        /// The request from which the last row borrows its key.
+        /// The latest request, kept so that the returned row can borrow its key.
         current: LoggedRequest,
     },
 }
 
 impl TraceFormat {
-    /// Recognizes the format by the current line, which is the first.
+    /// Detects the file format. `lines` must be positioned on the first line.
     fn detect(lines: &mut LineReader, reader: &TraceReader) -> Result<TraceFormat, InputError> {
         let spec = &reader.spec;
         let Some(log) = HttpLog::open(lines)? else {
@@ -80,11 +80,11 @@ impl TraceFormat {
 }
 
 impl TraceRows {
-    /// Opens a trace and finds its columns.
+    /// Opens a trace, detecting its format and column layout.
     ///
     /// # Errors
-    /// The file cannot be read, has no known format, or lacks a column. The message calls the file
-    /// "it".
+    /// Fails if the file is unreadable, in an unknown format, or missing a column. Error messages
+    /// refer to the file as "it", so the caller must supply the name.
     pub fn open(file: &SourceFile, reader: &TraceReader) -> Result<TraceRows, InputError> {
         let to_input_error = |error: io::Error| InputError::new(error.to_string());
         let mut lines = file
@@ -112,10 +112,11 @@ impl TraceRows {
         })
     }
 
-    /// The next row, valid or not; `None` at the end. Reading can continue after a bad row.
+    /// Reads the next row, or returns `None` at EOF. A `BadRow` is recoverable: the caller can keep
+    /// reading.
     ///
     /// # Errors
-    /// The rest of the file cannot be read.
+    /// Fails if reading the file fails.
     pub fn read(&mut self) -> io::Result<Option<Result<TraceRow<'_>, BadRow>>> {
         match &mut self.format {
             TraceFormat::Csv {
@@ -149,7 +150,7 @@ impl TraceRows {
         }
     }
 
-    /// Whether the trace says where its operations begin.
+    /// Returns true if the trace records client locations.
     pub fn has_locations(&self) -> bool {
         match &self.format {
             TraceFormat::Csv { columns, .. } => columns.location.is_some(),
@@ -157,12 +158,12 @@ impl TraceRows {
         }
     }
 
-    /// Whether it is a log, and not CSV.
+    /// Returns true if the trace is an HTTP log rather than a CSV file.
     pub fn is_http_log(&self) -> bool {
         matches!(self.format, TraceFormat::Log { .. })
     }
 
-    /// The names of the unused columns of a CSV file.
+    /// Returns the names of the CSV columns that replay ignores.
     pub fn unused_columns(&self) -> &[String] {
         match &self.format {
             TraceFormat::Csv { columns, .. } => &columns.unused_columns,
@@ -170,41 +171,42 @@ impl TraceRows {
         }
     }
 
-    /// The time of the file at which trials start, in nanoseconds. Unless the scenario sets it, it
-    /// is known after the first valid row.
+    /// Returns the trace timestamp at which trials start, in nanoseconds. If the scenario doesn't
+    /// set one, the result is `None` until the first valid row is read.
     pub fn start(&self) -> Option<u64> {
         self.parser.start
     }
 
-    /// The number of the first line whose time is earlier than that of a row before it, if any.
+    /// Returns the line number of the first out-of-order row seen so far.
     pub fn first_unsorted(&self) -> Option<u64> {
         self.parser.first_unsorted
     }
 
-    /// Whether any time so far is written with decimals, and so is not rounded to seconds.
+    /// Returns true if any CSV timestamp so far had a decimal point, a sign that times weren't
+    /// rounded to seconds.
     pub fn has_decimals(&self) -> bool {
         self.parser.has_decimals
     }
 
-    /// The SHA-256 of the file, after its last row has been read.
+    /// Returns the file's SHA-256 digest. The result is only valid at EOF.
     pub fn sha256(&self) -> [u8; 32] {
         self.lines.sha256()
     }
 }
 
-/// Turns records and logged requests into rows, and checks that their times do not decrease.
+/// Converts CSV records and log entries to rows, enforcing nondecreasing timestamps.
 struct RowParser {
     reader: TraceReader,
-    /// The time of the file at which trials start.
+    /// The trace timestamp at which trials start, in nanoseconds.
     start: Option<u64>,
-    /// The time in the file of the last valid row.
+    /// The last valid row's timestamp, in nanoseconds.
     previous_time: Option<u64>,
     first_unsorted: Option<u64>,
     has_decimals: bool,
 }
 
 impl RowParser {
-    /// Parses the record on this line of a CSV file.
+    /// Parses the CSV record from line number `line`.
     fn parse_record<'a>(
         &mut self,
         record: &'a ByteRecord,
@@ -258,14 +260,15 @@ impl RowParser {
             location,
             kind,
             key: &request.key,
-            // The logged bytes include headers, and nothing of a value that was not modified.
+            // Logged byte counts aren't value sizes: they include headers, and a 304 response has
+            // no body.
             size: None,
             ttl: None,
             expires: None,
         })
     }
 
-    /// Notes the time of a valid row. Returns whether no row before it has a later one.
+    /// Records a valid row's timestamp, or returns false if the row is out of order.
     fn try_advance_time(&mut self, time: u64, line: u64) -> bool {
         if self.previous_time.is_some_and(|previous| time < previous) {
             self.first_unsorted.get_or_insert(line);
@@ -275,7 +278,8 @@ impl RowParser {
         true
     }
 
-    /// Converts a time of the file; `None` if it lies before the start of a trial.
+    /// Converts a trace timestamp to trial time, or returns `None` if it precedes the trial. The
+    /// first call sets `start` if the scenario didn't.
     fn trial_time(&mut self, time: u64) -> Option<Time> {
         let start = *self.start.get_or_insert(time);
         let since_start = time.checked_sub(start)?;
@@ -287,9 +291,9 @@ impl RowParser {
             return Ok(time);
         }
 
-        // A scenario can name any of the user's files, and its content must not leak into messages.
-        // Quote the field only if a valid row has shown that the file is a trace, or if the field
-        // looks like a time and so cannot hold a secret.
+        // A scenario can point at any of the user's files, so errors must not leak file contents.
+        // Quoting is safe only if an earlier valid row proved that this is a trace, or if the field
+        // looks like a timestamp.
         let is_known_trace = self.previous_time.is_some();
         let looks_like_time = field
             .iter()
@@ -302,7 +306,7 @@ impl RowParser {
         Err(self.reader.invalid_time_error(field, &description))
     }
 
-    /// Parses all fields but the time.
+    /// Parses every field except the timestamp, leaving `at` unset.
     fn parse_operation<'a>(
         &self,
         record: &'a ByteRecord,
@@ -350,7 +354,7 @@ fn check_field_count(record: &ByteRecord, expected: usize) -> Result<(), InputEr
     )))
 }
 
-/// A trimmed field; empty if the trace does not have the column.
+/// Returns the trimmed field, or an empty slice if the column is absent.
 fn optional_field(record: &ByteRecord, column: Option<usize>) -> &[u8] {
     match column {
         Some(column) => record[column].trim_ascii(),
@@ -368,7 +372,7 @@ fn parse_kind(field: &[u8]) -> Result<OpKind, InputError> {
     })
 }
 
-/// Parses a size in bytes; `None` if the field is empty.
+/// Parses a byte count, returning `None` for an empty field.
 fn parse_size(field: &[u8]) -> Result<Option<Bytes>, InputError> {
     if field.is_empty() {
         return Ok(None);
@@ -383,7 +387,7 @@ fn parse_size(field: &[u8]) -> Result<Option<Bytes>, InputError> {
     }
 }
 
-/// Parses a time to live in seconds; `None` if the field is empty or 0.
+/// Parses a TTL in seconds, returning `None` if the field is empty or zero.
 fn parse_ttl(field: &[u8]) -> Result<Option<Duration>, InputError> {
     if field.is_empty() {
         return Ok(None);
@@ -398,7 +402,7 @@ fn parse_ttl(field: &[u8]) -> Result<Option<Duration>, InputError> {
         return Ok(Some(Duration::from_nanos(nanos)));
     }
 
-    // A positive TTL that rounds to 0 must remain positive: 0 would select the default.
+    // Round a sub-nanosecond TTL up, because zero means "use the default."
     match String::from_utf8_lossy(field).parse::<f64>() {
         Ok(seconds) if seconds > 0.0 => Ok(Some(Duration::from_nanos(1))),
         _ => Ok(None),

@@ -1,4 +1,4 @@
-//! Trace settings of a scenario.
+//! The schema for a scenario's `trace` table.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -11,67 +11,68 @@ use edgelag_base::{Duration, InputError, defaults};
 
 use super::time_unit::TimeUnit;
 
-/// A trace to replay instead of `arrivals` and `mix`.
+/// A recorded workload to replay in place of `arrivals` and `mix`.
 #[derive(Clone, PartialEq, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TraceSpec {
-    /// CSV file, sorted by time, or an nginx, Apache, CloudFront or Cloudflare log; plain or
-    /// compressed with gzip. The path is relative to the scenario.
+    /// Path to the trace, relative to the scenario. Use a CSV file sorted by time, or an nginx,
+    /// Apache, CloudFront, or Cloudflare log. The file may be gzipped.
     pub(crate) file: String,
-    /// Whether the first line contains column names; default true. Without them, `columns` must
-    /// give column numbers.
+    /// Whether the file starts with a header row; default true. If false, `columns` must select
+    /// columns by number.
     #[serde(default = "defaults::yes")]
     pub(crate) header: bool,
-    /// Columns by name or number. Required only for columns whose names differ from the defaults.
+    /// Column mapping, by name or number. You can omit columns that use the default names.
     #[serde(default)]
     pub(crate) columns: ColumnsSpec,
-    /// Unit of numeric times; default seconds. Dates such as `2024-05-01T00:00:01.250Z` are also
-    /// accepted.
+    /// Unit for numeric timestamps; default seconds. Timestamps can also be dates, such as
+    /// `2024-05-01T00:00:01.250Z`.
     #[serde(default)]
     pub(crate) unit: TimeUnit,
-    /// Time in the file at which a trial starts, in the format of the file; default: the time of
-    /// the first row. Earlier rows are skipped.
+    /// Timestamp at which replay starts, in the file's own format; default: the first row's
+    /// timestamp. Earlier rows are skipped.
     pub(crate) start: Option<String>,
-    /// Timestamp resolution. Rows with the same timestamp are spread evenly over this period, in
-    /// file order; "0s" leaves them unchanged. By default, whole seconds and whole minutes are
-    /// recognized in long traces with reads and writes, unless they are written with decimals.
+    /// Timestamp resolution. Rows that share a timestamp are spaced evenly across this interval in
+    /// file order; "0s" turns this off. By default, edgelag detects rounding to seconds or minutes
+    /// in long traces that mix reads and writes, unless the timestamps have decimals.
     pub(crate) resolution: Option<Duration>,
 }
 
-/// Columns by name in the first line, or by number from 1.
+/// Trace columns, each selected by header name or by number, starting at 1.
 #[derive(Clone, PartialEq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ColumnsSpec {
-    /// Start time of the operation; default `time`.
+    /// Operation start time; default `time`.
     pub(crate) time: Option<ColumnRef>,
-    /// Key, any text; default `key`.
+    /// Key name, which can be any text; default `key`.
     pub(crate) key: Option<ColumnRef>,
-    /// Location of the client; default `location`. Without this column, locations are drawn by
-    /// the weights in `at`.
+    /// Client location; default `location`. If the column is absent, locations are chosen at random
+    /// using the weights in `at`.
     pub(crate) location: Option<ColumnRef>,
-    /// Operation type; default `operation`, then `op`. Without this column, all rows are reads.
+    /// Operation type; default `operation`, then `op`. If the column is absent, every row is a
+    /// read.
     pub(crate) operation: Option<ColumnRef>,
-    /// Value size in bytes; default `size`. The first size in the file applies to the key.
+    /// Value size in bytes; default `size`. Each key keeps the first size recorded for it.
     pub(crate) size: Option<ColumnRef>,
-    /// Time to live in caches, in seconds regardless of `unit`; default `ttl`. The
-    /// TTL of a read applies to the edge cache entry it fills. The TTL of a write or update applies
-    /// in all tiers, unless a read sets another one. Empty or 0 uses the TTL of the tier.
+    /// Cache TTL, in seconds regardless of `unit`; default `ttl`. A read's TTL applies to the edge
+    /// cache entry that it fills. A write's or update's TTL applies to every tier unless a read
+    /// overrides it. An empty field or 0 falls back to the tier's TTL.
     pub(crate) ttl: Option<ColumnRef>,
-    /// Time after which a written value expires, in seconds regardless of `unit`;
-    /// default `expires`. Empty or 0 uses `expires` of the clients.
+    /// Lifetime of the written value, in seconds regardless of `unit`; default `expires`. An empty
+    /// field or 0 falls back to the client group's `expires`.
     pub(crate) expires: Option<ColumnRef>,
 }
 
-/// How a scenario selects a column of a trace.
+/// A trace column selector.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum ColumnRef {
-    /// By the name in the first line.
+    /// A header name.
     Name(String),
-    /// By number, from 1.
+    /// A one-based column number.
     Number(usize),
 }
 
-// By hand, because an untagged enum would only report that no variant matches.
+// Implemented manually because `#[serde(untagged)]` only reports that no variant matched.
 impl<'de> Deserialize<'de> for ColumnRef {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ColumnRef, D::Error> {
         deserializer.deserialize_any(ColumnRefVisitor)

@@ -1,5 +1,4 @@
-//! The text of a trace file, which may be compressed with gzip. Only a part of it is in memory at a
-//! time.
+//! Streams a trace file's text, transparently decompressing gzip.
 
 use std::io::{self, BufRead, BufReader, ErrorKind, Read};
 
@@ -8,13 +7,13 @@ use sha2::{Digest, Sha256};
 
 use edgelag_base::limits::{FILE_BYTES, TRACE_EXPANSION};
 
-/// Bytes that are read from the file at once.
+/// The read buffer size for the raw file.
 const BUFFER_BYTES: usize = 1 << 16;
 
-/// The first bytes of a file in the gzip format (RFC 1952).
+/// The gzip magic number (RFC 1952).
 const GZIP_MAGIC: &[u8] = b"\x1F\x8B";
 
-/// Reads the text of a file. It decompresses gzip, and hashes the file on the way.
+/// A reader that hashes a file's raw bytes and decompresses them if they're gzipped.
 pub struct TraceText {
     decoder: TextDecoder,
 }
@@ -25,10 +24,10 @@ enum TextDecoder {
 }
 
 impl TraceText {
-    /// The text of a file. Its first bytes show whether it is compressed; its name does not matter.
+    /// Wraps `file`, detecting gzip by its magic number rather than the file extension.
     ///
     /// # Errors
-    /// The beginning of the file cannot be read.
+    /// Fails if the initial read fails.
     pub fn new(file: Box<dyn Read + Send>) -> io::Result<TraceText> {
         let file = HashingReader {
             file,
@@ -48,7 +47,7 @@ impl TraceText {
         Ok(TraceText { decoder })
     }
 
-    /// The SHA-256 of the file as it is stored, after its text has been read to the end.
+    /// Returns the SHA-256 digest of the raw, on-disk bytes. The result is only valid at EOF.
     pub(super) fn sha256(&self) -> [u8; 32] {
         let file = match &self.decoder {
             TextDecoder::Plain(reader) => reader.get_ref(),
@@ -67,11 +66,9 @@ impl Read for TraceText {
     }
 }
 
-/// Decompresses a file, but fails if its text grows out of proportion, as that of a decompression
-/// bomb does.
+/// A gzip decoder that limits the expansion ratio to guard against decompression bombs.
 struct BoundedGzip {
     decoder: MultiGzDecoder<BufReader<HashingReader>>,
-    /// The length of the text so far.
     decompressed_bytes: u64,
 }
 
@@ -95,7 +92,7 @@ impl Read for BoundedGzip {
     }
 }
 
-/// Replaces the decoder's technical messages by one for users. Errors of the file remain.
+/// Maps decoder errors to a user-friendly message, passing other I/O errors through.
 fn explain_gzip_error(error: io::Error) -> io::Error {
     match error.kind() {
         ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::UnexpectedEof => {
@@ -105,7 +102,7 @@ fn explain_gzip_error(error: io::Error) -> io::Error {
     }
 }
 
-/// A file that is hashed while it is read.
+/// A reader that hashes and counts the bytes passing through it.
 struct HashingReader {
     file: Box<dyn Read + Send>,
     hash: Sha256,
@@ -117,7 +114,7 @@ impl Read for HashingReader {
         let count = loop {
             match self.file.read(buffer) {
                 Ok(count) => break count,
-                // A signal is no reason to give up the file: try again.
+                // Retry if a signal interrupted the read.
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),
             }
@@ -144,7 +141,7 @@ mod tests {
         encoder.finish().unwrap()
     }
 
-    /// The whole text of a file, and its hash.
+    /// Reads `file` to EOF and returns its text and digest.
     fn read_all(file: Vec<u8>) -> io::Result<(Vec<u8>, [u8; 32])> {
         let mut text = TraceText::new(Box::new(io::Cursor::new(file)))?;
         let mut bytes = Vec::new();
@@ -152,8 +149,8 @@ mod tests {
         Ok((bytes, text.sha256()))
     }
 
-    /// Several compressed files in succession are one compressed file (RFC 1952, section 2.2). The
-    /// hash is that of the file.
+    /// Concatenated gzip members form a valid gzip file (RFC 1952, section 2.2). The digest must
+    /// cover the raw bytes.
     #[test]
     fn decompresses_and_hashes_input() {
         let lines: Vec<u8> = (0..50_000)
@@ -178,7 +175,7 @@ mod tests {
         let truncated_header = intact[..5].to_vec();
         let trailing_garbage = [&intact[..], b"1,a\n"].concat();
 
-        // The file ends with four bytes of checksum and four of length.
+        // The gzip trailer is a 4-byte CRC followed by a 4-byte length.
         let mut wrong_checksum = intact.clone();
         wrong_checksum[intact.len() - 5] ^= 1;
 
@@ -193,7 +190,7 @@ mod tests {
         }
     }
 
-    /// Deflate shortens equal bytes to about a thousandth.
+    /// Deflate compresses a run of identical bytes by about 1,000:1.
     #[test]
     fn rejects_decompression_bomb() {
         let bomb = gzip(&vec![b'\n'; FILE_BYTES as usize + 1]);

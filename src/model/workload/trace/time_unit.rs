@@ -1,10 +1,10 @@
-//! Numeric times in traces. They are parsed as decimals, because a float cannot hold the
-//! nanoseconds since 1970.
+//! Parses numeric trace timestamps. An `f64` can't represent Unix time to the nanosecond, so
+//! decimals are parsed with integer arithmetic.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-/// Unit of numeric times.
+/// Unit for numeric timestamps.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 pub(crate) enum TimeUnit {
     /// Seconds.
@@ -23,7 +23,7 @@ pub(crate) enum TimeUnit {
 }
 
 impl TimeUnit {
-    /// The length of the unit in nanoseconds.
+    /// Returns the number of nanoseconds per unit.
     pub(super) const fn nanos(self) -> u64 {
         match self {
             TimeUnit::Seconds => 1_000_000_000,
@@ -33,7 +33,7 @@ impl TimeUnit {
         }
     }
 
-    /// The name in scenarios.
+    /// Returns the unit's abbreviation in scenario files.
     pub(super) const fn name(self) -> &'static str {
         match self {
             TimeUnit::Seconds => "s",
@@ -43,15 +43,15 @@ impl TimeUnit {
         }
     }
 
-    /// Parses an unsigned number of this unit as whole nanoseconds. `None` for other text, and if
-    /// the result exceeds 64 bits.
+    /// Parses an unsigned number in this unit into nanoseconds. Returns `None` on malformed input
+    /// or overflow.
     #[inline]
     pub(super) fn parse(self, text: &[u8]) -> Option<u64> {
         self.parse_decimal(text)
             .or_else(|| self.parse_scientific(text))
     }
 
-    /// Parses a number such as `12.5` exactly. Digits below a nanosecond are truncated.
+    /// Parses a decimal like `12.5` with integer arithmetic, truncating to whole nanoseconds.
     #[inline]
     fn parse_decimal(self, text: &[u8]) -> Option<u64> {
         let mut parts = text.splitn(2, |&byte| byte == b'.');
@@ -70,9 +70,9 @@ impl TimeUnit {
         Some(nanos)
     }
 
-    /// Parses a number such as `1.7e9`, with the precision of a float.
+    /// Parses scientific notation like `1.7e9` at `f64` precision.
     fn parse_scientific(self, text: &[u8]) -> Option<u64> {
-        // Without this test, signs, `inf` and `NaN` would pass as floats.
+        // Reject leading signs, `inf`, and `NaN`, all of which the `f64` parser accepts.
         let has_exponent = text.contains(&b'e') || text.contains(&b'E');
         if !has_exponent || !text.first()?.is_ascii_digit() {
             return None;
@@ -84,7 +84,7 @@ impl TimeUnit {
     }
 }
 
-/// Parses an integer that consists only of digits; no digits give 0.
+/// Parses ASCII digits into an integer. Empty input yields 0.
 pub(super) fn parse_digits(text: &[u8]) -> Option<u64> {
     let mut number: u64 = 0;
     for &byte in text {
@@ -101,7 +101,7 @@ fn digit(byte: u8) -> Option<u64> {
 mod tests {
     use super::TimeUnit::{Micros, Millis, Nanos, Seconds};
 
-    /// Computed by hand.
+    /// Expected values are computed by hand.
     #[test]
     fn parses_with_nanosecond_precision() {
         for (unit, text, nanos) in [

@@ -1,5 +1,4 @@
-//! Where things go on a map: the projection, the diagram that replaces it, and the shapes of
-//! links and regions.
+//! Map geometry: the projection, the fallback diagram layout, and link and region shapes.
 
 use std::f64::consts::TAU;
 use std::sync::LazyLock;
@@ -16,21 +15,21 @@ use crate::charts::style::PX;
 /// Longitude and latitude in degrees.
 pub(crate) type Degrees = (f64, f64);
 
-/// An equirectangular projection that fits some locations into a frame.
+/// An equirectangular projection, centered and scaled to fit a set of locations.
 pub(super) struct Projection {
     pub(super) frame: Rect,
     center: Degrees,
-    /// Units per degree of longitude, and of latitude.
+    /// Layout units per degree, as (longitude, latitude).
     scale: (f64, f64),
 }
 
 impl Projection {
     pub(super) fn new(locations: &[Degrees], width: i32) -> Projection {
-        /// Any closer, the coasts would be too coarse to recognize.
+        /// Limits the zoom. The coastline data is too coarse to recognize in a narrower view.
         const MIN_DEGREES: f64 = 24.0;
         const MIN_HEIGHT: i32 = 270 * PX;
         const MAX_HEIGHT: i32 = 390 * PX;
-        /// The room for labels above and below the locations.
+        /// Total vertical padding reserved for labels.
         const LABEL_PADDING: i32 = 120 * PX;
 
         let longitudes = locations
@@ -41,7 +40,8 @@ impl Projection {
         let (south, north) = latitudes.minmax().into_option().unwrap_or_default();
         let center = (west.midpoint(east), south.midpoint(north));
 
-        // Shapes are true at the center, or at the latitudes where most of a world map's land is.
+        // The standard parallel (where shapes are undistorted) is the center latitude, clamped to
+        // the band that holds most of the world's land.
         let aspect = cos(center.1.abs().clamp(30.0, 60.0).to_radians());
         let to_fit_width = 0.82 * f64::from(width) / ((east - west) * aspect).max(MIN_DEGREES);
         let scale = to_fit_width
@@ -64,8 +64,8 @@ impl Projection {
         )
     }
 
-    /// Splits a link whose shorter way crosses the 180th meridian into two segments, which leave the
-    /// map on opposite sides. Returns `None` for any other link.
+    /// Splits a link into two segments that exit opposite sides of the map. Returns `None` unless
+    /// the link's shorter route crosses the antimeridian.
     pub(super) fn split_at_antimeridian(&self, from: Point, to: Point) -> Option<[Vec<Point>; 2]> {
         let (west, east) = (from.min(to), from.max(to));
         let direct = f64::from(east.0 - west.0);
@@ -84,7 +84,8 @@ impl Projection {
         ])
     }
 
-    /// The polygons of the land within the frame, without details that are too small to see.
+    /// Returns the land polygons, clipped to the frame and simplified to drop detail too small to
+    /// see.
     pub(super) fn land(&self) -> Vec<Vec<Point>> {
         static RINGS: LazyLock<Vec<Vec<Degrees>>> =
             LazyLock::new(|| serde_json::from_str(LAND).expect("the outline is valid"));
@@ -106,7 +107,7 @@ impl Projection {
     }
 }
 
-/// `count` points from top to bottom, in as many columns as they need.
+/// Lays out `count` points top to bottom in `frame`, adding columns as needed.
 pub(super) fn stack(count: usize, frame: Rect) -> Vec<Point> {
     const MAX_ROWS: usize = 30;
 
@@ -124,7 +125,8 @@ pub(super) fn stack(count: usize, frame: Rect) -> Vec<Point> {
     (0..count).map(point).collect()
 }
 
-/// `count` points on the ellipse that fills a frame; a single one is in its center.
+/// Lays out `count` points on the ellipse inscribed in `frame`. One or two points are stacked in
+/// the center instead.
 pub(super) fn ring(count: usize, frame: Rect) -> Vec<Point> {
     if count <= 2 {
         return stack(count, frame);
@@ -140,7 +142,7 @@ pub(super) fn ring(count: usize, frame: Rect) -> Vec<Point> {
     (0..count).map(point).collect()
 }
 
-/// Pushes markers apart until they no longer overlap, as in a Dorling cartogram.
+/// Iteratively pushes overlapping markers apart, as in a Dorling cartogram.
 pub(super) fn separate(points: &mut [&mut Point], radii: &[i32]) {
     const ITERATIONS: usize = 20;
 
@@ -163,7 +165,8 @@ pub(super) fn separate(points: &mut [&mut Point], radii: &[i32]) {
     }
 }
 
-/// A slightly bent line, so that the links among three markers in a row don't hide one another.
+/// Returns points along a shallow quadratic Bézier curve. Straight links between three collinear
+/// markers would overlap.
 pub(super) fn arc(from: Point, to: Point) -> Vec<Point> {
     const STEPS: i32 = 12;
 
@@ -182,8 +185,8 @@ pub(super) fn arc(from: Point, to: Point) -> Vec<Point> {
     (0..=STEPS).map(point).collect()
 }
 
-/// The part of a frame to one side of a vertical line that has exactly the `inside` points; `None`
-/// if no such line separates them from the `outside` ones.
+/// Splits `frame` with a vertical line between the `inside` and `outside` points, and returns the
+/// `inside` part. Returns `None` if no such line exists.
 pub(super) fn partition_side(inside: &[Point], outside: &[Point], frame: Rect) -> Option<Rect> {
     let extent = |points: &[Point]| points.iter().map(|&(x, _)| x).minmax().into_option();
     let (first, last) = extent(inside)?;
@@ -201,7 +204,8 @@ pub(super) fn partition_side(inside: &[Point], outside: &[Point], frame: Rect) -
     })
 }
 
-/// The part of a polygon where a linear function is not negative (Sutherland and Hodgman, 1974).
+/// Clips `polygon` to the half-plane where the linear function `signed_distance` is nonnegative
+/// (Sutherland and Hodgman, 1974).
 fn clip(polygon: &[Point], signed_distance: impl Fn(Point) -> f64) -> Vec<Point> {
     let mut vertices = Vec::new();
     for (&from, &to) in polygon.iter().circular_tuple_windows() {

@@ -1,7 +1,7 @@
-//! The map of a system: its locations with their components, the links between them, and faults.
+//! Draws a system's topology on a map: locations, their components, links, and faults.
 //!
-//! Without coordinates, it is a diagram that reads from the clients on the left to the replicas on
-//! the right.
+//! If any location lacks coordinates, the map falls back to a schematic diagram, with clients on
+//! the left and replicas on the right.
 
 mod geometry;
 mod symbols;
@@ -26,17 +26,17 @@ pub(crate) use symbols::{Component, LinkKind};
 const MAX_LOCATIONS: usize = 2_000;
 const MAX_LINKS: usize = 2_000;
 
-/// A map has one label and one full-size marker for each part of its width that is this long.
+/// The map width budgeted for each labeled, full-size marker.
 const WIDTH_PER_LABEL: i32 = 36 * PX;
-/// Up to this many locations have full-size markers even on a phone.
+/// Maps with at most this many locations draw every marker at full size, even on a phone.
 pub(crate) const ALWAYS_LABELED: usize = (WIDTH / WIDTH_PER_LABEL) as usize;
-/// More links are drawn fainter.
+/// Links are faded if there are more than this many of one kind.
 const MAX_DISTINCT_LINKS: usize = 40;
 const LEGEND_GAP: i32 = 6 * PX;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Map {
-    /// The most important first. Later ones may have their names only in tooltips.
+    /// Sorted by descending importance. Later locations may show their names only in tooltips.
     pub(crate) locations: Vec<MapLocation>,
     pub(crate) links: Vec<Link>,
 }
@@ -44,22 +44,22 @@ pub struct Map {
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct MapLocation {
     pub(crate) name: String,
-    /// If any location has none, the map is a diagram.
+    /// If this is `None` for any location, the whole map is drawn as a diagram.
     pub(crate) coordinates: Option<Degrees>,
     pub(crate) components: Vec<Component>,
-    /// What faults do to it, such as `down`.
+    /// Short descriptions of the faults at this location, such as `down`.
     pub(crate) faults: Vec<String>,
-    /// Whether a partition separates it from the others.
+    /// Whether a network partition isolates this location.
     pub(crate) is_cut_off: bool,
     pub(crate) value: Option<LabeledValue>,
-    /// How the value compares with an earlier run.
+    /// The formatted change in `value` since an earlier run.
     #[serde(skip)]
     pub(crate) change: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Link {
-    /// Positions in [`Map::locations`].
+    /// Indices into [`Map::locations`].
     pub(crate) ends: [usize; 2],
     pub(crate) kind: LinkKind,
 }
@@ -141,7 +141,8 @@ impl Map {
         Rect::between((0, 0), (width, 130 * PX + rows(longest.min(7), 40 * PX)))
     }
 
-    /// The positions of the clients, the upper caches and the replicas of a diagram.
+    /// Groups location indices into the diagram's three columns: clients, upper caches, and
+    /// replicas.
     fn columns(&self) -> [Vec<usize>; 3] {
         let mut columns = [const { Vec::new() }; 3];
         let locations = self.locations().iter().enumerate();
@@ -158,8 +159,8 @@ impl Map {
         columns
     }
 
-    /// If there are too many locations to label, all but the most important one in each area become
-    /// dots.
+    /// Positions a marker for each location. If there are too many to label, the most important
+    /// location in each area keeps its full marker and the rest shrink to dots.
     fn markers(&self, frame: Rect) -> Vec<Marker<'_>> {
         let points = match self.projection(frame.width()) {
             Some(projection) => {
@@ -250,7 +251,7 @@ impl Map {
         Ok(())
     }
 
-    /// Returns what labels should keep clear of.
+    /// Draws the links and returns the rectangles that labels should avoid.
     fn draw_links<B: DrawingBackend>(
         &self,
         canvas: &Canvas<B>,
@@ -288,7 +289,7 @@ impl Map {
         Ok(obstacles)
     }
 
-    /// In the order in which a request meets them.
+    /// Returns the distinct components on the map, in request path order.
     fn components(&self) -> impl Iterator<Item = Component> {
         let components = self
             .locations()

@@ -1,4 +1,4 @@
-//! The symbols of a map. The legend draws them with the same functions.
+//! Marker and link symbols, shared by the map and its legend.
 
 use plotters::element::DashedPathElement;
 use plotters::prelude::*;
@@ -9,7 +9,7 @@ use crate::charts::layout::Point;
 use crate::charts::shape::Shape;
 use crate::charts::style::{INK, PAPER, PX, Tone, stroke};
 
-/// What a location has.
+/// A part of the system hosted at a location.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Component {
@@ -18,18 +18,18 @@ pub(crate) enum Component {
     Cache,
     UpperCache,
     Replica,
-    /// The primary, or the initial leader.
+    /// The primary or initial leader.
     Leader,
 }
 
-/// Later kinds are drawn on top.
+/// The role of a link on the map. Variants are in drawing order, back to front.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum LinkKind {
-    /// From clients to their upper cache, or to the nearest replica.
+    /// The path from clients to their upper cache or nearest replica.
     Route,
     Replication,
-    /// Either of them, if a fault impairs it.
+    /// A route or replication link affected by a fault.
     Faulty,
 }
 
@@ -45,11 +45,11 @@ impl Component {
     }
 }
 
-/// The symbols of all components at one location.
+/// A composite symbol showing every component at one location.
 pub(super) struct Marker<'a> {
     pub(super) components: &'a [Component],
     pub(super) at: Point,
-    /// Whether it is reduced to a small dot or square.
+    /// Whether the marker is collapsed to a small dot or square.
     pub(super) is_dot: bool,
 }
 
@@ -62,7 +62,7 @@ impl Marker<'_> {
         self.has(Component::Replica) && !self.has(Component::Leader)
     }
 
-    /// The radius within the rings of the caches.
+    /// Returns the marker's radius, excluding the cache rings.
     fn core_radius(&self) -> i32 {
         let pixels = match self.components.iter().max() {
             Some(Component::Leader) => 11,
@@ -134,7 +134,7 @@ impl LinkKind {
         }
     }
 
-    /// On a crowded map, lines are fainter and dashes longer.
+    /// Draws a link through `points`. Crowded maps get fainter lines and longer dashes.
     pub(super) fn draw<B: DrawingBackend>(
         self,
         canvas: &Canvas<B>,

@@ -1,4 +1,4 @@
-//! Turns the summary's table of cases into a chart, so that it can be saved as SVG or PNG.
+//! Converts the summary's comparison table to a chart, so it can be exported as SVG or PNG.
 
 use std::iter::zip;
 
@@ -11,7 +11,7 @@ use crate::text::numbers::UNCERTAIN;
 
 pub(super) const NAME: &str = "comparison";
 
-/// Returns `None` unless the table has a row per case.
+/// Builds a bar chart from `table`. Returns `None` unless the table has one row per case.
 pub(super) fn chart(name: &str, table: &SummaryTable) -> Option<Chart> {
     if !table.has_cases_as_rows {
         return None;
@@ -81,7 +81,8 @@ fn bar_cell(cell: &TableCell) -> BarCell {
     }
 }
 
-/// Spells out a mark, because the font for PNG files lacks the symbols.
+/// Appends any mark other than a pass to `text` in words, because the PNG font lacks the verdict
+/// symbols.
 fn with_verdict(text: &str, mark: Option<VerdictMark>) -> String {
     match mark {
         None | Some(VerdictMark::Pass) => with_nbsp(text),

@@ -1,4 +1,5 @@
-//! What pictures are made from: the values of the table, and the curves of the cases.
+//! Gives chart builders shared access to the summary table's values and each case's curves, so
+//! charts agree with the table.
 
 use itertools::Itertools;
 
@@ -17,7 +18,7 @@ use crate::text::numbers::limit;
 pub(super) struct ChartData<'a> {
     pub(super) run: &'a DecidedRun<'a>,
     pub(super) matrix: MetricMatrix<'a>,
-    /// The cases of the table, in its order.
+    /// The case index for each summary table row.
     pub(super) rows: Vec<usize>,
 }
 
@@ -33,7 +34,7 @@ impl<'a> ChartData<'a> {
         self.run.decision.chosen.contains(&case)
     }
 
-    /// The chosen cases, the best first. Those of a search are ranked by their solutions.
+    /// Returns the chosen cases, best first. Search results are ranked by their solution values.
     pub(super) fn best_first(&self) -> Vec<usize> {
         let Some(solutions) = &self.run.decision.solutions else {
             return self
@@ -57,12 +58,13 @@ impl<'a> ChartData<'a> {
             .collect()
     }
 
-    /// Whether the system of a case does not allow its settings.
+    /// Returns true if `case` exceeds a limit that the modeled system imposes.
     pub(super) fn is_forbidden(&self, case: usize) -> bool {
         self.run.candidate(case).assessment.is_forbidden()
     }
 
-    /// At most `count` cases that span the table, including the best one.
+    /// Picks up to `count` evenly spaced cases from the table, including the best one. Skips
+    /// forbidden cases unless there are no others.
     pub(super) fn representative_cases(&self, count: usize) -> Vec<usize> {
         let mut cases = self.rows.clone();
         if !cases.iter().all(|&case| self.is_forbidden(case)) {
@@ -76,7 +78,7 @@ impl<'a> ChartData<'a> {
             .collect()
     }
 
-    /// A subtitle from sentences, which says so if a picture leaves out cases.
+    /// Joins `sentences` into a subtitle, adding a note if the chart omits some cases.
     pub(super) fn subtitle(&self, sentences: &[&str], shown_cases: usize) -> String {
         let total = self.run.decision.candidates.len();
         let omission =
@@ -88,7 +90,7 @@ impl<'a> ChartData<'a> {
             .join(" ")
     }
 
-    /// The value of a case, as the table has it if it has the metric.
+    /// Looks up a metric for `case`, preferring the summary table's value.
     pub(super) fn get(
         &self,
         case: usize,
@@ -109,8 +111,8 @@ impl<'a> ChartData<'a> {
         self.results(case).case
     }
 
-    /// The curves with the highest value of a metric among the namespaces of a case, and among the
-    /// alternatives of an `any_of`.
+    /// Returns the curves for the namespace and `any_of` alternative in `case` where the selected
+    /// metric is highest.
     pub(super) fn worst_curves(
         &self,
         case: usize,
@@ -127,8 +129,8 @@ impl<'a> ChartData<'a> {
             .find(|curves| Some(&curves.namespace) == worst.namespace.as_ref())
     }
 
-    /// The value at each location, the worst first. Of the alternatives of an `any_of`, the worst
-    /// one counts.
+    /// Returns one value per location, worst first. Each location reports its worst `any_of`
+    /// alternative.
     pub(super) fn by_location(&self, case: usize, selection: &MetricSelector) -> Vec<MetricValue> {
         let alternatives = self.run.candidate(case).cases.iter();
         let mut values = alternatives
@@ -144,7 +146,7 @@ impl<'a> ChartData<'a> {
             .collect()
     }
 
-    /// A value as the table has it.
+    /// Converts `value` for charting, with the same formatting as the summary table.
     pub(super) fn labeled_value(&self, metric: MetricKey, value: &MetricValue) -> LabeledValue {
         let number = value.value();
         let interval = self.run.interval_text(metric, value);
@@ -161,7 +163,7 @@ impl<'a> ChartData<'a> {
         }
     }
 
-    /// The value of a case in a series.
+    /// Returns the labeled value for `case` in `series`, or `None` if it's missing.
     pub(super) fn cell(&self, series: &Series, case: usize) -> Option<LabeledValue> {
         Some(self.labeled_value(series.metric(), series.cells[case].value.as_ref().ok()?))
     }
@@ -170,7 +172,7 @@ impl<'a> ChartData<'a> {
         capitalized(&self.run.title(selection, None))
     }
 
-    /// The name of a metric whose values are those of single locations.
+    /// Returns the title for a metric that is shown per location.
     pub(super) fn title_by_location(&self, selection: &MetricSelector) -> String {
         let run = self.run;
         let title =
@@ -181,7 +183,8 @@ impl<'a> ChartData<'a> {
         }
     }
 
-    /// The name of a metric, which says so if its values are those of the worst namespace.
+    /// Returns the metric's label, with `(worst namespace)` appended if it reports the worst of
+    /// several namespaces.
     pub(super) fn label_across_namespaces(&self, selection: &MetricSelector) -> String {
         let metric = selection.metric;
         let is_worst_namespace = selection.namespace.is_none()
@@ -195,14 +198,15 @@ impl<'a> ChartData<'a> {
             }
     }
 
-    /// The name of a namespace of a case, without what all of them share; may be empty.
+    /// Builds a `case, namespace` label, omitting either part if there is only one. The label may
+    /// be empty.
     pub(super) fn name(&self, case: usize, namespace: &str) -> String {
         let case_name = (!self.run.is_single_case()).then(|| self.run.names.name(case));
         let namespace_name = (self.case(case).namespaces.len() > 1).then(|| escape(namespace));
         case_name.into_iter().chain(namespace_name).join(", ")
     }
 
-    /// The title with the unit that the ticks of an axis lack.
+    /// Returns the metric's title, with the unit appended if the tick labels don't show it.
     pub(super) fn axis_title(&self, selection: &MetricSelector) -> String {
         let unit = match selection.metric.unit() {
             Unit::Dollars => " (USD)",
@@ -214,7 +218,8 @@ impl<'a> ChartData<'a> {
         self.title(selection) + unit
     }
 
-    /// The threshold on a metric; of several, the one that the most cases fail.
+    /// Returns the threshold line to draw for a metric. If several thresholds apply, picks the one
+    /// that the most cases fail.
     pub(super) fn limit(&self, selection: &MetricSelector) -> Option<Limit> {
         let failures = |threshold: &&Threshold| {
             let values = self.values(selection);
@@ -241,8 +246,8 @@ impl<'a> ChartData<'a> {
     }
 }
 
-/// At most `count` evenly spaced positions in a list, of which the nearest gives way to `needed`.
-/// `count` must be at least 2.
+/// Picks up to `count` evenly spaced indices from `0..length`. If `required` is set, it replaces
+/// the nearest pick. `count` must be at least 2.
 pub(super) fn spaced_indices(length: usize, count: usize, required: Option<usize>) -> Vec<usize> {
     if length <= count {
         return (0..length).collect();

@@ -1,4 +1,5 @@
-//! Charts one metric across a sweep: as a curve over one setting, or a grid over two.
+//! Shows how a metric varies across a sweep or search, as a curve for one setting or a heatmap for
+//! two.
 
 use std::cmp::Reverse;
 
@@ -21,19 +22,19 @@ use crate::text::format::capitalized;
 
 pub(super) const NAMES: [&str; 3] = ["comparison-1", "comparison-2", "comparison-3"];
 
-/// A curve can't show more values of a setting.
+/// Longer sweeps are downsampled to this many points per curve.
 const MAX_POINTS: usize = 200;
 
-/// Cases that differ only in one number.
+/// Cases that differ only in one numeric setting.
 struct Sweep {
-    /// Such as `TTL`.
+    /// The setting's display name, such as `TTL`.
     setting: String,
     points: Vec<SweepPoint>,
 }
 
 struct SweepPoint {
     case: usize,
-    /// In the base unit of the setting.
+    /// The setting's value, in its base unit.
     number: f64,
     text: String,
 }
@@ -58,8 +59,10 @@ pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
     NAMES.into_iter().zip(metrics).filter_map(chart).collect()
 }
 
-/// The metrics that decide among some cases: the objective, the thresholds that the most cases
-/// fail, harms, and then whatever else differs. If nothing does, that is the result.
+/// Ranks the metrics that distinguish `cases`: the objective, the most frequently failed
+/// thresholds, alerts, and then any other metric that varies.
+///
+/// Falls back to the first metric with a value, since "no difference" is also a result.
 pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<&'s Series<'s>> {
     let failures = |series: &Series| {
         let statuses = cases.iter().map(|&case| series.cells[case].status);
@@ -67,7 +70,7 @@ pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<
             .filter(|&status| status == Some(Status::Fail))
             .count()
     };
-    // Unless the scenario asks for it, another percentile of the same times would add little.
+    // Treat percentiles of the same distribution as duplicates, unless the scenario requests them.
     let dedup_key = |series: &Series| match series.role {
         MetricRole::Default => MetricSelector {
             metric: series.metric().with_stat(Stat::P50),
@@ -97,7 +100,7 @@ pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<
             .find(|other| dedup_key(other) == dedup_key(series))
         {
             None => metrics.push(series),
-            // The summary, too, states the percentile that differs the most.
+            // Keep the percentile that varies most, to match the summary.
             Some(current) if spread_ratio(series, cases) > spread_ratio(current, cases) => {
                 *current = series
             }
@@ -111,7 +114,8 @@ pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<
     metrics
 }
 
-/// For each of the best systems or variants, the curve of the metric that limits its search.
+/// Plots one curve for each of the best systems or variants, showing the metric that limits its
+/// search.
 fn search_curves(data: &ChartData, search: &Search) -> Vec<Chart> {
     let candidates = &data.run.decision.candidates;
 
@@ -157,7 +161,8 @@ fn search_curves(data: &ChartData, search: &Search) -> Vec<Chart> {
 }
 
 impl Sweep {
-    /// `None` unless one number is all that varies.
+    /// Orders the run's cases by the swept value. Returns `None` unless they differ in exactly one
+    /// numeric setting.
     fn from_run(data: &ChartData) -> Option<Sweep> {
         let names = &data.run.names;
         let point = |case: usize| {
@@ -278,7 +283,7 @@ fn heatmap(data: &ChartData, name: &str, series: &Series, grid: &CaseGrid) -> Ch
     }
 }
 
-/// How a case replicates; empty if all cases do it the same way.
+/// Returns the case's replication mechanism, or an empty string if all cases use the same one.
 fn mechanism<'s>(data: &'s ChartData, case: usize) -> &'s str {
     let subjects = &data.matrix.entries;
     if subjects
@@ -291,8 +296,11 @@ fn mechanism<'s>(data: &'s ChartData, case: usize) -> &'s str {
     &subjects[case].mechanism
 }
 
-/// Why a case has no value, or how it does against the threshold of the series. An objective has
-/// the verdict of the whole case, because its best value is useless if that case fails.
+/// Returns a heatmap cell's annotation: why its value is missing, or its verdict unless that is a
+/// plain pass.
+///
+/// Objective cells show the whole case's verdict, because a good value is useless if the case
+/// fails.
 fn annotation(data: &ChartData, series: &Series, case: usize) -> Option<String> {
     let cell = &series.cells[case];
     if data.is_forbidden(case) {

@@ -1,4 +1,4 @@
-//! The distributions of staleness and latency, and the causes of stale reads.
+//! Charts the staleness and latency distributions, and breaks down stale reads by cause.
 
 use std::cmp::Reverse;
 
@@ -23,18 +23,20 @@ pub(super) const STALENESS: &str = "staleness";
 pub(super) const LATENCY: &str = "latency";
 pub(super) const CAUSES: &str = "causes";
 
-/// A cause that explains this share of the stale reads needs no chart: the summary names it.
+/// The cause chart is omitted if one cause accounts for at least this fraction of stale reads. The
+/// summary already names that cause.
 const DOMINANT_CAUSE_FRACTION: f64 = 0.9;
 
-/// A namespace of a case, which gets a line.
+/// The curves to plot for one namespace in one case.
 struct Overlay<'a> {
     case: usize,
     curves: &'a Curves,
-    /// Empty if it is the only one.
+    /// The legend label. Empty if the run has only one case and namespace.
     name: String,
 }
 
-/// The share of the locations that can still return the old value; `None` if none ever does.
+/// Plots the fraction of locations that can still return the old value against the time since a
+/// write. Returns `None` if no location is ever stale.
 pub(super) fn staleness(data: &ChartData) -> Option<Chart> {
     let overlays = select_overlays(data, MetricKey::MAX_STALENESS);
 
@@ -76,7 +78,8 @@ pub(super) fn staleness(data: &ChartData) -> Option<Chart> {
     })
 }
 
-/// The complement of the share that has the new value, from time zero; empty if that is always 0.
+/// Converts a propagation CDF to its survival function: the fraction of locations still stale,
+/// starting at time zero. Returns no points if that fraction is always 0.
 fn survival_curve(propagation: &[CurvePoint]) -> Vec<SeriesPoint> {
     let mut samples = Vec::new();
     if let Some(first) = propagation.first().filter(|point| point.at > 0.0) {
@@ -106,8 +109,10 @@ fn survival_curve(propagation: &[CurvePoint]) -> Vec<SeriesPoint> {
     samples
 }
 
-/// Each kind of operation of the only namespace, or else the reads of each case or namespace.
-/// `None` if no request succeeded.
+/// Plots latency by quantile. Returns `None` if no request succeeded.
+///
+/// A lone namespace gets one line per operation kind. Otherwise, each case or namespace gets one
+/// line for its reads, or for its writes if nothing is read.
 pub(super) fn latency(data: &ChartData) -> Option<Chart> {
     let mut overlays = select_overlays(data, MetricKey::READ_P50);
     let mut title = "Read latency distribution";
@@ -118,7 +123,7 @@ pub(super) fn latency(data: &ChartData) -> Option<Chart> {
 
     let mut lines = Vec::new();
     for overlay in &overlays {
-        // Reads come first.
+        // The read curve, if any, is first.
         let kinds = &overlay.curves.latency;
         if !overlay.name.is_empty() {
             lines.extend(
@@ -143,8 +148,8 @@ pub(super) fn latency(data: &ChartData) -> Option<Chart> {
     })
 }
 
-/// The namespaces of the only case, or else the worst namespace of a few cases. All of them have a
-/// value of `metric`.
+/// Selects the curves to plot: one per namespace for a single case, or else the worst namespace in
+/// each of a few cases. Skips namespaces with no value for `metric`.
 fn select_overlays<'a>(data: &ChartData<'a>, metric: MetricKey) -> Vec<Overlay<'a>> {
     let mut overlays = Vec::new();
     for case in data.representative_cases(MAX_SERIES) {
@@ -188,7 +193,8 @@ impl Overlay<'_> {
         name: &str,
         (kind, points): &(OpKind, Vec<CurvePoint>),
     ) -> (LegendEntry, Vec<SeriesPoint>) {
-        // The summary has one write latency for writes, updates and deletes together.
+        // The write latency metric pools writes, updates, and deletes, so it only matches this
+        // curve if just one of them occurs.
         let write_kind_count = self
             .curves
             .latency
@@ -207,7 +213,7 @@ impl Overlay<'_> {
             _ => name.to_owned(),
         };
 
-        // The minimum says little, and would stretch the scale.
+        // Drop the minimum, which is uninformative and would stretch the axis.
         let visible_points = points
             .iter()
             .filter(|point| 0.0 < point.at && point.at <= LAST_QUANTILE);
@@ -216,7 +222,7 @@ impl Overlay<'_> {
     }
 }
 
-/// Selects a metric in the time that the curves of a case cover.
+/// Returns a selector for `metric` over the period that the case's curves cover.
 fn plotted_selector(data: &ChartData, case: usize, metric: MetricKey) -> MetricSelector {
     let phase = data
         .results(case)
@@ -226,7 +232,8 @@ fn plotted_selector(data: &ChartData, case: usize, metric: MetricKey) -> MetricS
     MetricSelector::new(metric).in_period(phase.map_or(TimeFilter::Normal, TimeFilter::Phase))
 }
 
-/// Names that time, such as `, during the fault`. Empty without incidents.
+/// Formats the plotted period as a subtitle suffix, such as `, during the fault`. Returns an empty
+/// string if the run has no timed incidents.
 fn period_suffix(data: &ChartData) -> String {
     let incidents = &data.run.incidents;
     if incidents.has_timed() {
@@ -244,7 +251,7 @@ fn subtitle(data: &ChartData, description: &str, overlays: &[Overlay]) -> String
     data.subtitle(&[&format!("{description}{when}.")], overlays.len())
 }
 
-/// `None` if there is nothing to draw.
+/// Builds a single-facet line plot. Returns `None` if every curve is empty.
 fn plot(
     x: Domain,
     y: AxisQuantity,
@@ -273,7 +280,8 @@ fn plot(
     }))
 }
 
-/// For a single case; `None` if one cause explains nearly all stale reads.
+/// Charts a single case's stale reads by cause. Returns `None` if there are none, or if one cause
+/// dominates.
 pub(super) fn causes(data: &ChartData) -> Option<Chart> {
     let curves = data.worst_curves(0, MetricKey::STALE_RATE)?;
     let causes = curves.causes.iter().filter(|point| point.count > 0);

@@ -1,7 +1,10 @@
-//! Who a fault affects: the outcomes of reads and writes for two groups of locations.
+//! Shows which clients a fault affects, by comparing read and write outcomes between two groups of
+//! locations.
 //!
-//! A partition is split by side. Any other fault is split where the locations differ the most in
-//! how much their errors and stale reads rise, or else their latency.
+//! For a partition, the groups are its two sides. Otherwise, locations are ranked by their increase
+//! in errors and stale reads, and split at the largest gap. For example, increases of 90, 5, and 4
+//! percentage points put the first location in its own group. If that gives no clear split, latency
+//! is tried next.
 
 use indexmap::{IndexMap, IndexSet};
 use itertools::Itertools;
@@ -25,7 +28,7 @@ use crate::text::format::capitalized;
 
 const MAX_FAULTS: usize = 4;
 const MAX_NAMESPACES: usize = 4;
-/// A group names up to this many locations, and counts the others.
+/// Longer location lists are truncated and end in "N more".
 const MAX_LISTED_LOCATIONS: usize = 6;
 
 const FAILURE_RATES: [MetricKey; 3] = [
@@ -39,49 +42,49 @@ const LATENCIES: [MetricKey; 2] = [
     MetricKey::write_latency(Stat::Mean),
 ];
 
-/// The time during one fault.
+/// A table of request outcomes during one fault.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Impact {
-    /// Such as `Singapore and Tokyo partitioned`.
+    /// The fault description, such as `Singapore and Tokyo partitioned`.
     pub(crate) title: String,
-    /// Such as `During the fault.`
+    /// The period covered, such as `During the fault.`
     pub(crate) subtitle: String,
-    /// One or two.
+    /// Two groups, or one if the locations have no clear split.
     pub(crate) groups: Vec<ClientGroup>,
     pub(crate) rows: Vec<ImpactRow>,
 }
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct ClientGroup {
-    /// Such as `Other clients`.
+    /// The group's heading, such as `Other clients`.
     pub(crate) name: String,
-    /// Such as `Singapore and Tokyo`.
+    /// The formatted location list, such as `Singapore and Tokyo`.
     pub(crate) locations: String,
 }
 
-/// A namespace of a case.
+/// The outcomes for one namespace in one case.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct ImpactRow {
-    /// Empty if it is the only one.
+    /// The row label. Empty if the run has only one case and namespace.
     pub(crate) name: String,
-    /// How it replicates.
+    /// A description of the replication policy.
     pub(crate) caption: String,
-    /// One for each group.
+    /// One entry per group, in the order of `Impact::groups`.
     pub(crate) outcomes: Vec<Outcomes>,
 }
 
-/// Each is `None` if no such request was measured.
+/// One group's metrics during a fault. A metric is `None` if no matching request was measured.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Outcomes {
     pub(crate) read_errors: Option<LabeledValue>,
-    /// Among the successful reads.
+    /// The fraction of successful reads that were stale.
     pub(crate) stale_reads: Option<LabeledValue>,
     pub(crate) write_errors: Option<LabeledValue>,
-    /// The means of reads and of writes, such as `80 ms → 230 ms`.
+    /// Mean read and write latency, each before and during the fault, such as `80 ms → 230 ms`.
     pub(crate) latencies: [Option<String>; 2],
 }
 
-/// A namespace of a case during one of its faults.
+/// One namespace's results during one fault in one case.
 struct Exposure<'a> {
     candidate: usize,
     results: CaseResults<'a>,
@@ -89,16 +92,16 @@ struct Exposure<'a> {
     fault: Incident,
 }
 
-/// How much worse a metric gets at a location during a fault.
+/// A metric's degradation at one location during a fault.
 struct Degradation {
-    /// A share of the requests, or of their latency.
+    /// The increase, as a fraction of requests or of the latency during the fault.
     amount: f64,
-    /// Whether it is more than chance.
+    /// Whether the increase stands out from noise.
     is_significant: bool,
 }
 
-/// One for each fault at a fixed time, the worst first.
-/// With `any_of`, each location counts as a fault.
+/// Builds impact tables for up to `MAX_FAULTS` fixed-time faults, highest error rate first. Each
+/// `any_of` location counts as a separate fault.
 pub(super) fn impacts(data: &ChartData) -> Vec<Impact> {
     let mut faults: IndexMap<(String, String), Vec<Exposure>> = IndexMap::new();
     for candidate in data.representative_cases(MAX_FACETS) {
@@ -151,7 +154,7 @@ pub(super) fn impacts(data: &ChartData) -> Vec<Impact> {
     impacts
 }
 
-/// `exposures` must not be empty.
+/// Builds one fault's impact table, with a row per exposure. `exposures` must not be empty.
 fn impact(data: &ChartData, title: &str, exposures: &[Exposure]) -> Impact {
     let groups = group_locations(exposures);
     let rows = exposures.iter().map(|exposure| ImpactRow {
@@ -202,7 +205,8 @@ fn impact(data: &ChartData, title: &str, exposures: &[Exposure]) -> Impact {
     }
 }
 
-/// The names of the groups, each with the canonical names of its locations.
+/// Splits the client locations into one or two groups. Returns each group's heading and canonical
+/// location names.
 fn group_locations(exposures: &[Exposure]) -> Vec<(&'static str, Vec<String>)> {
     let locations: IndexSet<&str> = exposures
         .iter()
@@ -237,14 +241,17 @@ fn group_locations(exposures: &[Exposure]) -> Vec<(&'static str, Vec<String>)> {
     })
 }
 
-/// The locations above the widest gap in harm; `None` if there is no clear gap. Splitting at zero
-/// would let a brief election, which everybody notices, hide the one location that is down.
+/// Ranks `locations` by degradation and returns the significantly degraded ones above the largest
+/// gap. Returns `None` if no gap stands out.
+///
+/// Splitting into affected and unaffected wouldn't work: a brief leader election affects every
+/// location, which would hide the one that is down.
 fn most_affected<'a>(
     exposures: &[Exposure],
     locations: &IndexSet<&'a str>,
     metrics: &[MetricKey],
 ) -> Option<Vec<&'a str>> {
-    /// As a share of the highest harm.
+    /// The gap must exceed this fraction of the worst location's degradation.
     const MIN_GAP: f64 = 0.2;
 
     let degradations = |location: &'a str| {
@@ -292,7 +299,7 @@ impl Exposure<'_> {
         }
     }
 
-    /// The value of some locations together.
+    /// Returns `metric` pooled across `locations` during `period`.
     fn value(
         &self,
         metric: MetricKey,
@@ -304,7 +311,8 @@ impl Exposure<'_> {
         self.results.metrics().get(overall.at_locations(side)).ok()
     }
 
-    /// That of reads or of writes, whichever is higher; `None` if neither was measured.
+    /// Returns the higher of the read and write error rates during the fault, or `None` if neither
+    /// was measured.
     fn error_rate(&self) -> Option<f64> {
         let metrics = [MetricKey::READ_ERROR_RATE, MetricKey::WRITE_ERROR_RATE].into_iter();
         metrics
@@ -318,7 +326,7 @@ impl Exposure<'_> {
             .reduce(f64::max)
     }
 
-    /// The names of the other faults and peaks whose effects are mixed in with those of this one.
+    /// Returns the names of other incidents that may overlap this fault and confound its impact.
     fn concurrent_incidents(&self) -> Vec<String> {
         let overlaps = |other: &Incident| match (&self.fault.timing, &other.timing) {
             (IncidentTiming::Fixed(periods), IncidentTiming::Fixed(other_periods)) => periods
@@ -336,7 +344,7 @@ impl Exposure<'_> {
             .collect()
     }
 
-    /// Empty unless the fault is a partition.
+    /// Returns the locations that a partition isolates, or an empty list for other fault kinds.
     fn cut_off_locations(&self) -> Vec<&str> {
         if self.fault.kind != IncidentKind::Fault(FaultKind::Partition) {
             return Vec::new();
@@ -347,7 +355,8 @@ impl Exposure<'_> {
             .collect()
     }
 
-    /// `None` unless the metric is higher during the fault than before it.
+    /// Compares `metric` at `location` with its pre-fault baseline. Returns `None` unless it
+    /// increased.
     fn degradation(&self, metric: MetricKey, location: &str) -> Option<Degradation> {
         let locations = [location.to_owned()];
         let during = self.value(metric, &locations, self.fault_period())?;
@@ -363,7 +372,7 @@ impl Exposure<'_> {
                 amount: (during.value() - before.value()) / scale,
                 is_significant: are_different(metric, &before, &during),
             },
-            // Without a time before the fault, only errors can be blamed on it.
+            // Without a baseline, only errors can be attributed to the fault.
             None if is_latency || metric == MetricKey::STALE_RATE => return None,
             None => Degradation {
                 amount: during.value(),

@@ -1,4 +1,5 @@
-//! What a page adds to the pictures of a run if its reader can change the system.
+//! Adapts visuals for interactive pages, where the user edits the system and wants to see what
+//! changed since the previous run.
 
 use itertools::Itertools;
 
@@ -17,8 +18,8 @@ use crate::summary::matrix::MetricMatrix;
 use crate::text::format::capitalized;
 use crate::text::names::city;
 
-/// Values whose intervals are closer than this factor count as unchanged. Maxima have no interval,
-/// and differ a little by chance.
+/// Two values count as different only if their confidence intervals are more than this factor
+/// apart. The margin absorbs noise in maxima, which have no interval.
 const MIN_CHANGE_FACTOR: f64 = 1.05;
 
 const FIXED_TILES: [MetricKey; 10] = [
@@ -35,8 +36,8 @@ const FIXED_TILES: [MetricKey; 10] = [
 ];
 
 impl Visuals {
-    /// Illustrates a run with tiles that don't depend on its results. A report omits errors when
-    /// there are none, which would hide that a change fixed them.
+    /// Builds visuals with the same set of tiles regardless of the results. A normal report omits
+    /// zero error rates, which would hide that an edit fixed the errors.
     pub(crate) fn with_fixed_tiles(run: &DecidedRun) -> Visuals {
         let mut visuals = Visuals::new(run);
         if run.is_single_case() {
@@ -55,8 +56,8 @@ impl Visuals {
         visuals
     }
 
-    /// Notes the earlier value wherever a tile or a location has clearly changed, and draws the
-    /// earlier distributions on the same axes as the new ones.
+    /// Annotates each tile and map location that clearly changed with its value in `earlier`, and
+    /// overlays the earlier distributions on the new ones.
     pub fn mark_changes_since(&mut self, earlier: &Visuals) {
         for tile in &mut self.tiles {
             if let Some(old) = matching_tile(tile, &earlier.tiles) {
@@ -66,7 +67,7 @@ impl Visuals {
         }
 
         for chart in &mut self.charts {
-            // The subtitle names the metric and the time that a chart covers.
+            // Match the subtitle too, because it identifies the chart's metric and period.
             let mut old_charts = earlier.charts.iter();
             let old =
                 old_charts.find(|old| old.title == chart.title && old.subtitle == chart.subtitle);
@@ -78,7 +79,8 @@ impl Visuals {
         }
     }
 
-    /// Adds these locations to the map as empty ones, unless it has them or is a diagram.
+    /// Adds an empty map marker for each location that has none. Does nothing if the map is a
+    /// schematic diagram.
     pub fn add_to_map(&mut self, locations: &[Location]) {
         let Some(Plot::Map(map)) = self.charts.first_mut().map(|chart| &mut chart.plot) else {
             return;
@@ -103,7 +105,8 @@ impl Visuals {
     }
 }
 
-/// Finds the earlier tile for the same metric. Its label may name another location or phase.
+/// Finds the earlier tile for the same metric. Prefers an exact label match, but accepts a unique
+/// tile that names a different location or phase.
 fn matching_tile<'a>(tile: &Tile, earlier: &'a [Tile]) -> Option<&'a Tile> {
     let name = capitalized(&tile.metric?.label());
     let prefix_matches = earlier.iter().filter(|old| old.label.starts_with(&name));
@@ -125,7 +128,7 @@ fn trend(old: &Tile, new: &Tile) -> Option<Trend> {
     })
 }
 
-/// Such as `was 169 ms`; `None` unless the values clearly differ.
+/// Formats the old value, such as `was 169 ms`. Returns `None` unless the values clearly differ.
 fn describe_change(old: &LabeledValue, new: &LabeledValue) -> Option<String> {
     let range = |value: &LabeledValue| {
         let number = value.number.unwrap_or(f64::INFINITY);
@@ -142,7 +145,7 @@ fn describe_change(old: &LabeledValue, new: &LabeledValue) -> Option<String> {
 
     let are_apart =
         old_high * MIN_CHANGE_FACTOR < new_low || new_high * MIN_CHANGE_FACTOR < old_low;
-    // "Never" differs from any estimate, even if its interval reaches zero.
+    // A guaranteed zero ("never") differs from any estimate, even one whose interval includes zero.
     let is_guarantee_involved = old_high == 0.0 || new_high == 0.0;
     (old.text != new.text && (are_apart || is_guarantee_involved))
         .then(|| format!("was {}", old.text))
@@ -170,7 +173,7 @@ fn overlay(lines: &mut Lines, earlier: &Lines) {
         return;
     }
 
-    // The new lines stay on top.
+    // Insert the old lines first, so the new ones are drawn on top.
     let old_lines = old.lines.iter().map(|line| Line {
         series: line.series.saturating_add(count),
         samples: line.samples.clone(),

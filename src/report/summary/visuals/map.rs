@@ -1,4 +1,5 @@
-//! What the map of a run shows.
+//! Builds the topology map, which shows where clients, caches, and replicas are, how they connect,
+//! and where faults occur.
 
 use indexmap::IndexMap;
 use itertools::Itertools;
@@ -20,14 +21,15 @@ use crate::text::names::city;
 
 pub(super) const NAME: &str = "map";
 
-/// Locations that are all this close together get a diagram, which has room for each node.
+/// If every location is within this distance of the first, the map becomes a schematic diagram,
+/// which has room for individual nodes.
 const REGION_KM: f64 = 200.0;
 
-/// Without a leader, all replicas exchange writes. Each is linked only to this many neighbors,
-/// because a larger mesh would hide the map.
+/// The number of nearest neighbors to link each replica to. Leaderless replicas form a full mesh,
+/// but drawing every link would obscure the map.
 const MAX_PEERS: usize = 4;
 
-/// Collects the parts of one or more cases.
+/// Accumulates map markers and links from one or more cases.
 struct MapBuilder {
     is_diagram: bool,
     markers: IndexMap<MarkerKey, MapLocation>,
@@ -36,20 +38,22 @@ struct MapBuilder {
 
 #[derive(PartialEq, Eq, Hash)]
 struct MarkerKey {
-    /// The canonical name of a location or, in a diagram, of a node.
+    /// The canonical location name, or node name in a diagram.
     location: String,
-    /// A diagram has the clients, the upper cache and the replicas of a location apart.
+    /// The diagram column, which separates clients, upper caches, and replicas. `None` on a
+    /// geographic map.
     column: Option<Component>,
 }
 
-/// A component of a case at a location or node.
+/// A component and the location or node that hosts it.
 type Endpoint = (LocationIx, Component);
 
 pub(super) fn without_results(case: &Case) -> Chart {
     MapBuilder::new(&[case]).into_chart(String::new())
 }
 
-/// Maps the best case, or else the first one, with a value for each location.
+/// Builds the map for the best case, or the first if none was chosen, and labels each location with
+/// a metric value.
 pub(super) fn with_results(data: &ChartData) -> Chart {
     let run = data.run;
     let chosen = data.best_first().first().copied();
@@ -75,7 +79,9 @@ pub(super) fn with_results(data: &ChartData) -> Chart {
     map.into_chart(sentences.join(" "))
 }
 
-/// A threshold on locations or a harm, or else read latency, which depends the most on geography.
+/// Picks the metric to show at each location. Prefers a per-location threshold or objective, or an
+/// error rate with an alert. Falls back to p99 latency, reads first, since read latency depends
+/// most on geography.
 fn mapped_metric(data: &ChartData, case: usize) -> Option<MetricSelector> {
     let notable_series = data.matrix.series.iter().filter(|series| {
         let is_by_location =
@@ -152,7 +158,8 @@ impl MapBuilder {
         )
     }
 
-    /// Returns the position of its marker.
+    /// Adds the endpoint's component to its marker, creating the marker if needed. Returns the
+    /// marker's index.
     fn add_endpoint(&mut self, case: &Case, endpoint @ (_, component): Endpoint) -> usize {
         let (at, key) = self.key(case, endpoint);
         let entry = self.markers.entry(key);
@@ -229,7 +236,8 @@ impl MapBuilder {
         }
     }
 
-    /// Changes enter a namespace like writes from the replicas that commit them in its source.
+    /// Adds links for the change stream that feeds `target`, if any. Changes are routed like writes
+    /// sent by the source replicas that commit them.
     fn add_change_stream(&mut self, case: &Case, target: &Namespace) {
         let Some(stream) = &target.change_stream else {
             return;
@@ -253,7 +261,7 @@ impl MapBuilder {
         }
     }
 
-    /// The replicas that one of them sends writes to.
+    /// Returns the replicas that get a replication link from `sender` on the map.
     fn receivers(&self, namespace: &Namespace, sender: ReplicaIx) -> Vec<ReplicaIx> {
         let Namespace {
             placement, policy, ..
@@ -263,9 +271,11 @@ impl MapBuilder {
             .copied()
             .filter(|&replica| replica != sender);
 
-        // The members of a consensus group also talk to one another, and any of them may lead next.
+        // Draw a consensus group as a mesh: followers also talk to each other, and any of them may
+        // become leader.
         let is_consensus = matches!(policy.kind(), PolicyKind::Consensus(_));
-        // Neighbors alone could form islands. These links are a spanning tree.
+        // Nearest-neighbor links alone could leave the graph disconnected. Linking each replica to
+        // a lower-indexed one adds a spanning tree.
         let nearest_earlier = others.clone().find(|&replica| replica < sender);
 
         match policy.initial_leader() {
@@ -292,7 +302,7 @@ impl MapBuilder {
         let placement = &namespace.placement;
 
         for client_group in declared_clients(case).filter(|group| group.namespace == index) {
-            // Writes don't pass through caches.
+            // Writes bypass caches, so only groups that read get them.
             let has_reads = client_group
                 .streams
                 .iter()
@@ -310,7 +320,7 @@ impl MapBuilder {
                     sender = cache;
                 }
 
-                // The nodes of a location share its requests.
+                // Requests are spread across all nodes at the nearest replica location.
                 let replicas = placement.nearest[sender.0].iter().copied();
                 let stores = replicas.filter(|&replica| !namespace.policy.is_arbiter(replica));
                 let location = stores
@@ -327,8 +337,8 @@ impl MapBuilder {
         }
     }
 
-    /// A fault of a few links may strike a path that is not on the map yet, such as that of writes
-    /// to a distant primary.
+    /// Adds the links that `fault` affects, since they may not be on the map yet (for example, the
+    /// write path to a distant primary). Skips partitions and faults that affect many links.
     fn add_faulty_links(&mut self, case: &Case, fault: &Fault) {
         let FaultEffect::Link { ends, .. } = &fault.effect else {
             return;
@@ -405,7 +415,7 @@ impl MapBuilder {
             Component::Clients
         };
 
-        // Of several nodes, the worst one comes last and so has the marker.
+        // Go from best to worst, so the worst value wins when nodes share a marker.
         for value in values.iter().rev() {
             let position = case
                 .locations
@@ -466,7 +476,8 @@ impl MapBuilder {
     }
 }
 
-/// The canonical names of the locations of a fault, which are comparable across cases.
+/// Returns the canonical names of the locations that `fault` affects. Unlike indices, names are
+/// comparable across cases.
 fn fault_location_names<'a>(case: &'a Case, fault: &Fault) -> Vec<&'a str> {
     case.fault_locations(fault)
         .into_iter()
@@ -474,7 +485,8 @@ fn fault_location_names<'a>(case: &'a Case, fault: &Fault) -> Vec<&'a str> {
         .collect()
 }
 
-/// What a fault does to a marker or, unless `is_whole`, to one of its nodes.
+/// Returns a marker's fault label, such as `node down at times`. `is_whole` is false if the fault
+/// affects just one of the marker's nodes.
 fn fault_label(fault: &Fault, is_whole: bool) -> String {
     let effect = match fault.kind {
         _ if matches!(

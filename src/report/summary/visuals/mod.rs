@@ -1,7 +1,9 @@
-//! What a report shows besides its summary: the map, tiles, the impact of faults, and charts.
+//! Chooses and builds the visuals that accompany a summary: the map, metric tiles, fault impacts,
+//! and charts.
 //!
-//! The shape of the question decides which of them a run gets. Their values are formatted by the
-//! same functions as those of the summary, so that a metric has one value on the page.
+//! The choice depends on the kind of run. For example, a sweep gets curves and a fault gets a
+//! timeline. Visuals share the summary's formatting functions, so a metric reads the same
+//! everywhere on the page.
 
 mod bar_table;
 mod chart_data;
@@ -26,13 +28,13 @@ use chart_data::ChartData;
 use impact::Impact;
 use single_run::{RequestPath, Tile};
 
-/// The name of the chart of a typical stale read or failed flow.
+/// The name of the narrative chart, which traces a typical stale read or failed flow.
 pub const NARRATIVE: &str = "story";
 
-/// The name of the chart in which `why` compares its fixes.
+/// The name of the chart that compares the fixes suggested by `why`.
 pub(crate) const FIXES: &str = "why-fixes";
 
-/// The names that charts of a run can have, which are also those of their files.
+/// Every chart name that a run can produce. Chart names double as file names.
 pub(crate) const CHART_NAMES: [&str; 12] = [
     map::NAME,
     timelines::FAILURES,
@@ -48,35 +50,35 @@ pub(crate) const CHART_NAMES: [&str; 12] = [
     NARRATIVE,
 ];
 
-/// The pictures of a run, as data. `run.json` stores them for the page.
+/// The data behind a run's visuals, stored in `run.json` for rendering the HTML report.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Visuals {
     pub(crate) lead: LeadVisual,
-    /// The map comes first.
+    /// All charts, starting with the map.
     pub charts: Vec<Chart>,
     pub(crate) impacts: Vec<Impact>,
     pub(crate) tiles: Vec<Tile>,
     pub(crate) request_paths: Vec<RequestPath>,
-    /// The main metrics at each location of a single case.
+    /// The main metrics per location. Only set for single-case runs.
     pub(crate) by_location: Option<SummaryTable>,
 }
 
-/// The picture that answers the scenario's question, which the report shows first.
+/// The visual that opens the report because it best answers the scenario's question.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum LeadVisual {
     #[default]
     Map,
-    /// A typical failure of a flow.
+    /// The narrative of a typical failed flow.
     Story,
-    /// An incident over time.
+    /// An incident timeline.
     Timeline,
-    /// Demand against capacity over time.
+    /// Demand versus capacity over time.
     Capacity,
-    /// The curves or grids of a sweep or search.
+    /// Curves or heatmaps for a sweep or search.
     Sweep,
-    /// The table that compares systems or variants.
+    /// A comparison table of systems or variants.
     Table,
 }
 
@@ -125,7 +127,8 @@ impl Visuals {
                     .and_then(|table| bar_table::chart(bar_table::NAME, table)),
             );
         }
-        // Two metrics would flatter a case that copes with a fault by failing in a third.
+        // Skip the trade-off chart under faults. It plots only two metrics, so it would flatter a
+        // case that sacrifices a third.
         if visuals.impacts.is_empty() {
             visuals.charts.extend(trade_off::chart(&data));
         }
@@ -143,7 +146,7 @@ impl Visuals {
         visuals
     }
 
-    /// Returns the charts that open the report, which is none if a table does.
+    /// Returns the charts that open the report, or an empty list if it opens with a table.
     pub(crate) fn lead_charts(&self) -> Vec<&Chart> {
         let by_name = |names: &[&str], count| -> Vec<&Chart> {
             self.charts
@@ -163,7 +166,7 @@ impl Visuals {
         }
     }
 
-    /// Returns true if a chart is only background for the scenario's question.
+    /// Returns true if `chart` is background material that the report should collapse by default.
     pub(crate) fn is_collapsed(&self, chart: &Chart) -> bool {
         match chart.name.as_str() {
             map::NAME => self.tiles.is_empty(),
@@ -172,7 +175,7 @@ impl Visuals {
         }
     }
 
-    /// Only the map, for a case without results.
+    /// Builds only the topology map, for a case that has no results.
     pub(crate) fn from_case(case: &Case) -> Visuals {
         Visuals {
             charts: vec![map::without_results(case)],
@@ -181,7 +184,7 @@ impl Visuals {
     }
 }
 
-/// Charts the table in which `why` compares its fixes.
+/// Builds the bar table that compares the fixes suggested by `why`.
 pub(crate) fn fixes(run: &DecidedRun) -> Option<Chart> {
     bar_table::chart(
         FIXES,

@@ -1,4 +1,5 @@
-//! What only the report of a single case has: tiles, the request path, and values by location.
+//! Builds the visuals specific to single-case reports: metric tiles, request paths, and the
+//! per-location table.
 
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
@@ -17,7 +18,7 @@ use crate::summary::{SummaryTable, TableCell, TableColumn, TableRow, VerdictMark
 use crate::text::format::capitalized;
 use crate::text::numbers::{limit, percent};
 
-/// As many as fit in one row.
+/// The number of tiles that fit in one row.
 const MAX_TILES: usize = 6;
 const MAX_REQUEST_PATHS: usize = 4;
 
@@ -30,31 +31,31 @@ const LOCATION_METRICS: [MetricKey; 6] = [
     MetricKey::WRITE_ERROR_RATE,
 ];
 
-/// One of the main metrics.
+/// A card that displays one headline metric.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Tile {
     pub(crate) label: String,
     pub(crate) value: LabeledValue,
     pub(crate) mark: Option<VerdictMark>,
-    /// How it compares with an earlier run.
+    /// The previous run's value, such as `was 169 ms`, if it clearly differs.
     #[serde(skip)]
     pub(crate) change: Option<String>,
     #[serde(skip)]
     pub(crate) trend: Option<Trend>,
     #[serde(skip)]
     pub(super) metric: Option<MetricKey>,
-    /// Its threshold, such as `< 5 s`.
+    /// The formatted threshold, such as `< 5 s`.
     pub(crate) threshold: Option<String>,
 }
 
-/// The direction of a tile's change.
+/// Whether a metric improved or regressed since the previous run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Trend {
     Better,
     Worse,
 }
 
-/// What the reads of a namespace pass through, from the clients to the replicas.
+/// A namespace's read path, from the clients through the cache tiers to the replicas.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct RequestPath {
     pub(crate) clients: PathNode,
@@ -67,11 +68,11 @@ pub(crate) struct PathNode {
     pub(crate) details: String,
 }
 
-/// The requests that reach a stop, in normal operation.
+/// The traffic into one node on a request path, during normal operation.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Hop {
     pub(crate) per_second: f64,
-    /// Such as `39 reads/s`.
+    /// The formatted rate, such as `39 reads/s`.
     pub(crate) text: String,
     pub(crate) to: PathNode,
 }
@@ -105,7 +106,7 @@ pub(super) fn matrix_tiles(data: &ChartData, matrix: &MetricMatrix) -> Vec<Tile>
 pub(super) fn tiles(data: &ChartData) -> Vec<Tile> {
     let mut tiles = matrix_tiles(data, &MetricMatrix::headline(data.run));
 
-    // A threshold that does not pass must not be the one that is left out.
+    // Put failed and inconclusive thresholds first, so they survive truncation.
     tiles.sort_by_key(|tile| {
         !matches!(
             tile.mark,
@@ -122,7 +123,8 @@ pub(super) fn request_paths(data: &ChartData) -> Vec<RequestPath> {
     paths.take(MAX_REQUEST_PATHS).collect()
 }
 
-/// `None` if nothing reads the namespace.
+/// Builds a namespace's read path, with the request rate at each hop. Returns `None` if the
+/// namespace is never read.
 fn request_path(data: &ChartData, index: NamespaceIx) -> Option<RequestPath> {
     let results = data.results(0);
     let case = results.case;
@@ -147,7 +149,7 @@ fn request_path(data: &ChartData, index: NamespaceIx) -> Option<RequestPath> {
         to,
     };
 
-    // Counts become rates through the time that all trials measured together.
+    // Recover the total measured time across trials, to convert counts to rates.
     let throughput = estimate(MetricKey::THROUGHPUT).filter(|rate| rate.value > 0.0)?;
     let seconds = throughput.n as f64 / throughput.value;
 
@@ -196,9 +198,10 @@ fn request_path(data: &ChartData, index: NamespaceIx) -> Option<RequestPath> {
     Some(RequestPath { clients, hops })
 }
 
-/// Describes a hop's rate, and accounts for any difference from the `misses` of the cache before it.
+/// Formats a hop's request rate, and explains any difference from the previous cache's `misses` per
+/// second.
 fn describe_traffic(per_second: f64, misses: Option<f64>, has_refreshes: bool) -> String {
-    /// Rounding hides smaller differences.
+    /// Smaller relative differences are lost in rounding.
     const TOLERANCE: f64 = 0.03;
 
     let Some(misses) = misses else {
@@ -209,7 +212,7 @@ fn describe_traffic(per_second: f64, misses: Option<f64>, has_refreshes: bool) -
         return format_rate(per_second, "read");
     }
 
-    // Refreshes and coalescing can offset each other, so only the larger effect is named.
+    // Refreshes and request coalescing can offset each other, so report only the dominant effect.
     let reason = match (extra > 0.0, has_refreshes) {
         (true, true) => "plus refreshes",
         (true, false) => "plus reads that bypass the cache",
@@ -222,7 +225,8 @@ fn describe_traffic(per_second: f64, misses: Option<f64>, has_refreshes: bool) -
     )
 }
 
-/// A row for each location with clients; `None` unless there are several.
+/// Builds a metric table with one row per client location. Returns `None` if it would have fewer
+/// than two rows.
 pub(super) fn by_location(data: &ChartData) -> Option<SummaryTable> {
     let metrics = LOCATION_METRICS
         .into_iter()

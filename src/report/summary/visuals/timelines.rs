@@ -1,4 +1,4 @@
-//! The timelines of faults and peaks, with a panel for each case.
+//! Shows how errors, stale reads, and load evolve during incidents, with one facet per case.
 
 use std::ops::Add;
 
@@ -18,28 +18,28 @@ use crate::text::numbers::exact_time;
 pub(super) const FAILURES: &str = "timeline";
 pub(super) const LOAD: &str = "load";
 
-/// A load is worth a timeline if its highest value is this many times its lowest.
+/// A load metric is worth plotting if its max-to-min ratio exceeds this value.
 const MIN_LOAD_RATIO: f64 = 1.5;
 
-/// A metric, and its name in timelines.
+/// A summary metric paired with its timeline counterpart.
 type MetricPair = (MetricKey, TimelineMetric);
 
-/// The lines of the first timeline; later ones are drawn on top.
+/// The metrics on the failure timeline, in back-to-front drawing order.
 const FAILURE_METRICS: [MetricPair; 3] = [
     (MetricKey::STALE_RATE, TimelineMetric::StaleRate),
     (MetricKey::WRITE_ERROR_RATE, TimelineMetric::WriteErrorRate),
     (MetricKey::READ_ERROR_RATE, TimelineMetric::ReadErrorRate),
 ];
 
-/// What the second timeline may show, the most telling first.
+/// Candidate metrics for the load timeline, most informative first.
 const LOAD_METRICS: [MetricPair; 3] = [
     (MetricKey::UTILIZATION, TimelineMetric::Utilization),
     (MetricKey::ORIGIN_REQUESTS, TimelineMetric::OriginRequests),
     (MetricKey::READ_P99, TimelineMetric::ReadLatencyP99),
 ];
 
-/// Errors and stale reads if there are any, and the load if it changes. For a peak, the load comes
-/// first.
+/// Builds up to two timelines: errors and stale reads if any occur, and load if it varies. Load
+/// comes first for peaks, cold starts, and capacity plans.
 pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
     let is_plan = is_capacity_plan(data);
     let leads_with_load = is_plan || data.run.incidents.may_add_load();
@@ -84,7 +84,8 @@ pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
     charts
 }
 
-/// Returns true if a search has sized the machines, or the traffic that they can take.
+/// Returns true if the run solved a single search over `machines`, `concurrency`, or `traffic`, and
+/// the solution has a utilization timeline.
 pub(super) fn is_capacity_plan(data: &ChartData) -> bool {
     let search = data.run.scenario.search.as_ref();
     search.is_some_and(|search| {
@@ -95,7 +96,7 @@ pub(super) fn is_capacity_plan(data: &ChartData) -> bool {
         .is_some_and(|&case| !points(data, case, LOAD_METRICS[0]).is_empty())
 }
 
-/// `metrics` must not be empty, and must have one unit.
+/// Builds a timeline with one facet per case. `metrics` must be nonempty and share a unit.
 fn chart(data: &ChartData, name: &str, cases: &[usize], metrics: &[MetricPair]) -> Chart {
     let subjects = metrics.iter().rev().map(|&(metric, _)| match metric {
         MetricKey::READ_ERROR_RATE | MetricKey::WRITE_ERROR_RATE => "errors".to_owned(),
@@ -105,7 +106,7 @@ fn chart(data: &ChartData, name: &str, cases: &[usize], metrics: &[MetricPair]) 
     });
     let series = metrics.iter().map(|&(metric, _)| LegendEntry {
         text: data.label_across_namespaces(&metric.into()),
-        // The two error rates would have the same color.
+        // Read and write errors would otherwise share a color.
         tone: Some(if metric == MetricKey::WRITE_ERROR_RATE {
             Tone::Neutral
         } else {
@@ -130,7 +131,7 @@ fn chart(data: &ChartData, name: &str, cases: &[usize], metrics: &[MetricPair]) 
     }
 }
 
-/// Returns the utilization threshold if there is one, and otherwise 100%.
+/// Returns the capacity line: the utilization threshold, or 100% if there is none.
 fn usable_capacity(data: &ChartData) -> Limit {
     match data.limit(&MetricKey::UTILIZATION.into()) {
         Some(limit) => Limit {
@@ -182,12 +183,12 @@ fn facet(data: &ChartData, case: usize, metrics: &[MetricPair]) -> Facet {
     let mut lines = Vec::new();
     for (series, &pair) in metrics.iter().enumerate() {
         let points = points(data, case, pair);
-        // A line on the axis would only hide the others.
+        // Skip all-zero lines, which would only obscure the others.
         if points.iter().all(|point| point.estimate.value == 0.0) {
             continue;
         }
 
-        // A line across a gap would show what was never measured.
+        // Break the line at gaps, to avoid interpolating over unmeasured time.
         for segment in points.chunk_by(|a, b| a.to >= b.from) {
             let samples = segment.iter().map(|point| SeriesPoint {
                 x: point.from.midpoint(point.to),
@@ -208,7 +209,7 @@ fn facet(data: &ChartData, case: usize, metrics: &[MetricPair]) -> Facet {
     }
 }
 
-/// The start and the end of each fault and peak at a fixed time, in seconds.
+/// Returns the `(start, end)` of each fixed-time incident period, in seconds.
 fn incident_times(case: &Case) -> Vec<(f64, f64)> {
     let incidents = case.timed_incidents();
     incidents
@@ -220,8 +221,8 @@ fn incident_times(case: &Case) -> Vec<(f64, f64)> {
         .collect()
 }
 
-/// At each time, the highest value of any namespace, pool of servers, or alternative of an
-/// `any_of`. The rates of namespaces are added instead.
+/// Returns a metric's timeline for `case`, taking the pointwise maximum across namespaces, server
+/// pools, and `any_of` alternatives. Additive metrics are summed within each alternative instead.
 fn points(
     data: &ChartData,
     case: usize,
@@ -253,7 +254,8 @@ fn points(
     merge_by_time(alternative_points, f64::max)
 }
 
-/// One point for each time. Only its value is meaningful, not its interval.
+/// Sorts `points` by start time and merges simultaneous ones with `combine`. Only values are
+/// merged, so the resulting confidence intervals are meaningless.
 fn merge_by_time(
     points: impl Iterator<Item = TimelinePoint>,
     combine: fn(f64, f64) -> f64,

@@ -1,4 +1,4 @@
-//! Systems or variants by two metrics at once.
+//! Builds a scatter plot that compares systems or variants on two metrics.
 
 use itertools::Itertools;
 
@@ -15,11 +15,11 @@ use crate::summary::matrix::MetricRole;
 
 pub(super) const NAME: &str = "trade-off";
 
-/// Two cases are easier to compare in the table.
+/// With only two cases, the summary table is easier to read than a plot.
 const MIN_CASES: usize = 3;
 
-/// The median comes before p99, which is the latency of a miss and would make every cache look
-/// slow.
+/// Fallback axis metrics, in order of preference. Read p50 precedes p99 because p99 measures miss
+/// latency, which makes every cache look slow.
 const FALLBACK_METRICS: [MetricKey; 5] = [
     MetricKey::STALE_RATE,
     MetricKey::READ_P50,
@@ -28,7 +28,8 @@ const FALLBACK_METRICS: [MetricKey; 5] = [
     MetricKey::MONTHLY_COST,
 ];
 
-/// `None` for settings and placements, and unless two metrics differ.
+/// Builds the trade-off chart. Returns `None` if the scenario has no variants, as in a setting or
+/// placement sweep, or if its cases don't spread out on two metrics.
 pub(super) fn chart(data: &ChartData) -> Option<Chart> {
     if data.run.scenario.variants.is_empty() {
         return None;
@@ -58,7 +59,8 @@ pub(super) fn chart(data: &ChartData) -> Option<Chart> {
     })
 }
 
-/// The first two that differ, among those that the scenario asks about and then the usual ones.
+/// Picks the first two metrics that vary across cases, preferring the scenario's own metrics over
+/// `FALLBACK_METRICS`.
 fn axis_metrics(data: &ChartData) -> Option<(MetricSelector, MetricSelector)> {
     let varies = |selector: &MetricSelector| {
         let values = data

@@ -1,5 +1,6 @@
-//! Charts hold for any data that `run.json` can have: they are drawn without a panic, in bounded
-//! size, as valid XML, and their texts stay on the picture and apart.
+//! Fuzzes chart rendering, which has to handle any data that `run.json` can contain. Rendering must
+//! not panic, the SVG must be valid XML of bounded size, and labels must not overlap or leave the
+//! canvas.
 
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::seq::IndexedRandom;
@@ -9,7 +10,7 @@ use serde_json::{Value, json};
 use edgelag_report::Chart;
 use edgelag_test_support::pictures;
 
-/// Numbers at which scales, ticks and divisions tend to break.
+/// Values that tend to break axis scaling, tick placement, and division.
 const EDGE_CASE_NUMBERS: [f64; 12] = [
     0.0,
     -0.0,
@@ -40,17 +41,17 @@ const EDGE_CASE_STRINGS: [&str; 12] = [
     "a name of many words that goes on and on, far beyond the width of any chart",
 ];
 
-/// More than this would mean that the drawing grows with the data.
+/// The SVG size limit. Exceeding it indicates that the output grows with the input.
 const MAX_BYTES: usize = 1 << 20;
 
-/// Draws the data of charts.
+/// Generates random chart data.
 struct Fuzzer {
     rng: Xoshiro256PlusPlus,
-    /// The size of ordinary numbers.
+    /// The magnitude of ordinary (non-edge-case) numbers.
     scale: f64,
-    /// The share of the numbers that are awkward.
+    /// The probability of drawing a number from `EDGE_CASE_NUMBERS`.
     edge_case_probability: f64,
-    /// Whether all ordinary numbers are the same.
+    /// Whether every ordinary number equals `scale`.
     is_constant: bool,
 }
 
@@ -91,7 +92,7 @@ impl Fuzzer {
         self.list_with_lengths(&[0, 1, 2, 3, 8, 17, 300], item)
     }
 
-    /// For lists whose items have lists.
+    /// Generates at most nine items, which keeps nested lists small.
     fn short_list(&mut self, item: fn(&mut Fuzzer) -> Value) -> Vec<Value> {
         self.list_with_lengths(&[0, 1, 2, 4, 9], item)
     }
@@ -105,7 +106,7 @@ impl Fuzzer {
         (0..length).map(|_| item(self)).collect()
     }
 
-    /// Half of the time in the order of a key, as edgelag would write it.
+    /// Generates a list of points. Half of the lists are sorted by `key`, like real edgelag output.
     fn curve(&mut self, key: &str, item: fn(&mut Fuzzer) -> Value) -> Vec<Value> {
         let mut items = self.list(item);
         if self.flag() {
@@ -131,7 +132,7 @@ impl Fuzzer {
         self.one_of(&["share", "seconds", "number"])
     }
 
-    /// Without a number, it is infinite.
+    /// Generates a chart value. A null `number` represents infinity.
     fn value(&mut self) -> Value {
         let number = self.maybe(|fuzzer| fuzzer.number().into());
         json!({
@@ -152,7 +153,7 @@ impl Fuzzer {
     }
 }
 
-/// A point of a curve of shares, with its interval.
+/// Generates a curve point with a fraction as its y value and an optional interval.
 fn curve_point(fuzzer: &mut Fuzzer) -> Value {
     let fraction = fuzzer.number() / fuzzer.scale.max(1.0);
     json!({ "x": fuzzer.number(), "y": fraction, "interval": fuzzer.maybe(Fuzzer::pair) })
@@ -330,7 +331,8 @@ fn fit_pair(fuzzer: &mut Fuzzer) -> Value {
 
 #[track_caller]
 fn fuzz_chart(kind: &str, plot: fn(&mut Fuzzer) -> Value) {
-    /// Those that plotters and the wrapper write. A name that became markup would add another.
+    /// The elements that plotters and our wrapper emit. Any other element means that a label wasn't
+    /// escaped.
     const ALLOWED_ELEMENTS: [&str; 10] = [
         "svg", "style", "g", "rect", "circle", "line", "polyline", "polygon", "text", "title",
     ];

@@ -1,4 +1,4 @@
-//! Scenarios that mean the same give the same tables.
+//! Checks that equivalent scenarios produce byte-identical tables.
 
 use edgelag_experiment::ExperimentResults;
 use edgelag_report::Bundle;
@@ -8,7 +8,7 @@ use edgelag_test_support::generator::{
 };
 use edgelag_test_support::repository::has_extension;
 
-/// All tables except those that list faults.
+/// Runs the scenario and returns every CSV file except `faults.csv`.
 fn tables(sample: &GeneratedScenario) -> Vec<(String, Vec<u8>)> {
     let trials = sample.run(1);
     let results = ExperimentResults::new(&trials);
@@ -18,7 +18,7 @@ fn tables(sample: &GeneratedScenario) -> Vec<(String, Vec<u8>)> {
     files
 }
 
-/// At a location that has nothing but a replica, `replica-down` equals `site-down`.
+/// `replica-down` and `site-down` are equivalent at a location that hosts only a replica.
 #[test]
 #[ignore = "slow"]
 fn replica_down_matches_site_down_for_lone_replica() {
@@ -31,7 +31,7 @@ fn replica_down_matches_site_down_for_lone_replica() {
         .mixes(&[READS_AND_WRITES])
         .with(set("namespace.kv.timeout", "700ms"))
         .with(set("fault.same", period))
-        // A coordinator would fail with its site, but not with the replica there.
+        // `site-down` would also take out a colocated coordinator, but `replica-down` would not.
         .without("namespace.kv.replication.quorum.coordinator.at");
 
     let site_down = scenarios.with_in_context(|context| {
@@ -55,7 +55,7 @@ fn replica_down_matches_site_down_for_lone_replica() {
     });
 }
 
-/// All files of a run with this number of threads.
+/// Runs the scenario on `threads` threads and returns the name and contents of each result table.
 #[track_caller]
 fn files(sample: &GeneratedScenario, threads: usize) -> Vec<(String, Vec<u8>)> {
     let trials = sample.run(threads);
@@ -64,8 +64,7 @@ fn files(sample: &GeneratedScenario, threads: usize) -> Vec<(String, Vec<u8>)> {
         .tables()
 }
 
-/// The text of the scenario and the seed determine every byte of the results, independent of
-/// threads.
+/// The output depends only on the scenario text and the seed, never on the thread count.
 #[test]
 fn same_seed_produces_identical_output() {
     let cached = Scenarios::simple().always(Feature::Caches);

@@ -1,4 +1,5 @@
-//! The executions differ only in time and memory, not in any byte of the results.
+//! Differential tests for sequential and partitioned execution. The two may differ in speed and
+//! memory use, but their results must be byte-identical.
 
 mod settings;
 
@@ -12,7 +13,7 @@ use edgelag_sim::Execution;
 use edgelag_test_support::generator::Scenarios;
 use edgelag_test_support::lab::load;
 
-/// All result files: tables, charts, and `run.json` without what describes the execution.
+/// A run's result files, event count, and manifest (`run.json` with the `execution` field removed).
 struct Output {
     files: Vec<(String, Vec<u8>)>,
     manifest: Value,
@@ -50,8 +51,8 @@ fn assert_same(first: &Output, second: &Output, context: &str) {
     }
 }
 
-/// Each of two crowds needs about 24 of the 44 servers. Only together they make requests wait,
-/// which separate threads for their keys would miss.
+/// Each flash crowd keeps about 24 of the 44 servers busy (600/s × 40 ms), so requests queue only
+/// under the combined load. Simulating each key on its own thread would miss that contention.
 #[test]
 fn keys_contend_for_shared_servers() {
     let text = indoc! {r#"
@@ -75,8 +76,8 @@ fn keys_contend_for_shared_servers() {
     );
 }
 
-/// So many operations that some of the same clients begin in the same nanosecond: writes before
-/// reads.
+/// At this rate, some operations from one client group start in the same nanosecond. Both
+/// executions must break the tie the same way: writes before reads.
 #[test]
 #[ignore = "slow"]
 fn executions_agree_on_simultaneous_operations() {
@@ -110,7 +111,7 @@ fn executions_agree_on_simultaneous_operations() {
     }
 }
 
-/// Every operation gets the same response at the same time, and all counts are equal.
+/// Both executions must produce the same responses, response times, and counters.
 #[test]
 #[ignore = "slow"]
 fn executions_produce_identical_output() {
@@ -124,7 +125,7 @@ fn executions_produce_identical_output() {
     assert!(events > 1_000_000, "{events} events are too few");
 }
 
-/// One trial on two threads, which divide the locations.
+/// With only one trial to run, the two threads split its locations between them.
 #[test]
 #[ignore = "slow"]
 fn intra_trial_parallelism_preserves_results() {

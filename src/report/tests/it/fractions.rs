@@ -1,5 +1,6 @@
-//! Shares lie between 0 and 1 and within their intervals, in all tables of many random scenarios
-//! with updates, retries, faults and warm-ups. Each operation is counted exactly once.
+//! Property tests that catch miscounting under updates, retries, faults, and warm-ups. Every
+//! reported fraction must lie in [0, 1] and inside its confidence interval, and every operation
+//! must be counted exactly once.
 
 use edgelag_base::Failure;
 use edgelag_experiment as experiment;
@@ -13,7 +14,8 @@ use edgelag_test_support::lab::{FindByName, first_history};
 
 use crate::locations::tables::{Row, Tables};
 
-/// A table with intervals: the column of the estimate, and a test for rows that are shares.
+/// A table's file name, its estimate column, and a predicate that selects the rows holding
+/// fractions.
 type EstimateTable = (&'static str, &'static str, fn(&Row) -> bool);
 
 const TABLES: [EstimateTable; 6] = [
@@ -29,7 +31,8 @@ const TABLES: [EstimateTable; 6] = [
     }),
 ];
 
-/// The number of shares.
+/// Asserts that every estimate lies inside its interval and every fraction lies in [0, 1]. Returns
+/// the number of fractions checked.
 fn assert_fractions_in_range(text: &str) -> usize {
     let tables = Tables::new(text);
     let mut fractions = 0;
@@ -77,8 +80,9 @@ fn fractions_and_intervals_stay_in_range() {
     assert!(fractions > 10_000, "{fractions}");
 }
 
-/// Three scenarios that once exceeded 100%: increments kept of 413%, because only one of two
-/// replicas had the writes, and lost updates that had committed during the warm-up.
+/// Regression test for fractions above 100%. One bug reported 413% of increments kept when writes
+/// reached only one of two replicas. Another counted lost updates that had committed during
+/// warm-up.
 #[test]
 fn fractions_stay_in_range_in_regression_scenarios() {
     let uncommitted = r#"
@@ -149,9 +153,9 @@ fn fractions_stay_in_range_in_regression_scenarios() {
     }
 }
 
-/// Reads with a token wait at most 100 ms for the replica to catch up, and have no other reason to
-/// fail. The summary reports these failures and matches the history. The same holds for other
-/// failures.
+/// The summary's error rates must match the history. In the first set of scenarios, a read fails
+/// only if its replica takes over 100 ms to catch up to its token. The second set covers faults,
+/// timeouts, and quotas.
 #[test]
 #[ignore = "slow"]
 fn every_operation_succeeds_or_fails() {
@@ -182,7 +186,8 @@ fn every_operation_succeeds_or_fails() {
     assert!(failures > 1_000, "{failures}");
 }
 
-/// The number of failures.
+/// Checks the summary's operation counts and error rates against the history. Returns the number of
+/// failed operations.
 fn assert_error_rates_match_history(sample: &GeneratedScenario) -> usize {
     let summary = experiment::summarize(&sample.run(1));
     let history = first_history(sample.case());

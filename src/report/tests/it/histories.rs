@@ -1,4 +1,5 @@
-//! Exported histories of trials, verified by a checker that uses only the export.
+//! Cross-checks the oracle against an independent checker that sees only a trial's exported
+//! history.
 
 mod checker;
 mod linearizable;
@@ -36,7 +37,8 @@ fn case(text: &str) -> Case {
     load(text).cases.remove(0)
 }
 
-/// The history of the first trial, with both definitions of the end of a write.
+/// Exports and parses the first trial's history twice: first with writes ending when they return,
+/// then with writes ending when they commit.
 fn histories(case: &Case) -> [Vec<Op>; 2] {
     let history = first_history(case);
     [WriteEnd::Return, WriteEnd::Commit].map(|write_end| {
@@ -47,7 +49,7 @@ fn histories(case: &Case) -> [Vec<Op>; 2] {
     })
 }
 
-/// Scenarios with a few hundred operations, most of them by users who move.
+/// Generates scenarios with a few hundred operations, mostly from users who roam between locations.
 fn with_users() -> Scenarios {
     Scenarios::simple()
         .rates(1..=6)
@@ -68,8 +70,8 @@ fn with_caches_and_failures() -> Scenarios {
         .with_in_context(failure)
 }
 
-/// Nothing; or requests that time out, so that the result of some writes is unknown; or a replica
-/// that is down for a while.
+/// Generates a temporary replica outage, a request timeout that leaves some writes indeterminate,
+/// or no failure at all.
 fn failure(context: &Context) -> SettingsStrategy {
     let replica = context.replicas[0];
     let outage = format!("what.replica-down.at = '{replica}', start = '4s', for = '3s'");
@@ -80,8 +82,8 @@ fn failure(context: &Context) -> SettingsStrategy {
     maybe(67, failure)
 }
 
-/// Session guarantees depend on the completion of operations, staleness on commits. The program's
-/// verdict on each operation matches the definitions exactly.
+/// The oracle must match the formal definitions on every operation. Session guarantees are defined
+/// by return times, while staleness is defined by commit times.
 #[test]
 #[ignore = "slow"]
 fn oracle_matches_naive_checker_on_every_operation() {
@@ -132,7 +134,7 @@ fn five_hundred_trials_match_naive_checker() {
 }
 
 fn assert_matches_naive_checker(cases: usize) {
-    // The naive checker is slow on long histories, and a warm-up would be part of them.
+    // Start cold, because a warm-up would lengthen the history and slow down the naive checker.
     let scenarios = with_users()
         .replace("start", "cold")
         .replicas(3..=3)
@@ -171,7 +173,7 @@ fn assert_matches_naive_checker(cases: usize) {
         }
     });
 
-    // Each guarantee is violated in some trials, and holds in others.
+    // Guard against a vacuous test: each guarantee must hold in some trials and fail in others.
     let expected_range = cases * 5 / 112..cases * 100 / 112;
     assert!(
         expected_range.contains(&not_linearizable),
@@ -183,7 +185,7 @@ fn assert_matches_naive_checker(cases: usize) {
     );
 }
 
-/// Operations are sorted by start, and writes come before the reads that return them.
+/// Exports are sorted by start time, and no write returns before it commits.
 #[test]
 #[ignore = "slow"]
 fn histories_are_sorted() {
@@ -207,7 +209,7 @@ fn histories_are_sorted() {
     });
 }
 
-/// Recording a trial does not change any of its counts.
+/// A trial produces the same counters whether or not its history is recorded.
 #[test]
 #[ignore = "slow"]
 fn recording_does_not_affect_results() {
@@ -226,7 +228,7 @@ fn recording_does_not_affect_results() {
     }
 }
 
-/// With one replica and no cache, all clients see the replica's order of operations.
+/// A single uncached replica serializes all operations, so every client observes the same order.
 #[test]
 #[ignore = "slow"]
 fn single_replica_is_linearizable() {
@@ -245,8 +247,9 @@ fn single_replica_is_linearizable() {
     assert!(operations > 10_000, "{operations}");
 }
 
-/// R + W > N: a read sees all committed writes, so no read is stale and session guarantees hold.
-/// Without read repair, one read may see a write in progress and the next one may not.
+/// With R + W > N, every read sees all committed writes, which rules out stale reads and
+/// read-your-writes violations. Without read repair, though, one read can return an in-flight write
+/// that the next read misses.
 #[test]
 #[ignore = "slow"]
 fn strict_quorum_is_fresh_but_not_linearizable() {
@@ -254,7 +257,7 @@ fn strict_quorum_is_fresh_but_not_linearizable() {
         .replicas(2..=5)
         .policies(&[|context| policy::minimal_quorum(context, 1)])
         .mixes(NO_DELETES);
-    // Here users often read a key twice while a write of it is in progress.
+    // Make it likely that a user reads a key twice during one in-flight write.
     let slow_writes = strict_quorums
         .clone()
         .mixes(&["read = 0.9, write = 0.1"])
@@ -291,7 +294,8 @@ fn strict_quorum_is_fresh_but_not_linearizable() {
     );
 }
 
-/// Asserts that a binomial count lies within five standard deviations of its mean.
+/// Asserts that `count` is within five standard deviations of the Binomial(`total`, `probability`)
+/// mean.
 #[track_caller]
 fn assert_binomial(count: u32, total: u32, probability: f64) {
     let expected = f64::from(total) * probability;
@@ -302,9 +306,9 @@ fn assert_binomial(count: u32, total: u32, probability: f64) {
     );
 }
 
-/// With three locations, one in five operations of a user goes to one of the two others. Users who
-/// return are found at each other location in one of ten operations. Users who stay there are
-/// equally likely at all locations. Each user has the same share of operations.
+/// With three locations and `route_change = 0.2`, an operation stays put with probability 0.8 and
+/// moves to each other location with probability 0.1. Sticky users move from their last location,
+/// and non-sticky users move from home. Operations are spread evenly across the 12 users.
 #[test]
 fn users_move_with_configured_probability() {
     for sticky in [true, false] {

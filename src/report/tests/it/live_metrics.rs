@@ -1,4 +1,4 @@
-//! Estimates during a run.
+//! Tests the live estimates shown while a run is in progress.
 
 use std::sync::Mutex;
 
@@ -9,7 +9,8 @@ use edgelag_sim::Execution;
 use edgelag_test_support::lab::{self, all_rows};
 use edgelag_test_support::scenario_text::SMALL;
 
-/// Runs a scenario and records the estimates after each trial.
+/// Runs a single-case scenario, calling `observe` after each trial. Returns the observed values and
+/// the completed trials.
 fn run_and_observe<T: Send>(
     scenario: &Scenario,
     threads: usize,
@@ -35,13 +36,14 @@ fn run_and_observe<T: Send>(
     )
 }
 
-/// What is known after a trial.
+/// A snapshot of the run's progress, taken when a trial finishes.
 struct Update {
     trials: Vec<u32>,
     summary: Summary,
 }
 
-/// Each update adds the next trial in order, and the last one equals the summary.
+/// Each update adds one trial and keeps the trials sorted. The last update matches the final
+/// summary.
 #[test]
 fn estimates_are_updated_after_each_trial() {
     let scenario = lab::load_with(SMALL, &[r#"namespace.kv.cache.edge.ttl="3s""#.to_owned()]);
@@ -62,8 +64,8 @@ fn estimates_are_updated_after_each_trial() {
     assert_eq!(updates[3].summary.cases()[0].rows(), overall_rows);
 }
 
-/// Intervals are shown from the second trial on. On one thread, because their form depends on which
-/// trials finish first.
+/// Confidence intervals appear once two trials have finished. The test is single-threaded because
+/// their formatting depends on which trials finish first.
 #[test]
 fn live_table_shows_intervals_within_line_limit() {
     let scenario = lab::load(SMALL);

@@ -1,5 +1,5 @@
-//! Tables of single locations: they add up to the total, distances match the scenario, and writes
-//! propagate as the caches allow.
+//! Tests per-location results: rows sum to the totals, link delays match the scenario, and write
+//! propagation respects cache expiration.
 
 pub(crate) mod tables;
 
@@ -17,10 +17,10 @@ use edgelag_test_support::scenario_text::scenario;
 
 use tables::{Row, Tables};
 
-/// The legs between a client and its coordinator or cache.
+/// The two legs of a round trip from a client to its coordinator or cache.
 pub(crate) const REQUEST: [Leg; 2] = [Leg::Request, Leg::Response];
 
-/// The typical time of two legs between the locations with these names, in seconds.
+/// Returns the median round-trip time over `legs` between two named locations, in seconds.
 pub(crate) fn round_trip(case: &Case, legs: [Leg; 2], from: &str, to: &str) -> f64 {
     let time = case
         .network
@@ -36,12 +36,13 @@ fn location(case: &Case, name: &str) -> LocationIx {
     LocationIx::from_position(position.expect("it is there"))
 }
 
-/// The steps of curves of single locations: five per decade from one microsecond on.
+/// Returns whether `seconds` is a bucket boundary in the per-location curves, which have five
+/// buckets per decade starting at 1 µs.
 fn is_bucket_boundary(seconds: f64) -> bool {
     (0..70).any(|step| LogHistogram::upper_bound(step).as_secs_f64() == seconds)
 }
 
-/// The value at `here` of a step curve with the columns `at` and `value`; 0 before its first point.
+/// Evaluates the step function defined by `points` at `x`. Returns 0 before the first point.
 fn fraction_at(points: &[&Row], x_column: &str, y_column: &str, x: f64) -> f64 {
     let last = points
         .iter()
@@ -49,7 +50,8 @@ fn fraction_at(points: &[&Row], x_column: &str, y_column: &str, x: f64) -> f64 {
     last.map_or(0.0, |row| row.number(y_column))
 }
 
-/// Shares of locations have six digits.
+/// Asserts that `location_sum` matches `total`, allowing for the six-digit rounding of per-location
+/// fractions.
 #[track_caller]
 fn assert_adds_up(location_sum: f64, total: f64, n: f64, context: &str) {
     assert!(
@@ -58,7 +60,8 @@ fn assert_adds_up(location_sum: f64, total: f64, n: f64, context: &str) {
     );
 }
 
-/// Compares the distributions at single locations with the total, at the steps of both.
+/// Asserts that the count-weighted per-location CDFs sum to the overall CDF at each shared bucket
+/// boundary. Returns the number of comparisons.
 fn assert_distributions_add_up(
     rows: &[Row],
     key_columns: &[&str],
@@ -105,8 +108,8 @@ fn assert_distributions_add_up(
     comparisons
 }
 
-/// Covers stale reads by cause and by time overdue, reads and probes by age, reads and latencies
-/// over time, propagated writes, and operations.
+/// Covers stale reads by cause and staleness, reads and probes by age, read and latency timelines,
+/// write propagation, and operation counts.
 #[test]
 #[ignore = "slow"]
 fn locations_sum_to_total() {
@@ -155,7 +158,8 @@ fn locations_sum_to_total() {
     assert!(timeline_checks > 100, "{timeline_checks}");
 }
 
-/// Returns the number of comparisons.
+/// Checks per-location read and probe counts against their totals. Returns the number of
+/// comparisons.
 fn assert_visibility_adds_up(tables: &Tables) -> usize {
     let counts = tables.sums("visibility.csv", "source", |row| row.number("n"));
     let fresh_counts = tables.sums("visibility.csv", "source", |row| {
@@ -174,7 +178,7 @@ fn assert_visibility_adds_up(tables: &Tables) -> usize {
     comparisons
 }
 
-/// Returns the number of comparisons.
+/// Checks per-location timelines against the overall timeline. Returns the number of comparisons.
 fn assert_timelines_add_up(tables: &Tables) -> usize {
     let counts = tables.sums("timeline.csv", "metric", |row| row.number("n"));
     let sums = tables.sums("timeline.csv", "metric", |row| {
@@ -197,8 +201,8 @@ fn assert_timelines_add_up(tables: &Tables) -> usize {
     comparisons
 }
 
-/// The writes among which `why` looks for a typical stale read: at no location does one of them
-/// take longer than the longest recorded time.
+/// `why` searches a sample of writes for a typical stale read. The visibility curves must count
+/// those writes too, so no sampled time to visibility may exceed its location's maximum.
 #[test]
 #[ignore = "slow"]
 fn visibility_curves_include_sampled_writes() {
@@ -229,9 +233,10 @@ fn visibility_curves_include_sampled_writes() {
     assert!(comparisons > 100, "{comparisons} times");
 }
 
-/// By hand: a location reads its key every second. A fetch takes 100 ms, and entries are valid for
-/// ten seconds. Fills are therefore eleven seconds apart, and the first is within 1.1 s. A write
-/// takes 50 ms to the only replica and is served when the old entry has expired.
+/// The expected values are derived by hand. Each location reads the key once per second, a fetch
+/// takes 100 ms, and the TTL is 10 s. The cache therefore fills within the first 1.1 s and every 11
+/// s after that. A write reaches the only replica in 50 ms and becomes visible when the old entry
+/// expires.
 #[test]
 fn write_becomes_visible_when_old_entry_expires() {
     let text = scenario()
@@ -259,7 +264,7 @@ fn write_becomes_visible_when_old_entry_expires() {
         assert!((write.committed.since(write.began).as_secs_f64() - 0.05).abs() < 1e-6);
 
         for &visible_at in &write.since {
-            // The phase of this location's client within each second.
+            // Recover the sub-second offset at which this location's client issues its reads.
             let phase = (visible_at.since(Time::ZERO).as_secs_f64() - 10.1) % 11.0;
             assert!(
                 visible_at == write.committed || (0.0..1.0).contains(&phase),
@@ -318,8 +323,7 @@ arrivals.poisson = "1/s"
 mix.write = 1
 "#;
 
-/// By hand: London and the location in Chad use the upper tier in Frankfurt, Tokyo the one in
-/// Singapore.
+/// London and `=cell()` (in Chad) are closest to Frankfurt, while Tokyo is closest to Singapore.
 #[test]
 fn readers_use_nearest_upper_tier() {
     let case = &load(TIERS).cases[0];
@@ -349,8 +353,9 @@ fn faults_table_lists_outages_and_is_omitted_when_empty() {
     assert_eq!(outage.text("to_s"), "5.5");
 }
 
-/// The model of the guide, page Network: 0.75 ms + 2.05 ms per 100 km up to 1,000 km, in Europe
-/// along the great circle. The test calculates distances by the spherical law of cosines.
+/// The expected round trip comes from the guide's Network page: 0.75 ms + 2.05 ms per 100 km, up to
+/// 1,000 km. European routes follow the great circle, which the test computes with the spherical
+/// law of cosines.
 #[test]
 fn link_delay_matches_geographic_model() {
     let case = &load(TIERS).cases[0];
@@ -372,7 +377,7 @@ fn link_delay_matches_geographic_model() {
     assert!((millis - 0.75 - 2.05 * hundreds_of_km).abs() < 1e-3);
 }
 
-/// Legs with separate delays: 10 ms there and 30 ms back.
+/// A 10 ms request leg and a 30 ms response leg make a 40 ms round trip.
 #[test]
 fn round_trip_sums_leg_delays() {
     let legs = indoc! {"
@@ -387,16 +392,16 @@ fn round_trip_sums_leg_delays() {
     assert_eq!(round_trip(case, replication, "FRA", "nowhere"), 0.005);
 }
 
-/// The mean latency of reads in seconds, with this matrix of round trips.
+/// Runs the scenario with the given RTT matrix and returns the mean read latency in seconds.
 fn mean_latency(text: &str, matrix: &str) -> f64 {
     let latency = Tables::with_file(text, matrix).rows("summary.csv", "metric", "latency");
     let mean = latency.iter().find(|row| row.text("stat") == "mean");
     mean.expect("reads have a latency").number("value")
 }
 
-/// The round trip between London and Frankfurt is 10 ms measured in London and 30 ms measured in
-/// Frankfurt; half of each is one way. By measurements there, Paris is nearer to London than
-/// Frankfurt, but not by the full round trip (4 + 20 ms).
+/// Each direction takes half the RTT measured at its source, so the London–Frankfurt round trip is
+/// 5 + 15 ms. Paris looks closer in London's measurements, but its round trip is 4 + 20 ms, so
+/// reads must go to Frankfurt.
 #[test]
 fn read_latency_matches_asymmetric_matrix() {
     let text = r#"
@@ -429,9 +434,9 @@ fn read_latency_matches_asymmetric_matrix() {
     assert!((mean - 0.02).abs() < 1e-9);
 }
 
-/// Matrices as clouds publish them, with 82 ms between both locations: with the locations in the
-/// first row and column; half of it, with decimal commas; with a pair in each row and percentiles;
-/// with times in one direction.
+/// Each input encodes an 82 ms RTT in a format that cloud providers publish, including a square
+/// matrix, a triangular matrix with decimal commas, one pair per row with percentiles, and one-way
+/// delays.
 #[test]
 fn parses_published_matrix_formats() {
     let text = r#"

@@ -1,4 +1,4 @@
-//! The tables agree on percentiles, and show that all trials have the same network.
+//! Checks that percentiles are consistent across tables and that every trial uses the same network.
 
 use edgelag_test_support::lab::load;
 use edgelag_test_support::scenario_text::{SMALL, scenario};
@@ -8,7 +8,8 @@ use crate::locations::{REQUEST, round_trip};
 
 const GEOGRAPHIC: &str = "rtt.geo.profile = 'backbone'";
 
-/// Without jitter, each read from Sydney takes the typical round trip, whatever the seed.
+/// With jitter disabled, every read from Sydney takes the median round-trip time regardless of the
+/// seed.
 #[test]
 fn round_trip_is_constant_across_trials_and_seeds() {
     for seed in [1, 2] {
@@ -23,15 +24,15 @@ fn round_trip_is_constant_across_trials_and_seeds() {
 
         let round_trip = round_trip(&load(&text.text()).cases[0], REQUEST, "SYD", "FRA");
         for row in tables.rows("summary.csv", "metric", "latency") {
-            // Coordinator and replica are both in Frankfurt, at most 0.1 ms apart.
+            // Allow 0.1 ms for the hop between the coordinator and the replica, both in Frankfurt.
             let excess = row.number("value") - round_trip;
             assert!(excess.abs() < 0.000_11, "{row:?} for {round_trip}");
         }
     }
 }
 
-/// Property: each percentile of `summary.csv` with ten values beyond it is a point of
-/// `latency.csv`, with the same value and interval.
+/// Every `summary.csv` percentile with at least ten samples in its tail must appear in
+/// `latency.csv` with the same value and confidence interval.
 #[test]
 fn summary_percentiles_match_latency_curve() {
     let geographic = SMALL
@@ -61,7 +62,8 @@ fn summary_percentiles_match_latency_curve() {
     assert!(comparisons >= 18, "{comparisons}");
 }
 
-/// Compares two cells, which may both be empty. Curves of single locations have only six digits.
+/// Asserts that two cells are both empty or hold the same number, allowing for the six-digit
+/// rounding of per-location curves.
 #[track_caller]
 fn assert_same_number(curve_cell: &str, summary_cell: &str) {
     if curve_cell != summary_cell {
@@ -73,7 +75,7 @@ fn assert_same_number(curve_cell: &str, summary_cell: &str) {
     }
 }
 
-/// The point at `share` of the curve that belongs to a row of the summary.
+/// Finds the curve point at quantile `q` with the same location and operation as the summary `row`.
 #[track_caller]
 fn find_point<'a>(curve: &'a [Row], row: &Row, q: f64) -> &'a Row {
     let point = curve.iter().find(|point| {

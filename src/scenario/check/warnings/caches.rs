@@ -1,4 +1,4 @@
-//! Warnings about settings of caches that defeat one another.
+//! Warns about cache settings that work against each other.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +15,10 @@ use super::key_in;
 use crate::check::warnings::Warning;
 use crate::text::quoted;
 
-/// Warns if reads of a key wait for one another, because a cache coalesces them but cannot store
-/// what it fetches. The fetches then run one after the other, like a queue with a single server.
+/// Warns when request coalescing causes head-of-line blocking on a hot key.
 ///
-/// The load of this queue is estimated from means.
+/// If a response is uncacheable, coalesced reads can't share it, so their fetches form a
+/// single-server queue. The load estimate uses means: 50 reads/s at 40 ms per fetch is a load of 2.
 pub(crate) fn unshared_fetches(case: &Case) -> Vec<Warning> {
     let delays = MeanDelays::new(&case.network, case.simulated_span());
 
@@ -45,15 +45,14 @@ pub(crate) fn unshared_fetches(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// The tier whose fetches are examined.
+/// The cache tier to check for serialized fetches.
 #[derive(Clone, Copy)]
 enum FetchingTier<'c> {
     First,
     Upper(&'c UpperTier),
 }
 
-/// The reads of one population, with everything that is needed to estimate the fetches that they
-/// cause.
+/// Estimates the fetch load that one client group's reads put on the caches.
 struct FetchLoadEstimator<'c> {
     case: &'c Case,
     delays: &'c MeanDelays<'c>,
@@ -62,7 +61,7 @@ struct FetchLoadEstimator<'c> {
     first_rules: &'c TierSpec,
 }
 
-/// The queue of reads that wait at one sub-cache to fetch the same key.
+/// A queue of reads waiting to fetch the same key at one sub-cache.
 struct FetchQueue {
     at: LocationIx,
     reads_per_second: f64,
@@ -76,7 +75,8 @@ impl FetchQueue {
 }
 
 impl<'c> FetchLoadEstimator<'c> {
-    /// The warning if the busiest cache of a tier cannot keep up with the reads of one key.
+    /// Warns if the busiest cache in `tier` can't keep up with coalesced reads of its hottest
+    /// uncacheable key.
     fn overload_warning(&self, tier: FetchingTier<'c>) -> Option<Warning> {
         let (tier_name, rules) = match tier {
             FetchingTier::First => (self.namespace.first_tier().name(), self.first_rules),
@@ -116,7 +116,7 @@ impl<'c> FetchLoadEstimator<'c> {
         })
     }
 
-    /// The reads of `key` per second that reach each sub-cache of a tier, by its location.
+    /// Returns the reads per second of `key` at a single sub-cache, for each location in `tier`.
     fn reads_by_cache(
         &self,
         tier: FetchingTier<'c>,
@@ -144,20 +144,19 @@ impl<'c> FetchLoadEstimator<'c> {
         reads_by_cache
     }
 
-    /// The misses per second of one key at an edge cache that receives `reads_per_second` for that
-    /// key.
+    /// Estimates an edge cache's misses per second for one key, given that key's read rate.
     fn edge_misses(&self, reads_per_second: f64) -> f64 {
         if hottest_uncacheable_key(self.first_rules, self.namespace).is_some() {
             return reads_per_second;
         }
-        // After each miss, the cache answers all reads of the key for one TTL.
+        // This is a renewal process: each miss is followed by one TTL's worth of hits.
         let hits_per_miss =
             reads_per_second * self.first_rules.lifetimes().mean_fresh.as_secs_f64();
         reads_per_second / (1.0 + hits_per_miss)
     }
 
-    /// A lower bound of the mean duration of a fetch, in seconds. It assumes that the fetch waits
-    /// only for the fastest replica.
+    /// Returns a lower bound on mean fetch latency, in seconds, by assuming that a fetch waits only
+    /// for the fastest replica.
     fn fetch_seconds(&self, from: LocationIx) -> f64 {
         let Namespace {
             policy, placement, ..
@@ -193,16 +192,18 @@ impl<'c> FetchLoadEstimator<'c> {
     }
 }
 
-/// A key that a cache fetches again for each read.
+/// A key that triggers a fetch on every read.
 struct UncacheableKey {
     key: KeyId,
-    /// The response that the cache cannot store, as the warning names it.
+    /// The kind of response that can't be cached, for use in the warning message.
     response: &'static str,
 }
 
-/// The most popular key whose response a cache cannot store; `None` if it stores them all.
+/// Returns the most popular key with an uncacheable response, or `None` if the tier can cache every
+/// response.
 fn hottest_uncacheable_key(rules: &TierSpec, namespace: &Namespace) -> Option<UncacheableKey> {
-    // Only whether a version is a delete matters here, not its number.
+    // The version numbers are arbitrary. Cacheability depends only on whether the version is a
+    // tombstone.
     let value = Version::present(0);
     let not_found = Version::absent(0);
     let absent_fraction = 1.0 - namespace.catalog.existing_fraction().as_f64();
@@ -214,7 +215,7 @@ fn hottest_uncacheable_key(rules: &TierSpec, namespace: &Namespace) -> Option<Un
         });
     }
     if absent_fraction > 0.0 && !can_share_fetch(rules, not_found) {
-        // If one key in n is absent, the most popular absent key is on average the n-th key.
+        // With one in n keys absent, the hottest absent key has an expected popularity rank of n.
         let rank = ((1.0 / absent_fraction) as u32).min(namespace.catalog.count() as u32);
         return Some(UncacheableKey {
             key: KeyId(rank - 1),
@@ -224,16 +225,16 @@ fn hottest_uncacheable_key(rules: &TierSpec, namespace: &Namespace) -> Option<Un
     None
 }
 
-/// Whether the reads that wait for a fetch can all use its response, if that is `version`.
+/// Returns whether a fetch that yields `version` can serve all the reads waiting on it.
 fn can_share_fetch(rules: &TierSpec, version: Version) -> bool {
     TierRules::new(rules).may_share(version)
 }
 
-/// Warns if the edge TTL is changed while the upper tier keeps a longer TTL. The edges then fetch
-/// old values from the upper tier, so a shorter edge TTL has little effect.
+/// Warns when a scenario changes the edge TTL but leaves a longer upper-tier TTL in place. The
+/// edges just refetch stale values from the upper tier, so the change has little effect.
 ///
-/// The change shows between the cases, or against a preset: `changes_only_edge` says so for the
-/// index of a case and the name of a namespace.
+/// The change may be between cases or relative to a preset.
+/// `changes_only_edge(case_index, namespace_name)` detects the latter.
 pub(crate) fn limiting_upper_ttls(
     cases: &[Case],
     changes_only_edge: impl Fn(usize, &str) -> bool,
@@ -280,7 +281,8 @@ pub(crate) fn limiting_upper_ttls(
     warnings
 }
 
-/// The upper TTL of all cases, if their edge TTLs differ and one of them is shorter.
+/// Returns the upper-tier TTL if it is constant across cases while the edge TTL varies and drops
+/// below it at least once.
 fn fixed_upper_ttl(ttls_by_case: &[TierTtls]) -> Option<Duration> {
     let first = ttls_by_case.first()?;
 
@@ -294,15 +296,15 @@ fn fixed_upper_ttl(ttls_by_case: &[TierTtls]) -> Option<Duration> {
     }
 }
 
-/// The mean TTLs of both tiers of a namespace.
+/// A namespace's mean edge and upper-tier TTLs.
 struct TierTtls {
     edge: Duration,
     upper: Duration,
 }
 
 impl TierTtls {
-    /// `None` if a tier is missing, or if the upper tier has no TTL that limits anything: writes
-    /// purge its entries, a timer renews them, or they do not expire.
+    /// Returns `None` if either tier is missing or the upper-tier TTL is irrelevant because entries
+    /// are purged on write, are refreshed on a timer, or never expire.
     fn new(namespace: &Namespace) -> Option<TierTtls> {
         let edge = namespace.edge.as_ref()?;
         let upper = &namespace.upper.as_ref()?.rules;

@@ -1,4 +1,4 @@
-//! Warnings about faults that do less harm, or more, than the author of a scenario expects.
+//! Warns about faults that have less or more impact than the scenario's author probably expects.
 
 use indexmap::IndexMap;
 
@@ -12,15 +12,14 @@ use super::key_in;
 use crate::check::faults::has_replica_at;
 use crate::check::warnings::Warning;
 
-/// A fault counts as rare if it is expected fewer times than this in a whole run. With 3 expected
-/// occurrences, 5% of the runs (e⁻³) still have none.
+/// A fault with fewer expected occurrences per run is reported as rare. Even at a Poisson mean of
+/// 3, 5% of runs (e⁻³) never see the fault.
 const MIN_EXPECTED_OCCURRENCES: f64 = 3.0;
 
-/// A cloud region within this distance of a failed site is probably in the same city.
+/// Locations closer together than this are assumed to be in the same city.
 const SAME_CITY_KM: f64 = 60.0;
 
-/// Warns of faults that hardly show in the results. Thresholds on them would pass for the wrong
-/// reason.
+/// Warns about faults that barely affect the results, which would let thresholds pass vacuously.
 pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
     let mut warnings = rare_faults(case);
     warnings.extend(lost_disks_without_replicas(case));
@@ -28,11 +27,11 @@ pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns of random faults that are unlikely to occur in any of the trials.
+/// Warns about random faults that are so rare that the run may never trigger them.
 fn rare_faults(case: &Case) -> Vec<Warning> {
     let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.rounds.first());
 
-    // With `each`, there is one fault of the same name for each location.
+    // Sum by name, because `each` expands a fault into one copy per location.
     let mut occurrences: IndexMap<&str, f64> = IndexMap::new();
     for fault in &case.faults {
         if let FaultSchedule::Random { rate, .. } = &fault.schedule {
@@ -62,7 +61,7 @@ fn rare_faults(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns of faults that destroy disks only at locations without replicas.
+/// Warns about disk-loss faults whose locations host no replicas.
 fn lost_disks_without_replicas(case: &Case) -> Vec<Warning> {
     let mut destroys_data: IndexMap<&str, bool> = IndexMap::new();
     for fault in &case.faults {
@@ -94,8 +93,8 @@ fn lost_disks_without_replicas(case: &Case) -> Vec<Warning> {
         .collect()
 }
 
-/// Warns of faults that stop a city, such as `FRA`, but not the cloud region in that city, such as
-/// `aws:eu-central-1`.
+/// Warns about faults that take down a city (`FRA`) but leave a colocated cloud region
+/// (`aws:eu-central-1`) running.
 fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for fault in &case.faults {
@@ -140,7 +139,7 @@ fn spared_cloud_regions(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// The names of cloud regions start with their provider: `aws:eu-central-1`.
+/// Detects a cloud region by its provider prefix, as in `aws:eu-central-1`.
 fn is_cloud_region(location: &Location) -> bool {
     location.name.contains(':')
 }
@@ -152,7 +151,8 @@ fn are_in_same_city(a: &Location, b: &Location) -> bool {
     }
 }
 
-/// Warns of namespaces whose reads stay stale after a fault, because nothing repairs the replicas.
+/// Warns about namespaces that keep serving stale reads after a fault because they have no replica
+/// repair mechanism.
 pub(crate) fn missing_repairs(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (position, namespace) in case.namespaces.iter().enumerate() {
@@ -181,7 +181,7 @@ pub(crate) fn missing_repairs(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Whether a fault can prevent some replicas from receiving writes that others receive.
+/// Returns whether a fault can cause a write to reach only some of the namespace's replicas.
 fn makes_replicas_diverge(effect: &FaultEffect, index: NamespaceIx, namespace: &Namespace) -> bool {
     match effect {
         FaultEffect::Link { impairment, .. } => !matches!(impairment, LinkImpairment::Slow { .. }),
@@ -199,7 +199,8 @@ fn makes_replicas_diverge(effect: &FaultEffect, index: NamespaceIx, namespace: &
     }
 }
 
-/// Warns of clients that time out in an outage before a cache would answer with an expired entry.
+/// Warns about clients that time out during an outage before `stale_if_error` can serve them an
+/// expired entry.
 pub(crate) fn impatient_clients(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for clients in &case.client_groups {

@@ -1,4 +1,4 @@
-//! Warnings about flows that cannot fail in the way that their author probably expects.
+//! Warns about flows that can't produce the failure they were probably written to detect.
 
 use edgelag_model::case::{Case, Flow, FlowStep, ItemKey};
 use edgelag_model::workload::OpKind;
@@ -9,7 +9,7 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::steps::Requires;
 use crate::text::{element_key, quoted};
 
-/// The warnings about all flows; at most one about the reads of each.
+/// Lints every flow in `case`, reporting at most one suspicious read per flow.
 pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for flow in &case.flows {
@@ -46,8 +46,11 @@ pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns if the step at `index` reads a key whose name may be misspelt, or if it requires nothing
-/// although it follows a step on another key, and both keys change.
+/// Warns if the step at `index` is a read with either of these problems:
+///
+/// - No client writes its key, but a step writes another key in the namespace, which suggests a
+///   typo.
+/// - It follows a step on another key and both keys are written, yet it accepts any version.
 fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
     let step = &flow.steps[index];
     if step.kind != OpKind::Read {
@@ -88,7 +91,8 @@ fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
     ))
 }
 
-/// Whether any clients write this key of an item. Those without `steps` write all keys.
+/// Returns whether any client group writes `key`. Writers without `steps` cover every key in their
+/// namespace.
 fn is_written(case: &Case, key: ItemKey) -> bool {
     case.clients(key.origin).any(|clients| {
         clients.mix.write_fraction() > 0.0
@@ -98,7 +102,7 @@ fn is_written(case: &Case, key: ItemKey) -> bool {
     })
 }
 
-/// The key of a step: "`pages`", or "`index` in `site`".
+/// Formats a step's key for a message, such as "`pages`" or "`index` in `site`".
 fn describe_key(case: &Case, step: &FlowStep) -> String {
     let namespace = &case.namespaces[step.namespace].name;
     match &step.key_name {

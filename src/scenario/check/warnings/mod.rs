@@ -1,4 +1,4 @@
-//! Warnings about scenarios that are valid, but probably do not model what their author means.
+//! Lints for scenarios that are valid but probably don't model what the author intended.
 
 pub(crate) mod caches;
 pub(crate) mod faults;
@@ -12,27 +12,28 @@ pub(crate) mod workload;
 
 use crate::text::{Document, Notice, quoted};
 
-/// What follows the warnings, which decides how many are needed.
+/// Selects which warnings to emit, depending on whether the scenario is about to run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum WarningMode {
-    /// Nothing follows, so all warnings apply.
+    /// Emit all warnings, since the scenario won't be run.
     Check,
-    /// A run follows, which itself reports overload, exceeded limits, and impossible thresholds.
+    /// Omit overload, limit violations, and impossible thresholds, since the run itself reports
+    /// them.
     Run,
 }
 
 /// A warning about one case.
 pub(crate) struct Warning {
-    /// What the warning is about. The cases of a sweep show one warning for each subject, even if
-    /// the numbers in their texts differ. Users never see it.
+    /// An internal deduplication key. A sweep shows one warning per subject, even if the numbers in
+    /// `text` vary between cases.
     pub(crate) subject: String,
-    /// The dotted key that the warning points at.
+    /// The dotted scenario key to highlight in the source.
     pub(crate) key: String,
     pub(crate) text: String,
 }
 
 impl Warning {
-    /// Creates a warning that is grouped only with others of the same text.
+    /// Creates a warning that is deduplicated by its exact text.
     pub(crate) fn new(key: impl Into<String>, text: String) -> Warning {
         Warning {
             subject: text.clone(),
@@ -46,7 +47,7 @@ impl Warning {
     }
 }
 
-/// Returns the dotted key of a setting in a named table, such as `client.users.timeout`.
+/// Builds the dotted key for a setting in a named table, such as `client.users.timeout`.
 pub(crate) fn key_in(table: &str, name: &str, setting: &str) -> String {
     format!("{table}.{}.{setting}", quoted(name))
 }

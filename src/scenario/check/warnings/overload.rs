@@ -1,5 +1,5 @@
-//! Warns of servers and links whose offered load exceeds their capacity, and of servers that are
-//! billed without a capacity.
+//! Warns about capacity problems: overloaded servers and links, and billed machines with no
+//! capacity limit.
 
 use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::Case;
@@ -10,7 +10,7 @@ use edgelag_plan::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
 
 use super::{Warning, key_in};
 
-/// Warns of servers and links with an offered load of 1 or more at any time.
+/// Warns about servers and links whose offered load reaches their capacity at any point in a trial.
 pub(crate) fn overloads(case: &Case) -> Vec<Warning> {
     if case.limited_stations().next().is_none() && case.bandwidths.is_empty() {
         return Vec::new();
@@ -65,8 +65,8 @@ fn servers_key(case: &Case, station: StationIx) -> String {
     key_in("namespace", &case.namespaces[namespace].name, setting)
 }
 
-/// Warns of replicas whose servers are billed, but handle any load. Their price would look good at
-/// any traffic.
+/// Warns about replicas that are billed per machine but have unlimited capacity, which makes them
+/// look cheap at any traffic level.
 pub(crate) fn billed_without_capacity(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for namespace in &case.namespaces {
@@ -126,7 +126,7 @@ fn server_warning(
     ))
 }
 
-/// A warning if a fault slows servers down until the offered load exceeds their capacity.
+/// Warns if a slowdown fault pushes a station into overload.
 fn slow_server_warning(
     case: &Case,
     station: StationIx,

@@ -1,4 +1,4 @@
-//! Warns of distributions whose shape is uncertain, because only a few percentiles are given.
+//! Warns about duration distributions that have too few percentiles to pin down their shape.
 
 use edgelag_base::dist::{PercentileKey, Percentiles, Quantile};
 use edgelag_base::{Duration, Quantity};
@@ -6,12 +6,12 @@ use edgelag_base::{Duration, Quantity};
 use super::Warning;
 use crate::text::{Node, Table, element_key};
 
-/// No warning is given if the upper and lower bounds of the missing percentile differ by less than
-/// this factor.
+/// A missing percentile triggers a warning if its upper bound is at least this many times its lower
+/// bound.
 const BOUNDS_RATIO_LIMIT: f64 = 2.0;
 
-/// The warnings about all tables of times, such as `{ p50 = "12ms", p99 = "80ms" }`, in `node`.
-/// `path` is its dotted key, and empty for the whole scenario.
+/// Recursively lints the duration percentile tables in `node`, such as
+/// `{ p50 = "12ms", p99 = "80ms" }`. `path` is the node's dotted key, or empty for the root.
 pub(crate) fn percentile_warnings(node: &Node, path: &str) -> Vec<Warning> {
     let mut warnings = Vec::new();
     collect_warnings(node, path, &mut warnings);
@@ -21,7 +21,7 @@ pub(crate) fn percentile_warnings(node: &Node, path: &str) -> Vec<Warning> {
 fn collect_warnings(node: &Node, path: &str, warnings: &mut Vec<Warning>) {
     if let Some(items) = node.as_array() {
         for (index, item) in items.iter().enumerate() {
-            // Several steps can have the same key.
+            // Add the step number to the path, since several steps can set the same key.
             if path.rsplit('.').next() == Some("steps") {
                 collect_warnings(item, &format!("{path}.{}", element_key(index)), warnings);
             } else {
@@ -52,16 +52,15 @@ fn collect_warnings(node: &Node, path: &str, warnings: &mut Vec<Warning>) {
     }
 }
 
-/// A distribution of times that a scenario gives by its percentiles.
+/// A duration distribution specified by percentiles.
 struct PercentileTable {
-    /// In nanoseconds.
+    /// Percentile values, in nanoseconds.
     percentiles: Percentiles,
     has_mean: bool,
 }
 
 impl PercentileTable {
-    /// Reads the percentiles of a table. Returns `None` if the table is not a valid distribution of
-    /// times.
+    /// Parses `table`, returning `None` unless it is a valid duration distribution.
     fn parse(table: &Table) -> Option<PercentileTable> {
         let mut points = Vec::new();
         let mut mean = None;
@@ -84,15 +83,15 @@ impl PercentileTable {
         })
     }
 
-    /// A warning that names the most useful percentile to add. Returns `None` if the given
-    /// percentiles already determine it closely enough.
+    /// Suggests the most informative percentile to add. Returns `None` if the existing percentiles
+    /// already bound it tightly.
     fn warning(&self, path: &str) -> Option<String> {
         let missing = self.percentiles.suggest_percentile();
         if missing.upper_bound < BOUNDS_RATIO_LIMIT * missing.lower_bound {
             return None;
         }
 
-        // In percent, with at most three decimals: `p99.999`.
+        // Round to three decimal places, as in `p99.999`.
         let name = format!("p{}", (missing.q * 1e5).round() / 1e3);
         let consequence = if self.has_mean {
             None
@@ -115,8 +114,8 @@ impl PercentileTable {
     }
 }
 
-/// What depends on the mean of the distribution at `path`. `None` for network delays and the like,
-/// whose percentiles reach the results as they are.
+/// Names the metric that depends on the mean of the distribution at `path`. Returns `None` for
+/// settings such as network delays, whose percentiles carry straight through to the results.
 fn mean_dependent_metric(path: &str) -> Option<&'static str> {
     let is_below = |table: &str, keys: &[&str]| {
         path.split('.')
@@ -133,7 +132,7 @@ fn mean_dependent_metric(path: &str) -> Option<&'static str> {
     }
 }
 
-/// The time with two significant digits.
+/// Formats a duration to two significant digits.
 fn format_nanos(nanos: f64) -> String {
     Duration::from_nanos_f64(nanos).format_rounded(2)
 }

@@ -1,11 +1,11 @@
-//! Warnings about what the sample of a case shows only roughly.
+//! Warns about effects that sampling captures poorly.
 
 use edgelag_base::{NamespaceIx, Time};
 use edgelag_model::case::{Case, MetricName, Namespace};
 
 use super::{Warning, key_in};
 
-/// The warnings of a case; none without a sample.
+/// Returns the sampling warnings for `case`. An unsampled case has none.
 pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     if case.sample.is_none() {
@@ -18,8 +18,8 @@ pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns if caches fetch at the same moments, and a threshold depends on that. Each window begins
-/// with caches that are out of step.
+/// Warns if caches refresh in lockstep and a threshold or the objective depends on the resulting
+/// staleness. Sampling loses this effect because each window starts with desynchronized caches.
 fn lockstep_refresh_warning(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let namespace = &case.namespaces[index];
     if !namespace.has_caches() || !targets_typical_staleness(case) {
@@ -39,7 +39,7 @@ fn lockstep_refresh_warning(case: &Case, index: NamespaceIx) -> Option<Warning> 
     })
 }
 
-/// What makes all caches of a namespace fill at once, if anything does.
+/// Names the event, if any, that makes all of a namespace's caches fill simultaneously.
 fn refill_cause(namespace: &Namespace) -> Option<&'static str> {
     if namespace.has_faults {
         Some("a fault")
@@ -50,7 +50,7 @@ fn refill_cause(namespace: &Namespace) -> Option<&'static str> {
     }
 }
 
-/// Whether a threshold or the objective is about the mean or a percentile of `staleness`.
+/// Returns whether a threshold or the objective uses the mean or a percentile of `staleness`.
 fn targets_typical_staleness(case: &Case) -> bool {
     let threshold_metrics = case
         .thresholds

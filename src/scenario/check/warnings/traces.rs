@@ -1,4 +1,4 @@
-//! Warnings about traces that are replayed only in part, or probably not as their author means.
+//! Warns about traces that are only partially replayed or probably misinterpreted.
 
 use edgelag_base::Time;
 use edgelag_model::case::{Trace, TraceCounts};
@@ -6,13 +6,13 @@ use edgelag_model::workload::MANY_ROWS;
 
 use crate::text::escape;
 
-/// Maximum number of ignored columns that are listed.
+/// Maximum number of ignored columns to list in a warning.
 const MAX_LISTED_COLUMNS: usize = 20;
 
-/// A warning shows at most this many characters of the name of a column.
+/// Column names in a warning are truncated to this many characters.
 const MAX_COLUMN_LENGTH: usize = 40;
 
-/// The warnings about a trace. `clients` is the name of the population that replays it.
+/// Returns the warnings for a trace replayed by the client group named `clients`.
 pub(crate) fn trace_warnings(clients: &str, trace: &Trace, duration: Time) -> Vec<String> {
     let file = escape(&trace.file);
     let mut warnings = Vec::new();
@@ -40,11 +40,11 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, duration: Time) -> Ve
         ));
     }
 
-    // Short traces are mostly written by hand, so their TTLs and their early end are probably
-    // intended.
+    // Skip short traces. They are usually handwritten, so per-row TTLs and an early end are likely
+    // deliberate.
     if trace.counts.rows >= MANY_ROWS as u64 {
         warnings.extend(row_ttls_warning(&trace.counts, &file));
-        // A wrong unit would explain an early end.
+        // If the time unit looks wrong, an early end is just a symptom.
         if probable_unit.is_none() {
             warnings.extend(early_end_warning(&trace.counts, duration, &file));
         }
@@ -95,8 +95,7 @@ fn omitted_rows_warning(clients: &str, trace: &Trace, file: &str) -> Option<Stri
     if let Some(first_bad) = &trace.first_row_error {
         warning.push_str(&format!("; the first: {}", escape(first_bad)));
     }
-    // If most rows are after the end of the trial, the duration probably comes from a preset and
-    // was not chosen for this trace.
+    // A duration that cuts off most of the trace was probably inherited from a preset.
     if beyond > rows {
         let seconds = seconds_to_cover(end);
         warning.push_str(&format!(
@@ -110,7 +109,7 @@ fn is_or_are(count: u64) -> &'static str {
     if count == 1 { "is" } else { "are" }
 }
 
-/// Warns if more than 1% of the rows bring their own TTL.
+/// Warns if more than 1% of rows override the cache TTL.
 fn row_ttls_warning(counts: &TraceCounts, file: &str) -> Option<String> {
     let TraceCounts { rows, with_ttl, .. } = *counts;
     if with_ttl * 100 <= rows {
@@ -122,7 +121,7 @@ fn row_ttls_warning(counts: &TraceCounts, file: &str) -> Option<String> {
     ))
 }
 
-/// Warns if the trace covers less than half of a trial.
+/// Warns if the trace ends before the trial's halfway point.
 fn early_end_warning(counts: &TraceCounts, duration: Time, file: &str) -> Option<String> {
     let end = seconds_to_cover(counts.last_replayed_at);
     let duration = whole_seconds(duration);
@@ -135,7 +134,7 @@ fn early_end_warning(counts: &TraceCounts, duration: Time, file: &str) -> Option
     ))
 }
 
-/// The shortest duration, in whole seconds, that still includes a row at `time`.
+/// Returns the shortest trial duration, in whole seconds, that includes a row at `time`.
 fn seconds_to_cover(time: Time) -> u64 {
     whole_seconds(time) + 1
 }

@@ -1,4 +1,4 @@
-//! Warnings about workloads that distort the results.
+//! Warns about workload settings that skew the results.
 
 use std::sync::Arc;
 
@@ -10,21 +10,22 @@ use super::key_in;
 use crate::check::warnings::Warning;
 use crate::text::quoted;
 
-/// The share of the keys that count as the hottest.
+/// The fraction of keys, by popularity rank, that count as hot.
 const HOT_KEY_FRACTION: f64 = 0.01;
 
 const SECONDS_PER_DAY: f64 = 86_400.0;
 
-/// The measured time counts as whole days if it differs from them by at most this share.
+/// Relative tolerance for treating the measurement period as a whole number of days.
 const WHOLE_DAYS_TOLERANCE: f64 = 0.05;
 
-/// Warns if most writes go to the keys that are read most, only because the scenario does not
-/// choose the written keys.
+/// Warns if most writes hit the most-read keys only because `write_keys` defaults to the read
+/// distribution.
 pub(crate) fn hot_writes(case: &Case) -> Vec<Warning> {
     case.client_groups
         .iter()
         .filter(|clients| clients.writes_per_second() > 0.0)
-        // A flow that begins with a read writes that key; `write_keys` cannot choose another.
+        // Skip flows that start with a read. They write the key they read, regardless of
+        // `write_keys`.
         .filter(|clients| case.arrival_source(clients).writes_per_second() > 0.0)
         .filter_map(|clients| hot_writes_warning(case, clients))
         .collect()
@@ -53,12 +54,12 @@ fn hot_writes_warning(case: &Case, clients: &ClientGroup) -> Option<Warning> {
     })
 }
 
-/// The popularity of the keys that `clients` write, if reads use the same popularity by default.
-/// Returns `None` if the scenario chooses the written keys, or if no reads share the popularity.
+/// Returns the key distribution that this group's writes implicitly share with reads, or `None` if
+/// `write_keys` is set explicitly or no reads use that distribution.
 fn shared_popularity<'c>(case: &'c Case, clients: &'c ClientGroup) -> Option<&'c Popularity> {
     match (&clients.read_keys, &clients.write_keys) {
         (None, None) if clients.trace.is_none() => {
-            // Reads that follow a write use its key, whichever that is.
+            // Ignore reads that follow a write, since they reuse its key under any distribution.
             let has_readers = case.clients(clients.namespace).any(|readers| {
                 readers.read_keys.is_none()
                     && readers.reads_per_second() > 0.0
@@ -66,9 +67,9 @@ fn shared_popularity<'c>(case: &'c Case, clients: &'c ClientGroup) -> Option<&'c
             });
             has_readers.then(|| case.namespaces[clients.namespace].catalog.popularity())
         }
-        // With `at_home`, users are meant to read and write the same keys: their own.
+        // With `at_home`, the overlap is intentional: users read and write their own keys.
         (Some(read_keys), _) if read_keys.home.is_some() => None,
-        // If the scenario omits `write_keys`, both fields point to the same value.
+        // Pointer equality means that the scenario omitted `write_keys`.
         (Some(read_keys), Some(write_keys))
             if Arc::ptr_eq(read_keys, write_keys) && clients.reads_per_second() > 0.0 =>
         {
@@ -78,8 +79,7 @@ fn shared_popularity<'c>(case: &'c Case, clients: &'c ClientGroup) -> Option<&'c
     }
 }
 
-/// Warns of monthly costs that are extrapolated from a part of a day, although the traffic follows
-/// the time of day.
+/// Warns when monthly costs are extrapolated from a partial day of diurnal traffic.
 pub(crate) fn partial_day_cost_warnings(case: &Case) -> Vec<Warning> {
     let measurement_period = case.duration.since(case.warmup);
     let days = measurement_period.as_secs_f64() / SECONDS_PER_DAY;
@@ -108,7 +108,8 @@ pub(crate) fn partial_day_cost_warnings(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns of peaks that start during the warm-up, or that leave some clients unchanged.
+/// Warns if a peak starts during warm-up, and about closed-loop and trace clients, which peaks
+/// don't affect.
 pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
     let Some(first) = case.peaks.first() else {
         return Vec::new();
@@ -146,7 +147,7 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Whether the cost of a namespace depends on its traffic.
+/// Returns whether any part of a namespace's cost scales with traffic.
 fn has_usage_pricing(namespace: &Namespace) -> bool {
     let Some(price) = &namespace.price else {
         return false;

@@ -1,5 +1,5 @@
-//! Combinations of locations: `{ choose = 2, from = ["IAD", "FRA", "SIN"] }` stands for the three
-//! lists of two of these locations.
+//! Expands n-choose-k location sweeps, so users don't have to list every placement. For example,
+//! `{ choose = 2, from = ["IAD", "FRA", "SIN"] }` yields all three pairs.
 
 use std::collections::BTreeSet;
 
@@ -13,31 +13,31 @@ use crate::load::workloads::namespace_paths;
 use crate::spec::locations::{CombinationsSpec, LocationNames};
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Table, Value};
 
-/// The parameters of replication policies that name one of the replicas.
+/// Replication policy parameters that refer to specific replicas.
 const ROLES: [&str; 4] = ["primary", "leader", "witnesses", "arbiters"];
 
-/// Whether a table stands for combinations, and not for keys with lists.
+/// Returns true if `table` defines combinations rather than nested sweep axes.
 pub(super) fn is_combinations(table: &Table) -> bool {
     table.get("choose").is_some_and(Node::is_scalar)
 }
 
-/// The paths `namespace.NAME.replicas` whose values are combinations instead of a list.
+/// Returns the `namespace.NAME.replicas` paths that hold a combinations table instead of a list.
 pub(in crate::load) fn replica_combination_paths(document: &Document) -> Vec<String> {
     let mut paths = namespace_paths(document, &["replicas"]);
     paths.retain(|path| document.table(path).is_some_and(is_combinations));
     paths
 }
 
-/// The number of cases that combinations may multiply to.
+/// A cap on the sweep's total case count, which each combinations axis multiplies.
 #[derive(Clone, Copy)]
 pub(super) struct CaseBudget {
-    /// The number of cases of the sweep without these combinations.
+    /// The sweep's case count before this axis is added.
     pub(super) cases_so_far: u64,
     pub(super) limit: u64,
 }
 
-/// The lists that `node` stands for. Each begins with the locations of `plus`. The lists, and the
-/// locations within them, follow the order of `from`.
+/// Expands a combinations table into location lists, each starting with the `plus` locations. The
+/// order of `from` determines both the list order and the order within each list.
 pub(super) fn expand_combinations(
     node: &Node,
     budget: CaseBudget,
@@ -52,7 +52,7 @@ pub(super) fn expand_combinations(
         .collect())
 }
 
-/// A valid table of combinations.
+/// A validated `{ choose, from, plus }` table.
 pub(in crate::load) struct Combinations {
     pub(in crate::load) from: Vec<Spanned<String>>,
     pub(in crate::load) choose: usize,
@@ -75,12 +75,12 @@ impl Combinations {
         })
     }
 
-    /// `None` if there are too many to count.
+    /// Returns the number of combinations, or `None` on overflow.
     pub(in crate::load) fn count(&self) -> Option<u64> {
         binomial(self.from.len() as u64, self.choose as u64)
     }
 
-    /// The list of `plus` and of the locations at these positions of `from`.
+    /// Builds one location list: `plus`, followed by the `from` entries at `positions`.
     pub(in crate::load) fn list(&self, positions: &[usize]) -> Node {
         let chosen_locations = positions
             .iter()
@@ -98,7 +98,8 @@ impl Combinations {
     }
 }
 
-/// The locations that `from` stands for. A provider or territory leaves out those of `plus`.
+/// Resolves `from` to candidate locations. A provider or territory expands to its members, minus
+/// any listed in `plus`.
 fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnostic> {
     let span = spec.from.span();
     let group = match spec.from.get_ref() {
@@ -129,7 +130,8 @@ fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnosti
         .collect())
 }
 
-/// The same for all names of a built-in location.
+/// Resolves an alias for a built-in location to its canonical name. Other names pass through
+/// unchanged.
 fn canonical_name(name: &Spanned<String>) -> &str {
     match locations_named(name.get_ref())[..] {
         [location] => location.name,
@@ -175,7 +177,7 @@ fn check_distinct(plus: &[Spanned<String>], from: &[Spanned<String>]) -> Result<
     Ok(())
 }
 
-/// Checks the number of combinations before any of them is built.
+/// Checks the resulting case count against `budget` without enumerating the combinations.
 fn check_count(
     available: usize,
     choose: usize,
@@ -199,19 +201,19 @@ fn check_count(
     Err(Diagnostic::new_with_help(message, span.clone(), help).with_help(search_help))
 }
 
-/// The number of ways to choose `k` of `n` items, for `k` ≤ `n`; `None` if it is too large.
+/// Computes the binomial coefficient C(n, k), or returns `None` on overflow. Requires `k <= n`.
 fn binomial(n: u64, k: u64) -> Option<u64> {
     let mut count: u64 = 1;
     for step in 1..=k {
-        // This is the number of ways to choose `step` of `n - k + step`, so nothing is rounded.
+        // The quotient is C(n - k + step, step), so the division is exact.
         let next = u128::from(count) * u128::from(n - k + step) / u128::from(step);
         count = u64::try_from(next).ok()?;
     }
     Some(count)
 }
 
-/// Adds a help to errors in a case whose replicas are a combination, if the errors concern a
-/// replica that the policy names, such as its primary.
+/// Adds a hint to use `plus` if an error points at a replica role, such as `primary`. Call this for
+/// cases whose replicas come from a combination, which may omit that replica.
 pub(in crate::load) fn add_help_for_roles(errors: Diagnostics, document: &Document) -> Diagnostics {
     for path in namespace_paths(document, &["replication"]) {
         for policy in document.entries(&path) {

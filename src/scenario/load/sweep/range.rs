@@ -1,4 +1,5 @@
-//! Ranges in sweeps: `{ from = "10/s", to = "1000/s", steps = 7, scale = "log" }`.
+//! Expands sweep ranges such as `{ from = "10/s", to = "1000/s", steps = 7, scale = "log" }` into
+//! value lists.
 
 use std::ops::RangeInclusive;
 
@@ -11,21 +12,21 @@ const KEYS: [&str; 4] = ["from", "to", "steps", "scale"];
 const EXAMPLE: &str =
     "write a range as { from = \"10/s\", to = \"1000/s\", steps = 7, scale = \"log\" }";
 
-/// An `f64` represents every whole number up to this limit exactly.
+/// Every integer up to this magnitude is exactly representable as an `f64`.
 const MAX_EXACT_INTEGER: u64 = 1 << 53;
 
-/// The numbers of significant digits to try for intermediate values. The smallest number that keeps
-/// all values distinct is used.
+/// The precisions to try when rounding intermediate values. The lowest one that keeps all values
+/// distinct wins.
 const SIGNIFICANT_DIGITS: RangeInclusive<usize> = 3..=15;
 
-/// Whether a table is a range, and not a table of keys with lists.
+/// Returns true if `table` defines a range rather than nested sweep axes.
 pub(super) fn is_range(table: &Table) -> bool {
     KEYS.iter()
         .any(|key| table.get(key).is_some_and(Node::is_scalar))
 }
 
-/// The values of the range at `span`, in the notation of its ends. Messages call it the range of
-/// `path`.
+/// Expands a range table into values that use its endpoints' notation. `path` and `span` identify
+/// the range in errors.
 pub(super) fn expand_range(
     path: &str,
     table: &Table,
@@ -52,7 +53,7 @@ pub(super) fn expand_range(
         })
         .collect();
 
-    // The last value stays as it is written, even if its unit differs.
+    // Preserve the user's spelling of `to`, even if it uses a different unit than `from`.
     if let Some(to) = table.get("to").and_then(Node::as_str)
         && let Some(last) = values.last_mut()
     {
@@ -61,13 +62,14 @@ pub(super) fn expand_range(
     Ok(values)
 }
 
-/// The first and the last number of `"1..5"`.
+/// Parses a string such as `"1..5"` as an inclusive range.
 pub(super) fn integer_bounds(node: &Node) -> Option<RangeInclusive<i64>> {
     let (first, last) = node.as_str()?.split_once("..")?;
     Some(first.trim().parse().ok()?..=last.trim().parse().ok()?)
 }
 
-/// All integers of the range at `span`, including both ends.
+/// Expands `range` into one node per integer. Fails if the range is empty or has more than
+/// `max_steps` values.
 pub(super) fn expand_integers(
     range: RangeInclusive<i64>,
     span: &SourceRange,
@@ -95,7 +97,7 @@ pub(super) fn expand_integers(
     Ok(values.collect())
 }
 
-/// A range as it is written, before any check.
+/// A raw, unvalidated range table.
 struct RangeTable<'a> {
     /// The swept key.
     path: &'a str,
@@ -105,7 +107,7 @@ struct RangeTable<'a> {
 
 impl RangeTable<'_> {
     fn read(&self, max_steps: u64) -> Result<NumberRange, Diagnostics> {
-        // Errors in single keys are reported together.
+        // Validate every key before bailing out, so the user sees those errors all at once.
         let mut errors = self.unknown_key_errors();
         let from = ok_or_record(self.read_endpoint("from"), &mut errors);
         let to = ok_or_record(self.read_endpoint("to"), &mut errors);
@@ -135,7 +137,7 @@ impl RangeTable<'_> {
         Ok(range)
     }
 
-    /// The span of a key's value, or of the whole range if it has none.
+    /// Returns the span of the value at `key`, or the whole table's span if the key is missing.
     fn value_span(&self, key: &str) -> SourceRange {
         match self.table.get(key) {
             Some(value) => value.span.clone(),
@@ -262,7 +264,7 @@ impl RangeTable<'_> {
         Ok(())
     }
 
-    /// Rejects a linear range between whole numbers whose intermediate values are not whole.
+    /// Rejects a linear integer range whose step size is fractional.
     fn check_integer_steps(&self, range: &NumberRange) -> Result<(), Diagnostic> {
         if range.notation != Notation::Integer || range.scale != RangeScale::Linear {
             return Ok(());
@@ -273,12 +275,12 @@ impl RangeTable<'_> {
         } = *range;
         let distance = (to - from).abs() as u64;
         let intervals = steps as u64 - 1;
-        // Ranges with too few whole numbers are reported separately.
+        // `expand_range` reports ranges that have more steps than integers.
         if distance.is_multiple_of(intervals) || distance < intervals {
             return Ok(());
         }
 
-        // Suggest the largest smaller number of steps that gives whole numbers.
+        // Suggest the nearest lower step count that divides the range evenly.
         let fewer_intervals = (2..intervals)
             .rfind(|&fewer| distance.is_multiple_of(fewer))
             .unwrap_or(1);
@@ -295,7 +297,7 @@ impl RangeTable<'_> {
     }
 }
 
-/// Returns the value of `result`, or adds its error to `errors` and returns `None`.
+/// Converts `result` to an `Option`, pushing any error onto `errors`.
 fn ok_or_record<T>(result: Result<T, Diagnostic>, errors: &mut Vec<Diagnostic>) -> Option<T> {
     match result {
         Ok(value) => Some(value),
@@ -306,11 +308,11 @@ fn ok_or_record<T>(result: Result<T, Diagnostic>, errors: &mut Vec<Diagnostic>) 
     }
 }
 
-/// A range whose ends are in the same unit. It may ascend or descend.
+/// An ascending or descending range with both endpoints in the same unit.
 struct NumberRange {
     from: f64,
     to: f64,
-    /// The number of values, including both ends; at least 2.
+    /// The number of values, including both endpoints. Always at least 2.
     steps: usize,
     scale: RangeScale,
     notation: Notation,
@@ -318,22 +320,22 @@ struct NumberRange {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RangeScale {
-    /// Neighbors have equal differences.
+    /// The values form an arithmetic progression.
     Linear,
-    /// Neighbors have equal ratios.
+    /// The values form a geometric progression.
     Logarithmic,
 }
 
 impl NumberRange {
-    /// The numbers from one end to the other; `None` if rounding always makes some of them equal,
-    /// as in a range of integers with too many steps.
+    /// Generates the values at the lowest precision that keeps them distinct. Returns `None` if no
+    /// precision does, as in an integer range with too many steps.
     fn numbers(&self) -> Option<Vec<f64>> {
         SIGNIFICANT_DIGITS
             .map(|digits| self.rounded_numbers(digits))
             .find(|numbers| self.is_strictly_monotonic(numbers))
     }
 
-    /// Both ends as they are, and the numbers between them with `digits` significant digits.
+    /// Generates the values, rounding all but the endpoints to `digits` significant digits.
     fn rounded_numbers(&self, digits: usize) -> Vec<f64> {
         let intervals = self.steps - 1;
 
@@ -350,7 +352,7 @@ impl NumberRange {
         numbers
     }
 
-    /// The number at `fraction`, from 0 to 1, of the way between the ends.
+    /// Interpolates along the range's scale, mapping a `fraction` of 0 to `from` and 1 to `to`.
     fn interpolate(&self, fraction: f64) -> f64 {
         match self.scale {
             RangeScale::Linear => self.from + (self.to - self.from) * fraction,
@@ -380,7 +382,7 @@ mod tests {
         expand_range("x", table, &node.span, 100)
     }
 
-    /// The values as TOML, separated by spaces.
+    /// Expands `range` into space-separated TOML values.
     fn expand(range: &str) -> String {
         let values: Vec<String> = read(range).unwrap().iter().map(Node::to_inline).collect();
         values.join(" ")
@@ -400,7 +402,8 @@ mod tests {
         );
     }
 
-    /// Calculated by hand: 10 · 100^(k/6) is 10, 21.54, 46.42, 100, 215.4, 464.2, 1000.
+    /// Computed by hand: for k = 0 to 6, 10 · 100^(k/6) gives 10, 21.54, 46.42, 100, 215.4, 464.2,
+    /// and 1000.
     #[test]
     fn intermediate_values_keep_unit_and_three_digits() {
         assert_eq!(
@@ -429,8 +432,8 @@ mod tests {
         );
     }
 
-    /// Calculated by hand. Intermediate values have the unit of `from`; the last value is as
-    /// written.
+    /// The expected values were computed by hand. Intermediate values use the `from` unit, and `to`
+    /// is kept verbatim.
     #[test]
     fn endpoints_may_use_different_units() {
         assert_eq!(
@@ -455,7 +458,8 @@ mod tests {
         );
     }
 
-    /// 10 has the divisors 1, 2, 5 and 10; 1 to 12 are 11 apart.
+    /// A distance of 10 only splits evenly into 1, 2, 5, or 10 intervals. The distance from 12 to 1
+    /// is 11, which is prime.
     #[test]
     fn rejects_uneven_integer_steps() {
         let ascending = only_error("{ from = 0, to = 10, steps = 4 }");

@@ -1,4 +1,4 @@
-//! Parses the second half of a threshold: the operator, and the limit in the unit of the metric.
+//! Parses a threshold's comparison: the `< 50ms` in `read.p99 < 50ms`.
 
 use std::ops::Range;
 
@@ -10,8 +10,7 @@ use crate::resolve::thresholds::subject::ThresholdSubject;
 use crate::resolve::thresholds::syntax::{Lexeme, Scanner, ThresholdError};
 use crate::text::parse_quantity;
 
-/// Parses the rest of a threshold about `subject`, such as `< 50ms`, into the operator and the
-/// limit.
+/// Parses the remaining input, such as `< 50ms`, as an operator and a limit in `subject`'s unit.
 pub(super) fn parse_comparison(
     scanner: &mut Scanner,
     subject: &ThresholdSubject,
@@ -57,13 +56,13 @@ fn parse_operator(symbol: &Lexeme, scanner: &Scanner) -> Result<Operator, Thresh
     }
 }
 
-/// Whether the metric is a share and the limit is 100%, so that no result can exceed the limit.
+/// Returns whether `limit` is 100% on a metric that is measured as a fraction.
 fn is_hundred_percent(limit: f64, subject: &ThresholdSubject) -> bool {
     limit == 1.0 && subject.unit() == Unit::Fraction
 }
 
-/// Rejects `==` with any limit other than 0 or 100%. Results are random estimates, so no number of
-/// trials can show that they equal another value exactly.
+/// Allows `==` only against 0 or 100%. Metrics have sampling error, so no number of trials could
+/// confirm any other exact value.
 fn check_equality(
     limit: f64,
     subject: &ThresholdSubject,
@@ -82,7 +81,7 @@ fn check_equality(
         .help("otherwise use <, <=, > or >="))
 }
 
-/// Rejects inequalities that always or never hold.
+/// Rejects inequalities that are trivially true or false, such as `stale_rate >= 0`.
 fn check_inequality(
     operator: Operator,
     limit: f64,
@@ -108,7 +107,7 @@ fn check_inequality(
     Err(ThresholdError::new(range, message).help(help))
 }
 
-/// Parses a value in this unit. An error points at `range`.
+/// Parses `text` as a value in `unit`, reporting any error at `range`.
 pub(super) fn parse_limit(
     text: &str,
     range: Range<usize>,
@@ -117,8 +116,8 @@ pub(super) fn parse_limit(
     parse_value(text, unit).map_err(|input_error| {
         let error = ThresholdError::new(range, input_error.message);
         match input_error.help {
-            // The help puts its examples in quotes, as TOML requires. A value in a threshold has no
-            // quotes.
+            // The help text quotes its examples for TOML, but values inside a threshold are
+            // unquoted.
             Some(help) => error.help(help.replace('"', "")),
             None => error,
         }
@@ -126,7 +125,7 @@ pub(super) fn parse_limit(
 }
 
 fn parse_value(text: &str, unit: Unit) -> Result<f64, InputError> {
-    // 0 needs no unit.
+    // A bare zero is valid in any unit.
     if text == "0" {
         return Ok(0.0);
     }
@@ -172,7 +171,7 @@ fn parse_fraction(text: &str) -> Result<f64, InputError> {
     Ok(fraction)
 }
 
-/// Parses a finite number or percentage. The help of an error shows `example`.
+/// Parses a finite number, dividing by 100 if it ends in `%`. Suggests `example` on failure.
 fn parse_number(text: &str, example: &str) -> Result<f64, InputError> {
     let (digits, divisor) = match text.strip_suffix('%') {
         Some(digits) => (digits.trim_end(), 100.0),

@@ -1,4 +1,5 @@
-//! Resolves the labels in the braces of a threshold: `{namespace="kv", location="Frankfurt"}`.
+//! Validates and applies a threshold's label filters, such as
+//! `{namespace="kv", location="Frankfurt"}`.
 
 use edgelag_model::case::{
     Case, EACH_LOCATION, LocationFilter, MetricKey, MetricName, MetricSelector, Stage,
@@ -9,19 +10,19 @@ use edgelag_model::topology::find_location;
 use crate::resolve::thresholds::syntax::{LabelMatcher, Lexeme, ThresholdError};
 use crate::text::nearest;
 
-/// Maximum number of names that a line of help lists.
+/// Help messages truncate name lists to this length.
 const MAX_LISTED_NAMES: usize = 12;
 
 const LABEL_KEYS: [&str; 6] = ["namespace", "client", "location", "op", "tier", "during"];
 
-/// Stands for all namespaces, as in `summary.csv`.
+/// Matches all namespaces. `summary.csv` uses the same notation.
 const WILDCARD: &str = "*";
 
-/// What a threshold may name.
+/// The scope in which a threshold's names are resolved.
 pub(crate) struct ThresholdContext<'c> {
     pub(super) namespaces: Vec<&'c str>,
-    /// `None` if an earlier error kept the case from being resolved. Every name of a client, a
-    /// location or an incident is then accepted.
+    /// `None` if the case failed to resolve. Client, location, and incident names then go
+    /// unchecked.
     pub(super) case: Option<&'c Case>,
 }
 
@@ -45,14 +46,14 @@ impl<'c> ThresholdContext<'c> {
     }
 }
 
-/// The labels of a threshold, by their keys.
+/// A threshold's label matchers, at most one per key.
 #[derive(Default)]
 pub(super) struct ThresholdLabels<'t> {
     namespace: Option<LabelMatcher<'t>>,
     client: Option<LabelMatcher<'t>>,
     location: Option<LabelMatcher<'t>>,
     during: Option<LabelMatcher<'t>>,
-    /// It helps to determine the metric, so the caller resolves it.
+    /// `op` and `tier` are part of the metric key, so the caller resolves them.
     pub(super) op: Option<LabelMatcher<'t>>,
     pub(super) tier: Option<LabelMatcher<'t>>,
 }
@@ -81,12 +82,13 @@ impl<'t> ThresholdLabels<'t> {
         Ok(labels)
     }
 
-    /// The value of the label `location` as written, if there is one.
+    /// Returns the unresolved `location` label value, if any.
     pub(super) fn location(&self) -> Option<&str> {
         Some(&self.location.as_ref()?.value)
     }
 
-    /// Narrows a metric to what the labels select. `name` is what the threshold calls the metric.
+    /// Builds a selector that filters `metric` by these labels. Error messages refer to the metric
+    /// as `name`.
     pub(super) fn select(
         &self,
         metric: MetricKey,
@@ -147,7 +149,7 @@ impl<'t> ThresholdLabels<'t> {
     }
 }
 
-/// Checks that the label names a client with steps.
+/// Checks that the `client` label refers to a client group that defines `steps`.
 fn check_has_steps(
     client: &LabelMatcher,
     context: &ThresholdContext,
@@ -180,7 +182,8 @@ fn unknown_label_error(key: &Lexeme) -> ThresholdError {
     ThresholdError::new(key.range.clone(), format!("unknown label `{}`", key.text)).help(help)
 }
 
-/// The error for a label that the metric `name` does not have, as it always covers `extent`.
+/// Builds the error for a label that doesn't apply because metric `name` is only reported for
+/// `scope`.
 fn unsupported_label_error(label: &LabelMatcher, name: &str, scope: &str) -> ThresholdError {
     let message = format!("`{name}` is reported only for {scope}");
     ThresholdError::new(label.value_range.clone(), message)
@@ -241,7 +244,8 @@ fn resolve_time_filter(
     }
 }
 
-/// The error for a label whose value is none of the `known` names of this `kind` of thing.
+/// Builds a "the scenario has no `kind` ..." error that suggests the closest candidate, or lists
+/// the candidates if none is close.
 fn unknown_name_error(label: &LabelMatcher, kind: &str, candidates: &[&str]) -> ThresholdError {
     let help = if let Some(similar) = nearest(&label.value, candidates) {
         format!("did you mean `{similar}`?")

@@ -1,7 +1,7 @@
-//! Thresholds: limits that the results must meet, such as
+//! Parses thresholds, the SLOs that a case must meet, such as
 //! `stale_rate{location="Singapore"} < 0.1%`.
 //!
-//! The objective names its metric in the same way, so it is parsed here, too.
+//! `minimize`, `maximize`, and `show` use the same metric syntax, so this module handles them too.
 
 mod comparison;
 mod labels;
@@ -24,10 +24,11 @@ use syntax::{Scanner, ThresholdError, collapse_spaces, remove_spaces};
 pub(crate) use labels::ThresholdContext;
 pub(crate) use names::is_metric;
 
-/// Gives a case the thresholds, the objective and the metrics to show of its file.
+/// Parses the thresholds, objective, and `show` list in `file` and stores them in `case`.
 ///
 /// # Errors
-/// The first error of each threshold; if they have none, that of the objective or of `show`.
+/// Returns one error per invalid threshold. If all are valid, returns the first error in the
+/// objective or `show`.
 pub(crate) fn set_thresholds(
     case: &mut Case,
     file: &ScenarioFile,
@@ -50,10 +51,10 @@ pub(crate) fn set_thresholds(
     Ok(())
 }
 
-/// Parses the thresholds of a scenario and checks the names in them.
+/// Parses a scenario's thresholds and validates the names they reference.
 ///
 /// # Errors
-/// The first error of each threshold.
+/// Returns one error per invalid or duplicate threshold.
 pub(crate) fn parse_thresholds(
     texts: &[Spanned<String>],
     document: &Document,
@@ -91,7 +92,7 @@ pub(crate) fn parse_thresholds(
     Ok(thresholds)
 }
 
-/// Parses one text into a threshold for each metric that it limits.
+/// Parses one `require` entry, producing a threshold per matching metric.
 fn parse_threshold(
     text: &str,
     context: &ThresholdContext,
@@ -164,10 +165,10 @@ fn parse_objective(
     Ok(selector.clone())
 }
 
-/// Parses a metric as an objective names it, such as `write.p99{location="FRA"}`.
+/// Parses a metric selector, such as `write.p99{location="FRA"}`.
 ///
 /// # Errors
-/// Returns a message if `text` doesn't select exactly one metric in `case`.
+/// Fails unless `text` selects exactly one metric in `case`.
 pub fn parse_selector(text: &str, case: &Case) -> Result<MetricSelector, String> {
     parse_objective(text, &ThresholdContext::new(case)).map_err(ThresholdError::into_message)
 }

@@ -1,4 +1,4 @@
-//! Suggests the right name for a wrong one in a threshold.
+//! Generates "did you mean" suggestions for unknown metric names.
 
 use edgelag_model::case::{METRICS, MetricDefinition, MetricKey, OpLabel, Stat};
 
@@ -6,7 +6,7 @@ use crate::resolve::thresholds::labels::ThresholdContext;
 use crate::resolve::thresholds::syntax::{Lexeme, ThresholdError};
 use crate::text::nearest;
 
-/// Parts of other words for a metric, each with its name.
+/// Maps a substring of an unknown name to the metric that the user probably meant.
 const SYNONYMS: [(&str, &str); 15] = [
     ("stale_for", "staleness.max"),
     ("visible", "staleness.max"),
@@ -25,8 +25,8 @@ const SYNONYMS: [(&str, &str); 15] = [
     ("price", "cost"),
 ];
 
-/// Parts of words for the complement of a metric, with what to write instead. Replacing only the
-/// name would invert the threshold.
+/// Help messages for names that describe a metric's complement (availability instead of error
+/// rate), keyed by substring. A plain "did you mean" would invert the threshold.
 const COMPLEMENTS: [(&[&str], &str); 2] = [
     (
         &["availab", "success", "uptime"],
@@ -38,7 +38,8 @@ const COMPLEMENTS: [(&[&str], &str); 2] = [
     ),
 ];
 
-/// The operations that a word before a metric selects. `write` includes updates and deletes.
+/// Parses an operation prefix, such as the `read` in `read.p99`. `write` also covers updates and
+/// deletes.
 pub(super) fn parse_op_prefix(word: &str) -> Option<OpLabel> {
     match word {
         "read" => Some(OpLabel::READ),
@@ -69,13 +70,13 @@ fn help_for_complement(words: &str) -> Option<&'static str> {
     Some(help)
 }
 
-/// The metric that somebody who writes an unknown name probably means.
+/// Guesses which metric the user meant by `input`.
 fn suggest_metric(input: &str) -> Option<String> {
     if let Some((op, metric)) = input.split_once('_')
         && parse_op_prefix(op).is_some()
         && MetricDefinition::from_name(metric).is_some()
     {
-        // A latency needs a statistic.
+        // `read.latency` is invalid without a statistic, so suggest `read.p99`.
         let name = if metric == "latency" { "p99" } else { metric };
         return Some(format!("{op}.{name}"));
     }
@@ -102,8 +103,8 @@ fn find_synonym(words: &str) -> Option<&'static str> {
     Some(name)
 }
 
-/// The first name that `unknown` begins or contains as a whole: `stale_rate` for `stale`, and
-/// `cost` for `monthly_cost`.
+/// Finds the first name that extends `input` with more words (`stale` → `stale_rate`) or matches
+/// its trailing words (`monthly_cost` → `cost`).
 fn find_partial_match<'n>(input: &str, names: &[&'n str]) -> Option<&'n str> {
     names
         .iter()
@@ -111,10 +112,10 @@ fn find_partial_match<'n>(input: &str, names: &[&'n str]) -> Option<&'n str> {
         .find(|name| name.starts_with(&format!("{input}_")) || input.ends_with(&format!("_{name}")))
 }
 
-/// A better error for an invalid threshold that begins with a label from the tables of results. For
-/// `read p99`, the error suggests `read.p99`.
+/// Diagnoses two common mistakes in an invalid threshold: using a display label from the result
+/// tables (`read p99` for `read.p99`), and prefixing the metric with a namespace.
 ///
-/// Returns `None` if the text begins neither with a label of several words nor with a namespace.
+/// Returns `None` if neither applies, so that the caller can keep the original parse error.
 pub(super) fn diagnose_metric_name(
     text: &str,
     context: &ThresholdContext,
@@ -139,7 +140,8 @@ pub(super) fn diagnose_metric_name(
     let spaced = words.join(" ").to_lowercase().replace('_', " ");
     let name = match find_by_display_label(&spaced) {
         Some(metric) => metric.to_string(),
-        // A valid name before the error, as in `stale 1%`, needs no translation.
+        // Keep the original error if the name is valid, as in `stale_rate 1%`, or describes a
+        // complement.
         None if is_metric(words[0]) || help_for_complement(&spaced).is_some() => return None,
         None => suggest_metric(&spaced.replace(' ', "_"))?,
     };
@@ -147,13 +149,13 @@ pub(super) fn diagnose_metric_name(
     Some(error.help(format!("use `{name}`")))
 }
 
-/// Whether a word begins with the name of a metric or of an operation.
+/// Returns whether the first dot-separated segment of `word` is a metric or operation name.
 pub(crate) fn is_metric(word: &str) -> bool {
     let name = word.split('.').next().unwrap_or(word);
     parse_op_prefix(name).is_some() || MetricDefinition::from_name(name).is_some()
 }
 
-/// The metric that tables show under this label, which is in lower case and has no underscores.
+/// Looks up a metric by its display label. `label` must be lowercase, with no underscores.
 fn find_by_display_label(label: &str) -> Option<MetricKey> {
     let has_label = |metric: MetricKey| metric.label().replace('-', " ") == label.replace('-', " ");
     if let Some(metric) = MetricKey::all().find(|&metric| has_label(metric)) {

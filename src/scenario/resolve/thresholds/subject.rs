@@ -1,7 +1,8 @@
-//! Parses the first half of a threshold, which selects metrics.
+//! Parses a threshold's *subject*: the metric selector to the left of the operator.
 //!
-//! It has the form `OPERATION.METRIC{LABELS}.STATISTIC`, as in `read.error_rate.timed_out`. Only
-//! the metric is required, and `latency` can be left out after an operation: `read.p99`.
+//! The syntax is `OPERATION.METRIC{LABELS}.STATISTIC`, as in `read.error_rate.timed_out`.
+//! Everything but the metric is optional. After an operation, the metric defaults to `latency`, so
+//! `read.p99` works.
 
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{
@@ -16,11 +17,11 @@ use crate::resolve::thresholds::names::{
 use crate::resolve::thresholds::syntax::{LabelMatcher, Lexeme, Scanner, ThresholdError};
 use crate::text::suggestion;
 
-/// What a threshold limits.
+/// The metrics selected by a threshold's left-hand side.
 pub(super) struct ThresholdSubject {
-    /// The name of the metric as written.
+    /// The metric name as the user wrote it, for error messages.
     pub(super) name: String,
-    /// At least one. All have the same unit.
+    /// Never empty. All selected metrics have the same unit.
     pub(super) selectors: Vec<MetricSelector>,
 }
 
@@ -30,18 +31,18 @@ impl ThresholdSubject {
     }
 }
 
-/// The parts of the text of a subject.
+/// A parsed subject whose labels and statistic are still unresolved.
 struct RawSubject<'t> {
-    /// The name of the metric, or that of the operation if `latency` is left out.
+    /// The metric name, or the operation name when `latency` is implied.
     name: Lexeme<'t>,
-    /// The operations that stand before the metric.
+    /// The operation prefix, such as the `read` in `read.error_rate`.
     prefix: Option<OpLabel>,
     metric: &'static MetricDefinition,
     labels: ThresholdLabels<'t>,
     stat: Option<Lexeme<'t>>,
 }
 
-/// Parses a text that has a subject and no comparison.
+/// Parses `text` as a standalone subject, rejecting any trailing input.
 pub(super) fn parse_whole_subject(
     text: &str,
     context: &ThresholdContext,
@@ -58,7 +59,8 @@ pub(super) fn parse_whole_subject(
     Ok(subject)
 }
 
-/// Parses the name, the labels and the statistic. The labels may come before or after the latter.
+/// Parses a subject and resolves it to metric selectors. Accepts labels on either side of the
+/// statistic.
 pub(super) fn parse_subject(
     scanner: &mut Scanner,
     context: &ThresholdContext,
@@ -115,7 +117,8 @@ impl RawSubject<'_> {
         Ok(ops.into_iter().map(for_op).collect())
     }
 
-    /// The operations that the prefix or the label `op` selects, if there is either.
+    /// Resolves the `tier` label, operation prefix, or `op` label. Returns `None` if the subject
+    /// has none of them.
     fn resolve_op(&self, context: &ThresholdContext) -> Result<Option<OpLabel>, ThresholdError> {
         let metric = self.metric;
         if let Some(label) = &self.labels.tier {
@@ -156,11 +159,13 @@ impl RawSubject<'_> {
         }
     }
 
-    /// The statistic that the text names, or else the default one of the metric.
+    /// Resolves the statistic, falling back to the metric's default. Latency and flow time have no
+    /// default.
     fn resolve_stat(&self, context: &ThresholdContext) -> Result<Stat, ThresholdError> {
         let metric = self.metric;
         let available = metric.stats_at(self.labels.location());
-        // Without statistics for single locations, the label `location` gets an error of its own.
+        // If the metric has no per-location statistics, let `select` reject the `location` label
+        // later.
         let available = if available.is_empty() {
             metric.stats
         } else {
@@ -240,16 +245,16 @@ fn resolve_op_label(
     Err(ThresholdError::new(label.value_range.clone(), message).help(help))
 }
 
-/// Whether the rows of this operation cover all writes of the case. Otherwise the other kinds of
-/// writes would dilute a threshold about this one.
+/// Returns whether `op` is the only kind of write in the case. Only then can a threshold on `op`
+/// use the all-writes metric without being diluted by other writes.
 fn is_only_write_kind(op: OpLabel, context: &ThresholdContext) -> bool {
     let mut write_kinds = WRITE_KINDS.to_vec();
     write_kinds.retain(|&kind| performs(context, kind));
     matches!(write_kinds[..], [kind] if OpLabel::Op(kind) == op)
 }
 
-/// Removes the metrics about operations that the case does not have, unless none would remain:
-/// `error_rate` is no threshold for writes if nobody writes.
+/// Drops metrics for operations that the case never performs, but always keeps at least one. For
+/// example, `error_rate` checks only reads in a read-only workload.
 fn drop_unused_ops(metrics: &mut Vec<MetricKey>, context: &ThresholdContext) {
     let is_performed = |metric: &MetricKey| {
         metric.row_keys().iter().any(|key| match key.op {
@@ -271,7 +276,7 @@ fn performs(context: &ThresholdContext, kind: OpKind) -> bool {
     };
 
     case.client_groups.iter().any(|group| {
-        // The streams of traces and of flash crowds have mixes of their own.
+        // Trace and flash crowd streams override the group's mix.
         group.mix.fraction(kind) > 0.0
             || group
                 .streams

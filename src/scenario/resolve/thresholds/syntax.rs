@@ -1,4 +1,4 @@
-//! Splits the text of a threshold into its parts: `metric{label="value", …}.stat < bound`.
+//! Tokenizes threshold expressions: `metric{label="value", …}.stat < limit`.
 
 use std::ops::Range;
 
@@ -9,9 +9,9 @@ use crate::text::{Diagnostic, Document};
 
 const LABELS_HELP: &str = "write labels as {namespace=\"NAME\", location=\"NAME\", op=\"read\"}";
 
-/// An error in the text of a threshold.
+/// A parse or validation error in a threshold expression.
 pub(super) struct ThresholdError {
-    /// Where the error is, in bytes from the start of the threshold rather than of the scenario.
+    /// Byte range relative to the expression, not the scenario file.
     range: Range<usize>,
     message: String,
     help: Vec<String>,
@@ -26,19 +26,21 @@ impl ThresholdError {
         }
     }
 
-    /// Adds a line of help.
+    /// Appends a help line.
     pub(super) fn help(mut self, help: impl Into<String>) -> ThresholdError {
         self.help.push(help.into());
         self
     }
 
-    /// Joins the message and its help, for text that has no position in a scenario.
+    /// Flattens the message and help into one line, for input that didn't come from a scenario
+    /// file.
     pub(super) fn into_message(mut self) -> String {
         self.help.insert(0, self.message);
         self.help.join("; ")
     }
 
-    /// Places the error inside `text`, which is a string of `document`.
+    /// Converts this error to a diagnostic, mapping its range within `text` to a span in
+    /// `document`.
     pub(super) fn into_diagnostic(self, text: &Spanned<String>, document: &Document) -> Diagnostic {
         let span = document.span_within_string(&text.span(), text.get_ref(), &self.range);
         let mut diagnostic = Diagnostic::unlabeled(self.message, span);
@@ -47,24 +49,24 @@ impl ThresholdError {
     }
 }
 
-/// A piece of the text of a threshold, with its position. It is empty if the scanner found nothing.
+/// A token and its byte range in the expression. Empty if nothing matched.
 pub(super) struct Lexeme<'t> {
     pub(super) text: &'t str,
     pub(super) range: Range<usize>,
 }
 
-/// A label and the value that it selects: `op="read"`.
+/// A label filter, such as `op="read"`.
 pub(super) struct LabelMatcher<'t> {
     pub(super) key: Lexeme<'t>,
-    /// Without quotes and escapes.
+    /// The unquoted, unescaped value.
     pub(super) value: String,
     pub(super) value_range: Range<usize>,
 }
 
-/// Reads a text from left to right. Spaces are allowed before each part.
+/// A cursor over a threshold expression that skips whitespace before each token.
 pub(super) struct Scanner<'t> {
     text: &'t str,
-    /// The offset of the first byte that is not taken yet.
+    /// Byte offset of the remaining input.
     position: usize,
 }
 
@@ -73,7 +75,7 @@ impl<'t> Scanner<'t> {
         Scanner { text, position: 0 }
     }
 
-    /// Takes the name of a metric, or the operation before it.
+    /// Consumes a metric name or operation prefix.
     pub(super) fn take_name(&mut self) -> Result<Lexeme<'t>, ThresholdError> {
         let name = self.take_word("_");
         if name.text.is_empty() {
@@ -83,7 +85,7 @@ impl<'t> Scanner<'t> {
         Ok(name)
     }
 
-    /// Takes a dot and the name of a metric, if both follow.
+    /// Consumes `.METRIC` if it names a known metric. Otherwise, backtracks and returns `None`.
     pub(super) fn take_metric_after_dot(&mut self) -> Option<Lexeme<'t>> {
         let start = self.position;
         if self.take_char('.') {
@@ -96,7 +98,7 @@ impl<'t> Scanner<'t> {
         None
     }
 
-    /// Takes the labels in braces, if there are any. A comma may follow the last one.
+    /// Consumes an optional `{key=value, ...}` list, allowing a trailing comma.
     pub(super) fn take_labels(&mut self) -> Result<Vec<LabelMatcher<'t>>, ThresholdError> {
         let mut labels = Vec::new();
         if !self.take_char('{') {
@@ -114,7 +116,7 @@ impl<'t> Scanner<'t> {
         Ok(labels)
     }
 
-    /// Takes the statistic after a dot, if there is one. It may contain dots itself: `p99.9`.
+    /// Consumes an optional `.STATISTIC` suffix. The statistic can contain dots, as in `p99.9`.
     pub(super) fn take_stat(&mut self) -> Option<Lexeme<'t>> {
         if !self.take_char('.') {
             return None;
@@ -122,18 +124,18 @@ impl<'t> Scanner<'t> {
         Some(self.take_word("_."))
     }
 
-    /// Takes the characters of a comparison operator, whether they make a valid one or not.
+    /// Consumes a run of operator characters without validating the operator.
     pub(super) fn take_operator(&mut self) -> Lexeme<'t> {
         self.take_while(|c| "<>=!".contains(c))
     }
 
-    /// Takes the rest of the text, without surrounding spaces.
+    /// Consumes the remaining input and returns it trimmed.
     pub(super) fn take_remainder(&mut self) -> Lexeme<'t> {
         self.skip_spaces();
         self.take_bytes(self.rest().trim_end().len())
     }
 
-    /// The error "expected `what`". It points at the next character, or at the end of the text.
+    /// Builds an "expected ..." error that points at the next character or the end of input.
     pub(super) fn expected_error(&self, expected: &str) -> ThresholdError {
         let length = self.rest().chars().next().map_or(0, char::len_utf8);
         ThresholdError::new(
@@ -170,8 +172,8 @@ impl<'t> Scanner<'t> {
         })
     }
 
-    /// Takes the rest of the value that begins with the quote at `opening_quote`. `\"` and `\\`
-    /// stand for a quote and a backslash.
+    /// Consumes a string through its closing quote, unescaping `\"` and `\\`. The caller has
+    /// already consumed the quote at byte offset `opening_quote`.
     fn take_quoted_value(&mut self, opening_quote: usize) -> Result<String, ThresholdError> {
         let mut value = String::new();
         let mut chars = self.rest().char_indices();
@@ -209,7 +211,7 @@ impl<'t> Scanner<'t> {
         self.position = self.text.len() - self.rest().trim_start().len();
     }
 
-    /// Takes the next character if it is `expected`, and returns whether it was.
+    /// Skips whitespace, then consumes `expected` if it comes next. Returns `true` on a match.
     fn take_char(&mut self, expected: char) -> bool {
         self.skip_spaces();
         let is_next = self.rest().starts_with(expected);
@@ -219,7 +221,7 @@ impl<'t> Scanner<'t> {
         is_next
     }
 
-    /// Takes letters, digits and the characters in `extra`.
+    /// Consumes a run of characters that are alphanumeric or in `extra`.
     fn take_word(&mut self, extra: &str) -> Lexeme<'t> {
         self.take_while(|c| c.is_alphanumeric() || extra.contains(c))
     }
@@ -241,17 +243,17 @@ impl<'t> Scanner<'t> {
     }
 }
 
-/// Removes all white space outside quotes, so that two spellings of a threshold can be compared.
+/// Strips unquoted whitespace, so that thresholds that differ only in spacing compare equal.
 pub(super) fn remove_spaces(text: &str) -> String {
     replace_spaces(text, "")
 }
 
-/// Trims the text, and replaces each run of white space outside quotes with a single space.
+/// Trims `text` and collapses each run of unquoted whitespace to one space.
 pub(super) fn collapse_spaces(text: &str) -> String {
     replace_spaces(text, " ")
 }
 
-/// Trims the text, and replaces each run of white space outside quotes with `separator`.
+/// Trims `text` and substitutes `separator` for each run of unquoted whitespace.
 fn replace_spaces(text: &str, separator: &str) -> String {
     let mut normalized = String::new();
     let mut in_quotes = false;

@@ -1,4 +1,5 @@
-//! Defaults and short forms equal the long forms, and settings without an effect are errors.
+//! Checks that defaults and shorthands match their explicit forms, and that no-op settings are
+//! rejected.
 
 use indoc::formatdoc;
 

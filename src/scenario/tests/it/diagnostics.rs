@@ -1,4 +1,5 @@
-//! Errors and warnings of loading. Those tested through `edgelag check` are in the root package.
+//! Tests load-time errors and warnings. Tests that go through `edgelag check` live in the root
+//! package.
 
 mod capacity;
 mod warnings;

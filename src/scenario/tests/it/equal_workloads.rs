@@ -1,4 +1,4 @@
-//! Workloads are compared by their meaning, not by their text.
+//! Checks that workload comparison is semantic rather than textual: `22/s` equals `1320/min`.
 
 use snapbox::str;
 
@@ -29,7 +29,8 @@ start = "10s"
 for = "5s"
 "#;
 
-/// Compares the workload with itself after a replacement. Returns the error, if any.
+/// Loads `WORKLOAD` side by side with a copy edited by `replacements`. Returns the error message if
+/// the workloads differ or fail to load.
 fn compare_with(replacements: &[(&str, &str)]) -> Result<(), String> {
     let mut other = WORKLOAD.to_owned();
     for (original, replacement) in replacements {
@@ -71,11 +72,11 @@ fn equivalent_spellings_compare_equal() {
         (r#"locations.edges = ["FRA", "SIN"]"#, ""),
     ]);
 
-    // The system is no part of the workload.
+    // Replicas and caches belong to the system, so changing them leaves the workload equal.
     assert_equal(&[(r#"["IAD"]"#, "['FRA']\ncache.edge.ttl = '5s'")]);
 }
 
-/// The error lists the keys that differ, with both values as written, and no others.
+/// The error lists only the keys that differ, and quotes both values verbatim.
 #[test]
 fn differences_are_quoted_verbatim() {
     let error = compare_with(&[
@@ -100,7 +101,7 @@ fn differences_are_quoted_verbatim() {
     }
 }
 
-/// A group means what it contains.
+/// Location groups are compared by membership, not by name.
 #[test]
 fn detects_changed_group_membership() {
     let error = compare_with(&[(r#"["FRA", "SIN"]"#, r#"["SIN", "NRT"]"#)]).unwrap_err();

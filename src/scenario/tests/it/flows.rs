@@ -1,4 +1,5 @@
-//! Flows in settings, sweeps and bases, their warnings, and what else follows from their steps.
+//! Tests how flows load: overriding steps through flags, sweeps, and `extends`, plus the warnings,
+//! incidents, and start times derived from steps.
 
 use indoc::{formatdoc, indoc};
 
@@ -14,7 +15,7 @@ fn with_settings(text: &str, settings: &[&str]) -> Case {
     load_with(text, &settings).cases.remove(0)
 }
 
-/// The seconds for which the visitors' assets are kept.
+/// Returns the `keep` duration for the visitors' asset read, in seconds.
 fn keep_secs(case: &Case) -> f64 {
     let requirement = case.flows[1].steps[1].requirement.unwrap();
     requirement.keep.unwrap().as_secs_f64()
@@ -24,7 +25,7 @@ fn keep_secs_per_case(text: &str) -> Vec<f64> {
     load(text).cases.iter().map(keep_secs).collect()
 }
 
-/// The seconds before time zero at which the clients of each namespace begin.
+/// Returns how many seconds before time zero each namespace's clients start.
 fn lead_times(case: &Case) -> Vec<f64> {
     let namespaces = case.namespaces.iter();
     namespaces
@@ -71,7 +72,7 @@ fn every_path_form_can_address_steps() {
     );
 }
 
-/// Nothing of a preset's own operations may be left, not even its read-backs.
+/// Setting `steps` must remove all of the preset's operations, including its read-backs.
 #[test]
 #[ignore = "slow"]
 fn steps_replace_preset_operations() {
@@ -173,7 +174,8 @@ fn warns_about_misspelled_key_name() {
     );
 }
 
-/// Users who read back what they wrote say nothing about which keys are read most.
+/// A flow that reads and writes the same key says nothing about read popularity, so it must not
+/// trigger the warning.
 #[test]
 fn hot_write_warning_appears_once_and_only_if_actionable() {
     let skewed = UNCACHED_SITE.replace(
@@ -209,12 +211,11 @@ fn flow_burst_is_one_incident() {
     assert_eq!(incidents[0].locations.len(), 1);
 }
 
-/// A flow that waits for half the duration sends its second step at the full rate from time zero
-/// on: 5 a second. Without an early start it would be 2.5. The standard error is √(600) / 120 =
-/// 0.2.
+/// Flows start before time zero, so a step delayed by half the trial still runs at the full 5/s
+/// instead of averaging 2.5/s. The standard error is √600 / 120 = 0.2.
 #[test]
 fn flows_are_in_steady_state_at_time_zero() {
-    // The counts are those of the first namespace.
+    // `reads` counts only the first namespace, so the delayed step has to read `pages`.
     let text = UNCACHED_SITE.replace(
         r#"{ read = "pages" }, { read = "assets", keep = "1s" }"#,
         "{ read = 'assets' }, { read = 'pages', after = '30s' }",
@@ -223,8 +224,8 @@ fn flows_are_in_steady_state_at_time_zero() {
     assert!((rate - 5.0).abs() < 0.8, "{rate}");
 }
 
-/// The settling time is the wait, or the TTL and one second for the lag. The network adds less than
-/// a second.
+/// The expected lead time is either the step's delay or the TTL plus 1 s for lag. Network latency
+/// adds less than a second, which the test rounds off.
 #[test]
 fn only_flow_namespaces_share_start_time() {
     let text = formatdoc! {"

@@ -1,4 +1,4 @@
-//! The scenario generator must keep up with the scenario format.
+//! Checks that the scenario generator stays in sync with the scenario format.
 
 use edgelag_model::replication::ReplicationSpec;
 use edgelag_test_support::generator::Scenarios;

@@ -1,4 +1,4 @@
-//! Groups and territories wherever a scenario lists locations.
+//! Tests how groups (`edges`) and territories (`europe`) expand in location lists.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -10,7 +10,7 @@ use edgelag_test_support::cards;
 use edgelag_test_support::lab::{load, try_load};
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-/// Four edges, two of them in Europe, and a European region of a cloud provider.
+/// A scenario with four edges, two of them in Europe, and a replica in a European cloud region.
 const TEXT: &str = indoc! {"
     trials = 2
     duration = '9s'
@@ -32,7 +32,7 @@ fn replicas(text: &str) -> Vec<String> {
     names(case, &case.namespaces[0].placement.at)
 }
 
-/// A location that is also in a group appears once, at its first position.
+/// Expanding a group removes duplicate locations, keeping the first occurrence.
 #[test]
 fn lists_can_contain_groups() {
     let with = |list: &str| replicas(&TEXT.replace("['FRA', 'JFK', 'aws:eu-north-1']", list));
@@ -57,7 +57,8 @@ error: the group `edges` cannot contain itself
     );
 }
 
-/// A fault in a territory hits every location that the scenario uses there, also replicas.
+/// A territory-wide fault affects every location the scenario uses in that territory, including
+/// replica locations.
 #[test]
 fn territory_selects_scenario_locations() {
     for region in ["europe", "Europe"] {
@@ -80,8 +81,8 @@ fn territory_selects_scenario_locations() {
     assert_eq!(names(case, at), ["FRA", "aws:eu-north-1"]);
 }
 
-/// Each entry of a list gets the same share of the 9 operations per second. A territory divides its
-/// share among its cities, which become the default edges.
+/// The three list entries split the 9 ops/s evenly, so `JP` and `Tokyo` put 6 ops/s in Japan. A
+/// territory spreads its traffic over its cities, which become the default edges.
 #[test]
 fn territory_clients_expand_to_cities() {
     let text = TEXT
@@ -135,8 +136,8 @@ fn each_mistake_in_locations_gets_one_error() {
     ));
 }
 
-/// Systems with a full copy at each edge follow the edges of the workload, also if only its clients
-/// name them.
+/// A system that replicates to every edge uses the workload's edges, even when they are only
+/// implied by client locations.
 #[test]
 fn edge_replicas_follow_workload() {
     for system in ["workers-kv-instant", "vercel-edge-config", "turso-embedded"] {
@@ -162,7 +163,7 @@ fn edge_replicas_follow_workload() {
     }
 }
 
-/// The default locations of the presets are those of their published results.
+/// A preset defaults to the locations used in its published results.
 #[test]
 fn presets_keep_their_own_edges() {
     let expected = ["IAD", "SJC", "LHR", "FRA", "SIN", "NRT", "GRU", "SYD"];

@@ -1,4 +1,4 @@
-//! Several replicas in one location.
+//! Tests locations that host multiple replicas, or nodes (`FRA.1`, `FRA.2`, and so on).
 
 use indoc::formatdoc;
 
@@ -12,7 +12,7 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 const FIVE_NODES: &str = "{ Frankfurt = 3, Amsterdam = 2 }";
 const CONSTANT_RTT: &str = "network.rtt.constant = '20ms'";
 
-/// Writers in Frankfurt. `more` holds further top-level keys.
+/// Builds a scenario with writers in Frankfurt, appending `extra_keys` at the top level.
 fn scenario(replicas: &str, replication: &str, extra_keys: &str) -> String {
     formatdoc! {"
         trials = 2
@@ -92,8 +92,8 @@ fn clients_share_zone_with_first_node() {
     }
 }
 
-/// A write takes one round trip to the leader, and one from there to the third-nearest of the five
-/// members.
+/// Write latency is the client's round trip to the leader plus the leader's round trip to the
+/// third-nearest of the five members.
 #[test]
 fn commit_crosses_locations_only_with_minority_leader() {
     let led_by = |leader: &str| format!("consensus.leader = '{leader}'");
@@ -112,25 +112,26 @@ fn commit_crosses_locations_only_with_minority_leader() {
     assert_write_millis(&scenario(FIVE_NODES, &led_by("FRA"), CONSTANT_RTT), 1.55);
 }
 
-/// Without its learners, the group is the two nodes in Amsterdam.
+/// All three Frankfurt nodes become learners, leaving the two Amsterdam nodes as the only voters.
 #[test]
 fn location_role_applies_to_all_nodes() {
     let policy = "consensus = { leader = 'Amsterdam', learners = ['Frankfurt'] }";
     assert_write_millis(&scenario(FIVE_NODES, policy, CONSTANT_RTT), 21.55);
 }
 
-/// The coordinator waits for one other node of its location, or also for two nodes in Amsterdam.
+/// With `local` scope, the coordinator waits for one other Frankfurt node. With `each`, it also
+/// waits for both Amsterdam nodes.
 #[test]
 fn quorum_regions_default_to_locations() {
     let text = |scope| {
         let policy = format!("quorum = {{ r = 2, w = 2, scope = '{scope}' }}");
-        // Without this link, the latency would depend on the coordinator's zone.
+        // Zero out the client legs so that latency doesn't depend on the coordinator's zone.
         let link = "network.link = [{ legs = { request = '0s', response = '0s' } }]";
         scenario(FIVE_NODES, &policy, &format!("{CONSTANT_RTT}\n{link}"))
     };
     assert_write_millis(&text("local"), 1.55);
 
-    // The write reaches the second node through a relay, which adds half a round trip.
+    // Relaying the write to the second Amsterdam node adds half an inter-zone round trip.
     assert_write_millis(&text("each"), 20.0 + 1.55 / 2.0);
 }
 

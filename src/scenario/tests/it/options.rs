@@ -1,4 +1,4 @@
-//! The settings behind `--set`, `--vary` and `--regions`, and the cases that they make.
+//! Tests how `--set`, `--vary`, and `--regions` modify a scenario and expand it into cases.
 
 use indoc::{formatdoc, indoc};
 
@@ -16,7 +16,7 @@ fn load_preset(preset: &str, settings: &[Setting]) -> Scenario {
     try_load_with(&text, settings).unwrap_or_else(|error| panic!("{preset}: {error}"))
 }
 
-/// The value at a path in a case, as TOML.
+/// Returns the value at `path` in the given case, formatted as TOML.
 pub(super) fn value(scenario: &Scenario, case: usize, path: &str) -> String {
     let value = scenario.single_case(case).toml_at(path);
     value.unwrap_or_else(|| panic!("{path} is missing"))
@@ -45,7 +45,8 @@ fn equal_tier_ttls_vary_together() {
     }
 }
 
-/// Workers KV has `namespace.kv.limits`, but no top-level `limits`.
+/// `limits` must resolve to the top-level key, even though the Workers KV preset sets only
+/// `namespace.kv.limits`.
 #[test]
 fn top_level_key_is_never_suffix_matched() {
     let scenario = load_preset("workers-kv", &[Setting::from_set("limits.cases=7")]);
@@ -140,7 +141,7 @@ fn allows_ttl(adjustable: &str, ttl: &str) -> bool {
         .contains("system limit violated")
 }
 
-/// A service with a minimum TTL may still let reads bypass the cache.
+/// A zero TTL bypasses the cache, which a service may allow even if it enforces a minimum TTL.
 #[test]
 fn bypass_is_exempt_from_minimum_ttl() {
     assert!(allows_ttl("['ttl', 'bypass']", "0s"));
@@ -170,7 +171,7 @@ fn common_option_mistakes_suggest_fixes() {
     assert!(varied_key.contains("remove its list"), "{varied_key}");
 }
 
-/// The locations of the replicas of the first case, each once.
+/// Returns the first case's replica locations, deduplicated.
 fn replica_locations(scenario: &Scenario) -> Vec<&str> {
     let case = &scenario.cases[0];
     let placement = &case.namespaces[0].placement;
@@ -186,9 +187,9 @@ fn replica_locations(scenario: &Scenario) -> Vec<&str> {
     locations
 }
 
-/// The property of `--regions`, for every preset and for one to five locations: the result is
-/// valid, and either each location has a replica and all replicas are in the locations, or a note
-/// says what differs. The first location always has one.
+/// Applies `--regions` to every preset with up to five locations. The scenario must load and place
+/// a replica in the first location. Its replica locations must match the requested list exactly,
+/// unless a note explains the difference.
 #[test]
 #[ignore = "slow"]
 fn regions_relocates_every_preset_or_explains_mismatch() {
@@ -220,13 +221,13 @@ fn regions_relocates_every_preset_or_explains_mismatch() {
         }
     }
 
-    // A single location cannot hold what needs a second region; that is an error, not a silent
-    // change.
+    // Errors are expected with one location: a system that needs a second region is rejected
+    // instead of being silently changed.
     errors.retain(|error| !error.contains(" in 1: "));
     assert!(errors.is_empty(), "{errors:#?}");
 }
 
-/// A setting of the replication policy in the first case, as TOML.
+/// Returns the first case's replication setting at `key`, formatted as TOML.
 fn replication(scenario: &Scenario, key: &str) -> String {
     value(scenario, 0, &format!("namespace.kv.replication.{key}"))
 }
@@ -240,7 +241,7 @@ fn leaders_nodes_and_quorums_move_with_replicas() {
     let etcd = try_load_with(with_leader, std::slice::from_ref(&five)).unwrap();
     assert_eq!(replication(&etcd, "consensus.leader"), "\"SYD\"");
 
-    // Two of three is a majority, so it becomes three of five.
+    // A majority quorum stays a majority, so 2 of 3 scales to 3 of 5.
     let with_w =
         |preset| format!("extends = 'cards/{preset}.toml'\nnamespace.kv.replication.quorum.w = 2");
     let dynamo = try_load_with(&with_w("dynamo-quorum"), &[five]).unwrap();
@@ -258,7 +259,7 @@ fn leaders_nodes_and_quorums_move_with_replicas() {
         "{ Sydney = 3, gru = 3, JNB = 3 }"
     );
 
-    // A node keeps its role, and a location of witnesses takes the last location.
+    // Nodes keep their roles, and a witness-only location maps to the last requested region.
     let witness_node = indoc! {"
         namespace.kv.keys.count = 10
         namespace.kv.replicas = { IAD = 2, SJC = 1 }
@@ -269,7 +270,7 @@ fn leaders_nodes_and_quorums_move_with_replicas() {
     let witness = load_preset("spanner", &[regions("SYD,GRU,JNB")]);
     assert_eq!(replication(&witness, "consensus.witnesses"), r#"["JNB"]"#);
 
-    // Service times that are given by location.
+    // Per-location service times move with the replicas.
     let per_location = indoc! {"
         extends = 'cards/postgres-async.toml'
         site.store = { at = ['IAD', 'FRA', 'SIN'], service = '1ms' }"};
@@ -277,7 +278,8 @@ fn leaders_nodes_and_quorums_move_with_replicas() {
     assert_eq!(value(&postgres, 0, "site.store.at"), r#"["SYD", "GRU"]"#);
 }
 
-/// Everything about a case, except where in the text its values were written.
+/// Returns the case's `Debug` output with source spans stripped, so cases loaded from different
+/// text can be compared.
 pub(crate) fn debug_without_spans(case: &Case) -> String {
     let text = format!("{case:?}");
     let mut parts = text.split("span: ");

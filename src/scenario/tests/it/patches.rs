@@ -1,4 +1,5 @@
-//! Parent files, variants, sweeps and flags are all patches, and mean the same.
+//! Checks that an edit has the same effect whether it comes from `extends`, a variant, a sweep, or
+//! a flag. All four are applied as patches.
 
 use std::collections::BTreeSet;
 
@@ -30,14 +31,14 @@ const BASE: &str = indoc! {"
     for = '20s'
 "};
 
-/// A way to change the scenario `base.toml`: a file that extends it, and flags.
+/// One way to patch `base.toml`: a child scenario file plus command-line flags.
 struct Route {
     name: &'static str,
     text: String,
     settings: Vec<Setting>,
 }
 
-/// Every way to give `key` this value.
+/// Returns one route for each mechanism that can set `key` to `value`.
 fn routes(key: &str, value: &str) -> Vec<Route> {
     let quoted_key = Value::from(key);
     let route = |name, lines: String, settings| Route {
@@ -69,7 +70,8 @@ fn routes(key: &str, value: &str) -> Vec<Route> {
     ]
 }
 
-/// Asserts that all routes give the same case, or that all fail. Returns the merged scenario.
+/// Asserts that the routes either all produce the same case or all fail. Returns the merged
+/// scenario, or `None` if they fail.
 #[track_caller]
 fn assert_routes_agree(base: &str, key: &str, value: &str, other_files: &Files) -> Option<Table> {
     let files = |name: &str| match name {
@@ -89,7 +91,8 @@ fn assert_routes_agree(base: &str, key: &str, value: &str, other_files: &Files) 
         let case = result.as_ref().ok().map(|scenario| {
             let mut case = scenario.cases[0].clone();
             case.label.clear();
-            // The cases of a run share its limit on operations.
+            // Ignore the operation limit, which is split across cases and so varies with the case
+            // count.
             case.limits.operations = 0;
             debug_without_spans(&case)
         });
@@ -113,7 +116,7 @@ fn lookup<'t>(table: &'t Table, path: &str) -> Option<&'t Value> {
     inner.fold(table.get(first), |value, key| value?.get(key))
 }
 
-/// The expected values follow from the rules in the guide.
+/// The expected values come from the guide's merge rules.
 #[test]
 fn tables_merge_and_everything_else_replaces() {
     let no_files = |_: &str| Err("there are no files".to_owned());
@@ -136,7 +139,7 @@ fn tables_merge_and_everything_else_replaces() {
             "client.users.access",
             "{ p50 = '3ms', p99 = '20ms' }",
         ),
-        // A short form is a table, too.
+        // A shorthand expands to a table before merging.
         (
             "namespace.kv.keys.size",
             "'1kB'",
@@ -149,7 +152,7 @@ fn tables_merge_and_everything_else_replaces() {
             "namespace.kv.service",
             "{ read = '4ms', write = '9ms' }",
         ),
-        // Other choices.
+        // Selecting a different enum variant replaces the old one.
         (
             "namespace.kv.replication.multi-primary",
             "{}",
@@ -162,7 +165,7 @@ fn tables_merge_and_everything_else_replaces() {
             "",
             "{ constant = '1ms' }",
         ),
-        // Lists, weights and empty tables.
+        // Lists, weights, and empty tables replace the old value.
         ("client.users.at", "['FRA']", "", "['FRA']"),
         (
             "client.users.at",
@@ -184,19 +187,19 @@ fn tables_merge_and_everything_else_replaces() {
     }
 }
 
-/// The settings of a generated scenario, without those that variants cannot change.
+/// Returns the scenario's key-value pairs, skipping any that a variant can't override.
 fn assignments(sample: &GeneratedScenario) -> Vec<(String, String)> {
     let text = sample.text();
     let pairs = text.lines().filter_map(|line| line.split_once(" = "));
     pairs
         .filter(|(key, _)| key.contains('.') && !key.starts_with("limits"))
-        // Weights can only be changed together, so their paths are errors.
+        // Weights must be replaced as a whole, so setting just one is an error.
         .filter(|(key, _)| !key.contains(".mix.") && !key.contains(".at."))
         .map(|(key, value)| (key.to_owned(), value.to_owned()))
         .collect()
 }
 
-/// Each scenario is edited with settings of the one before it.
+/// Patches each random scenario with settings taken from the previous one.
 #[test]
 fn routes_agree_on_random_edits() {
     let mut edits: Vec<(String, String)> = Vec::new();
@@ -211,7 +214,7 @@ fn routes_agree_on_random_edits() {
     assert!(valid > 30, "{valid}");
 }
 
-/// All keys that the format defines, at any depth.
+/// Returns every key name in the scenario schema, at any depth.
 fn key_names() -> Vec<String> {
     fn collect(schema: &serde_json::Value, names: &mut BTreeSet<String>) {
         names.extend(
@@ -238,7 +241,7 @@ fn key_names() -> Vec<String> {
     names.into_iter().collect()
 }
 
-/// The scenario with its first table in `section` called `name`. References to it stay as they are.
+/// Renames the table `old` in `section` to `name`, if it exists. Does not update references to it.
 fn rename_table(mut scenario: Table, section: &str, old: &str, name: &str) -> Table {
     if let Some(Value::Table(tables)) = scenario.get_mut(section)
         && let Some(table) = tables.remove(old)
@@ -248,7 +251,8 @@ fn rename_table(mut scenario: Table, section: &str, old: &str, name: &str) -> Ta
     scenario
 }
 
-/// The `upper` scenario merged into the `lower` one, and then changed by a short key.
+/// Merges `child` over `parent`, then applies a `--set` with an abbreviated key. Returns `None` on
+/// error.
 fn merge(parent: &Table, child: &Table) -> Option<Table> {
     let text = format!("extends = 'base.toml'\n{child}");
     let parent = parent.to_string();
@@ -259,7 +263,8 @@ fn merge(parent: &Table, child: &Table) -> Option<Table> {
     Some(merged.ok()?.parse().unwrap())
 }
 
-/// Asserts that it does not matter whether a table is renamed before or after two scenarios merge.
+/// Asserts that renaming a table to `name` gives the same result before or after a merge. Returns
+/// whether the merge succeeded.
 fn assert_renaming_commutes(parent: &Table, child: &Table, name: &str) -> bool {
     let before = merge(parent, child);
     for section in ["client", "namespace", "fault"] {
@@ -283,7 +288,7 @@ fn assert_renaming_commutes(parent: &Table, child: &Table, name: &str) -> bool {
     before.is_some()
 }
 
-/// A client called `site` once made `mix` merge instead of replace.
+/// Regression test: naming a client `site` caused its `mix` to be merged instead of replaced.
 #[test]
 #[ignore = "slow"]
 fn schema_keys_are_safe_as_table_names() {
@@ -319,7 +324,8 @@ fn renaming_commutes_with_random_merges() {
     assert!(valid > 10, "{valid}");
 }
 
-/// A key with one letter doubled gets a single error, and pasting its suggestion fixes the file.
+/// Doubling a key's first letter must produce exactly one error, which suggests the original
+/// spelling.
 #[test]
 fn misspelled_key_gets_one_error_with_correct_suggestion() {
     let mut corrections = 0;
@@ -337,7 +343,7 @@ fn misspelled_key_gets_one_error_with_correct_suggestion() {
         let typo = format!("{}{last}", &last[..1]);
         let text = text.replace(&format!("{key} = "), &format!("{parent}.{typo} = "));
         let Err(error) = load("s.toml", text.as_bytes(), &[], &|name| sample.open(name)) else {
-            // The key was a name.
+            // The key is a user-chosen name, so any spelling is valid.
             return;
         };
         let error = error.to_string();
@@ -387,7 +393,7 @@ fn cases_are_cross_product_of_variants_and_axes() {
     assert_eq!(value(&scenario, 2, "namespace.kv.cache.edge.ttl"), "\"1s\"");
 }
 
-/// `why` loads a run again from the text that is stored with its results.
+/// `why` relies on this round trip to reload a run from the merged TOML saved with its results.
 #[test]
 fn merged_sweep_toml_round_trips() {
     let text = format!("{BASE}[sweep]\nttl = ['1s', '2s']\nnegative = [true, false]");
@@ -405,7 +411,7 @@ fn merged_sweep_toml_round_trips() {
     );
 }
 
-/// Each of these would silently mean something other than it seems to.
+/// If accepted, these edits would silently do something the user didn't intend.
 #[test]
 fn rejects_misleading_edits() {
     let sweep = "[sweep]\n'cache.edge' = [{ ttl = '1s', coalesce = true }, { ttl = '2s', coalesce = false }]";

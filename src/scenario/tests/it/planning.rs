@@ -1,5 +1,5 @@
-//! What planners write: total rates, peaks, choices of replicas, and users who read their own
-//! writes.
+//! Tests the capacity-planning settings: total rates, peaks, replica combinations, and users who
+//! read their own writes.
 
 mod combinations;
 mod own_writes;
@@ -8,8 +8,8 @@ mod total_rates;
 
 use edgelag_test_support::lab::try_load;
 
-/// A store in Frankfurt and users in four locations. The text ends in the table of the users, who
-/// have no traffic yet.
+/// A scenario with a store in Frankfurt and users in four locations. It ends inside
+/// `[client.users]` so that tests can append the traffic settings.
 const FOUR_CITIES: &str = r#"
 trials = 2
 duration = "60s"
@@ -24,7 +24,7 @@ at = "edges"
 namespace = "kv"
 "#;
 
-/// The messages about an invalid scenario.
+/// Loads an invalid scenario and returns its error messages. Panics if loading succeeds.
 #[track_caller]
 fn load_errors(text: &str) -> String {
     try_load(text, "time,key\n1,a\n").expect_err("the scenario is invalid")

@@ -1,4 +1,4 @@
-//! The presets: each can be combined with any workload, names its sources, and reproduces published
+//! Checks that every preset works with any workload, cites its sources, and reproduces published
 //! values.
 
 mod consistency;
@@ -34,7 +34,7 @@ fn find(name: &str) -> &'static Preset {
     preset.unwrap_or_else(|| panic!("no preset `{name}`"))
 }
 
-/// The results of a preset with settings.
+/// Runs the named preset with `settings` applied and returns the result for the last case.
 fn run_preset(name: &str, settings: &[&str]) -> CaseResult {
     lab::run_all(&load(find(name), settings))
         .pop()
@@ -68,9 +68,9 @@ fn every_preset_runs() {
     }
 }
 
-/// A setting of another kind replaces the distribution of the preset. By hand: the last replica has
-/// a write 1 s and less than 200 ms of network delay after its commit. The lag of the preset takes
-/// at most 6 ms.
+/// Overriding the lag with a different distribution type discards the preset's distribution, which
+/// tops out at 6 ms. A write should reach the last replica 1 s after commit, plus under 200 ms of
+/// network delay.
 #[test]
 fn override_replaces_preset_distribution() {
     let settings = [
@@ -84,7 +84,7 @@ fn override_replaces_preset_distribution() {
     assert!((1.0..1.2).contains(&staleness), "{staleness} s");
 }
 
-/// The systems in the table of published configurations, and their presets.
+/// Maps each system in the published-configurations table to the presets that model it.
 const SYSTEMS: &[(&str, &[&str])] = &[
     ("Workers KV 2025", &["workers-kv"]),
     ("Workers KV Instant", &["workers-kv-instant"]),
@@ -150,17 +150,17 @@ fn every_system_has_preset() {
     );
 }
 
-/// The maximum time in seconds until the last location serves a write: a TTL that counts from the
-/// origin, a period, or a published limit.
+/// Checks the p99 time until the last location serves a write. Each limit is in seconds and comes
+/// from a TTL measured from the origin, a sync interval, or a published bound.
 #[test]
 #[ignore = "slow"]
 fn writes_are_visible_everywhere_within_published_limits() {
     let limits = [
-        // 60 s for cached copies. Fetches in progress add a moment.
+        // The 60 s cache TTL, plus slack for in-flight fetches.
         ("workers-kv", 61.0),
         // "Up to 10 seconds" (Vercel).
         ("vercel-edge-config", 10.0),
-        // A syncInterval of 60 s plus network delay; 300 s (the TTL in dns).
+        // Turso's 60 s `syncInterval` and the 300 s DNS TTL, plus network delay.
         ("turso-embedded", 60.5),
         ("dns", 300.5),
     ];
@@ -175,8 +175,8 @@ fn writes_are_visible_everywhere_within_published_limits() {
     }
 }
 
-/// Systems with a typical time but no published limit: the share of locations that serve a write by
-/// then.
+/// Some vendors publish a typical propagation time instead of a bound. For those systems, we check
+/// the fraction of locations that serve a write within that time.
 #[test]
 #[ignore = "slow"]
 fn most_writes_are_visible_within_typical_times() {
@@ -200,7 +200,7 @@ fn most_writes_are_visible_within_typical_times() {
     }
 }
 
-/// The share of pairs of write and location that serve the write this many seconds after its
+/// Returns the fraction of (write, location) pairs where the write is visible `elapsed_secs` after
 /// commit.
 fn visible_fraction(result: &CaseResult, elapsed_secs: f64) -> f64 {
     let last_point = result
@@ -211,9 +211,9 @@ fn visible_fraction(result: &CaseResult, elapsed_secs: f64) -> f64 {
     last_point.map_or(0.0, |point| point.estimate.value)
 }
 
-/// TAO, USENIX ATC 2013: the lag of a replica is below 1 s for 85% of the time, 3 s for 99%, 10 s
-/// for 99.8%. These shares of 15,000 writes at two replicas must have arrived by then, and few
-/// more.
+/// The TAO paper (USENIX ATC 2013) reports replication lag under 1 s 85% of the time, under 3 s 99%
+/// of the time, and under 10 s 99.8% of the time. With 15,000 writes and two backups, the simulated
+/// fractions should match these or slightly exceed them.
 #[test]
 fn primary_backup_lag_matches_tao() {
     let settings = [
@@ -235,8 +235,8 @@ fn primary_backup_lag_matches_tao() {
     }
 }
 
-/// The outage of 2025-06-12, in which 90.22% of the requests failed. The TTL was chosen to
-/// reproduce this share during the outage.
+/// During the Workers KV outage on 2025-06-12, 90.22% of requests failed. The scenario's TTL was
+/// fitted to that error rate.
 #[test]
 #[ignore = "slow"]
 fn kv_outage_reproduces_published_error_rate() {
@@ -247,12 +247,12 @@ fn kv_outage_reproduces_published_error_rate() {
     assert!((error_rate - 0.9022).abs() < 0.01, "{error_rate}");
 }
 
-/// Published limits of latency in milliseconds, at p50 or another percentile.
+/// Checks read latency percentiles against published limits, given in milliseconds.
 #[test]
 #[ignore = "slow"]
 fn read_latencies_match_published_limits() {
     let limits = [
-        // Often below 1 ms, p99 15 ms; p50 4 ms, p99 10 ms.
+        // Vercel: often under 1 ms, and 15 ms at p99. Cosmos DB: 4 ms at p50 and 10 ms at p99.
         ("vercel-edge-config", "p50", 1.0),
         ("vercel-edge-config", "p99", 15.0),
         ("cosmos-session", "p50", 4.0),
@@ -268,8 +268,7 @@ fn read_latencies_match_published_limits() {
     }
 }
 
-/// Purges: half of them complete worldwide within 150 ms (Cloudflare), or 150 ms on average
-/// (Fastly).
+/// Cloudflare reports a median global purge time under 150 ms. Fastly reports a mean of 150 ms.
 #[test]
 #[ignore = "slow"]
 fn purge_times_match_published_values() {
@@ -282,7 +281,7 @@ fn purge_times_match_published_values() {
     assert!((140.0..160.0).contains(&mean), "{mean} ms");
 }
 
-/// Users with a token never see an older state than before.
+/// A session token prevents a user from reading anything older than what they've already seen.
 #[test]
 #[ignore = "slow"]
 fn tokens_preserve_session_guarantees() {
@@ -297,7 +296,7 @@ fn tokens_preserve_session_guarantees() {
         }
     }
 
-    // Without tokens there are violations.
+    // As a control, a preset without tokens does violate read-your-writes.
     let result = run_preset(
         "primary-backup",
         &["trials=2", "client.users.sessions.users=3"],
@@ -305,7 +304,7 @@ fn tokens_preserve_session_guarantees() {
     assert!(result.read("read_your_writes_violations", "rate").value > 0.001);
 }
 
-/// Updates with compare-and-set: nearly all succeed, some after retries, and none is lost.
+/// Most compare-and-set updates succeed despite contention, though some need retries.
 #[test]
 fn compare_and_set_updates_succeed() {
     let result = run_preset("dynamodb-mrsc", &["trials=2", "namespace.kv.keys.count=10"]);

@@ -1,4 +1,4 @@
-//! Replay of traces.
+//! Tests for replaying recorded traces as client traffic.
 
 mod cdn_logs;
 mod formats;
@@ -30,7 +30,7 @@ fn history(scenario: &Scenario) -> History {
     first_history(&scenario.cases[0])
 }
 
-/// All operations of a trial as a text, for comparisons.
+/// Runs the first trial and formats its operations as a string, so that runs can be compared.
 fn dump_records(scenario: &Scenario) -> String {
     format!("{:?}", history(scenario).records)
 }
@@ -39,7 +39,7 @@ fn location<'s>(scenario: &'s Scenario, record: &Record) -> &'s str {
     &scenario.cases[0].locations[record.location].name
 }
 
-/// The history of a trial as a trace.
+/// Exports a trial's history as a CSV trace.
 fn export_trace(scenario: &Scenario, history: &History) -> String {
     let mut csv = "time,location,operation,key\n".to_owned();
     for record in &history.records {
@@ -52,12 +52,13 @@ fn export_trace(scenario: &Scenario, history: &History) -> String {
     csv
 }
 
-/// The trace contains everything random. Each operation therefore starts and ends at the same time
-/// and location, and returns or writes the same version with the same staleness and cause.
+/// The trace captures all of the run's randomness. Every replayed operation should therefore match
+/// the original in start time, end time, location, version, staleness, and staleness cause.
 #[test]
 fn replaying_history_reproduces_run() {
     let clients = "arrivals.poisson = \"90/s\"\nmix = { read = 0.9, write = 0.08, delete = 0.02 }";
-    // A choice among equally near replicas would be random, too. So each location has its own.
+    // Give every location a local replica, because ties between equidistant replicas are broken at
+    // random.
     let with_replicas = |clients| world(clients).replace("\"IAD\"]", "\"SIN\", \"SJC\"]");
     let synthetic = load(&with_replicas(clients));
     let before = history(&synthetic);
@@ -85,7 +86,7 @@ fn replaying_history_reproduces_run() {
     }
 }
 
-/// An operation that a row of a trace has started.
+/// An operation started by a trace row.
 #[derive(Debug, PartialEq)]
 struct ReplayedOp<'s> {
     nanos: u64,
@@ -107,9 +108,10 @@ fn replayed_ops(scenario: &Scenario) -> Vec<ReplayedOp<'_>> {
         .collect()
 }
 
-/// By hand: a column mapping, milliseconds, a start time, a scale of two, operation names of other
-/// systems, quotes, a byte order mark and Windows line ends. Keys are numbered by first appearance
-/// after the start, and equal times keep their order.
+/// Covers column mapping, millisecond timestamps, a start time, operation aliases, quoting, a byte
+/// order mark, and CRLF line endings. Keys are numbered in order of first appearance after the
+/// start time, and rows with equal timestamps stay in file order. The expected values were derived
+/// by hand.
 #[test]
 fn parses_configured_format() {
     let trace = "\u{feff}op, when ,where,\"the key\",rest\r\nget,900,FRA,early,\r\n\
@@ -138,7 +140,7 @@ fn parses_configured_format() {
     });
     assert_eq!(replayed_ops(&scenario), expected);
 
-    // The last row begins at 118 s.
+    // The last row falls at 118 s, after the trial ends.
     let warnings = scenario.warnings().join("\n");
     assert!(
         warnings.contains("clients `users` replay 4 of the 6 rows of `t.csv`: 1 is before"),
@@ -158,8 +160,8 @@ the column `rest` of `t.csv` is ignored
     );
 }
 
-/// Without a location column, locations are random with weights 3 to 1. Without an operation
-/// column, all rows are reads. The trial begins with the first row.
+/// With no location column, locations are drawn from the 3:1 weights in `at`. With no operation
+/// column, every row is a read. The trial starts at the first row's timestamp.
 #[test]
 fn missing_columns_use_defaults() {
     let mut trace = "time,key\n".to_owned();
@@ -185,8 +187,8 @@ fn missing_columns_use_defaults() {
     assert!((in_frankfurt - 6_000.0).abs() < 4.0 * standard_deviation);
 }
 
-/// Keys have their first size in the trace. By hand, 3 · 10 + 2 · 7 bytes in 90 s come from the
-/// replicas, because nothing is cached.
+/// The first size listed for a key wins. Caching is off, so the replicas serve 3 · 10 + 2 · 7 = 44
+/// bytes over the 90 s.
 #[test]
 fn key_sizes_come_from_trace() {
     let trace = indoc! {"
@@ -203,7 +205,6 @@ fn key_sizes_come_from_trace() {
     assert_eq!(result.namespaces[0].all.origin_bytes, 44);
 }
 
-/// Of a hundred errors, ten are shown.
 #[test]
 fn at_most_ten_invalid_rows_are_shown() {
     let mut trace = "time,location,key\n".to_owned();
@@ -247,7 +248,8 @@ fn load_error(clients: &str, trace: &str) -> String {
     try_load(&world(clients), trace).expect_err("it is invalid")
 }
 
-/// Ignored columns are listed with their number. `op` is recognized as the operation.
+/// A warning names the ignored columns. `op` is an alias for `operation`, so it's ignored only when
+/// both are present.
 #[test]
 fn ignored_columns_are_reported() {
     let load =
@@ -279,7 +281,6 @@ fn ignored_columns_are_reported() {
     );
 }
 
-/// An unbalanced quote affects only its own line.
 #[test]
 fn unclosed_quote_affects_only_one_line() {
     let trace = indoc! {r#"
@@ -445,8 +446,8 @@ error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
     );
 }
 
-/// Removes the rows of the trace from memory, as if there were too many. Trials then read the file
-/// again.
+/// Drops the trace's in-memory rows, as if the trace were too large to keep. This forces trials to
+/// stream the file.
 fn force_streaming(mut scenario: Scenario) -> Scenario {
     let trace = scenario.cases[0].client_groups[0]
         .trace
@@ -456,8 +457,8 @@ fn force_streaming(mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-/// With and without locations and TTLs, and with rows before the start and after the end of the
-/// trial.
+/// Covers traces with and without location and TTL columns, including rows that fall before and
+/// after the trial.
 #[test]
 fn streaming_matches_in_memory_replay() {
     for columns in ["time,key,op", "time,key,op,ttl", "time,key,op,ttl,location"] {
@@ -477,7 +478,7 @@ fn streaming_matches_in_memory_replay() {
             trace.push('\n');
         }
 
-        // Only rows in memory can be spread.
+        // Turn off timestamp spreading, which only in-memory replay supports.
         let text = world(r#"trace = { file = "t.csv", start = "9", resolution = "0s" }"#);
         let in_memory = dump_records(&load_with_file(&text, &trace));
         let from_file = dump_records(&force_streaming(load_with_file(&text, &trace)));
@@ -490,11 +491,12 @@ fn streaming_matches_in_memory_replay() {
     }
 }
 
-/// A scenario whose trace is [`ONE_ROW`] while it is loaded, and another text afterward.
+/// Loads a scenario whose trace file contains [`ONE_ROW`] at load time and `new_contents` on every
+/// later read.
 fn with_changing_trace(new_contents: &'static str) -> Scenario {
     let open_count = Arc::new(AtomicU32::new(0));
     let file = SourceFile::new(move || {
-        // Loading reads the file once.
+        // The loader opens the file exactly once.
         let is_loading = open_count.fetch_add(1, Ordering::Relaxed) == 0;
         let text = if is_loading { ONE_ROW } else { new_contents };
         Ok(Box::new(text.as_bytes()))
@@ -503,7 +505,6 @@ fn with_changing_trace(new_contents: &'static str) -> Scenario {
         .expect("it is right")
 }
 
-/// If the file has another row when read again, an error is reported.
 #[test]
 fn trace_modified_after_load_reports_error() {
     for new_contents in [
@@ -528,7 +529,6 @@ fn trace_modified_after_load_reports_error() {
     }
 }
 
-/// A compressed trace gives the same history as its text.
 #[test]
 fn gzipped_trace_matches_plain_text() {
     let mut trace = "time,location,key,operation\n".to_owned();
@@ -552,7 +552,6 @@ fn gzipped_trace_matches_plain_text() {
     assert!(dump_records(&scenario) == dump_records(&plain));
 }
 
-/// Two traces of one namespace share their keys.
 #[test]
 fn traces_in_same_namespace_share_keys() {
     let text = world(r#"trace = { file = "a.csv", start = "0" }"#)
@@ -575,7 +574,6 @@ fn traces_in_same_namespace_share_keys() {
     assert_eq!(ops, [("read", 0), ("write", 1), ("read", 1)]);
 }
 
-/// The committed trace equals the output of its script.
 #[test]
 #[ignore = "needs Python 3"]
 fn committed_trace_matches_generator_output() {

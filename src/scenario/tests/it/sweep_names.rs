@@ -1,4 +1,4 @@
-//! Values of a sweep have short, distinct names, which the scenario can choose.
+//! Checks that sweep values get short, unique labels, and that a scenario can supply its own.
 
 use edgelag_scenario::Scenario;
 use edgelag_test_support::fixtures::workloads::FOUR_POINT_SWEEP;
@@ -34,7 +34,8 @@ fn values_can_have_names() {
     assert_eq!(scenario.axes[0].numbers, [2.0, 9.0]);
 }
 
-/// These lists have the same beginning and the same end, so they look alike in a narrow table.
+/// The two long lists differ only in the middle, so a narrow table column would make them look
+/// identical.
 #[test]
 fn long_unnamed_values_are_numbered() {
     let lists = ["LHR", "CDG"]

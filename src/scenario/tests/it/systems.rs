@@ -1,4 +1,4 @@
-//! `system` in a namespace, and `--on`.
+//! Tests for selecting a system with a namespace's `system` key or the `--on` flag.
 
 use indoc::indoc;
 
@@ -10,7 +10,7 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use super::options::{debug_without_spans, labels, regions, try_load_with, value};
 
-/// The workload, with these lines in its namespace.
+/// Returns `WORKLOAD` with `lines` added to its namespace table.
 fn with_store(lines: &str) -> String {
     WORKLOAD.replace(
         "[namespace.preferences]",
@@ -18,8 +18,8 @@ fn with_store(lines: &str) -> String {
     )
 }
 
-/// Everything of a case that does not depend on its store. Locations are numbered in the order of
-/// their first use, so they are given by name.
+/// Formats the store-independent parts of a case for comparison. Locations appear by name because
+/// their IDs depend on first-use order.
 fn describe_workload(case: &Case) -> String {
     let mut text = format!(
         "{:?}",
@@ -99,8 +99,8 @@ fn variants_sweeps_and_flags_are_equivalent() {
     );
 }
 
-/// By hand: a key is read 0.12 times per TTL, and the share of hits is 0.12 / 1.12. A hot spot in
-/// the preset once made that 36%.
+/// With uniform popularity, each key gets 0.12 reads per TTL, for a hit ratio of 0.12 / 1.12.
+/// Regression test: a hot spot inherited from the preset used to raise the ratio to 36%.
 #[test]
 fn preset_keeps_key_popularity_uniform() {
     let result = lab::run(indoc! {"
@@ -140,7 +140,8 @@ fn namespaces_can_have_different_systems() {
     assert_eq!(labels(&varied), ["etcd", "dynamo-quorum"]);
 }
 
-/// The system is the lowest layer, even if a later layer names it.
+/// A system's settings always have the lowest precedence, even when a later layer selects the
+/// system.
 #[test]
 fn removed_system_table_stays_removed() {
     let flags = [
@@ -266,8 +267,8 @@ fn region_notes_are_deduplicated() {
     );
 }
 
-/// IAD and aws:us-east-1 are one location, but each system knows only one of them. A fault can name
-/// both.
+/// `IAD` and `aws:us-east-1` are the same location, but each system uses only one of the names. A
+/// fault triggers a warning unless it lists both.
 #[test]
 fn warns_when_fault_omits_region_alias() {
     for (at, expected) in [("'IAD'", 1), ("['IAD', 'aws:us-east-1']", 0)] {
@@ -284,7 +285,8 @@ fn warns_when_fault_omits_region_alias() {
     }
 }
 
-/// Spanner has the key `consensus.reads`, and DynamoDB a price for `writes`.
+/// Both short keys could be ambiguous: Spanner defines `consensus.reads`, and DynamoDB defines a
+/// `writes` price.
 #[test]
 fn short_key_reads_sets_sole_client_rate() {
     let flags = [

@@ -1,4 +1,4 @@
-//! What the names in thresholds stand for.
+//! Tests how names in threshold expressions resolve to metrics.
 
 use edgelag_model::case::{
     LocationFilter, METRICS, MetricKey, MetricName, Operator, Stat, Threshold,
@@ -33,8 +33,8 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
         .map_err(|error| error.to_string())
 }
 
-/// The property behind "names in the table are not names in thresholds": whatever a table shows can
-/// be required, by its name; and its label is that name, or leads to it.
+/// Users copy names from result tables into thresholds. Every metric must therefore resolve by
+/// name, and a table label that differs from the name must produce an error that suggests it.
 #[test]
 fn metrics_are_discoverable_by_name_and_label() {
     let percentiles = [
@@ -52,14 +52,14 @@ fn metrics_are_discoverable_by_name_and_label() {
                 &[&format!("{} == 0", metric.label())],
                 EXACT,
             ));
-            // The count and the rate of lost writes share a label.
+            // The lost-write count and rate have the same label.
             let name = name.replace("lost_writes.rate", "lost_writes");
             assert!(message.contains(&format!(" `{name}`")), "{message}");
         }
     }
 }
 
-/// The name that a result file gives to a threshold's metric selects that metric again.
+/// Metric names round-trip: the name written to a result file parses back to the same metric.
 #[test]
 #[ignore = "slow"]
 fn every_summary_row_works_as_threshold() {
@@ -78,8 +78,8 @@ fn every_summary_row_works_as_threshold() {
     }
 }
 
-/// The name that a user took from an earlier table. The suggestion was `t_visibility`, which the
-/// scenario does not measure.
+/// Regression test: a user copied a name from an older table, and the error suggested
+/// `t_visibility`, which the scenario doesn't measure.
 #[test]
 fn staleness_synonyms_suggest_staleness_max() {
     for threshold in [
@@ -124,7 +124,8 @@ fn name_selects_operations_and_statistic() {
     );
 }
 
-/// Many writes that succeed must not hide the few updates that the threshold is about.
+/// A threshold on updates must count only updates. Otherwise, the many successful writes would mask
+/// their failures.
 #[test]
 fn update_threshold_excludes_other_writes() {
     let mixed = EXACT.replace("write = 0.1", "write = 0.09, update = 0.01");
@@ -138,7 +139,8 @@ fn update_threshold_excludes_other_writes() {
     assert_eq!(threshold.limit, 0.01);
 }
 
-/// With only the name replaced, the threshold would ask for the opposite.
+/// The suggestion has to flip the operator and limit too. Swapping only the metric name would
+/// invert the threshold's meaning.
 #[test]
 fn complement_suggestion_inverts_limit() {
     for (threshold, expected) in [
@@ -151,8 +153,8 @@ fn complement_suggestion_inverts_limit() {
     }
 }
 
-/// Thresholds have no names of their own: each starts with a metric of `summary.csv`, after an
-/// operation if there is one.
+/// Thresholds reuse the metric names in `summary.csv`, with an optional operation prefix. Latency
+/// is the exception, since it has shorthands like `read.p99`.
 #[test]
 fn threshold_names_match_result_files() {
     for metric in MetricKey::all() {
@@ -182,7 +184,7 @@ fn suggestions_preserve_meaning() {
     }
 }
 
-/// `error_rate < 1` would pass unless everything fails.
+/// Taken literally, `error_rate < 1` would pass unless every request failed.
 #[test]
 fn rejects_missing_percent_sign() {
     let message = error(&with_thresholds(&["error_rate < 1"], EXACT));
@@ -223,7 +225,7 @@ fn flags_add_thresholds_and_replace_objective() {
     assert!(objective.minimize);
     assert_eq!(objective.selector.metric, MetricKey::STALE_RATE);
 
-    // The marker is below the name, although the threshold has quotes.
+    // The carets must line up with the bad name even though the threshold contains quotes.
     let invalid_flag = Setting::require(&[r#"stale_rate{location="SNI"} < 1%"#.to_owned()]);
     let message = load_with(&text, invalid_flag).unwrap_err();
     assert!(message.contains("--require:1:31"), "{message}");

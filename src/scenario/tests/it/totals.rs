@@ -1,4 +1,5 @@
-//! Rates and counts are totals over a client's locations, and `traffic` scales them.
+//! Checks that rates and counts are totals across a client group's locations, and that `traffic`
+//! scales them.
 
 use indoc::formatdoc;
 
@@ -6,7 +7,7 @@ use edgelag_model::case::ClientGroup;
 use edgelag_model::workload::ArrivalProcess;
 use edgelag_test_support::lab::{assert_near, load, reads, trial, try_load};
 
-/// Clients in three locations.
+/// Builds scenario TOML with one client group spread over three locations.
 fn scenario_toml(top_level: &str, client: &str) -> String {
     formatdoc! {"
         duration = '60s'
@@ -27,7 +28,7 @@ fn error(top_level: &str, client: &str) -> String {
     try_load(&scenario_toml(top_level, client), "time,key\n1,a\n").unwrap_err()
 }
 
-/// Each form says 10 operations per second, on average over the minute.
+/// Every form below averages 10 operations per second over the 60 s trial.
 #[test]
 fn all_traffic_forms_are_totals() {
     for form in [

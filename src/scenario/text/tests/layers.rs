@@ -1,4 +1,4 @@
-//! Assignments from the command line, and documents as text.
+//! Tests `--set` overrides and TOML round-tripping.
 
 use edgelag_base::{Bandwidth, Rate};
 
@@ -105,8 +105,8 @@ p = 1e-9
     );
 }
 
-/// A Zipf exponent of -0.0 used to cause an endless loop. The test compares debug output, because
-/// `==` ignores the sign of zero.
+/// Regression test: a Zipf exponent of -0.0 caused an infinite loop. Since `-0.0 == 0.0`, the test
+/// compares `Debug` output.
 #[test]
 fn normalizes_negative_zero() {
     let parse = |zero: &str| {

@@ -1,9 +1,9 @@
-//! The exact error messages.
+//! Checks the exact text of parse and deserialization errors.
 
 use super::model::ToyScenario;
 use crate::text::Document;
 
-/// Parses the bytes and returns the error message.
+/// Loads `bytes` as a `ToyScenario` and returns the rendered error. Panics if the input is valid.
 #[track_caller]
 fn error_message(bytes: &[u8]) -> String {
     let document = match Document::from_bytes("s.toml", bytes) {

@@ -1,4 +1,4 @@
-//! Tests from text to text. The expected texts are derived from the input by hand.
+//! End-to-end parser tests. The expected output is derived by hand from the input.
 
 mod layers;
 mod messages;

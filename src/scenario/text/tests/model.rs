@@ -1,5 +1,5 @@
-//! A toy scenario for the tests. It has each shape that the deserializer supports: structs, maps,
-//! lists, enums with and without values, spanned values, and types with checks of their own.
+//! A toy schema that exercises everything the deserializer supports: structs, maps, lists, unit and
+//! data-carrying enum variants, spanned values, and custom validation.
 
 use std::collections::BTreeMap;
 

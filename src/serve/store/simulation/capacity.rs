@@ -1,4 +1,4 @@
-//! The limits that the scenario sets for a whole namespace: `limits.keys` and `limits.data`.
+//! Enforces the scenario's namespace-wide storage limits, `limits.keys` and `limits.data`.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +11,7 @@ use crate::store::error::StoreError;
 use crate::store::values::Usage;
 
 impl Simulation<'_> {
-    /// Checks that the namespace of an entry point stays within its limits after the puts among
-    /// `operations`.
+    /// Checks that the puts in `operations` wouldn't push the namespace over its storage limits.
     pub(super) fn check_capacity(
         &self,
         entry_point: &EntryPoint,
@@ -37,7 +36,7 @@ impl Simulation<'_> {
             bytes: sizes.values().sum(),
         };
 
-        // Counting visits all keys, so it is done only near a limit.
+        // An exact count scans every key, so try a cheap upper bound first.
         let values = &self.values[entry_point.namespace];
         let retained_usage = values.retained_usage();
         let upper_bound = Usage {

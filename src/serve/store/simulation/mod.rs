@@ -1,4 +1,5 @@
-//! The thread of a session: begins operations from outside, lets time pass, and returns values.
+//! Bridges real clients and a simulated trial. Each session's thread injects client operations,
+//! advances simulated time, and responds with the stored values.
 
 mod capacity;
 mod operations;
@@ -22,57 +23,56 @@ use crate::store::recording::Recorder;
 use crate::store::resources::{MemoryLimit, Quota};
 use crate::store::values::{Content, Values};
 
-/// With a manual clock, a list or a stale read takes at least this long. Otherwise a loop that
-/// waits for a new value would get the old one from its cache forever.
+/// Minimum simulated time that a list or stale read consumes under a manual clock. Without it, a
+/// client polling for a new value would hit the same stale cache entry forever.
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The trial of a session, with its values.
+/// A session's live trial and the values its clients have stored.
 pub(super) struct Simulation<'s> {
     live: LiveTrial<'s>,
     scenario: &'s ServedScenario,
     clock: Clock,
-    /// By namespace.
+    /// One value store per namespace.
     values: Vec<Values>,
-    /// Shared by all sessions.
+    /// The byte quota for stored values, shared by all sessions.
     value_quota: Quota,
     memory: MemoryLimit,
     lists: ListCache,
     log: Log,
     recorder: Recorder<'s>,
     in_progress: Vec<Batch>,
-    /// In order of their ends.
+    /// Pending clock advances, sorted by target time.
     advances: Vec<Advance>,
-    /// Values whose version is not known yet.
+    /// Puts that are still waiting for a version.
     pending_values: Vec<PendingValue>,
-    /// The records of the last puts and deletes of each key, the newest first.
+    /// Record indices of each key's recent puts and deletes, newest first.
     recent_writes: BTreeMap<(NamespaceIx, KeyId), VecDeque<usize>>,
 }
 
-/// Operations that began together.
+/// Operations that were submitted together and share one reply.
 struct Batch {
     entry_point: EntryPoint,
     operations: Vec<InFlightOp>,
     reply: Reply<Vec<CompletedOp>>,
 }
 
-/// An operation in progress.
 struct InFlightOp {
-    /// The number of its record in the trial.
+    /// Index of the operation's record in the trial.
     record: usize,
     key: String,
-    /// Its name in the log.
+    /// The operation name to log: `get`, `put`, or `delete`.
     action: &'static str,
-    /// Whether a cache had the key.
+    /// Whether the key was cached when the operation started.
     is_hit: bool,
 }
 
-/// A request to move time forward.
+/// A pending request to advance the clock.
 struct Advance {
     until: Time,
     reply: Reply<ClockState>,
 }
 
-/// A value that is being put.
+/// A put's value, held until the simulator assigns the write a version.
 struct PendingValue {
     record: usize,
     content: Arc<Content>,
@@ -103,7 +103,7 @@ impl<'s> Simulation<'s> {
         }
     }
 
-    /// Answers requests until nobody can send more.
+    /// Serves requests until every sender has been dropped.
     pub(super) fn run(mut self, requests: &Receiver<StoreRequest>) -> Result<(), CliError> {
         loop {
             let request = requests.recv_timeout(self.idle_timeout());
@@ -114,7 +114,8 @@ impl<'s> Simulation<'s> {
                 Err(RecvTimeoutError::Disconnected) => return Ok(()),
             }
 
-            // Record first: a client may ask for an explanation as soon as it has its response.
+            // Record before responding, because a client may request an explanation as soon as it
+            // gets its response.
             self.record_operations();
             self.store_versioned_values();
             self.reply_to_completed_batches()?;
@@ -145,12 +146,12 @@ impl<'s> Simulation<'s> {
         Ok(())
     }
 
-    /// Moves the operations that have begun from the trial to the recording.
+    /// Drains newly started operations from the trial into the recording.
     fn record_operations(&mut self) {
         self.recorder.record(self.live.take_operations());
     }
 
-    /// Frees the values and the numbers of keys that no read can meet any more.
+    /// Frees the values and key IDs that no read can reach anymore.
     fn collect_garbage(&mut self) {
         for (position, values) in self.values.iter_mut().enumerate() {
             let namespace = NamespaceIx::from_position(position);

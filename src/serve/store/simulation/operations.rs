@@ -1,4 +1,4 @@
-//! Gets, puts and deletes from outside: their start and their responses.
+//! Runs external gets, puts, and deletes through the simulation, from admission to response.
 
 use std::sync::Arc;
 
@@ -15,19 +15,19 @@ use crate::store::error::StoreError;
 use crate::store::log::{Freshness, LogEntry};
 use crate::store::values::{Content, KeyName};
 
-/// A get is compared with this number of the last writes to its key. Older ones have been replaced
-/// long before.
+/// Number of recent writes per key that a get is compared against. Anything older was overwritten
+/// long ago.
 const MAX_RECENT_WRITES: usize = 1_000;
 
-/// An operation for which there is room.
+/// An operation that has passed admission control.
 struct AdmittedOp {
     operation: Operation,
-    /// What a put stores.
+    /// The value to store, if the operation is a put.
     content: Option<Content>,
 }
 
 impl Simulation<'_> {
-    /// Begins operations. With a manual clock, time moves until they have ended.
+    /// Starts a batch of operations. Under a manual clock, also advances time until they complete.
     pub(super) fn start_batch(
         &mut self,
         entry_point: EntryPoint,
@@ -69,8 +69,10 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// Admits all operations or none. A key of a rejected request must get no number: a replay
-    /// numbers only the keys that it meets.
+    /// Admits the whole batch or rejects it.
+    ///
+    /// A rejected request must not allocate key IDs. A replay only assigns IDs to the keys it sees,
+    /// so its IDs would diverge from the session's.
     fn admit(
         &self,
         entry_point: &EntryPoint,
@@ -144,8 +146,8 @@ impl Simulation<'_> {
         }
     }
 
-    /// Stores each value as soon as its version is known: others may read it before its writer has
-    /// a response.
+    /// Stores each pending value that now has a version. This can't wait for the put to complete,
+    /// because other clients may read the value before the writer gets its response.
     pub(super) fn store_versioned_values(&mut self) {
         self.pending_values.retain(|value| {
             let record = self.live.record(value.record);
@@ -154,7 +156,7 @@ impl Simulation<'_> {
                 self.values[record.namespace].store(record.key, record.version(), content);
                 return false;
             }
-            // After a timeout, the write may still take effect.
+            // A write that timed out may still take effect, so keep its value.
             matches!(
                 record.failure(),
                 None | Some(Failure::TimedOut | Failure::Unavailable)
@@ -166,7 +168,7 @@ impl Simulation<'_> {
         !self.live.record(record).is_pending()
     }
 
-    /// Answers all batches whose operations have ended.
+    /// Replies to every batch whose operations have all completed.
     pub(super) fn reply_to_completed_batches(&mut self) -> Result<(), CliError> {
         for batch in std::mem::take(&mut self.in_progress) {
             if !batch
@@ -187,7 +189,7 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// The result of an operation that has ended. Adds it to the log.
+    /// Logs a completed operation and returns its result.
     fn complete(
         &mut self,
         entry_point: &EntryPoint,
@@ -224,7 +226,8 @@ impl Simulation<'_> {
         })
     }
 
-    /// Checks a successful get for staleness.
+    /// Reports whether a get was stale, by how much, and why. Returns `None` for writes and failed
+    /// gets.
     fn freshness(&self, record: &Record, found: bool) -> Option<Freshness> {
         if record.is_write() || record.failure().is_some() {
             return None;
@@ -240,7 +243,7 @@ impl Simulation<'_> {
         })
     }
 
-    /// The number of the newest version of a key that had committed at a time; 0 if none had.
+    /// Returns the highest version number of `key` committed by time `at`, or 0 if there is none.
     pub(super) fn newest_committed(&self, namespace: NamespaceIx, key: KeyId, at: Time) -> u32 {
         let Some(writes) = self.recent_writes.get(&(namespace, key)) else {
             return 0;

@@ -1,4 +1,4 @@
-//! Questions about the state of a store, which begin no operation in the simulation.
+//! Inspects a store's state without starting a simulated operation.
 
 use edgelag_base::{Duration, LocationIx};
 use edgelag_sim::Holder;
@@ -37,7 +37,7 @@ impl Simulation<'_> {
         })
     }
 
-    /// What each location would return for a key now.
+    /// Returns the version of `key` that each location would serve right now.
     pub(super) fn versions_by_location(
         &self,
         entry_point: &EntryPoint,
@@ -73,7 +73,8 @@ impl Simulation<'_> {
         entries
     }
 
-    /// Lists keys. A location returns an earlier page as long as it keeps it.
+    /// Returns one page of keys. If the query allows caching, the location serves its cached page
+    /// until `list_ttl` expires.
     pub(super) fn list(&mut self, query: ListQuery) -> Result<Page, StoreError> {
         self.memory.check()?;
         let ttl = self.scenario.case.namespaces[query.entry_point.namespace].list_ttl;
@@ -90,7 +91,7 @@ impl Simulation<'_> {
         Ok(page)
     }
 
-    /// Lists the keys that the replica nearest to a location holds now.
+    /// Lists keys from the replica nearest to the client's location, bypassing the list cache.
     fn list_replica(&self, query: &ListQuery) -> Page {
         let entry_point = &query.entry_point;
         let values = &self.values[entry_point.namespace];

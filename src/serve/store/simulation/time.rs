@@ -1,5 +1,5 @@
-//! Lets simulated time pass, in steps so short that the thread notices requests, and clients that
-//! have left.
+//! Advances simulated time in short slices, so the session thread stays responsive to new requests
+//! and client disconnects.
 
 use std::time::Duration as StdDuration;
 
@@ -11,11 +11,11 @@ use crate::clock::ClockMode;
 use crate::store::client::{ClockState, Reply};
 use crate::store::error::StoreError;
 
-/// How long the simulation may fall behind a running clock while no operation is in progress.
+/// Maximum wall-clock time the simulation may lag a running clock while no operation is in flight.
 const MAX_IDLE: StdDuration = StdDuration::from_millis(100);
-/// A step simulates the next event, and those within this time after it.
+/// How far each step runs past the next event.
 const STEP: Duration = Duration::from_millis(10);
-/// The number of steps before the next request is handled.
+/// Maximum number of steps to run before handling the next request.
 const STEPS_BETWEEN_REQUESTS: u32 = 100;
 
 impl Simulation<'_> {
@@ -30,7 +30,7 @@ impl Simulation<'_> {
         }
     }
 
-    /// How long the thread may wait for the next request.
+    /// Returns how long the thread can block waiting for the next request.
     pub(super) fn idle_timeout(&self) -> StdDuration {
         if !self.advances.is_empty() {
             return StdDuration::ZERO;
@@ -50,7 +50,7 @@ impl Simulation<'_> {
         MAX_IDLE
     }
 
-    /// Accepts a request to advance. Simultaneous requests add up.
+    /// Queues a request to advance the clock by `span`. Concurrent requests are cumulative.
     pub(super) fn queue_advance(&mut self, span: Duration, reply: Reply<ClockState>) {
         if span == Duration::ZERO {
             reply.send(Ok(self.clock_state()));
@@ -69,7 +69,8 @@ impl Simulation<'_> {
         }
     }
 
-    /// Simulates a part of the time that the clock or a request has moved ahead.
+    /// Runs a bounded number of steps toward the first pending advance's target, or toward the
+    /// running clock's time if no advance is pending. Replies to the advances that complete.
     pub(super) fn catch_up(&mut self) -> Result<(), CliError> {
         self.drop_abandoned_advances();
         let requested_time = self.advances.first().map(|advance| advance.until);
@@ -86,7 +87,8 @@ impl Simulation<'_> {
             }
         }
         if self.live.now() >= self.duration() {
-            // Time stops here, so operations in progress would never end.
+            // The clock stops at the end of the trial, so drain in-flight operations now or they
+            // would hang forever.
             for batch in std::mem::take(&mut self.in_progress) {
                 self.finish_batch(&batch)?;
                 self.in_progress.push(batch);
@@ -104,7 +106,8 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// The time that an abandoned request has not used yet never passes.
+    /// Cancels advances whose clients have disconnected and subtracts their remaining time from
+    /// later targets.
     fn drop_abandoned_advances(&mut self) {
         let mut from = self.live.now();
         let mut canceled_time = Duration::ZERO;
@@ -120,7 +123,7 @@ impl Simulation<'_> {
         });
     }
 
-    /// Moves time forward until the operations of a batch have ended, or their client has left.
+    /// Advances time until every operation in `batch` completes or the client disconnects.
     pub(super) fn finish_batch(&mut self, batch: &Batch) -> Result<(), CliError> {
         for operation in &batch.operations {
             self.finish_operation(operation.record, batch)?;
@@ -128,13 +131,15 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// As [`Simulation::finish_batch`], for one operation of the batch.
+    /// Advances time until the operation at index `record` completes or the batch's client
+    /// disconnects.
     pub(super) fn finish_operation(
         &mut self,
         record: usize,
         batch: &Batch,
     ) -> Result<(), CliError> {
-        // An operation can wait for hours of simulated traffic, for example in a queue.
+        // Check for a disconnect on every iteration, since an operation can wait through hours of
+        // simulated traffic (in a queue, for example).
         while !self.is_complete(record)
             && !batch.reply.is_canceled()
             && let Some(next) = self.live.next_event()
@@ -145,7 +150,8 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// Moves a manual clock to a time, unless it is there.
+    /// Advances a manual clock to `until`. Does nothing if that time has passed or the clock isn't
+    /// manual.
     pub(super) fn advance_if_manual(&mut self, until: Time) -> Result<(), CliError> {
         if self.clock.mode() == ClockMode::Manual {
             self.advance(until)?;

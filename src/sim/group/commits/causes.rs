@@ -1,4 +1,4 @@
-//! Whether a read has missed a write, and why.
+//! Attributes each stale read to a root cause.
 
 use edgelag_base::{KeyId, Version};
 use edgelag_model::cache::ReadResponse;
@@ -9,7 +9,7 @@ use crate::group::ReplicaGroup;
 use crate::oracle::{Cause, LossCause, ReadCheck, ResponseSource, cause};
 
 impl ReplicaGroup<'_> {
-    /// Whether a read that returns `returned` sees the write of `written`, or a newer one.
+    /// Returns whether a read that returned version `returned` reflects `written` or a later write.
     #[inline]
     pub(crate) fn sees(&self, key: KeyId, returned: Version, written: Version) -> bool {
         match self.commits.write_order() {
@@ -18,7 +18,7 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Why a read of `key` with this verdict is stale; `None` if it is fresh.
+    /// Returns the cause of a stale read, or `None` if `check` says that the read is fresh.
     #[inline]
     pub(crate) fn cause(
         &self,
@@ -36,7 +36,7 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Why replicas returned an old version after a newer one had committed.
+    /// Determines why the replicas served an old version after a newer one had committed.
     fn replica_staleness_cause(
         &self,
         key: KeyId,
@@ -54,7 +54,8 @@ impl ReplicaGroup<'_> {
             _ => None,
         };
 
-        // No replica prefers a write with the earlier time stamp.
+        // The missed write got an earlier timestamp, so it loses under last-write-wins on every
+        // replica.
         if missed.is_some_and(|number| number < version.number()) {
             return Cause::WrongClock;
         }
@@ -67,12 +68,14 @@ impl ReplicaGroup<'_> {
             return cause;
         }
 
-        // Lost versions before the missed one have not committed, so they made no read stale.
+        // Skip any lost versions before the missed one. They never committed, so they can't make a
+        // read stale.
         let before_missed = missed.map_or(version, |number| Version::present(number - 1));
         match self.commits.lost_writes.loss_after(key, before_missed) {
             Some(LossCause::Promotion) => Cause::Promotion,
             Some(LossCause::Disk | LossCause::Wipe) => Cause::LostWrite,
-            // Such a read waits for a replica that is further behind than it asks for.
+            // A historical read waits out any lag beyond the staleness it requested, so the replica
+            // isn't to blame.
             None if self.spec.policy.coupling() == Some(Coupling::Past) => Cause::PastRead,
             None => Cause::ReplicaBehind,
         }

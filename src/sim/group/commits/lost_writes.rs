@@ -1,8 +1,8 @@
-//! Writes that are not in the surviving history: a destroyed disk has taken them with it, or a new
-//! term has begun without them.
+//! Tracks writes that drop out of the surviving history, because a disk was destroyed or a new term
+//! started without them.
 //!
-//! A write that a later one has replaced in that history is not lost. A later write does not rescue
-//! one that is lost.
+//! A write that was simply overwritten within that history isn't lost. Conversely, a lost write
+//! stays lost even if its key is written again.
 
 use std::collections::BTreeMap;
 
@@ -20,32 +20,33 @@ use crate::oracle::{FreedVersion, Ledger, LossCause};
 use crate::trace::StepKind;
 use crate::trial::{OpScope, Trial};
 
-/// The lost versions of each key, by their numbers. Only those that commit count as lost writes.
+/// Lost versions, by key and version number. A version counts as a lost write only if it commits.
 #[derive(Debug, Default)]
 pub(crate) struct LostWrites {
     by_key: FxHashMap<KeyId, BTreeMap<u32, LostVersion>>,
-    /// Versions that the ledger takes for discarded, but that replicas keep, because what
-    /// supersedes them is lost or of another term. By key and number: the time of its commit, if
-    /// that was measured.
+    /// Versions that the ledger considers discarded but replicas keep, because the superseding
+    /// write was lost or belongs to another term. Maps the key and version number to the commit
+    /// time, if the commit was measured.
     kept: BTreeMap<(KeyId, u32), Option<Time>>,
-    /// Whether the count needs versions that the ledger may have freed.
+    /// Whether the lost-write count depends on versions that the ledger may have freed.
     pub(crate) needs_freed: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct LostVersion {
-    /// The number of the version before it.
+    /// The preceding version's number.
     previous: u32,
-    /// The number of the newest version that was lost together with it, and would replace it.
+    /// The newest version number lost in the same event. That version would have overwritten this
+    /// one.
     newest: u32,
     loss: LossCause,
-    /// When it committed, if the ledger has freed that commit.
+    /// The commit time, saved here once the ledger frees its own record.
     freed_commit: Option<Time>,
 }
 
 impl LostWrites {
-    /// Adds the versions later than `after`, up to and including `up_to`. One that is lost already
-    /// keeps its first reason.
+    /// Marks the versions in `(after, up_to]` as lost. A version that is already lost keeps its
+    /// original cause.
     pub(super) fn add(
         &mut self,
         ledger: &Ledger,
@@ -69,7 +70,7 @@ impl LostWrites {
             number = lost.previous;
         }
 
-        // The walk above skips what the ledger takes for discarded.
+        // The loop above skips versions that the ledger considers discarded.
         let kept = self.kept.range((key, after + 1)..).map(|(&id, _)| id);
         for (_, number) in kept.take_while(|&id| id <= (key, up_to)) {
             let lost = LostVersion {
@@ -83,8 +84,10 @@ impl LostWrites {
         }
     }
 
-    /// A replica of the current term has stored a version. If that was on its way when it was lost,
-    /// it is found again, and replaces the earlier versions that were lost with it.
+    /// Records that a replica in the current term stored `version`.
+    ///
+    /// A version that was marked lost while still in flight is now recovered. Earlier versions lost
+    /// in the same event then count as overwritten instead of lost.
     #[inline]
     pub(crate) fn record_stored(&mut self, key: KeyId, version: Version) {
         let Some(versions) = self.by_key.get_mut(&key) else {
@@ -97,7 +100,8 @@ impl LostWrites {
         }
     }
 
-    /// Keeps the commit of a version that the ledger frees, if the version is lost.
+    /// Saves a lost version's commit time when the ledger frees it. Ignores versions that aren't
+    /// lost.
     pub(crate) fn record_freed(&mut self, key: KeyId, freed: FreedVersion) {
         if let Some(versions) = self.by_key.get_mut(&key)
             && let Some(lost) = versions.get_mut(&freed.number)
@@ -112,7 +116,7 @@ impl LostWrites {
             .is_some_and(|versions| versions.contains_key(&version.number()))
     }
 
-    /// Why the first write that a read of `version` misses is lost; `None` if it is not.
+    /// Returns why the first write after `version` was lost, or `None` if it wasn't.
     pub(crate) fn loss_after(&self, key: KeyId, version: Version) -> Option<LossCause> {
         let (_, next) = self
             .by_key
@@ -141,8 +145,8 @@ impl LostWrites {
 }
 
 impl ReplicaGroup<'_> {
-    /// Returns a replica to an older version of a key. Every fault that makes a replica go back
-    /// passes through here.
+    /// Rolls a key back to an older version on `replica`. Every fault-induced rollback goes through
+    /// this method.
     pub(crate) fn roll_back(
         &mut self,
         context: &mut Context,
@@ -171,8 +175,8 @@ impl ReplicaGroup<'_> {
         });
     }
 
-    /// Resets a replica to the data from the start of the trial. The versions that only it had are
-    /// lost, and it is down until it has been rebuilt.
+    /// Resets a replica to the trial's initial data and takes it down until it has rebuilt.
+    /// Versions with no other copy are lost.
     pub(crate) fn lose_disk(&mut self, context: &mut Context, replica: ReplicaIx) {
         if !self.spec.has_faults {
             return;
@@ -188,7 +192,7 @@ impl ReplicaGroup<'_> {
                 self.initial_versions.get(key)
             };
             let mut destroyed = self.surviving_version(replica, key);
-            // Without a leader, a write can have committed before any replica has applied it.
+            // In a leaderless system, a write can commit before any replica applies it.
             if self.leader().is_none()
                 && let Some(&accepted) = unapplied.get(&key)
             {
@@ -218,8 +222,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Whether some voter is sure to have each committed write in its log: a majority has stored
-    /// it, and fewer have lost their disks.
+    /// Returns whether every committed write is guaranteed to survive in some voter's log. That
+    /// holds as long as fewer voters than a write quorum have lost their disks.
     fn committed_log_survives(&self) -> bool {
         let Some(rules) = self.spec.policy.election() else {
             return false;
@@ -233,8 +237,7 @@ impl ReplicaGroup<'_> {
         wiped_voters.count() < usize::from(rules.write_quorum())
     }
 
-    /// Records that a new write is lost from the start if the primary at its coordinator has been
-    /// replaced.
+    /// Marks a new write as lost right away if its coordinator still follows a deposed primary.
     #[inline]
     pub(crate) fn lose_if_deposed(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if let Some(old) = self.terms.old_at(coordinator)
@@ -248,8 +251,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Records a new version that replicas keep despite its old timestamp. For example, the write
-    /// with the later timestamp was lost in a failover, so nothing supersedes this one.
+    /// Records `new` if replicas will keep it despite its older timestamp. This happens, for
+    /// example, when the write that would supersede it was lost in a failover.
     pub(crate) fn record_if_kept(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if !self.spec.has_faults || self.commits.ordinal(key, new).superseded_by().is_none() {
             return;
@@ -267,7 +270,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Counts whether a wrong clock makes replicas discard a measured write that commits.
+    /// Records whether replicas discard a measured commit because of clock skew. A discarded write
+    /// also counts as lost.
     pub(crate) fn count_superseded(
         &mut self,
         key: KeyId,
@@ -294,8 +298,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Checks at the end that the ledger still has the versions that
-    /// [`ReplicaGroup::count_lost_writes`] checks.
+    /// Sets `needs_freed` if the ledger may have freed a version that
+    /// [`ReplicaGroup::count_lost_writes`] needs. Runs at the end of a trial.
     pub(crate) fn check_final_versions(&mut self) {
         let Oracle::Live(ledger) = &self.commits.oracle else {
             return;
@@ -306,7 +310,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Counts the measured writes that were lost, and notes those that no later write has replaced.
+    /// Counts the measured writes that were lost, and records a permanent loss for each key that no
+    /// later write repaired.
     pub(crate) fn count_lost_writes(
         &mut self,
         trial: &Trial,
@@ -322,7 +327,8 @@ impl ReplicaGroup<'_> {
             }
         });
 
-        // After the last window of a sample, no write could have replaced them.
+        // Stop the clock when traffic ends. After the last sampled window, no write could have
+        // repaired the key.
         let end = trial.traffic_until(trial.case.duration);
         for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_all(key);
@@ -358,8 +364,8 @@ mod tests {
         lost.by_key[&KEY].keys().copied().collect()
     }
 
-    /// Versions 3 to 5 are only on the destroyed disk, but version 4 is on its way to a replica.
-    /// Version 6 is new.
+    /// The destroyed disk had the only copies of versions 3 to 5, but version 4 was already in
+    /// flight to another replica. Version 6 is written after the loss.
     #[test]
     fn in_flight_version_is_recovered() {
         let mut lost = lose(&[(2, 5)]);
@@ -373,8 +379,9 @@ mod tests {
         assert_eq!(lost.loss_after(KEY, version(5)), None);
     }
 
-    /// The disk of the next primary is destroyed, too: with version 2 and with version 7, which
-    /// followed the lost ones. Version 7 is found again, but has never included those.
+    /// After versions 3 to 5 are lost, the next primary also loses its disk, and with it versions
+    /// 2, 6, and 7. Recovering version 7 doesn't restore 3 to 5, because they were never in its
+    /// history.
     #[test]
     fn overlapping_losses_stay_separate() {
         let mut lost = lose(&[(2, 5), (1, 7)]);

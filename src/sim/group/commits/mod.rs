@@ -1,5 +1,4 @@
-//! What has actually been committed in a namespace, and what has been lost since. Reads are checked
-//! against it.
+//! The ground truth for checking reads: which writes committed, and which were later lost.
 
 use std::sync::Arc;
 
@@ -17,25 +16,25 @@ pub(crate) mod lost_writes;
 mod received_changes;
 pub(crate) mod retention;
 
-/// The commits of a namespace.
+/// A namespace's commit history and related bookkeeping.
 pub(crate) struct Commits {
     pub(crate) oracle: Oracle,
     pub(crate) lost_writes: LostWrites,
-    /// The changes that have arrived, if the writes come from another namespace.
+    /// Changes received so far, if another namespace feeds this one through a change stream.
     pub(crate) received: Option<ReceivedChanges>,
-    /// The updates so far; `None` if there are no updates, or if replicas merge.
+    /// The read-modify-write history. `None` if the workload has no updates or replicas merge.
     pub(crate) updates: Option<Updates>,
-    /// `None` if no versions are freed.
+    /// `None` if version garbage collection is disabled.
     retention: Option<Retention>,
 }
 
-/// The committed writes that reads are checked against.
+/// The commit history that reads are checked against.
 pub(crate) enum Oracle {
-    /// The commits so far.
+    /// A ledger that grows as writes commit.
     Live(Ledger),
-    /// The commits so far, if replicas merge.
+    /// Like `Live`, but for replicas that merge concurrent writes.
     Merged(CausalLedger),
-    /// The commits of the whole trial, if writes were simulated before reads.
+    /// The trial's complete history, available when writes are simulated before reads.
     Past(Arc<CommitHistory>),
 }
 
@@ -61,7 +60,7 @@ impl Commits {
         }
     }
 
-    /// The order of writes, if wrong clocks have made it differ from that of their versions.
+    /// Returns the true write order if clock skew has made it diverge from version order.
     #[inline]
     pub(crate) fn write_order(&self) -> Option<&WriteOrder> {
         match &self.oracle {
@@ -70,7 +69,7 @@ impl Commits {
         }
     }
 
-    /// The ordinal of a version in the order of writes, if replicas do not merge.
+    /// Returns a version's position in the write order. Only meaningful if replicas don't merge.
     pub(crate) fn ordinal(&self, key: KeyId, version: Version) -> Ordinal {
         match self.write_order() {
             Some(order) => order.ordinal(key, version),
@@ -78,7 +77,8 @@ impl Commits {
         }
     }
 
-    /// The commits so far; `None` if replicas merge writes, or if all writes were simulated before.
+    /// Returns the ledger, or `None` if replicas merge or the writes were simulated in an earlier
+    /// pass.
     pub(crate) fn live_ledger(&self) -> Option<&Ledger> {
         match &self.oracle {
             Oracle::Live(ledger) => Some(ledger),
@@ -86,10 +86,10 @@ impl Commits {
         }
     }
 
-    /// The ledger that numbers writes and records their commits.
+    /// Returns the ledger, which assigns version numbers and records commits.
     ///
     /// # Panics
-    /// If replicas merge, or if only reads are simulated.
+    /// Panics if replicas merge or if this pass simulates only reads.
     pub(crate) fn ledger(&mut self) -> &mut Ledger {
         match &mut self.oracle {
             Oracle::Live(ledger) => ledger,
@@ -98,7 +98,7 @@ impl Commits {
         }
     }
 
-    /// Records that the versions later than `after`, up to and including `up_to`, are lost.
+    /// Marks the versions in `(after, up_to]` as lost.
     pub(crate) fn lose_versions(
         &mut self,
         key: KeyId,
@@ -112,7 +112,8 @@ impl Commits {
         }
     }
 
-    /// Whether a freed version was needed after all, so that the measurements may be wrong.
+    /// Returns whether garbage collection freed a version that was needed later. If so, the metrics
+    /// may be wrong.
     pub(crate) fn has_freed_too_early(&self) -> bool {
         matches!(&self.oracle, Oracle::Live(ledger) if ledger.has_freed_too_early())
             || self.lost_writes.needs_freed

@@ -1,4 +1,5 @@
-//! The changes that a namespace has received from its source.
+//! Records change stream deliveries, so that a stale read can be traced to a late or out-of-order
+//! change.
 
 use rustc_hash::FxHashMap;
 
@@ -7,15 +8,15 @@ use edgelag_model::case::ChangeStream;
 
 use crate::oracle::Cause;
 
-/// The changes that have been stored in a namespace.
+/// The history of changes that a namespace has applied from its source.
 pub(crate) struct ReceivedChanges {
-    /// Whether older changes replace newer ones.
+    /// Whether an out-of-order change overwrites a newer one.
     overwrites: bool,
-    /// For each key, the versions that were the current ones, in order of time.
+    /// Each key's successive versions, in chronological order.
     stored: FxHashMap<KeyId, Vec<CurrentVersion>>,
 }
 
-/// A version that was the current one of its key, until the next in its list.
+/// A version that was current from `since` until the key's next entry.
 struct CurrentVersion {
     version: Version,
     since: Time,
@@ -29,8 +30,8 @@ impl ReceivedChanges {
         }
     }
 
-    /// Records a change that commits now. It becomes the current version if it is the newest, or if
-    /// changes overwrite.
+    /// Records a change that commits at `now`. Ignores an out-of-order change unless the stream
+    /// overwrites.
     pub(crate) fn add(&mut self, key: KeyId, version: Version, now: Time) {
         let versions = self.stored.entry(key).or_default();
         let current = versions.last().map_or(0, |last| last.version.number());
@@ -42,7 +43,7 @@ impl ReceivedChanges {
         }
     }
 
-    /// Frees the records of a key from before a time, except the current one.
+    /// Frees a key's entries from before `time`, except the one still current at that time.
     pub(crate) fn free_before(&mut self, key: KeyId, time: Time) {
         if let Some(versions) = self.stored.get_mut(&key) {
             let earlier = versions.partition_point(|stored| stored.since < time);
@@ -50,8 +51,11 @@ impl ReceivedChanges {
         }
     }
 
-    /// Why the current version at `read_at` was none that a read has missed; `None` if it was one.
-    /// The first of these committed in the source at `first_missed`.
+    /// Determines whether a read was stale because a change hadn't arrived or had been overwritten.
+    /// Returns `None` if the stream isn't to blame, because a missed version was already current at
+    /// `read_at`.
+    ///
+    /// `first_missed` is when the earliest missed write committed in the source namespace.
     pub(crate) fn staleness_cause(
         &self,
         key: KeyId,

@@ -1,9 +1,11 @@
-//! Frees what is recorded about versions that no read will return any more.
+//! Limits memory use by garbage-collecting versions that no read can return anymore.
 //!
-//! Once all replicas have a version, older ones live on only in caches and in messages. They are
-//! freed when the longest lifetime in the caches has passed, the longest fault, and a margin for
-//! messages. No margin suffices for all delays. So the ledger notices if a freed version is needed
-//! after all, and the trial is then repeated without garbage collection.
+//! Once every replica has a version, older ones survive only in caches and in-flight messages. The
+//! grace period therefore adds up the maximum cache lifetime, the longest fault, and a message
+//! margin. With a 60 s TTL and a 30 s outage, that's 60 + 30 + 10 = 100 s.
+//!
+//! No margin covers every delay, so collection is optimistic. If the ledger detects that a freed
+//! version is needed, the trial reruns without garbage collection.
 
 use edgelag_base::{Duration, GarbageCollection, KeyId, KeyMap, Time, Version};
 use edgelag_model::case::Namespace;
@@ -14,38 +16,38 @@ use crate::group::ReplicaGroup;
 use crate::oracle::FreedVersion;
 use crate::trial::Trial;
 
-/// The margin for reads and writes that are on their way.
+/// Extra retention time for in-flight reads and writes.
 const MESSAGE_MARGIN: Duration = Duration::from_secs(10);
 
-/// Garbage collection begins after this many commits, which take about a megabyte.
+/// Garbage collection starts after this many commits (about 1 MB).
 const COMMITS_BEFORE_COLLECTION: u64 = 1 << 15;
 
-/// The longest random time to live is estimated from a thousand draws, but a trial has millions.
+/// Safety factor for random TTLs. The maximum TTL is estimated from 1,000 draws, but a trial makes
+/// millions.
 const RANDOM_TTL_SAFETY_FACTOR: f64 = 3.0;
 
-/// Decides when the old versions of each key are freed.
+/// Schedules garbage collection for each key's old versions.
 pub(crate) struct Retention {
     garbage_collection: GarbageCollection,
-    /// How long a version is kept after it has left all replicas.
+    /// How long to keep a version after the last replica has replaced it.
     grace_period: Duration,
     commits: u64,
     checkpoints: KeyMap<Checkpoint>,
 }
 
-/// What the replicas held of a key at some time.
+/// A key's low watermark: the oldest version on any replica when the checkpoint was taken.
 #[derive(Clone, Copy, Debug)]
 struct Checkpoint {
     oldest: Version,
-    /// From then on, nothing older is needed.
+    /// When versions before `oldest` can be freed.
     due: Time,
 }
 
-/// What the retention of all namespaces has in common in a trial.
+/// Retention settings shared by all namespaces in a trial.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RetentionRules {
     garbage_collection: GarbageCollection,
-    /// The longest time for which a fault can hold up a message, or keep a cache from renewing its
-    /// values.
+    /// An upper bound on how long a fault can delay a message or block a cache refresh.
     longest_fault: Duration,
     loses_disks: bool,
     simulated_span: Duration,
@@ -55,7 +57,8 @@ impl RetentionRules {
     pub(crate) fn new(trial: &Trial) -> RetentionRules {
         let case = trial.case;
 
-        // Flows ask when a version was replaced, and the rows of traces may set any time to live.
+        // Flow requirements look up when a version was replaced, and trace rows can set arbitrary
+        // TTLs.
         let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
         let needs_full_history =
             steps.any(|step| step.requirement.is_some()) || case.trace_clients().next().is_some();
@@ -78,13 +81,13 @@ impl RetentionRules {
 }
 
 impl Retention {
-    /// `None` if all versions of the namespace have to be kept.
+    /// Creates a namespace's retention state, or returns `None` if every version must be kept.
     pub(crate) fn new(
         rules: RetentionRules,
         spec: &Namespace,
         replicas: &Replicas,
     ) -> Option<Retention> {
-        // Lost disks and logs can bring back versions of any age.
+        // A disk loss or a replicated log can resurface arbitrarily old versions.
         if (spec.has_faults && rules.loses_disks) || replicas.log().is_some() {
             return None;
         }
@@ -107,7 +110,7 @@ impl Retention {
         }
     }
 
-    /// Handles a commit of a key. Returns the oldest version to keep, if it is time to free.
+    /// Records a commit to `key`. If collection is due, returns the oldest version to keep.
     fn record_commit(
         &mut self,
         key: KeyId,
@@ -131,7 +134,7 @@ impl Retention {
     }
 }
 
-/// How long caches can serve a value after it has left the replicas.
+/// Returns how long caches can keep serving a value after the replicas have replaced it.
 fn max_cache_lifetime(spec: &Namespace) -> Duration {
     let mut total = Duration::ZERO;
     for tier in spec.lifetimes() {
@@ -145,7 +148,7 @@ fn max_cache_lifetime(spec: &Namespace) -> Duration {
 }
 
 impl ReplicaGroup<'_> {
-    /// Frees the old versions of a key that has just had a commit, if that is due.
+    /// Frees a key's old versions if collection is due. Call this after each commit.
     pub(crate) fn free_old_versions(&mut self, key: KeyId, now: Time) {
         let (Some(retention), Oracle::Live(ledger)) =
             (&mut self.commits.retention, &mut self.commits.oracle)

@@ -1,7 +1,7 @@
-//! Simulates the reads of a group of locations key by key. This is possible if keys do not
-//! influence one another. All reads are drawn first and sorted by key. The data of a single key
-//! fits into the processor's fastest cache, and the logs of writes are read in the order in which
-//! they lie in memory.
+//! Simulates a location group's reads one key at a time for better memory locality.
+//!
+//! When keys are independent, all reads can be generated up front and sorted by key. One key's
+//! state then fits in the L1 cache, and the write logs are scanned sequentially.
 
 use std::hint::black_box;
 
@@ -18,11 +18,11 @@ use crate::trial::{CANCEL_CHECK_INTERVAL, OnProgress, Trial};
 use crate::trial_error::TrialError;
 use crate::write_log::ScheduledEvent;
 
-/// The data of the keys of this many reads is prefetched together.
+/// The number of reads whose key data is prefetched at once.
 const PREFETCH_BATCH_SIZE: usize = 64;
 
-/// Whether reads can be simulated key by key: keys do not influence one another, and there are at
-/// most `max_reads`.
+/// Returns true if the reads can run key by key. Keys must be independent, the expected read count
+/// must not exceed `max_reads`, and stream and key indices must fit in a `DrawnRead`.
 pub(super) fn is_eligible(
     trial: &Trial,
     arrival_streams: &[ArrivalStream],
@@ -41,8 +41,8 @@ pub(super) fn is_eligible(
 }
 
 impl ReadWorker<'_> {
-    /// Simulates all reads of some arrival streams, together with the events that the logged writes
-    /// cause.
+    /// Simulates every read in `arrival_streams` key by key, along with the `events` triggered by
+    /// logged writes.
     pub(super) fn run_by_key(
         &mut self,
         mut arrival_streams: Vec<ArrivalStream>,
@@ -70,7 +70,7 @@ impl ReadWorker<'_> {
         Ok(())
     }
 
-    /// Simulates one key after another. Reads and events are sorted by key.
+    /// Simulates each key in turn. `reads` and `events` must be sorted by key number.
     fn run_keys(
         &mut self,
         arrival_streams: &[ArrivalStream],
@@ -112,8 +112,8 @@ impl ReadWorker<'_> {
         Ok(())
     }
 
-    /// Prefetches the logged writes of all keys that `reads` need. The loop is short, so that the
-    /// processor overlaps the loads of several keys.
+    /// Prefetches the write log for each key in `reads`. The tight loop lets the CPU overlap cache
+    /// misses for several keys.
     fn prefetch_keys(
         &self,
         arrival_streams: &[ArrivalStream],
@@ -135,11 +135,11 @@ impl ReadWorker<'_> {
                 self.world.meters[namespace].prefetch(key) ^ group.replicas.prefetch(nearest, key);
         }
 
-        // Otherwise the compiler would remove the loads.
+        // Keep the compiler from optimizing the loads away.
         black_box(checksum);
     }
 
-    /// Simulates all reads and events of one key, in order of time.
+    /// Simulates one key's reads and events in time order.
     fn run_key(
         &mut self,
         arrival_streams: &[ArrivalStream],
@@ -175,7 +175,7 @@ impl ReadWorker<'_> {
         Ok(())
     }
 
-    /// Begins a read as an operation like any other.
+    /// Starts a read on the regular event-driven path.
     #[inline]
     fn start_slow_path(
         &mut self,
@@ -207,8 +207,8 @@ impl ReadWorker<'_> {
         self.world.route_effects();
     }
 
-    /// Checks for cancellation and the limits of the trial, if enough events have been handled
-    /// since the last check.
+    /// Checks for cancellation and exceeded trial limits, at most once per `CANCEL_CHECK_INTERVAL`
+    /// events.
     #[inline]
     fn check_limits(&mut self) -> Result<(), TrialError> {
         let context = &self.world.context;
@@ -229,7 +229,8 @@ fn access_delay<'a>(case: &'a Case, arrivals: &ArrivalStream) -> AccessDelay<'a>
     AccessDelay::new(&case.client_groups[arrivals.client_group])
 }
 
-/// The lowest number of a key that has a read or an event; `None` if nothing is left.
+/// Returns the lowest key number with a remaining read or event, or `None` if both slices are
+/// empty.
 #[inline]
 fn next_key_number(
     reads: &[DrawnRead],
@@ -244,15 +245,15 @@ fn next_key_number(
     read_key.into_iter().chain(event_key).min()
 }
 
-/// The number of items at the start that fulfill a condition. Most keys have few reads, so this is
-/// faster than a binary search.
+/// Counts the leading items that match `predicate`. A linear scan beats binary search because most
+/// keys have few reads.
 #[inline]
 fn count_leading<T>(items: &[T], predicate: impl Fn(&T) -> bool) -> usize {
     items.iter().take_while(|item| predicate(item)).count()
 }
 
-/// Sorts reads as events would bring them to their locations: by time, at the same instant by
-/// priority, and then in the order in which they began.
+/// Sorts reads into the order the event queue would deliver them: by arrival time, then priority,
+/// then start time.
 fn sort_by_arrival(reads: &mut [DrawnRead], case: &Case, arrival_streams: &[ArrivalStream]) {
     let tie_breaker = |read: &DrawnRead| {
         let access = access_delay(case, &arrival_streams[usize::from(read.arrival_stream)]);

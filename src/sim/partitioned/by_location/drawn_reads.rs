@@ -1,4 +1,4 @@
-//! The reads of a group of locations, drawn in advance and sorted by key.
+//! Pregenerates and sorts a location group's reads so that they can run key by key.
 
 use edgelag_base::{KeyId, NamespaceIx, RngStream, Time};
 use edgelag_model::case::Case;
@@ -10,37 +10,36 @@ use crate::priority;
 use crate::trial::Trial;
 use crate::write_log::ScheduledEvent;
 
-/// The number of reads that are drawn together.
 const READS_PER_BATCH: usize = 128;
 
-/// The largest digit of the radix sort, in bits.
+/// The maximum radix sort digit width.
 const MAX_DIGIT_BITS: u32 = 11;
 
-/// A read that has not begun yet.
+/// A pregenerated read that hasn't been simulated yet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct DrawnRead {
-    /// When it reaches its location.
+    /// When the read arrives at its location.
     pub(super) at: Time,
     pub(super) rng_stream: RngStream,
-    /// See [`KeyNumbering`].
+    /// The global key number assigned by [`KeyNumbering`].
     pub(super) key_number: u32,
-    /// Which of its location's edge caches it asks.
+    /// The target edge cache's index within the location.
     pub(super) sub_cache: u16,
-    /// The index of its arrival stream.
+    /// An index into the location group's arrival streams.
     pub(super) arrival_stream: u16,
 }
 
 const _: () = assert!(size_of::<DrawnRead>() <= 24);
 
 impl DrawnRead {
-    /// When the client began the read. The delay is drawn again, because storing it would take more
-    /// time.
+    /// Returns when the client started the read. Recomputing the access delay from the RNG stream
+    /// is faster than storing it.
     #[inline]
     pub(super) fn started_at(&self, access: AccessDelay) -> Time {
         self.at.earlier_by(access.up(self.rng_stream))
     }
 
-    /// Its priority at the instant at which it reaches the location.
+    /// Returns the priority that orders this read's arrival among simultaneous events.
     pub(super) fn priority(&self, access: AccessDelay) -> Priority {
         if access.is_immediate() || self.started_at(access) == self.at {
             priority::READ_STARTS
@@ -49,8 +48,8 @@ impl DrawnRead {
         }
     }
 
-    /// Whether it reaches the location before the next event, of which the event queue gives time
-    /// and priority. True if there is no event.
+    /// Returns true if this read arrives before `next_event`, breaking ties by priority, or if no
+    /// event is pending.
     #[inline]
     pub(super) fn is_before(
         &self,
@@ -63,16 +62,17 @@ impl DrawnRead {
         self.at < at || (self.at == at && self.priority(access) < priority)
     }
 
-    /// Whether two reads come from the same clients, and ask the same edge cache.
+    /// Returns true if both reads come from the same arrival stream and query the same edge cache.
     #[inline]
     pub(super) fn shares_cache_with(&self, other: &DrawnRead) -> bool {
         self.sub_cache == other.sub_cache && self.arrival_stream == other.arrival_stream
     }
 }
 
-/// Numbers the keys of all namespaces consecutively, so that one sort orders all reads.
+/// Maps every namespace's keys into one contiguous range, so that a single sort can order all
+/// reads.
 pub(super) struct KeyNumbering {
-    /// The number of the first key of each namespace.
+    /// Each namespace's first key number.
     offsets: Vec<u32>,
     key_count: u64,
 }
@@ -89,12 +89,13 @@ impl KeyNumbering {
         KeyNumbering { offsets, key_count }
     }
 
-    /// Whether there are few enough keys. Otherwise the numbers have no meaning.
+    /// Returns true if the key count fits in a `u32`. If it doesn't, the key numbers are
+    /// meaningless.
     pub(super) fn is_valid(&self) -> bool {
         u32::try_from(self.key_count).is_ok()
     }
 
-    /// The number of the key that an event affects.
+    /// Returns the global number for the key that `event` affects.
     #[inline]
     pub(super) fn event_key_number(&self, event: &ScheduledEvent) -> u32 {
         self.offsets[event.namespace] + event.key.0
@@ -106,15 +107,15 @@ impl KeyNumbering {
         KeyId(number - self.offsets[namespace])
     }
 
-    /// As [`KeyNumbering::key`], but faster.
+    /// Converts `number` to a key like [`KeyNumbering::key`], but skips the namespace search.
     #[inline]
     pub(super) fn key_in(&self, namespace: NamespaceIx, number: u32) -> KeyId {
         KeyId(number - self.offsets[namespace])
     }
 }
 
-/// The reads of a group, and buffers for drawing and sorting them. Their memory is reused for the
-/// next group.
+/// A location group's reads, plus scratch buffers for generating and sorting them. Allocations are
+/// reused across groups.
 #[derive(Default)]
 pub(super) struct DrawnReads {
     pub(super) reads: Vec<DrawnRead>,
@@ -123,8 +124,8 @@ pub(super) struct DrawnReads {
 }
 
 impl DrawnReads {
-    /// Draws all reads of the arrival streams, in the order in which clients begin them within each
-    /// stream. No stream may have drawn anything before.
+    /// Refills the buffer with every read from `arrival_streams`, in start order within each
+    /// stream. The streams must not have been advanced yet.
     pub(super) fn draw(
         &mut self,
         trial: &Trial,
@@ -155,9 +156,8 @@ impl DrawnReads {
         }
     }
 
-    /// Sorts reads by the number of their key and keeps the order of reads of the same key: a radix
-    /// sort from the least significant digit (Knuth, TAOCP 3, section 5.2.5, algorithm R). It uses
-    /// only as many digits as the number of keys has; libraries do not offer this.
+    /// Sorts the reads by key number with a stable LSD radix sort (Knuth, TAOCP 3, section 5.2.5,
+    /// Algorithm R). Unlike library sorts, it makes only as many passes as the key count requires.
     pub(super) fn sort_by_key(&mut self, numbering: &KeyNumbering) {
         let Some(&filler) = self.reads.first() else {
             return;
@@ -173,12 +173,12 @@ impl DrawnReads {
         }
     }
 
-    /// A stable counting sort by `bits` bits of the key's number, from bit `shift` on.
+    /// Runs one stable counting sort pass on the `bits`-wide key digit at bit offset `shift`.
     fn sort_by_digit(&mut self, shift: u32, bits: u32) {
         let base = 1 << bits;
         let digit_for = |read: &DrawnRead| (read.key_number >> shift) as usize & (base - 1);
 
-        // The position of the next read with each digit.
+        // After the prefix sum, `positions[d]` is the next output slot for digit `d`.
         let mut positions = [0u32; (1 << MAX_DIGIT_BITS) + 1];
         for read in &self.reads {
             positions[digit_for(read) + 1] += 1;

@@ -1,5 +1,5 @@
-//! Serves reads without events while nothing else happens to their key. The cache still makes every
-//! decision, so the results are the same.
+//! Avoids event queue overhead by serving reads inline while nothing else touches their key. The
+//! regular cache logic still makes every decision, so results match the event-driven path.
 
 use edgelag_base::{KeyId, Time};
 use edgelag_model::cache::{CacheAction, Hit, LookupMode, ReadResponse};
@@ -13,10 +13,10 @@ use crate::oracle::ResponseSource;
 use crate::partitioned::access::AccessDelay;
 use crate::requests::{CheckedRead, Request};
 
-/// Sampled trials are never simulated by location, so each read stands only for itself.
+/// Every read has weight 1, because sampled trials are never partitioned by location.
 const WEIGHT: u64 = 1;
 
-/// The reads of one key by one arrival stream, through one cache.
+/// The cache, key, and access delay shared by consecutive reads from one arrival stream.
 #[derive(Clone, Copy)]
 struct ReadRoute<'a> {
     cache: CacheId,
@@ -25,7 +25,8 @@ struct ReadRoute<'a> {
 }
 
 impl ReadWorker<'_> {
-    /// Serves as many of the first `reads` as need no events, and returns their number.
+    /// Serves a prefix of `reads` without scheduling events. Returns the number served, or 0 if the
+    /// first read needs the slow path.
     #[inline]
     pub(super) fn serve_fast_path(
         &mut self,
@@ -59,7 +60,8 @@ impl ReadWorker<'_> {
         served
     }
 
-    /// Serves the first reads from one entry as long as that decision holds. Returns their number.
+    /// Serves leading reads from one cache entry, stopping at `holds_until`, the next event, or a
+    /// read on a different route. Returns the number served.
     fn serve_hits(
         &mut self,
         route: ReadRoute,
@@ -98,8 +100,9 @@ impl ReadWorker<'_> {
         served
     }
 
-    /// Serves a read from the replicas, if its fetch ends before the `next` read and the next
-    /// event. Returns whether it did.
+    /// Tries to serve a cache miss inline from the replicas. Returns false if the fetch would
+    /// overlap the `next` read or a pending event, the key is tracked, or the cache has an upstream
+    /// tier.
     fn try_serve_miss(
         &mut self,
         route: ReadRoute,
@@ -160,7 +163,8 @@ impl ReadWorker<'_> {
         true
     }
 
-    /// Checks and counts a read whose response leaves its location now.
+    /// Checks a read against the oracle and records it. The response leaves the location at the
+    /// current simulated time.
     #[inline(always)]
     fn respond(
         &mut self,

@@ -1,6 +1,8 @@
-//! If nothing couples reads and writes: first simulates all writes, and logs their effects. Then it
-//! simulates the reads of one group of locations after another, each over the whole duration. The
-//! state of a group fits into the processor's caches, and groups are independent.
+//! Partitions a trial by location when its reads and writes are decoupled.
+//!
+//! The write pass simulates all writes and logs their effects. The read pass then runs each
+//! location group against that log for the full trial duration. Groups are independent, and one
+//! group's working set fits in the CPU cache.
 
 mod by_key;
 mod drawn_reads;
@@ -26,16 +28,17 @@ use crate::trial_error::TrialError;
 use crate::world::World;
 use crate::write_log::{NamespaceLog, ScheduledEvent};
 
-/// Runs a trial on `threads` threads of the pool, or on the current thread if `threads` is 1.
-/// Groups with more than `max_reads_by_key` reads are simulated in order of time, others key by key
-/// if keys do not influence one another.
+/// Runs a trial on `threads` pool threads, or on the calling thread if `threads` is 1.
+///
+/// A location group can run key by key if its keys are independent and it expects at most
+/// `max_reads_by_key` reads. Other groups run in time order.
 pub(crate) fn run(
     trial: &Trial,
     max_reads_by_key: f64,
     threads: usize,
     on_progress: &OnProgress,
 ) -> Result<TrialResult, TrialError> {
-    // The writes count as much as the reads of one group.
+    // For progress reporting, weight the write pass the same as one location group.
     let groups = trial.case.location_groups();
     let step_fraction = 1.0 / (groups.len() + 1) as f64;
     let on_progress = |done: f64| on_progress(done * step_fraction);
@@ -75,14 +78,14 @@ pub(crate) fn run(
     Ok(result)
 }
 
-/// What the writes of a trial leave behind for its reads.
+/// The effects recorded by the write pass, for the read pass to replay.
 struct TrialLog {
     namespaces: Vec<NamespaceLog>,
-    /// Probed and followed writes.
+    /// Probed and tracked writes.
     observed_writes: ObservedWrites,
 }
 
-/// Simulates all writes of a trial. Returns their measurements and their log.
+/// Runs the write pass and returns its measurements and log.
 fn run_writes(
     trial: &Trial,
     on_progress: &OnProgress,
@@ -97,7 +100,7 @@ fn run_writes(
         .map(|(group, tiers)| group.into_log(tiers.log))
         .collect();
 
-    // A case with flows, sites or faults needs the order of time, and does not come here.
+    // Cases with flows, stations, or faults require global time order and never take this path.
     let result = TrialResult {
         exposure: trial.exposure(),
         fingerprint: world.context.fingerprint,
@@ -124,7 +127,7 @@ fn run_writes(
     Ok((writes, log))
 }
 
-/// Counts how long each followed write took to reach the reading locations.
+/// Records how long each tracked write took to become visible at each reader location.
 fn count_tracked_writes(
     trial: &Trial,
     namespace: NamespaceIx,
@@ -136,7 +139,7 @@ fn count_tracked_writes(
     let writes = log.observed_writes.tracked(namespace);
     let reader_count = spec.visibility.readers.len();
 
-    // A table with a row for each write, and a column for each reading location.
+    // A row-major matrix with one row per write and one column per reader location.
     let mut served_since = vec![Time::NEVER; writes.len() * reader_count];
     for entry in served {
         served_since[entry.write as usize * reader_count + usize::from(entry.reader)] = entry.since;
@@ -149,7 +152,7 @@ fn count_tracked_writes(
     }
 }
 
-/// Appends each list of `more` to the list of the same namespace in `all`.
+/// Appends each per-namespace list in `source` to the matching list in `target`.
 fn append_each(
     target: &mut [Vec<ServedSince>],
     source: impl IntoIterator<Item = Vec<ServedSince>>,
@@ -159,18 +162,18 @@ fn append_each(
     }
 }
 
-/// Simulates the reads of one group of locations after another. Each thread has its own.
+/// A per-thread worker that simulates reads, one location group at a time.
 struct ReadWorker<'a> {
-    /// Has no writes of its own, but reads their log.
+    /// A world that gets its writes from the log instead of simulating them.
     world: World<'a>,
-    /// A buffer for the reads of a group.
+    /// Scratch space for the current group's reads.
     drawn_reads: DrawnReads,
     max_reads_by_key: f64,
-    /// The count of events at which a run key by key next checks for cancellation.
+    /// The event count at which a key-by-key run next checks for cancellation and trial limits.
     next_check: u64,
-    /// The reads of each population that replays a trace.
+    /// Trace reads per client group, or `None` for groups that don't replay a trace.
     replayed_reads: &'a [Option<ReplayedReads>],
-    /// For each namespace, since when the locations serve its followed writes.
+    /// When each location started serving each tracked write, indexed by namespace.
     served: Vec<Vec<ServedSince>>,
 }
 
@@ -199,7 +202,7 @@ impl<'a> ReadWorker<'a> {
         }
     }
 
-    /// Simulates the reads of a group, and collects the results for followed writes.
+    /// Simulates a location group's reads and collects its visibility times for tracked writes.
     fn run_group(
         &mut self,
         group: &[LocationIx],
@@ -226,8 +229,8 @@ impl<'a> ReadWorker<'a> {
         Ok(())
     }
 
-    /// Returns to the beginning of the trial for a new group of locations. Returns the events that
-    /// the logged writes cause there.
+    /// Rewinds the world to the start of the trial for `group`. Returns the events that logged
+    /// writes trigger at those locations.
     fn enter_group(
         &mut self,
         group: &[LocationIx],
@@ -256,7 +259,7 @@ impl<'a> ReadWorker<'a> {
         events
     }
 
-    /// The reads that clients begin in a group of locations.
+    /// Builds the read arrival streams for the locations in `group`.
     fn arrival_streams(&self, group: &[LocationIx]) -> Vec<ArrivalStream> {
         let trial = self.world.context.trial;
 

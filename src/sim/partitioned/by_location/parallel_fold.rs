@@ -1,4 +1,4 @@
-//! Shares parts of the work among threads, each of which keeps one result.
+//! A parallel fold with at most one accumulator per thread.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -6,11 +6,11 @@ use edgelag_base::parallel;
 
 use crate::trial_error::TrialError;
 
-/// Folds all parts into results, on `threads` threads of the pool, or on the current thread if
-/// `threads` is 1. Each result starts as `initial()`, and `add` adds one part to it.
+/// Folds `parts` on `threads` pool threads, or on the calling thread if `threads` is 1. Each thread
+/// creates an accumulator with `init` and adds parts to it with `fold`.
 ///
-/// Chance decides which parts a result contains, so the sum of the results must not depend on their
-/// order. There are at most as many results as threads, because each can need much memory.
+/// Parts are assigned to threads nondeterministically, so the combined result must not depend on
+/// their order. Accumulators can be large, so at most `threads` are created.
 pub(super) fn parallel_fold<P: Sync, R: Send>(
     parts: &[P],
     threads: usize,
@@ -19,7 +19,7 @@ pub(super) fn parallel_fold<P: Sync, R: Send>(
 ) -> Result<Vec<R>, TrialError> {
     let next_index = AtomicUsize::new(0);
 
-    // A thread that finds no part left creates no result.
+    // Initialize lazily, so that a thread that gets no work creates no accumulator.
     let run_thread = || -> Result<Option<R>, TrialError> {
         let mut accumulator = None;
         while let Some(part) = parts.get(next_index.fetch_add(1, Ordering::Relaxed)) {
@@ -40,7 +40,7 @@ pub(super) fn parallel_fold<P: Sync, R: Send>(
 mod tests {
     use super::*;
 
-    /// Parts of different duration, with fewer and with more threads than parts.
+    /// Uses parts of uneven cost, with thread counts both below and above the part count.
     #[test]
     fn folds_each_part_once_with_bounded_accumulators() {
         let pool = parallel::Pool::new(4).expect("threads can be started");

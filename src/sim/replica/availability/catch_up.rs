@@ -1,9 +1,12 @@
-//! Catch-up: replicas that were down or unreachable request the writes that they have missed.
+//! Recovers the writes that a replica missed while it was down or partitioned.
 //!
-//! A replica sends a request (`request_missed`), its source responds (`send_missed`), the replica's
-//! servers store the writes in order (`receive_missed`), and it has caught up (`apply_missed`).
-//! Meanwhile, new writes may have to wait (`hold_back`). Writes whose lag is not over follow in
-//! further responses (`send_next_batch`).
+//! 1. The replica sends a catch-up request (`request_missed`).
+//! 2. A source replica responds with the missed writes (`send_missed`).
+//! 3. The replica's servers store them in order (`receive_missed`).
+//! 4. The replica finishes catching up (`apply_missed`).
+//!
+//! New writes may be buffered in the meantime (`hold_back`). Writes still subject to replication
+//! lag follow in later batches (`send_next_batch`).
 
 use edgelag_base::{Duration, ReplicaIx, Time};
 use edgelag_model::faults::LinkEnds;
@@ -19,24 +22,25 @@ use crate::hold::Hold;
 use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
 
-/// Time between two requests for missed writes, while older writes are still on their way.
+/// How often a recovered replica repeats its catch-up request while older writes are still in
+/// flight.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Round trips to open a connection for a log, before missed writes can be requested over it. After
-/// a restart, replicas of Redis 7.0 and PostgreSQL 15 were measured to catch up after five round
-/// trips in all (tools/validation).
+/// Handshake round trips needed to open a log replication connection. Restarted Redis 7.0 and
+/// PostgreSQL 15 replicas took five round trips to catch up, including the request itself (measured
+/// in `tools/validation`).
 const HANDSHAKE_ROUND_TRIPS: u64 = 4;
 
-/// The state of the connection over which a replica requests missed writes.
+/// Connection state between a replica and its catch-up source.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Connection {
-    /// One of its ends has restarted, so it must be opened first.
+    /// An endpoint restarted, so the replica must reconnect first.
     Closed,
     Open,
 }
 
 impl ReplicaGroup<'_> {
-    /// Starts the catch-up of a replica that is up again, if the policy resends missed writes.
+    /// Starts catch-up on a restarted replica, if the policy resends missed writes.
     pub(super) fn start_catch_up(&mut self, context: &mut Context, replica: ReplicaIx) {
         if !self.spec.policy.resends_missed() {
             return;
@@ -48,7 +52,7 @@ impl ReplicaGroup<'_> {
         self.membership[replica].reconnect(context.now());
 
         if self.is_source(replica) || self.spec.policy.relays() {
-            // It may have kept writes from the others, so they ask as well.
+            // This replica may have writes that it never forwarded, so its peers catch up too.
             for requester in self.placement.replicas() {
                 self.request_missed(context, requester, Connection::Closed);
             }
@@ -58,8 +62,8 @@ impl ReplicaGroup<'_> {
         self.retry_stalled_catch_ups(context, replica);
     }
 
-    /// Starts the catch-up of a replica that has entered a new term, unless it lacks nothing. One
-    /// that is down catches up when it returns.
+    /// Starts catch-up if `replica` is behind after entering a new term. A replica that is down
+    /// catches up on restart instead.
     pub(super) fn follow_new_leader(&mut self, context: &mut Context, replica: ReplicaIx) {
         let Some(leader) = self.leader_for_replica(replica) else {
             return;
@@ -73,14 +77,14 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Whether a replica answers requests for missed writes: the leader does; without one, all do.
+    /// Returns `true` if `replica` serves catch-up requests, either as the leader or under a
+    /// leaderless policy.
     fn is_source(&self, replica: ReplicaIx) -> bool {
         self.leader_for_replica(replica)
             .is_none_or(|leader| leader == replica)
     }
 
-    /// Repeats failed requests for missed writes, if a replica that has become available can answer
-    /// them.
+    /// Retries stalled catch-ups if `recovered_replica` can serve them.
     fn retry_stalled_catch_ups(&mut self, context: &mut Context, recovered_replica: ReplicaIx) {
         if !self.is_source(recovered_replica) {
             return;
@@ -93,8 +97,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Lets replicas request the writes that they may have missed over links that have recovered,
-    /// if the policy resends them.
+    /// Requests any writes that replicas missed while `links` were failing, if the policy resends
+    /// them.
     pub(super) fn request_missed_over(&mut self, context: &mut Context, links: &LinkEnds) {
         if !self.spec.has_faults || !self.spec.policy.resends_missed() {
             return;
@@ -109,8 +113,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Sends a request for missed writes from a replica to its source, if it has one and can reach
-    /// it.
+    /// Sends a catch-up request from `replica` to its source. Does nothing if no source is
+    /// reachable.
     fn request_missed(
         &mut self,
         context: &mut Context,
@@ -136,13 +140,13 @@ impl ReplicaGroup<'_> {
         self.schedule_request(context, replica, delay);
     }
 
-    /// Lets a replica's request for missed writes reach its source `delay` from now.
+    /// Schedules `replica`'s catch-up request to arrive at the source after `delay`.
     fn schedule_request(&mut self, context: &mut Context, replica: ReplicaIx, delay: Duration) {
         self.membership[replica].open_request();
         self.schedule_change(context, delay, MembershipChange::RequestsMissed(replica));
     }
 
-    /// Answers a replica's request for missed writes, which has reached its source.
+    /// Handles `replica`'s catch-up request at the source.
     pub(super) fn send_missed(&mut self, context: &mut Context, replica: ReplicaIx) {
         if let Some(response) = self.catch_up_response(context, replica) {
             let delay = response.arrives_at.since(context.now());
@@ -165,10 +169,10 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Sends the missed writes whose lag has ended since the last response.
+    /// Sends the missed writes whose replication lag has elapsed since the previous response.
     pub(super) fn send_next_batch(&mut self, context: &mut Context, replica: ReplicaIx) {
         let status = &mut self.membership[replica];
-        // An earlier batch has taken the place of this one.
+        // An earlier batch superseded this timer.
         if status.next_batch != context.now() {
             return;
         }
@@ -178,8 +182,9 @@ impl ReplicaGroup<'_> {
         self.send_missed(context, replica);
     }
 
-    /// The response to a replica's request; `None` if no source can send one. Without a leader, it
-    /// contains the writes of all replicas that the source can reach.
+    /// Builds the catch-up response for `replica`, or returns `None` if no source can respond.
+    /// Under a leaderless policy, the response includes writes from every replica the source can
+    /// reach.
     fn catch_up_response(
         &mut self,
         context: &Context,
@@ -215,14 +220,14 @@ impl ReplicaGroup<'_> {
         })
     }
 
-    /// Whether a replica is a follower with a replay lag.
+    /// Returns `true` if `replica` is a follower that delays replay.
     fn has_replay_lag(&self, replica: ReplicaIx) -> bool {
         let lags = self.spec.policy.lags();
         self.leader() != Some(replica) && lags.is_some_and(|lags| lags.delays_replay(replica))
     }
 
-    /// Lets a new write wait if its replica has not caught up and applies writes in order. Returns
-    /// whether it waits.
+    /// Buffers a new write if the replica is still catching up and must apply writes in order.
+    /// Returns `true` if the write was buffered.
     pub(crate) fn hold_back(
         &mut self,
         at: Participant,
@@ -249,7 +254,7 @@ impl ReplicaGroup<'_> {
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Hands the response to a replica's request for missed writes to its servers.
+    /// Receives a catch-up response and submits its writes to the replica's servers.
     pub(super) fn receive_missed(&mut self, replica: ReplicaIx) {
         let Some(mut response) =
             self.group.membership[replica].receive_response(self.context.now())
@@ -260,7 +265,7 @@ impl ReplicaHandler<'_, '_> {
         if let Some(missed) = &mut response.missed
             && self.group.membership[replica].is_up()
         {
-            // Some have arrived by themselves meanwhile.
+            // Skip writes that have since arrived through normal replication.
             let mut writes = self.group.writes_to_replay(replica, missed);
             for list in [&mut writes, missed] {
                 list.retain(|write| !self.group.has_or_is_storing(write.at(replica)));
@@ -276,7 +281,8 @@ impl ReplicaHandler<'_, '_> {
         self.apply_if_stored(replica);
     }
 
-    /// A server has stored a missed write that was sent in this term.
+    /// Applies a catch-up write (or queues it for replay) once a server has stored it. Drops the
+    /// write if the replica is down or has left `term`, the term it was sent in.
     pub(crate) fn finish_missed_write(&mut self, write: ReceivedWrite, term: Term) {
         let replica = write.replica;
         if self.group.membership[replica].is_up() && term == self.group.replica_term(replica) {
@@ -293,7 +299,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// One of a replica's missed writes has left its server, stored or lost in a crash.
+    /// Marks one catch-up write as no longer pending, whether it was stored or lost in a crash.
     pub(crate) fn end_missed_write(&mut self, replica: ReplicaIx) {
         let transfer = &mut self.group.membership[replica].transfer;
         transfer.unstored -= 1;
@@ -315,8 +321,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Applies what is left of a response. A replica that is down again ignores it, and sends
-    /// another request when it returns.
+    /// Applies the remaining writes in a catch-up response. If the replica is down again, it
+    /// discards the response and retries on restart.
     fn apply_missed(&mut self, replica: ReplicaIx, response: CatchUpResponse) {
         self.group.membership[replica].close_request();
         if !self.group.membership[replica].is_up() {
@@ -347,9 +353,9 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Whether a write that began before the return of a replica is still on its way to the others,
-    /// so that no source could supply it yet. This is possible only if the coordinator of a write
-    /// does not store it itself.
+    /// Returns `true` if a write that started before `replica` recovered is still in flight, so the
+    /// sources may not have it yet. This can only happen when coordinators don't store writes
+    /// locally.
     fn may_miss_more(&self, replica: ReplicaIx) -> bool {
         if self.group.spec.policy.coordinator_stores() {
             return false;
@@ -363,18 +369,17 @@ impl ReplicaHandler<'_, '_> {
         })
     }
 
-    /// Lets a replica apply writes that it has missed, all at this instant.
+    /// Applies the `missed` writes to `replica` instantly.
     pub(super) fn store_missed(&mut self, replica: ReplicaIx, missed: &[MissedWrite]) {
         for write in missed {
             self.apply_received(write.at(replica));
         }
     }
 
-    /// Delivers the new writes that have waited for a replica which has now caught up, or is down
-    /// again.
+    /// Flushes the writes buffered for replicas that have since caught up or gone down again.
     pub(super) fn deliver_held_back(&mut self) {
         for write in self.group.membership.release_held_back() {
-            // It has had its turn at a server already.
+            // The write has already been through a server, so don't queue it again.
             self.deliver(
                 write.replica_op.id(),
                 Participant::Replica(write.replica),

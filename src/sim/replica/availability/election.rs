@@ -1,5 +1,5 @@
-//! Replacing a leader: by the votes of a majority, or by an external service that promotes a
-//! backup.
+//! Replaces a failed leader, either by majority vote or by having an external failover manager
+//! promote a backup.
 
 use rand::RngExt;
 
@@ -14,8 +14,8 @@ use crate::replica::ReplicaHandler;
 use crate::trace::{ReplicaChange, StepKind};
 
 impl ReplicaHandler<'_, '_> {
-    /// Completes an election when the votes of a majority have arrived, or the time for a promotion
-    /// has come. If nobody can take over by now, another election starts.
+    /// Completes an election once a majority has voted or the promotion timeout has expired. Starts
+    /// over if the candidate can no longer lead.
     pub(super) fn complete_election(&mut self, candidate: ReplicaIx, election: u16) {
         if !self.group.membership.leadership.is_in_progress(election) {
             return;
@@ -28,7 +28,7 @@ impl ReplicaHandler<'_, '_> {
         self.group.elect_if_needed(self.context);
     }
 
-    /// Makes a replica the leader.
+    /// Installs `leader` and starts a new term.
     pub(super) fn take_over(&mut self, leader: ReplicaIx) {
         let inherited = self.group.inherit(self.context, leader);
         self.store_missed(leader, &inherited);
@@ -44,8 +44,8 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// Starts an election if the leader is down, cut off or cannot reach a majority, and cancels
-    /// one if it has recovered.
+    /// Starts an election if the leader is down, isolated, or without a majority. Cancels a pending
+    /// election if the leader has recovered.
     pub(super) fn elect_if_needed(&mut self, context: &mut Context) {
         let Some(rules) = self.spec.policy.election() else {
             return;
@@ -70,10 +70,10 @@ impl ReplicaGroup<'_> {
         self.review_failback(context);
     }
 
-    /// Schedules the end of an election. Does nothing if no replica can lead.
+    /// Picks a candidate and schedules the election result. Does nothing if no replica can lead.
     fn start_election(&mut self, context: &mut Context, old_leader: ReplicaIx, rules: Election) {
         let outcome = if rules.is_promotion() {
-            // The time also runs while there is no backup to promote.
+            // The timeout keeps running even while no backup is eligible.
             let now = context.now();
             let due = self.membership.leadership.fail(now) + rules.timeout;
             let backup = self.backup_to_promote(context, old_leader);
@@ -93,7 +93,8 @@ impl ReplicaGroup<'_> {
         self.schedule_change(context, delay, elected);
     }
 
-    /// The follower whose election timer expires first, and the time until it has its votes.
+    /// Finds the follower whose election timer fires first. Returns the time until it wins a
+    /// majority, along with the follower.
     fn first_candidate(&self, context: &Context, rules: Election) -> Option<(Duration, ReplicaIx)> {
         let (timer, candidate) = self
             .placement
@@ -110,14 +111,15 @@ impl ReplicaGroup<'_> {
         Some((timer + *round_trips.get(rules.majority() - 1)?, candidate))
     }
 
-    /// The time from the loss of the leader until a follower asks for votes.
+    /// Draws a randomized election timeout: how long `follower` waits after losing the leader
+    /// before it requests votes.
     fn election_timeout(
         &self,
         context: &Context,
         follower: ReplicaIx,
         rules: Election,
     ) -> Duration {
-        // By name, so that the order of the list of replicas decides nothing.
+        // Seed by location name so that reordering the replicas doesn't change the result.
         let location = self.placement.at[follower];
         let earlier = &self.placement.at[..follower.index()];
         let local_index = earlier.iter().filter(|&&other| other == location).count();
@@ -132,8 +134,8 @@ impl ReplicaGroup<'_> {
         rules.timeout + Duration::from_nanos(jitter)
     }
 
-    /// The replica that leads after an election that ends now; `None` if the candidate has failed.
-    /// An external service chooses only now.
+    /// Returns the new leader at the end of an election, or `None` if the election failed. A
+    /// failover manager ignores `candidate` and picks a backup at this point.
     fn winner(&self, context: &mut Context, candidate: ReplicaIx) -> Option<ReplicaIx> {
         if !self.spec.policy.promotes() {
             return self.can_lead(context, candidate).then_some(candidate);
@@ -149,14 +151,15 @@ impl ReplicaGroup<'_> {
         Some(replica)
     }
 
-    /// Whether a replica is up, is not cut off, and reaches a majority if it needs one.
+    /// Returns `true` if `replica` is up, isn't isolated, and can reach a majority when the policy
+    /// requires one.
     pub(super) fn can_lead(&self, context: &Context, replica: ReplicaIx) -> bool {
         let status = &self.membership[replica];
         status.is_up() && status.cut_off_since().is_none() && !self.lacks_majority(context, replica)
     }
 
-    /// Whether faults prevent a replica from reaching a majority of the voters. Never, if there are
-    /// no votes.
+    /// Returns `true` if `replica` can't reach a voting majority. Policies without voting always
+    /// get `false`.
     fn lacks_majority(&self, context: &Context, replica: ReplicaIx) -> bool {
         match self.spec.policy.election() {
             Some(rules) if !rules.is_promotion() => {
@@ -166,7 +169,7 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// The voters that are up and that a replica can reach, including itself.
+    /// Returns the live voters that `replica` can reach, including itself if it votes.
     fn reachable_voters(
         &self,
         context: &Context,

@@ -1,4 +1,4 @@
-//! Changes of the state of replicas, and their consequences.
+//! Dispatches replica state transitions to failover and recovery.
 
 use edgelag_base::{Duration, ReplicaIx};
 
@@ -10,7 +10,7 @@ use crate::replica::ReplicaHandler;
 use crate::trace::{ReplicaChange, StepKind};
 
 impl ReplicaHandler<'_, '_> {
-    /// Applies a change of the state of a replica, and all that follows from it at this instant.
+    /// Applies a replica state transition and its immediate side effects.
     pub(crate) fn apply_membership_change(&mut self, change: MembershipChange) {
         if !self.group.spec.has_faults {
             return;
@@ -60,7 +60,7 @@ impl ReplicaHandler<'_, '_> {
         self.deliver_held_back();
     }
 
-    /// Takes a replica down, unless another fault already does.
+    /// Takes `replica` down, unless an overlapping fault already has.
     fn start_outage(&mut self, replica: ReplicaIx) {
         let is_first = self.group.membership[replica].start_outage();
         if is_first {
@@ -69,14 +69,14 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Lets all locations avoid a replica if it is still down.
+    /// Makes every location route around `replica` if it's still down.
     fn detect_outage(&mut self, replica: ReplicaIx) {
         self.group.membership[replica].detect();
         self.group.prefer_reachable_replicas(self.context);
         self.resend_parked();
     }
 
-    /// Starts a replica again, unless another fault still takes it down.
+    /// Restarts `replica`, unless an overlapping fault is keeping it down.
     fn end_outage(&mut self, replica: ReplicaIx) {
         let was_last = self.group.membership[replica].end_outage();
         if !was_last {
@@ -92,8 +92,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Returns a replica to service that is up again and has its data. The others learn of it at
-    /// once.
+    /// Puts a restarted replica back in service once it has its data. Peers detect the recovery
+    /// immediately.
     fn return_to_service(&mut self, replica: ReplicaIx) {
         self.record_change(replica, ReplicaChange::Up);
         self.replay_due_writes(replica);
@@ -106,7 +106,7 @@ impl ReplicaHandler<'_, '_> {
         self.resend_parked();
     }
 
-    /// Records a change of a replica in the trace, if a key of its namespace is traced.
+    /// Records a replica state change if any key in the namespace is being traced.
     pub(super) fn record_change(&mut self, replica: ReplicaIx, change: ReplicaChange) {
         self.context
             .record_namespace_step(self.group.index, StepKind::Changed { replica, change });
@@ -114,7 +114,7 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// Lets a change of one of this namespace's replicas happen `delay` from now.
+    /// Schedules `change` to take effect in this namespace after `delay`.
     pub(super) fn schedule_change(
         &self,
         context: &mut Context,

@@ -1,10 +1,14 @@
-//! Outages of replicas and locations, and their consequences: elections, catch-up and rebuilding.
+//! Failover and recovery after replica and location outages.
 //!
-//! `outages` turns the phases of a fault into changes of single replicas, and `membership_changes`
-//! passes each change on: to `election` if the leader is lost, to `rebuild` if a replica returns
-//! without its disk, and to `catch_up` once it is up. `promotion` decides who replaces a primary,
-//! and `succession` makes the replicas follow a new leader. Their state is the `Membership` and the
-//! `Terms` of the namespace.
+//! `outages` translates fault phases into per-replica changes, which `membership_changes`
+//! dispatches to:
+//!
+//! - `election` when the leader is lost.
+//! - `rebuild` when a replica restarts without its disk.
+//! - `catch_up` once a replica is back up.
+//!
+//! `promotion` picks a primary's replacement, and `succession` moves replicas to the new leader.
+//! The state lives in the namespace's `Membership` and `Terms`.
 
 pub(crate) mod catch_up;
 pub(crate) mod election;

@@ -1,4 +1,4 @@
-//! What the beginning, the detection and the end of a fault do to a replica group.
+//! Updates a replica group when a fault starts, is detected, or ends.
 
 use edgelag_base::{LocationIx, ReplicaIx, Time};
 use edgelag_model::conflicts::ClockFault;
@@ -10,7 +10,7 @@ use crate::group::ReplicaGroup;
 use crate::replica::ReplicaHandler;
 
 impl ReplicaHandler<'_, '_> {
-    /// Applies a phase of a fault that began at `since`.
+    /// Applies one phase of `fault` to the replica group.
     pub(crate) fn apply_fault(&mut self, fault: &Fault, started_at: Time, phase: FaultPhase) {
         let effect = &fault.effect;
         let loses_disk = effect.loses_disk() && self.group.spec.restart_after.is_none();
@@ -35,7 +35,7 @@ impl ReplicaHandler<'_, '_> {
             FaultEffect::Replicas { namespaces, at, .. } => {
                 if namespaces.contains(&self.group.index) {
                     match self.group.spec.restart_after {
-                        // A fault without timing describes a lasting state, not a crash.
+                        // An always-on fault models a permanent condition, so no restart clears it.
                         Some(delay) if !matches!(fault.schedule, FaultSchedule::Always) => {
                             self.apply_managed_outage(at, phase, started_at + delay);
                         }
@@ -54,15 +54,15 @@ impl ReplicaHandler<'_, '_> {
                     self.group.apply_clock_fault(fault, phase);
                 }
             }
-            // These change no state. Whatever they affect looks at the active faults.
+            // These faults are stateless: the affected code checks the active faults directly.
             FaultEffect::Slow { .. }
             | FaultEffect::StoreErrors { .. }
             | FaultEffect::ChangeStreams { .. } => {}
         }
     }
 
-    /// The order in which one fault changes several replicas. It matters although no time passes:
-    /// the first one that returns gets the requests that have waited.
+    /// Returns the replicas sorted by location name, the order in which faults apply. Order matters
+    /// even within an instant, because the first replica to recover gets the parked requests.
     fn replicas_by_name(&self) -> Vec<ReplicaIx> {
         let case = self.context.trial.case;
         let placement = &self.group.spec.placement;
@@ -72,7 +72,7 @@ impl ReplicaHandler<'_, '_> {
         replicas
     }
 
-    /// Applies a fault of sites to the coordinators and replicas that a namespace has there.
+    /// Applies a location outage to the namespace's coordinators and replicas at `locations`.
     fn apply_location_fault(
         &mut self,
         locations: &[LocationIx],
@@ -85,7 +85,7 @@ impl ReplicaHandler<'_, '_> {
             FaultPhase::Ends => self.group.membership.end_location_outage(locations),
         }
 
-        // A coordinator without a replica can have hints on its disk.
+        // Even a coordinator with no replica can lose hinted-handoff data with its disk.
         if loses_disk && phase == FaultPhase::Starts {
             for &location in locations {
                 self.group
@@ -101,7 +101,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Applies a fault that takes the replicas at these locations down.
+    /// Applies an outage phase to every replica at `locations`.
     fn apply_outage_at(&mut self, locations: &[LocationIx], phase: FaultPhase, loses_disk: bool) {
         let placement = &self.group.spec.placement;
         for replica in self.replicas_by_name() {
@@ -111,7 +111,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Takes replicas down until their fault ends or they `restart`, whichever comes first.
+    /// Applies an outage phase to auto-restarting replicas, which recover at `restarts_at` or when
+    /// the fault ends, whichever comes first.
     fn apply_managed_outage(
         &mut self,
         locations: &[LocationIx],
@@ -144,7 +145,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Applies a fault that takes a replica down.
+    /// Applies an outage phase to one replica. If `loses_disk` is set, wipes its disk when the
+    /// outage starts.
     fn apply_outage(&mut self, replica: ReplicaIx, phase: FaultPhase, loses_disk: bool) {
         if loses_disk && phase == FaultPhase::Starts {
             let location = self.group.placement.at[replica];
@@ -156,8 +158,9 @@ impl ReplicaHandler<'_, '_> {
         self.apply_membership_change(phase.membership_change(replica));
     }
 
-    /// Applies a link fault. A leader that is cut off is replaced, and one that reaches its
-    /// successor steps down. Locations avoid replicas that they know to be unreachable.
+    /// Updates leadership and routing for a link fault. An isolated leader is replaced, a deposed
+    /// leader steps down once it reaches its successor, and locations route around detected
+    /// partitions.
     fn apply_link_fault(&mut self, ends: &LinkEnds, impairment: LinkImpairment, phase: FaultPhase) {
         if matches!(impairment, LinkImpairment::Slow { .. }) {
             return;
@@ -171,7 +174,7 @@ impl ReplicaHandler<'_, '_> {
             self.resend_parked();
         }
 
-        // Connections that have survived a failed link resume later.
+        // Persistent connections resume some time after the link heals. See `resume_connections`.
         let resumes_later =
             matches!(impairment, LinkImpairment::Down) && self.group.keeps_connections();
         if phase == FaultPhase::Ends && !resumes_later {
@@ -179,7 +182,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Lets replicas request missed writes when their connections resume after a link failure.
+    /// Sends catch-up requests once persistent connections resume after a link failure.
     pub(crate) fn resume_connections(&mut self, ends: &LinkEnds) {
         if self.group.keeps_connections() {
             self.group.request_missed_over(self.context, ends);
@@ -188,7 +191,7 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl FaultPhase {
-    /// The change of a replica that the fault takes down.
+    /// Maps this outage phase to a state transition for `replica`.
     fn membership_change(self, replica: ReplicaIx) -> MembershipChange {
         match self {
             FaultPhase::Starts => MembershipChange::Down(replica),
@@ -199,7 +202,7 @@ impl FaultPhase {
 }
 
 impl ReplicaGroup<'_> {
-    /// Updates who leads, and who knows it, after links have changed.
+    /// Reevaluates leadership, and each location's view of it, after a connectivity change.
     pub(super) fn review_leadership(&mut self, context: &mut Context) {
         self.propagate_terms(context);
         self.update_cut_off(context);
@@ -217,7 +220,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Updates which replicas each location knows to be unreachable, and which it prefers.
+    /// Refreshes each location's reachability view and replica preferences from the detected
+    /// partitions.
     fn update_known_links(&mut self, context: &Context) {
         let Some(faults) = &context.faults else {
             return;

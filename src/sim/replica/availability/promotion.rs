@@ -1,5 +1,5 @@
-//! The view of an external service such as Patroni or Redis Sentinel: whether a primary is cut off,
-//! and which backup replaces it.
+//! Models a failover manager such as Patroni or Redis Sentinel, which detects an isolated primary
+//! and picks a backup to promote.
 
 use std::cmp::Reverse;
 
@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::group::ReplicaGroup;
 
 impl ReplicaGroup<'_> {
-    /// Records which replicas are cut off, after a link has failed or recovered.
+    /// Recomputes which replicas are isolated after a link fails or heals.
     pub(super) fn update_cut_off(&mut self, context: &Context) {
         let policy = &self.spec.policy;
         if !policy.promotes() && policy.fence_after().is_none() {
@@ -17,7 +17,7 @@ impl ReplicaGroup<'_> {
         }
 
         for replica in self.placement.replicas() {
-            // The backups of a replaced primary don't come back, so it stays fenced until it steps down.
+            // A deposed primary never regains its backups, so it stays fenced until it steps down.
             let stays_cut_off = self.membership[replica].cut_off_since().is_some()
                 && !self.terms.knows_leader(self.placement.at[replica]);
             let is_cut_off = stays_cut_off || self.is_cut_off(context, replica);
@@ -25,8 +25,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Whether failed links separate a replica from a majority of the replicas, or from all other
-    /// locations.
+    /// Returns `true` if `replica` is partitioned from a majority of replicas or from every other
+    /// location.
     fn is_cut_off(&self, context: &Context, replica: ReplicaIx) -> bool {
         let Some(faults) = &context.faults else {
             return false;
@@ -43,14 +43,16 @@ impl ReplicaGroup<'_> {
         let is_isolated = (0..location_count)
             .map(LocationIx::from_position)
             .all(|other| other == location || !faults.are_connected(location, other));
-        // With only two locations, a cut leaves both alone. Then only the location that the fault
-        // names counts as cut off from the service.
+        // A partition between the only two locations isolates both. Assume that only the one named
+        // in the fault loses contact with the failover manager.
         is_isolated && (location_count > 2 || faults.is_cut_at(location))
     }
 
-    /// The backup that replaces a primary which is down or cut off: the nearest one that is up,
-    /// follows it, and is on the other side. If the primary is down, a backup that is cut off itself
-    /// is better than none. So is one that has not heard of the loss of the primary's disk.
+    /// Picks the nearest live, electable backup that follows `primary`.
+    ///
+    /// If the primary is up but isolated, the backup must be across the partition and not isolated
+    /// itself. Otherwise, an isolated backup is a last resort. A backup that hasn't learned of the
+    /// primary's disk loss also ranks lower.
     pub(super) fn backup_to_promote(
         &self,
         context: &Context,

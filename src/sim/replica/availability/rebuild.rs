@@ -1,5 +1,5 @@
-//! Rebuilding: a replica that has lost its disk copies the data of the other replicas before it
-//! serves requests again. A leader then begins a new term, because it may lack what it had before.
+//! Recovers from disk loss. The replica copies its peers' data before it serves requests again. A
+//! rebuilt leader also starts a new term, because it may have lost writes.
 
 use edgelag_base::{Duration, ReplicaIx};
 
@@ -10,12 +10,12 @@ use crate::group::ReplicaGroup;
 use crate::oracle::LossCause;
 use crate::replica::ReplicaHandler;
 
-/// A replica that can reach no source retries after this time.
+/// The delay between rebuild attempts while no source is reachable.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl ReplicaGroup<'_> {
-    /// Lets a primary continue without the data that it has lost, if the policy does so. Returns
-    /// whether it does.
+    /// Restarts a primary with no data if the policy allows it, which wipes the backups too.
+    /// Returns `false` if `replica` must rebuild instead.
     pub(super) fn try_restart_empty(&mut self, context: &mut Context, replica: ReplicaIx) -> bool {
         let wipes = self.spec.policy.wipes_backups() && self.leader() == Some(replica);
         if wipes {
@@ -25,7 +25,7 @@ impl ReplicaGroup<'_> {
         wipes
     }
 
-    /// Schedules the end of a replica's rebuild, or another attempt if it reaches no source.
+    /// Schedules the rebuild's completion, or a retry if no source is reachable.
     pub(super) fn start_rebuild(&self, context: &mut Context, replica: ReplicaIx) {
         let loss = self.membership[replica].disk_generation();
         if let Some(duration) = self.rebuild_duration(context, replica) {
@@ -40,8 +40,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// One round trip to the nearest reachable replica that has its data; `None` if the replica has
-    /// to wait for one.
+    /// Returns the rebuild time: one round trip to the nearest reachable peer with intact data, or
+    /// zero if no copy survives. Returns `None` if `replica` must wait for a source.
     fn rebuild_duration(&self, context: &Context, replica: ReplicaIx) -> Option<Duration> {
         let location = self.placement.at[replica];
         let mut has_surviving_copy = false;
@@ -58,7 +58,7 @@ impl ReplicaGroup<'_> {
             has_surviving_copy = true;
         }
 
-        // Retries stop at the end of the trial, so that the trial ends.
+        // Stop retrying when traffic ends, or the trial might never terminate.
         if has_surviving_copy && context.now() < context.trial.case.traffic_times(self.index).end {
             None
         } else {
@@ -68,8 +68,8 @@ impl ReplicaGroup<'_> {
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Gives a replica the data of all replicas that it can reach now. Returns `false` if its
-    /// sources have failed meanwhile, so that it has to start again.
+    /// Copies data from all reachable peers to `replica`. If the sources have since failed,
+    /// restarts the rebuild and returns `false`.
     pub(super) fn complete_rebuild(&mut self, replica: ReplicaIx) -> bool {
         if self.group.rebuild_duration(self.context, replica).is_none() {
             self.group.start_rebuild(self.context, replica);

@@ -1,4 +1,4 @@
-//! Which writes a replica has missed, and which replicas can supply them.
+//! Finds the writes that a replica is missing and the peers that can supply them.
 
 use edgelag_base::{ReplicaIx, Time};
 use edgelag_model::faults::LinkEnds;
@@ -9,8 +9,9 @@ use crate::group::commits::Oracle;
 use crate::group::membership::MissedWrite;
 
 impl ReplicaGroup<'_> {
-    /// The versions that a replica lacks and any of `sources` has: the newest of each key; the join
-    /// if replicas merge. A source also supplies what it has received and not applied yet.
+    /// Diffs `replica` against `sources` and returns the newest missing version per key, or the
+    /// join if replicas merge values. Includes writes that a source has received but not yet
+    /// applied.
     pub(super) fn missing_from(
         &mut self,
         replica: ReplicaIx,
@@ -41,8 +42,8 @@ impl ReplicaGroup<'_> {
         missed
     }
 
-    /// The [missing](Self::missing_from) versions that must be sent to a follower now: it has not
-    /// even received them, and their lag is over.
+    /// Returns the [missing](Self::missing_from) versions to send to `follower` now. Skips any that
+    /// it has already received or whose replication lag hasn't elapsed.
     pub(super) fn writes_to_resend(
         &mut self,
         follower: ReplicaIx,
@@ -60,7 +61,7 @@ impl ReplicaGroup<'_> {
         missed
     }
 
-    /// Whether writes for a replica may travel over any of these links.
+    /// Returns `true` if replication traffic to `replica` may cross any of `links`.
     pub(super) fn receives_over(&self, replica: ReplicaIx, links: &LinkEnds) -> bool {
         let at = &self.placement.at;
         let connects = |a, b| links.affects(a, b) || links.affects(b, a);
@@ -79,11 +80,11 @@ impl ReplicaGroup<'_> {
         links.from[at[replica]] || links.to[at[replica]]
     }
 
-    /// The writes that a replica lacks and receives before it leads.
+    /// Returns the writes that `leader` must apply before it takes over.
     ///
-    /// A promoted backup receives only those of the replicas within reach. An elected leader also
-    /// has every committed write, in its log. Logs are not simulated, so what any replica has
-    /// applied stands in for them.
+    /// A promoted backup inherits only from reachable replicas. An elected leader also has every
+    /// committed write in its log (leader completeness). Log contents aren't simulated, so we
+    /// approximate them with the writes that any replica has applied.
     pub(super) fn inherit(&mut self, context: &Context, leader: ReplicaIx) -> Vec<MissedWrite> {
         let sources = self.reachable_replicas(context, leader);
         let mut inherited = self.missing_from(leader, &sources);
@@ -104,13 +105,13 @@ impl ReplicaGroup<'_> {
         inherited
     }
 
-    /// The leader from which a replica receives writes, if the policy has one.
+    /// Returns the leader that `replica` follows, or `None` under a leaderless policy.
     pub(crate) fn leader_for_replica(&self, replica: ReplicaIx) -> Option<ReplicaIx> {
         self.leader_for(self.placement.at[replica])
     }
 
-    /// The replica that supplies missed writes: the leader; without a leader, the nearest other
-    /// replica that is up and reachable.
+    /// Picks a catch-up source: the leader if there is one, or else the nearest live, reachable
+    /// peer.
     pub(super) fn source_for(&self, context: &Context, replica: ReplicaIx) -> Option<ReplicaIx> {
         if let Some(leader) = self.leader_for_replica(replica) {
             return Some(leader);
@@ -123,7 +124,7 @@ impl ReplicaGroup<'_> {
             .find(|&other| other != replica && self.can_query(context, replica, other))
     }
 
-    /// The replicas that a replica [can ask](Self::can_query), including itself.
+    /// Returns the replicas that `replica` [can query](Self::can_query), including itself.
     pub(super) fn reachable_replicas(
         &self,
         context: &Context,
@@ -135,7 +136,7 @@ impl ReplicaGroup<'_> {
             .collect()
     }
 
-    /// Whether `other` is up and in the same term, and `replica` can reach it.
+    /// Returns `true` if `other` is up, in the same term as `replica`, and reachable from it.
     pub(super) fn can_query(
         &self,
         context: &Context,

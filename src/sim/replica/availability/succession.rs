@@ -1,5 +1,8 @@
-//! The beginning of a term: its leader's data become the history, and the locations learn of it.
-//! Their replicas drop the writes that this history lacks, and catch up.
+//! Reconciles divergent replicas when a term starts.
+//!
+//! The new leader's data becomes the authoritative history. As each location learns of the term,
+//! its replicas roll back and catch up. If the leader has version 5 of a key, a replica at version
+//! 7 discards versions 6 and 7.
 
 use edgelag_base::{LocationIx, ReplicaIx};
 
@@ -10,8 +13,8 @@ use crate::group::terms::{OldTerm, SurvivingVersions, Term};
 use crate::oracle::LossCause;
 
 impl ReplicaGroup<'_> {
-    /// Begins a term in which `leader` continues from the data that it has now. All later versions
-    /// are lost, for the reason `loss`.
+    /// Starts a term from `leader`'s current data. Records all newer versions as lost, with `cause`
+    /// as the reason.
     pub(super) fn start_term(
         &mut self,
         context: &mut Context,
@@ -27,8 +30,8 @@ impl ReplicaGroup<'_> {
             initial: self.initial_versions,
         };
 
-        // The leader has not heard that its predecessor went on without its disk. So it still has
-        // writes that seemed lost.
+        // A leader from an older term never learned that its predecessor restarted without its
+        // disk, so it still has writes that we counted as lost.
         let term = self.replica_term(leader);
         if term != self.terms.current() {
             self.terms.revive(term, &surviving, cause);
@@ -64,7 +67,7 @@ impl ReplicaGroup<'_> {
         self.propagate_terms(context);
     }
 
-    /// Moves each location to the latest term that it can learn of now.
+    /// Advances each location to the newest term it can currently discover.
     pub(super) fn propagate_terms(&mut self, context: &mut Context) {
         if self.terms.old().is_empty() {
             return;
@@ -76,7 +79,8 @@ impl ReplicaGroup<'_> {
             .map(|r| self.replica_term(r))
             .collect();
 
-        // A primary that steps down tells its own side, which takes another round.
+        // Iterate to a fixed point: a primary that steps down passes the new term on to its side of
+        // the partition.
         let mut changed = true;
         while changed {
             changed = false;
@@ -107,8 +111,11 @@ impl ReplicaGroup<'_> {
         self.prefer_reachable_replicas(context);
     }
 
-    /// The latest term of the old and new primaries that a location reaches. All locations know of
-    /// an elected leader, since its predecessor can commit nothing without a majority anyway.
+    /// Returns the newest term that `location` can learn from a reachable primary, current or
+    /// deposed.
+    ///
+    /// Elected leaders are known everywhere at once, since the old leader can't commit without a
+    /// majority anyway.
     fn latest_term_known_at(&self, context: &Context, location: LocationIx) -> Term {
         let election = self.spec.policy.election();
         let has_votes = election.is_some_and(|rules| !rules.is_promotion());
@@ -138,7 +145,7 @@ impl ReplicaGroup<'_> {
         latest
     }
 
-    /// Moves a location to a later term. Its replicas drop what the current history lacks.
+    /// Advances `location` to `term` and rolls back its replicas' divergent writes.
     fn enter_term(&mut self, context: &mut Context, location: LocationIx, term: Term) {
         let Some(old) = self.terms.old_at(location) else {
             return;

@@ -1,24 +1,27 @@
-//! Tracks overload as a fluid backlog, and tells it apart from sampling noise.
+//! A fluid queue model that distinguishes real overload from sampling noise.
 //!
-//! If each sampled request carries the work of 200, a few that arrive close together pile up work
-//! that the real queue never has. So the backlog counts only once it's many such *quanta* deep and
-//! the estimated load exceeds capacity. From then on, all of it counts until it has drained.
+//! At a sample weight of 200, a 1 ms request adds 200 ms of work, which we call a *quantum*. A few
+//! closely spaced arrivals then create a backlog that the real queue never has. The model therefore
+//! ignores the backlog until its depth in quanta and the estimated load indicate an overload. From
+//! then on, the full backlog counts until it drains (hysteresis).
 
 use edgelag_model::case::QueueBias;
 
 use crate::server::sampled_queue::estimator::LoadEstimator;
 
-/// The depths in quanta at which a backlog may be real, and at which it probably is.
+/// The backlog depth, in quanta, above which an overload is plausible.
 const SUSPECT_QUANTA: f64 = 10.0;
+/// The backlog depth, in quanta, above which an overload is likely.
 const CONVINCING_QUANTA: f64 = 30.0;
 
-/// Under a steady load, a real backlog keeps growing, so there's no need to suspect it early.
+/// The minimum overload depth under steady load. A real backlog keeps growing in that case, so
+/// detection can afford to wait.
 const STEADY_QUANTA: f64 = 50.0;
 
-/// A bounded queue that holds fewer quanta is too short for a fluid model.
+/// The minimum queue capacity, in quanta, that the fluid model can resolve.
 const MIN_CAPACITY_QUANTA: f64 = 60.0;
 
-/// An estimated utilization.
+/// A utilization estimate and its standard error.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Utilization {
     pub(super) value: f64,
@@ -38,14 +41,15 @@ impl Utilization {
     }
 }
 
-/// The known factors on a queue's load, which the estimator doesn't have to discover.
+/// A queue's current operating conditions. These are known, so the estimator doesn't have to infer
+/// them.
 #[derive(Clone, Copy)]
 pub(super) struct Conditions {
-    /// The factor by which a peak multiplies the traffic.
+    /// The traffic multiplier from active peaks.
     pub(super) traffic: f64,
-    /// The factor by which faults multiply service times.
+    /// The service time multiplier from active faults.
     pub(super) slowdown: f64,
-    /// The seconds of work that fit in the queue. Infinite if it's unbounded.
+    /// The queue capacity in seconds of work, or infinity if the queue is unbounded.
     pub(super) limit: f64,
 }
 
@@ -76,7 +80,8 @@ impl Backlog {
         }
     }
 
-    /// Catches up to a request with this much `work` at normal speed, without admitting it.
+    /// Drains the backlog for `elapsed` seconds and updates the load estimate with a new request,
+    /// without enqueuing it. `work` excludes any slowdown.
     pub(super) fn observe(&mut self, elapsed: f64, work: f64, conditions: Conditions) {
         self.estimator.record(elapsed * conditions.traffic, work);
         let window = self.estimator.window;
@@ -92,7 +97,7 @@ impl Backlog {
         self.is_real = self.seconds > 0.0 && (self.is_real || self.shows_overload());
     }
 
-    /// Admits work, unless the queue is full.
+    /// Enqueues `work` seconds of work unless the backlog has reached its ceiling.
     pub(super) fn add(&mut self, work: f64) {
         if self.seconds < self.ceiling() {
             self.seconds += work;
@@ -107,7 +112,8 @@ impl Backlog {
         (self.seconds < self.limit).then_some(self.seconds)
     }
 
-    /// Returns the utilization for the shadow queue. That models an overload only if this can't.
+    /// Returns the utilization at which to run the shadow queue. It exceeds 1 only during an
+    /// overload of a queue that is too short for the fluid model.
     pub(super) fn shadow_utilization(&self) -> f64 {
         let ceiling = if self.is_real && self.is_too_short() {
             f64::INFINITY

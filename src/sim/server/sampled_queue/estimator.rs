@@ -1,28 +1,31 @@
-//! Estimates a queue's current load from the requests of a sample.
+//! Estimates a queue's current load from sampled requests.
 //!
-//! A short average is noisy, and a long one misses a failover. So the window grows for as long as
-//! the load looks constant, and is cut where it changes. This is ADWIN (Bifet and Gavaldà, Learning
-//! from time-changing data with adaptive windowing, SDM 2007), with a test for Poisson rates.
+//! A short moving average is noisy, and a long one misses a sudden shift such as a failover. The
+//! estimator uses change-point detection instead: its window grows while the load looks constant
+//! and is truncated when the load changes. The algorithm is ADWIN (Bifet and Gavaldà, "Learning
+//! from time-changing data with adaptive windowing," SDM 2007), with a test for Poisson rates.
 
 use std::ops::AddAssign;
 
-/// The window is tested for a change after this many requests.
+/// The number of requests between change-point tests.
 const BUCKET_REQUESTS: u64 = 16;
 
-/// Older buckets are merged in pairs, so that this many of each size remain.
+/// The number of buckets to keep at each size. Older buckets merge pairwise, forming an exponential
+/// histogram.
 const BUCKETS_PER_SIZE: usize = 4;
 
-/// The standard errors that make a change significant. Chance gets there once in millions of tests.
+/// The z-score above which a change is significant. False positives occur about once in millions of
+/// tests.
 const CRITICAL_Z_SCORE: f64 = 5.0;
 
-/// Totals over an interval.
+/// Running sums for estimating the load over an interval.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Totals {
     requests: u64,
-    /// Seconds, scaled by any known change in traffic.
+    /// The interval length in seconds, scaled by the known traffic multiplier.
     exposure: f64,
     work: f64,
-    /// The sum of each request's squared work, which is the variance of `work`.
+    /// The sum of squared per-request work, which estimates the variance of `work`.
     sum_squares: f64,
 }
 
@@ -36,7 +39,8 @@ impl Totals {
         self.sum_squares.sqrt() / self.nonzero_exposure()
     }
 
-    /// Returns the work of a typical sampled request, which sets the scale of the sampling noise.
+    /// Returns the size-biased mean work per sampled request, which sets the scale of the sampling
+    /// noise.
     pub(super) fn quantum(self) -> f64 {
         self.sum_squares / self.work.max(f64::MIN_POSITIVE)
     }
@@ -54,8 +58,10 @@ impl Totals {
         }
     }
 
-    /// Returns the squared z-score of the difference between two rates. The square root of a
-    /// Poisson count is close to normal, even for small counts.
+    /// Returns the squared z-score for the difference between two rates.
+    ///
+    /// The test compares square roots, a variance-stabilizing transform that makes even small
+    /// Poisson counts approximately normal.
     fn squared_z_score(self, other: Totals) -> f64 {
         let difference = self.rate().sqrt() - other.rate().sqrt();
         let inverse_exposure = 1.0 / self.nonzero_exposure() + 1.0 / other.nonzero_exposure();
@@ -78,7 +84,7 @@ pub(super) struct LoadEstimator {
     /// Oldest first.
     buckets: Vec<Totals>,
     open_bucket: Totals,
-    /// The totals since the last change.
+    /// Totals since the last change point or restart.
     pub(super) window: Totals,
     pub(super) lifetime: Totals,
 }

@@ -1,13 +1,15 @@
-//! Gives the requests of a sample the waits that they would see among all traffic.
+//! Estimates the queueing delay that sampled requests would see under full traffic.
 //!
-//! A sample of one request in 200 would never queue by itself. Two models make up for the rest,
-//! and a request waits for the longer of the two:
+//! A trial that simulates 1 request in 200 puts too little load on a server to form a queue. Two
+//! models account for the missing traffic, and each request gets the longer of their two waits:
 //!
-//! - A fluid [`Backlog`] receives each request's work times its weight, and models overload.
-//! - A [`ShadowQueue`] runs at the estimated load, and supplies random waits and rejections.
+//! - A fluid [`Backlog`] models overload. Each request adds its work times its sample weight.
+//! - A [`ShadowQueue`] models random waits and rejections by running synthetic traffic at the
+//!   estimated load.
 //!
-//! Timeouts, retries, and failed cache fills feed back into both. Where the sample leaves the load
-//! in doubt, trials err in alternating directions, so that their results bracket the truth.
+//! Timeouts, retries, and failed cache fills feed back into both models. Because the load estimate
+//! is noisy, trials alternate between an optimistic and a pessimistic bias to bracket the true
+//! result.
 
 mod backlog;
 mod estimator;
@@ -33,36 +35,39 @@ use crate::trial::sample::SampleWeightKey;
 pub(super) use quorum_waits::QuorumWaits;
 pub(super) use shadow::Service;
 
-/// The queues of a station or link in a sampled trial.
+/// The queueing model for one station or link in a sampled trial.
 pub(super) struct SampledQueue<'a> {
     trial: &'a Trial<'a>,
     resource: Resource,
     size: QueueSize,
-    /// The busiest group is first.
+    /// Sorted by load, busiest first.
     groups: Vec<MachineGroup>,
     mix: ServiceMix<'a>,
     slowdowns: Slowdowns,
-    /// The most requests that a replication log or a purge can put just ahead of another one.
+    /// The largest burst, in requests, that a replication log or purge can enqueue ahead of an
+    /// arrival. Zero in optimistic trials.
     max_burst: f64,
-    /// The write that a catch-up is storing, if any.
+    /// The catch-up write in service, if any.
     pub(super) background: Option<Service<'a>>,
     /// `None` before the first request.
     last_arrival: Option<Time>,
-    /// The part of the last gap that is extrapolated from the current window, in seconds.
+    /// Seconds of the last gap between sampling windows that are still to be extrapolated, using
+    /// the current window's load.
     pending_gap: f64,
     peak_utilization: f64,
     rng: Rng,
 }
 
-/// Machines with about the same load.
+/// A range of machines whose loads are similar enough to share one backlog.
 struct MachineGroup {
     machines: Range<u32>,
     backlog: Backlog,
-    /// One for each machine that the sample can afford to run in real time, and at least one.
+    /// One queue per machine, up to the number that the step budget can run at full speed. Never
+    /// empty.
     shadows: Vec<ShadowQueue>,
 }
 
-/// What an accepted request finds.
+/// The wait and queue length that an admitted request sees.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Admission {
     pub(super) wait: Duration,
@@ -95,9 +100,11 @@ impl<'a> SampledQueue<'a> {
         }
     }
 
-    /// Offers a request to its machine. Returns `None` if that machine's queue is full.
+    /// Tries to admit a request at the machine that owns its key. Returns `None` if the queue is
+    /// full.
     ///
-    /// Pass `peers` if the request may also wait at other replicas.
+    /// Pass `peers` if the request may also queue at other replicas, so that its waits can be
+    /// correlated.
     pub(super) fn admit(
         &mut self,
         now: Time,
@@ -121,7 +128,8 @@ impl<'a> SampledQueue<'a> {
             .groups
             .partition_point(|group| group.machines.end <= machine);
 
-        // The key stands for a whole stratum, which loads the other machines, too.
+        // A sampled key represents its whole stratum, so the request adds load to other machines
+        // too.
         let mut fluid_wait = None;
         for (
             index,
@@ -159,14 +167,16 @@ impl<'a> SampledQueue<'a> {
         })
     }
 
-    /// Returns how long the busiest machine needs to fit a request into its spare capacity.
+    /// Returns how long the busiest machine takes to finish a background request using only spare
+    /// capacity.
     pub(super) fn background_time(
         &self,
         now: Time,
         service: Service,
         weight_key: SampleWeightKey,
     ) -> Duration {
-        /// Keeps one request from outlasting the overload that it started in.
+        /// A floor that keeps a request started during an overload from running long after the
+        /// overload ends.
         const MIN_SPARE_CAPACITY: f64 = 0.02;
 
         let MachineGroup {
@@ -194,7 +204,7 @@ impl<'a> SampledQueue<'a> {
         }
     }
 
-    /// Returns the load that the busiest machine has had.
+    /// Returns the busiest machine's load over the trial so far.
     pub(super) fn load(&self) -> Load {
         let lifetime = self.groups[0].backlog.estimator.lifetime;
         Load {
@@ -205,14 +215,17 @@ impl<'a> SampledQueue<'a> {
         }
     }
 
-    /// Moves on to a request at `now`, bridging any gap between sampling windows. Returns `None`
-    /// within a gap, and while caches warm up after one.
+    /// Advances to an arrival at `now` and returns the seconds since the previous one. A gap
+    /// between sampling windows is extrapolated instead of counted.
+    ///
+    /// Returns `None` during a gap and during the cache warm-up that follows it.
     fn advance_to(&mut self, now: Time) -> Option<f64> {
         let warm_up = self.trial.queue_warm_up(now)?;
         let previous = self.last_arrival.replace(now).unwrap_or(warm_up.start);
 
         if previous < warm_up.start {
-            // Under a daily curve, each half of the gap is most like the window next to it.
+            // The load drifts under a daily curve, so extrapolate each half of the gap from the
+            // nearer window.
             let gap = warm_up.start.since(previous).as_secs_f64();
             self.pending_gap = if self.trial.case.has_daily_curve() {
                 gap / 2.0
@@ -250,7 +263,8 @@ impl<'a> SampledQueue<'a> {
         slowdown * self.mix.mean() / self.size.concurrency
     }
 
-    /// Returns the wait at a machine's shadow queue and its length, or `None` if it's full.
+    /// Advances a machine's shadow queue to `now` and returns the wait and queue length, or `None`
+    /// if the queue is full.
     fn visit_shadow(
         &mut self,
         now: Time,
@@ -258,7 +272,7 @@ impl<'a> SampledQueue<'a> {
         machine: u32,
         slowdown: f64,
     ) -> Option<(RandomWait, u64)> {
-        // A request meets a random part of a burst of random size.
+        // Draw a burst size, then the request's position within the burst.
         let requests_ahead = self.max_burst * self.rng.random::<f64>() * self.rng.random::<f64>();
         let extra_work = requests_ahead * self.seconds_per_request(slowdown);
 
@@ -325,7 +339,8 @@ impl MachineGroup {
     }
 }
 
-/// The times and factors of the faults that slow a station down, sorted by start.
+/// The time range and service time multiplier of each slowdown fault at a station, sorted by start
+/// time.
 struct Slowdowns(VecDeque<(Range<Time>, f64)>);
 
 impl Slowdowns {

@@ -1,8 +1,9 @@
-//! Correlates the waits of one request at several replicas.
+//! Correlates a request's queueing delays across replicas.
 //!
-//! Replicas that get the same requests are busy at the same moments, so the fastest of three isn't
-//! as fast as independent queues would suggest. The truth lies between independent waits and equal
-//! ones. Optimistic trials use the former, and pessimistic trials the latter.
+//! Replicas that serve the same requests are busy at the same time, so independent queues would
+//! overstate the benefit of taking the fastest of three responses. The true correlation lies
+//! between two extremes: optimistic trials use independent waits, and pessimistic trials use
+//! identical ones.
 
 use rustc_hash::FxHashMap;
 
@@ -11,13 +12,13 @@ use edgelag_model::case::Resource;
 
 use crate::trial::sample::SampleWeightKey;
 
-/// A request reaches all replicas within this time.
+/// The time within which a request is assumed to reach all replicas.
 const MAX_AGE: Duration = Duration::from_millis(500);
 
-/// Replicas whose utilizations differ by more than this have different waits.
+/// Two replicas share a wait only if their utilizations differ by at most this much.
 const UTILIZATION_TOLERANCE: f64 = 0.03;
 
-/// The latest random wait of each key.
+/// The most recent shadow queue wait per key.
 #[derive(Default)]
 pub(in crate::server) struct QuorumWaits(FxHashMap<(NamespaceIx, KeyId), RandomWait>);
 
@@ -30,7 +31,8 @@ pub(super) struct RandomWait {
 }
 
 impl QuorumWaits {
-    /// Returns the wait that the key just had at an equally busy replica, or else its `own`.
+    /// Returns the wait, in seconds, that this key recently saw at another replica with similar
+    /// utilization. Falls back to `local_wait` if there is none.
     pub(super) fn correlate(&mut self, request: SampleWeightKey, local_wait: RandomWait) -> f64 {
         let latest = self
             .0

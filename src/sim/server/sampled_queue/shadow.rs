@@ -1,9 +1,9 @@
-//! Simulates one machine's queue under its full load, with synthetic Poisson arrivals.
+//! Simulates one machine's queue at full load, using synthetic Poisson arrivals.
 //!
-//! Service is FIFO, so the times at which the servers become free determine each wait (Kiefer and
-//! Wolfowitz, Transactions of the AMS 78, 1955). Sampled requests observe this queue, but don't
-//! join it. If keeping up with simulated time would cost too much, it runs in slow motion, which
-//! leaves the distribution of waits unchanged.
+//! With FIFO service, each wait depends only on when the servers next become free (Kiefer and
+//! Wolfowitz, Transactions of the AMS 78, 1955). Sampled requests observe the queue without joining
+//! it. When keeping up with simulated time would exceed its step budget, the queue runs in slow
+//! motion, which preserves the wait distribution.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
@@ -13,24 +13,25 @@ use rand::RngExt;
 use edgelag_base::dist::{Dist, standard_exponential};
 use edgelag_base::{Duration, Rng, Time};
 
-/// The synthetic requests that each sampled request pays for.
+/// The budget that each sampled request adds, in steps. One step simulates one synthetic request.
 pub(super) const STEPS_PER_VISIT: f64 = 12.0;
 
-/// After the load changes by this much, the queue gets extra steps to settle.
+/// A utilization change larger than this grants extra steps, so that the queue can reach its new
+/// steady state.
 const SETTLING_THRESHOLD: f64 = 0.05;
 const SETTLING_STEPS_PER_SLOT: f64 = 20.0;
 const MAX_STEP_BUDGET: f64 = 100_000.0;
 
-/// The service time of one kind of request.
+/// The service time distribution for one request class.
 #[derive(Clone, Copy)]
 pub(in crate::server) struct Service<'a> {
-    /// Identifies the kind among those of its queue.
+    /// The class ID, unique within a queue.
     pub(in crate::server) class: usize,
-    /// True if a replica stores a write.
+    /// Whether the request stores a write at a replica.
     pub(in crate::server) is_write: bool,
-    /// In seconds.
+    /// The mean service time in seconds.
     pub(in crate::server) mean: f64,
-    /// `None` if it always takes the mean.
+    /// `None` if the service time is constant.
     pub(in crate::server) times: Option<&'a Dist<Duration>>,
 }
 
@@ -41,7 +42,7 @@ impl Service<'_> {
     }
 }
 
-/// The kinds of requests that have recently reached a queue, with their weights.
+/// A queue's recent mix of request classes, with exponentially decaying weights.
 #[derive(Default)]
 pub(super) struct ServiceMix<'a> {
     classes: Vec<(Service<'a>, f64)>,
@@ -105,25 +106,27 @@ impl<'a> ServiceMix<'a> {
     }
 }
 
-/// What a machine is currently asked to do.
+/// A machine's current offered load.
 pub(super) struct Traffic<'m, 'a> {
     pub(super) utilization: f64,
     pub(super) mix: &'m ServiceMix<'a>,
-    /// The factor by which faults multiply service times.
+    /// The service time multiplier from active faults.
     pub(super) slowdown: f64,
-    /// The writes that keep all idle servers busy during a catch-up. Their mean must be positive.
+    /// Catch-up writes, which occupy every idle server. Their mean service time must be positive.
     pub(super) background: Option<Service<'a>>,
 }
 
-/// All times but `visited` are in seconds on the queue's own clock.
+/// A multi-server FIFO queue with its own clock. All times except `last_visit` are in seconds on
+/// that clock.
 #[derive(Clone)]
 pub(super) struct ShadowQueue {
     concurrency: u32,
     slots: Option<u32>,
     clock: f64,
-    /// When each server that has been used becomes free. Positive floats sort like their bits.
+    /// A min-heap of the times when the servers used so far become free. Times are stored as `f64`
+    /// bits, which preserve the order of positive values.
     free_at: BinaryHeap<Reverse<u64>>,
-    /// When each waiting request reaches a server.
+    /// The service start time of each waiting request.
     starts: VecDeque<f64>,
     last_visit: Time,
     step_budget: f64,
@@ -149,7 +152,7 @@ impl ShadowQueue {
         self.starts.clear();
     }
 
-    /// Runs the queue for the time since the last visit, or for as long as it can afford.
+    /// Simulates the time since the last visit, or as much of it as the step budget allows.
     pub(super) fn advance(&mut self, now: Time, traffic: &Traffic, rng: &mut Rng) {
         let capacity = f64::from(self.concurrency) / traffic.slowdown;
         let rate = traffic.utilization * capacity / traffic.mix.mean();
@@ -167,7 +170,8 @@ impl ShadowQueue {
             return;
         }
 
-        // Stopping at a fixed time, not at an arrival, gives the state that a Poisson arrival sees.
+        // Poisson arrivals see time averages (PASTA), so stop at a fixed time rather than at an
+        // arrival.
         let seconds = elapsed.min(self.step_budget / step_rate);
         self.step_budget -= seconds * step_rate;
         let end = self.clock + seconds;
@@ -183,8 +187,8 @@ impl ShadowQueue {
         }
     }
 
-    /// Returns the wait of a request with `extra_work` seconds ahead of it, or `None` if the queue
-    /// is full.
+    /// Returns a new arrival's wait in seconds, given `extra_work` more seconds of work ahead of
+    /// it. Returns `None` if the queue is full.
     pub(super) fn wait(&self, extra_work: f64) -> Option<f64> {
         (!self.is_full()).then(|| (self.first_free() + extra_work - self.clock).max(0.0))
     }
@@ -211,7 +215,7 @@ impl ShadowQueue {
     }
 
     fn run_until(&mut self, time: f64, traffic: &Traffic, rng: &mut Rng) {
-        /// Bounds the steps if most service times are far below their mean.
+        /// A service time floor that bounds the step count when most draws are far below the mean.
         const MIN_FRACTION_OF_MEAN: f64 = 0.01;
 
         while let Some(write) = traffic.background

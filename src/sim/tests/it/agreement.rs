@@ -1,17 +1,18 @@
-//! Compares independent measurements of the same quantity: sampled thresholds, propagation of
-//! writes, and probes.
+//! Cross-checks three independent ways to measure write visibility: sampled time to visibility,
+//! propagation tracking, and probes.
 
 use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{CaseResult, RESOLUTION, run, standard_error};
 use edgelag_test_support::scenario_text::scenario;
 
-/// How far two independent estimates of a share may be apart: four standard errors, and the
-/// resolution of histograms.
+/// Returns the allowed difference between two independent estimates of a fraction: four standard
+/// errors plus the histogram resolution.
 fn tolerance(first: &IntervalEstimate, second: &IntervalEstimate) -> f64 {
     4.0 * standard_error(first).hypot(standard_error(second)) + RESOLUTION
 }
 
-/// Two readers, a writer elsewhere, three replicas, and delays of tens of milliseconds.
+/// Simulates three replicas with two readers and a remote writer. Message delays are in the tens of
+/// milliseconds.
 fn run_store(replication: &str) -> CaseResult {
     let legs = "request.exponential.mean = '10ms', response.exponential.mean = '10ms', \
                 read_request.exponential.mean = '20ms', read_response.exponential.mean = '20ms', \
@@ -30,8 +31,8 @@ fn run_store(replication: &str) -> CaseResult {
     run(&text.text())
 }
 
-/// A random read is fresh from its threshold on. The share of fresh probes at each delay must
-/// therefore equal the share of thresholds below it, for every way of asking replicas.
+/// A sampled read is fresh once its time to visibility has elapsed. The CDF of that time must
+/// therefore match the fraction of fresh probes at every delay, however reads are routed.
 #[test]
 #[ignore = "slow"]
 fn time_to_visibility_matches_probes() {
@@ -59,8 +60,8 @@ fn time_to_visibility_matches_probes() {
     }
 }
 
-/// A threshold follows from the delays of one write. If reads depend on the whole log, or a replica
-/// can return to an older version, only probes and the reads of clients measure visibility.
+/// Time to visibility is computed from a single write's delays. That doesn't work when reads depend
+/// on the whole log or a replica can roll back, so those policies rely on probes and client reads.
 #[test]
 fn history_dependent_reads_have_no_time_to_visibility() {
     for replication in [
@@ -78,8 +79,8 @@ fn history_dependent_reads_have_no_time_to_visibility() {
     }
 }
 
-/// One edge and one replica, which stores a write at its commit. Returns the results of propagation
-/// and of probes.
+/// Simulates one edge cache in front of one replica, with propagation tracking and probes enabled.
+/// The replica applies each write at commit time.
 fn run_edge_cache(cache_settings: &str) -> CaseResult {
     let text = scenario()
         .seed(32)
@@ -94,7 +95,7 @@ fn run_edge_cache(cache_settings: &str) -> CaseResult {
     run(&text.text())
 }
 
-/// The share of writes that have reached a location after this time.
+/// Estimates the fraction of writes that reach a location within `seconds`.
 fn fraction_propagated(result: &CaseResult, seconds: f64) -> IntervalEstimate {
     let nanos = (seconds * 1e9) as u64;
     result.fraction(|counters| {
@@ -112,8 +113,8 @@ fn fraction_propagated(result: &CaseResult, seconds: f64) -> IntervalEstimate {
     })
 }
 
-/// With coalesced fetches, a location that serves a write continues to serve it. The share of
-/// locations that a write has reached must therefore equal the share of fresh probes.
+/// With request coalescing, a cache never reverts to an older value, so the propagated fraction
+/// must match the fraction of fresh probes.
 #[test]
 fn propagation_matches_probes() {
     for cache_settings in [
@@ -133,8 +134,8 @@ fn propagation_matches_probes() {
     }
 }
 
-/// Without coalescing, a slow fetch can restore an old value. A location then serves a write
-/// permanently no earlier than a probe sees it.
+/// Without coalescing, a slow fetch can overwrite a newer value. A probe may then see a write
+/// before the cache serves it permanently.
 #[test]
 fn without_coalescing_propagation_is_no_faster_than_probes() {
     let result = run_edge_cache("coalesce = false");

@@ -1,5 +1,5 @@
-//! Arrival times of operations, compared with closed forms and invariants. Uses the streams of
-//! arrivals alone if possible.
+//! Checks arrival processes against closed forms and invariants. Where possible, the tests drive
+//! the arrival generator directly instead of running a trial.
 
 use indoc::indoc;
 use snapbox::str;
@@ -12,8 +12,8 @@ use edgelag_test_support::lab::{first_history, load, try_load};
 use edgelag_test_support::scenario_text::{three_cities, with_clients_at};
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-/// Asserts that a Poisson count is within four standard deviations of its mean, which fails once in
-/// sixteen thousand cases.
+/// Asserts that a Poisson `count` is within four standard deviations of `mean`. The false failure
+/// rate is about 1 in 16,000.
 #[track_caller]
 fn assert_poisson(label: &str, count: f64, mean: f64) {
     assert!(
@@ -22,7 +22,7 @@ fn assert_poisson(label: &str, count: f64, mean: f64) {
     );
 }
 
-/// All arrival times before the end of the trial.
+/// Generates every arrival time before `duration`.
 fn arrival_times(process: &ArrivalProcess, rng_stream: RngStream, duration: Time) -> Vec<Time> {
     let mut arrivals = ArrivalGenerator::new(process, rng_stream, Time::ZERO, duration);
     let mut times = Vec::new();
@@ -47,15 +47,15 @@ fn stream_at<'c>(case: &'c Case, name: &str) -> &'c TrafficStream {
         .expect("clients are there")
 }
 
-/// The mean rate of each hour of local solar time is the mean of the sine over the hour. By hand:
-/// with a night level of a fifth a = 2/3, and ∫ cos over an hour from h on is 12/π ·
-/// (sin(π(h+1−20)/12) − sin(π(h−20)/12)).
+/// Each hour of local solar time should match the sinusoid's average over that hour. A night level
+/// of 0.2 gives an amplitude of 2/3, and the cosine integrates to 12/π · (sin(π(h+1−20)/12) −
+/// sin(π(h−20)/12)) from hour h to h + 1.
 #[test]
 fn daily_traffic_follows_local_solar_time() {
     let scenario = load(&three_cities(
         "arrivals.poisson = \"3/s\"\nday.sine = { peak = \"20h\", night = 0.2 }",
     ));
-    // Longitudes from the built-in table; 15 degrees correspond to an hour.
+    // These longitudes match the built-in table. Solar time shifts one hour per 15 degrees.
     for (name, longitude) in [("FRA", 8.5431), ("SIN", 103.994), ("SJC", -121.9286)] {
         let case = &scenario.cases[0];
         let process = &stream_at(case, name).process;
@@ -88,8 +88,7 @@ fn daily_traffic_follows_local_solar_time() {
     }
 }
 
-/// Hourly weights: all arrivals lie between 9:00 and 11:00, three quarters of them in the first
-/// hour.
+/// Weights of 3 and 1 put 75% of arrivals in the 9:00 hour and the rest in the 10:00 hour.
 #[test]
 fn arrivals_follow_hourly_weights() {
     let mut weights = [0; 24];
@@ -105,8 +104,8 @@ fn arrivals_follow_hourly_weights() {
     let first_hour_count = arrivals.iter().filter(|at| hour(at) < 10.0).count() as f64;
     assert_poisson("the first hour", first_hour_count, 0.75 * 2.0 * 86_400.0);
 
-    // The first arrivals come eight and a half hours after the start at 0:34, so a duration of one
-    // hour has none.
+    // The trial starts at 0:34 solar time, 8.5 hours before the first arrival, so a one-hour trial
+    // sees no traffic.
     let one_hour = Time::ZERO + Duration::from_secs(3_600);
     assert_eq!(process.mean_rate(one_hour), 0.0);
 }
@@ -115,11 +114,11 @@ fn arrivals_follow_hourly_weights() {
 struct Read {
     location: String,
     key: u32,
-    /// In seconds.
+    /// Start time in seconds.
     started_at: f64,
 }
 
-/// The reads of the first trial.
+/// Runs the first trial and returns its reads.
 fn reads(case: &Case) -> Vec<Read> {
     first_history(case)
         .records
@@ -133,9 +132,8 @@ fn reads(case: &Case) -> Vec<Read> {
         .collect()
 }
 
-/// At its height, a flash crowd with factor 21 makes 20 of 21 reads, all of its own key. During
-/// ramp-up and ramp-down it makes half as many in the same time. There are no such reads at other
-/// times.
+/// At its peak, a 21× flash crowd sends 20 of every 21 reads, all to the hot key. It averages half
+/// its peak rate on each ramp and sends nothing outside its window.
 #[test]
 fn flash_crowd_reads_hot_key_within_window() {
     let clients = indoc! {r#"
@@ -159,8 +157,8 @@ fn flash_crowd_reads_hot_key_within_window() {
             (400.0, 500.0, 2_000.0),
             (100.0, 150.0, 500.0),
         ] {
-            // The last of fifty keys receives half a percent of the other reads, by hand 50^-0.9 /
-            // Σ i^-0.9.
+            // Subtract baseline traffic. The least popular of 50 Zipf keys gets 50^-0.9 / Σ i^-0.9
+            // ≈ 0.55% of it.
             let crowd_reads = count(name, from, to) - 0.0055 * 2.0 * (to - from);
             assert_poisson(&format!("{name} from {from} s"), crowd_reads, expected);
         }
@@ -168,7 +166,7 @@ fn flash_crowd_reads_hot_key_within_window() {
     }
 }
 
-/// Reads outside a flash crowd keep their keys and times.
+/// Adding a flash crowd must not perturb the keys or start times of baseline reads.
 #[test]
 fn flash_crowd_preserves_baseline_reads() {
     let [baseline, with_crowd] = [
@@ -184,7 +182,7 @@ fn flash_crowd_preserves_baseline_reads() {
     assert!(baseline.iter().all(|read| with_crowd.contains(read)));
 }
 
-/// Weights divide the rate: 3 to 1 to 0 of eight reads per second.
+/// Weights of 3:1:0 split 8 reads/s into 6, 2, and 0 reads/s.
 #[test]
 fn location_weights_split_rate() {
     let text = three_cities(r#"arrivals.poisson = "8/s""#).replace("48h", "2000s");
@@ -202,7 +200,7 @@ fn location_weights_split_rate() {
     assert!(all_reads.iter().all(|read| read.location != "SJC"));
 }
 
-/// Two bursts of ten seconds in each 100 s contain all operations, at the configured rate.
+/// Clients send at the configured rate during two 10 s bursts every 100 s and are otherwise idle.
 #[test]
 fn operations_fall_within_bursts() {
     let starts = (0..10).flat_map(|cycle| [100 * cycle + 5, 100 * cycle + 40]);
@@ -211,8 +209,8 @@ fn operations_fall_within_bursts() {
     let scenario = load(&three_cities(&clients).replace("48h", "945s"));
     let case = &scenario.cases[0];
 
-    // By hand: nine full rounds of twenty seconds, ten seconds of the first burst of the tenth
-    // round, and five of its second.
+    // The 945 s trial covers nine full cycles with 20 s of bursts each, plus 10 s and 5 s from the
+    // last two bursts.
     let expected = 30.0 * (9.0 * 20.0 + 10.0 + 5.0);
     assert!((stream_at(case, "FRA").per_second * 945.0 - expected).abs() < 1e-6);
 
@@ -226,8 +224,8 @@ fn operations_fall_within_bursts() {
     }
 }
 
-/// The operation mixes of YCSB's core workloads (Cooper et al., SoCC 2010, table 2). Its updates do
-/// not read first, so they are writes.
+/// The expected mixes are the YCSB core workloads (Cooper et al., SoCC 2010, table 2). A YCSB
+/// update is a blind write, so it maps to `OpKind::Write`.
 #[test]
 fn ycsb_mixes_match_paper() {
     let kinds = [OpKind::Read, OpKind::Write, OpKind::Update, OpKind::Delete];
@@ -254,7 +252,7 @@ fn ycsb_mixes_match_paper() {
     }
 }
 
-/// The error messages for clients with these lines.
+/// Loads a scenario with the given invalid client settings and returns the rendered errors.
 #[track_caller]
 fn errors(clients: &str) -> String {
     let text = three_cities(clients);
@@ -263,7 +261,7 @@ fn errors(clients: &str) -> String {
     loaded.expect_err("it is wrong").to_string()
 }
 
-/// Invalid settings are reported with a valid alternative.
+/// Each error should suggest a valid alternative.
 #[test]
 fn invalid_arrivals_are_reported() {
     let mut messages = Transcript::default();
@@ -322,7 +320,8 @@ fn expected_operations(text: &str) -> f64 {
     load(text).cases[0].operations()
 }
 
-/// The expected number of operations follows the mean rate over the duration.
+/// The expected operation count depends on the mean rate, not on how traffic is distributed over
+/// time or locations.
 #[test]
 fn expected_operations_follow_mean_rate() {
     let baseline = expected_operations(&three_cities(r#"arrivals.poisson = "11.2/s""#));

@@ -1,5 +1,5 @@
-//! Cases at the limits of how the direct execution splits a trial. Unless a test says otherwise,
-//! the general execution is the reference.
+//! Tests edge cases in how partitioned execution splits a trial. Sequential execution is the
+//! reference unless a test says otherwise.
 
 use indoc::{formatdoc, indoc};
 
@@ -49,8 +49,8 @@ fn executions_agree_on_probes() {
     }
 }
 
-/// With such short tombstones, old values return. Users who have seen the delete would wait for it
-/// forever.
+/// Tombstones expire immediately, so deleted values get resurrected. Without a timeout, a session
+/// that saw the delete would wait for it forever.
 #[test]
 fn session_token_for_expired_tombstone_times_out() {
     let text = indoc! {r#"
@@ -76,7 +76,8 @@ fn session_token_for_expired_tombstone_times_out() {
     assert!(trial.namespaces[0].all.op(OpKind::Read).failed[Failure::TimedOut as usize] > 0);
 }
 
-/// By hand: the first read stores the key for 60 s instead of 2 s, so both others are hits.
+/// The first read caches the key with the trace's 60 s TTL instead of the tier's 2 s, so the other
+/// two reads hit.
 #[test]
 fn trace_ttl_overrides_tier_ttl() {
     let text = indoc! {r#"
@@ -102,7 +103,7 @@ fn trace_ttl_overrides_tier_ttl() {
     }
 }
 
-/// The read takes no time, so it has ended when the next row begins.
+/// Both rows have the same timestamp, but the zero-latency read completes before the delete starts.
 #[test]
 fn instant_read_precedes_write_in_next_row() {
     for policy in ["single = {}", "quorum = { r = 1, w = 1 }"] {
@@ -125,7 +126,7 @@ fn instant_read_precedes_write_in_next_row() {
     }
 }
 
-/// The expected numbers of groups follow from "Threads" in `docs/src/model/execution.md`.
+/// See "Threads" in `docs/src/model/execution.md` for the expected group counts.
 #[test]
 fn only_independent_keys_are_partitioned() {
     let groups = |quorum: &str, extra: &str| {
@@ -157,8 +158,7 @@ fn only_independent_keys_are_partitioned() {
     }
 }
 
-/// Delays vary so much that writes would overtake those of other keys, if the log did not keep
-/// their order.
+/// Jitter is high enough to reorder writes to different keys unless the log delivers them in order.
 #[test]
 fn threads_preserve_log_order() {
     let text = indoc! {r#"
@@ -179,7 +179,7 @@ fn threads_preserve_log_order() {
     check_executions(text);
 }
 
-/// Followed writes must notice that a replica takes an old value back.
+/// Write tracking must detect when a replica resurrects a deleted value.
 #[test]
 fn tracked_deletes_detect_resurrection() {
     let text = indoc! {r#"
@@ -201,7 +201,8 @@ fn tracked_deletes_detect_resurrection() {
     check_executions(text);
 }
 
-/// The namespace with the lag has no third replica.
+/// The outage hits the third replica of `b`. That index is out of range in `a`, the namespace with
+/// replication lag.
 #[test]
 fn outage_is_scoped_to_namespace() {
     let text = indoc! {r#"
@@ -225,8 +226,8 @@ fn outage_is_scoped_to_namespace() {
     check_executions(text);
 }
 
-/// About ten reads of a location are in progress when it goes down. All fail at once, and the
-/// budget allows ten retries, so their order decides which reads are retried.
+/// When the location goes down, about ten in-flight reads fail simultaneously. The budget covers
+/// only ten retries, so both executions must break the tie the same way.
 #[test]
 fn executions_agree_on_retry_order() {
     let text = indoc! {r#"
@@ -253,13 +254,14 @@ fn executions_agree_on_retry_order() {
     assert_executions_agree(&load(text).cases[0]);
 }
 
-/// Groups of locations with few reads are simulated key by key, others in order of time.
+/// The simulator processes a location group key by key if it has few reads, and chronologically
+/// otherwise. That choice must not affect the results.
 #[test]
 #[ignore = "slow"]
 fn key_order_matches_time_order() {
     let mut compared = 0;
     Scenarios::simultaneous_events().check(240, |sample| {
-        // Staleness bounds and some reads of a log need the order of time.
+        // Staleness bounds and some log reads can only be simulated chronologically.
         if sample.case().needs_time_order() {
             return;
         }

@@ -1,4 +1,4 @@
-//! Values that expire, by hand and under every replication policy.
+//! Tests value expiration against a hand-computed timeline and across all replication policies.
 
 use indoc::formatdoc;
 use snapbox::str;
@@ -9,7 +9,7 @@ use edgelag_test_support::generator::{Feature, READS_AND_WRITES, Scenarios};
 use edgelag_test_support::lab::{first_history, load_with_file, try_load};
 use edgelag_test_support::snapshot::assert_text;
 
-/// The replica is 50 ms from the caches, each way.
+/// A single-replica scenario with a 50 ms one-way delay to each cache.
 const SCENARIO: &str = r#"
 seed = 5
 trials = 1
@@ -19,7 +19,7 @@ namespace.kv = { keys.count = 1, replicas = ["IAD"], replication.quorum = { r = 
 client.users = { at = ["FRA", "SIN", "GRU"], namespace = "kv", expires = "30s", trace = { file = "t.csv", start = "0" } }
 "#;
 
-/// What a read returns. Nothing for a write.
+/// The result a client sees. Writes map to `Nothing`.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum OpResult {
     Nothing,
@@ -43,31 +43,30 @@ impl OpResult {
     }
 }
 
-/// By hand: the replica accepts the write of 20 s at 20.05 s, so its value expires at 25.05 s. A
-/// miss takes 100 ms and reads the replica after 50 ms; a hit takes no time.
+/// The write at 20 s reaches the replica at 20.05 s, so its value expires at 25.05 s. A cache miss
+/// takes 100 ms and reads the replica halfway through. Hits are instantaneous.
 #[test]
 fn values_expire_by_row_ttl_or_client_default() {
     use OpResult::{NotFound, Nothing, Value};
 
-    // Each row, and its result.
     let rows = [
         ("20,SIN,set,a,5", Nothing),
-        // Stored at 24.95 s, until 34.95 s.
+        // FRA caches the value from 24.95 s to 34.95 s.
         ("24.85,FRA,get,a,", Value),
-        // The replica is read at 25.049 s, but the response arrives after the expiry. Stored until
-        // 35.099 s.
+        // The value is live when the replica is read at 25.049 s, but expires in flight. SIN caches
+        // the response until 35.099 s.
         ("24.999,SIN,get,a,", NotFound),
-        // The replica is read just when the value expires.
+        // This read reaches the replica exactly at the expiration time.
         ("25,GRU,get,a,", NotFound),
         ("25.04,FRA,get,a,", Value),
         ("25.05,FRA,get,a,", NotFound),
         ("34.94,FRA,get,a,", NotFound),
         ("34.95,FRA,get,a,", NotFound),
-        // Without a time in its row, the value lives for 30 s, as the clients want: until 70.05 s.
+        // A TTL of 0 falls back to the client group's 30 s, so this value expires at 70.05 s.
         ("40,SIN,set,a,0", Nothing),
         ("69.9,FRA,get,a,", Value),
         ("70.05,FRA,get,a,", NotFound),
-        // A delete does not expire.
+        // Deletes ignore the TTL.
         ("71,SIN,del,a,3", Nothing),
     ];
     let mut trace = "time,location,operation,key,expires\n".to_owned();
@@ -82,9 +81,9 @@ fn values_expire_by_row_ttl_or_client_default() {
     }
 }
 
-/// Under every policy, with outages: a value is found at most for its time to live after the
-/// response to its write, and at least for this time after the start of the write. Responses reach
-/// their clients some milliseconds later.
+/// For any policy, even with outages, a value expires no earlier than one TTL after its write
+/// starts and no later than one TTL after the write completes. The upper bound includes 200 ms of
+/// slack for the response to reach the client.
 #[test]
 #[ignore = "slow"]
 fn no_policy_returns_expired_values() {
@@ -132,7 +131,7 @@ fn no_policy_returns_expired_values() {
     );
 }
 
-/// The error for these further fields of the clients and of the namespace.
+/// Returns the load error caused by the given extra client and namespace fields.
 fn error_with(client_fields: &str, namespace_fields: &str) -> String {
     let text = formatdoc! {"
         duration = '10s'

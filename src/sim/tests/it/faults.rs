@@ -1,5 +1,5 @@
-//! What happens during and after faults. `closed_forms/faults.rs` has those with formulas, and
-//! `stores/failover.rs` the change of a primary.
+//! Tests behavior during faults and recovery. See `closed_forms/faults.rs` for analytical checks
+//! and `stores/failover.rs` for primary failover.
 
 mod catch_up;
 mod outages;

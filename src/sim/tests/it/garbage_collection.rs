@@ -1,4 +1,4 @@
-//! A trial frees old commits, and this changes no measurement.
+//! Checks that garbage collection frees old commits without changing any results.
 
 use edgelag_base::GarbageCollection;
 use edgelag_model::case::Case;
@@ -8,7 +8,7 @@ use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::lab::{load, load_with};
 
-/// Ten keys get 500 writes per second for 300 s.
+/// A write-heavy scenario: 500 writes/s across 10 keys for 300 s.
 const MANY_WRITES: &str = r#"
 duration = "300s"
 start = "cold"
@@ -42,8 +42,8 @@ fn bytes_without_gc(case: &Case) -> Vec<u8> {
     comparable_bytes(trial.expect("it exceeds no limit"))
 }
 
-/// A version stays for its TTL and a margin of 10 s, and at most twice as long: 11,000 of the
-/// 150,000 commits, whose standard deviation is 400.
+/// The collector retains a version for the 1 s TTL plus a 10 s margin, or at worst twice that. This
+/// leaves at most 11,000 of the 150,000 commits (standard deviation 400).
 #[test]
 #[ignore = "slow"]
 fn old_commits_are_freed() {
@@ -61,8 +61,8 @@ fn old_commits_are_freed() {
     }
 }
 
-/// The promoted backup lacks the last writes, and others fail. A version stays 5 s longer, for the
-/// fault: at most 16,000 of the commits, which are 2,500 fewer.
+/// Failover loses the latest writes, and others fail, leaving 2,500 fewer commits. The fault also
+/// extends retention by 5 s, so up to 16,000 commits remain.
 #[test]
 #[ignore = "slow"]
 fn old_commits_are_freed_after_fault() {
@@ -82,7 +82,7 @@ fn old_commits_are_freed_after_fault() {
     assert!(comparable_bytes(trial) == bytes_without_gc(case));
 }
 
-/// Responses take up to 30 s, so they are older than everything that is kept.
+/// Responses take up to 30 s, so they can refer to commits that have already been freed.
 #[test]
 #[ignore = "slow"]
 fn premature_gc_reruns_trial() {
@@ -95,13 +95,16 @@ fn premature_gc_reruns_trial() {
     assert!(comparable_bytes(run_with_default_gc(case)) == bytes_without_gc(case));
 }
 
-/// The reference is a trial that frees nothing. Without a margin for messages, some trials free too
-/// early and others do not; the property needs both.
+/// Asserts that aggressive GC gives the same results as no GC.
+///
+/// With no margin for in-flight messages, some trials free commits prematurely and others don't.
+/// Both paths must be exercised at least `min_per_path` times.
 fn assert_gc_preserves_results(scenarios: &Scenarios, cases: usize, min_per_path: usize) {
     let mut safe_trials = 0;
     let mut premature_trials = 0;
     scenarios.check(cases, |sample| {
-        // Some of these send hints again every few nanoseconds, until a timeout of seconds.
+        // Skip sub-microsecond cases. Some resend hints every few nanoseconds until a multi-second
+        // timeout.
         let case = sample.case();
         if case.duration.as_nanos() < 1_000 {
             return;
@@ -130,7 +133,7 @@ fn gc_preserves_results() {
     assert_gc_preserves_results(&Scenarios::all_settings(), 400, 5);
 }
 
-/// Traces keep all commits, so these scenarios have none.
+/// Traces are excluded because replaying one disables garbage collection.
 #[test]
 #[ignore = "slow"]
 fn gc_preserves_results_during_faults() {
@@ -142,7 +145,7 @@ fn gc_preserves_results_during_faults() {
     assert_gc_preserves_results(&scenarios, 400, 10);
 }
 
-/// Without faults and traces, more scenarios have time to free something.
+/// Excluding faults and traces lets more scenarios free commits before the trial ends.
 #[test]
 #[ignore = "slow"]
 fn gc_preserves_read_checks_and_conflicts() {

@@ -1,4 +1,4 @@
-//! The search for violated session guarantees, against their plain definition.
+//! Tests the session guarantee checker against a brute-force reference implementation.
 
 use rand::rngs::Xoshiro256PlusPlus;
 use rand::{RngExt, SeedableRng};
@@ -8,19 +8,19 @@ use edgelag_sim::oracle::{
     ClientId, Guarantee, SessionOp, ViolatedGuarantees, find_violations, find_violations_within,
 };
 
-/// The shape of a random history. One operation begins about every nanosecond.
+/// Parameters for generating a random history. Operations start about 1 ns apart.
 #[derive(Clone, Copy, Debug)]
 struct HistoryParams {
     operations: u64,
     clients: u32,
     keys: u32,
     write_fraction: f64,
-    /// A read returns what was the newest version up to this many operations earlier.
+    /// Maximum read lag, measured in operations.
     max_lag: u64,
 }
 
-/// Operations overlap, also those of one client, and some begin at the same instant. A few reads
-/// return a write that begins later, as in a measured history with wrong clocks.
+/// Generates a history with tied start times and overlapping operations, even within a client. A
+/// few reads return a future write, mimicking clock skew in a real history.
 fn random_history(params: HistoryParams, seed: u64) -> Vec<SessionOp> {
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed);
     let mut writes_by_key = vec![Vec::new(); params.keys as usize];
@@ -61,7 +61,7 @@ fn precedes(a: &SessionOp, b: &SessionOp) -> bool {
     a.client == b.client && a.ended_at <= b.started_at
 }
 
-/// Whether a read that precedes `op` has returned the value of `write`.
+/// Returns whether `op`'s client read the value from `write` before starting `op`.
 fn was_read_before(history: &[SessionOp], write: &SessionOp, op: &SessionOp) -> bool {
     history
         .iter()
@@ -71,11 +71,11 @@ fn was_read_before(history: &[SessionOp], write: &SessionOp, op: &SessionOp) -> 
 
 struct ReferenceCheck {
     violated: ViolatedGuarantees,
-    /// Whether a rule with another client applies.
+    /// Whether any violation involves another client's operations.
     is_cross_client: bool,
 }
 
-/// The guarantees that an operation violates, by comparing it with all others.
+/// Finds the guarantees that `op` violates by comparing it with every other operation.
 fn brute_force_check(history: &[SessionOp], op: &SessionOp) -> ReferenceCheck {
     let observed_writes: Vec<&SessionOp> = history
         .iter()
@@ -139,9 +139,9 @@ fn checker_matches_brute_force() {
     assert!(cross_client_count > 1_000, "{cross_client_count}");
 }
 
-/// Each client has 50 operations, and reads miss on average at most an eighth of the history. So a
-/// client has made about 6 reads since then, and no read can need more comparisons, however many
-/// other clients there are. The operations that a read has missed grow with their number.
+/// A read misses more operations as clients are added, but checking it must not get more expensive.
+/// Each client issues 50 operations, and the average read lags by at most 1/8 of the history. That
+/// window holds about 6 of the client's own reads, which bounds the comparisons per read.
 #[test]
 fn comparisons_per_read_do_not_grow_with_clients() {
     for clients in [100, 400, 1_600] {

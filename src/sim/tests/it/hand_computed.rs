@@ -1,4 +1,4 @@
-//! Worked examples: operations at fixed times from a trace, with results calculated by hand.
+//! Replays short, scripted traces and checks the results against hand-computed timelines.
 
 use indoc::{formatdoc, indoc};
 
@@ -8,7 +8,8 @@ use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Record, record_trial};
 use edgelag_test_support::lab::load_with_file;
 
-/// Two locations without randomness. `more` continues the namespace table.
+/// Builds a scenario with a constant RTT, locations `a`, `b`, and `c`, and clients at the first
+/// two. `extra` is appended to the namespace table.
 fn scenario_toml(rtt: &str, replicas: &str, extra: &str) -> String {
     formatdoc! {"
         trials = 1
@@ -27,7 +28,7 @@ fn scenario_toml(rtt: &str, replicas: &str, extra: &str) -> String {
     "}
 }
 
-/// A row of a trace.
+/// One trace row.
 #[derive(Clone, Copy)]
 struct Operation {
     seconds: f64,
@@ -63,10 +64,9 @@ fn delete(seconds: f64, location: &'static str, key: &'static str) -> Operation 
     }
 }
 
-/// The results of a trial.
 struct ReplayResult {
     trial: TrialResult,
-    /// In order of time.
+    /// Operation records in chronological order.
     records: Vec<Record>,
 }
 
@@ -89,7 +89,7 @@ fn latency(record: &Record) -> Duration {
     record.ended_at().since(record.started_at)
 }
 
-/// Rounded down.
+/// Returns the latency, truncated to whole milliseconds.
 fn latency_millis(record: &Record) -> u64 {
     latency(record).as_nanos() / 1_000_000
 }
@@ -98,7 +98,7 @@ fn write_retries(trial: &TrialResult) -> u64 {
     trial.namespaces[0].all.op(OpKind::Write).retries
 }
 
-/// The number of versions that each read missed.
+/// Returns how many versions each read missed.
 fn versions_behind(records: &[Record]) -> Vec<u32> {
     let mut missed = Vec::new();
     for record in records {
@@ -109,8 +109,8 @@ fn versions_behind(records: &[Record]) -> Vec<u32> {
     missed
 }
 
-/// The replica in b is down until 17.5 s. A writer in a times out after 1 s and then
-/// retries every 4 s: at 15 s and 19 s for the write at 10 s, and at 18 s for the write at 13 s.
+/// Hinted handoff times out after 1 s and then retries every 4 s. Replica `b` recovers at 17.5 s,
+/// so the write at 10 s misses it at 15 s and lands at 19 s. The write at 13 s lands at 18 s.
 #[test]
 fn hint_is_delivered_on_first_retry_after_recovery() {
     let hints = indoc! {"
@@ -135,9 +135,9 @@ fn hint_is_delivered_on_first_retry_after_recovery() {
     assert_eq!(versions_behind(&records), [1, 0, 1, 0]);
 }
 
-/// The replica in b was down when both keys were written. A read of one key in a is answered
-/// locally. The outdated response from b arrives 10 ms later and triggers a repair. The other key
-/// stays outdated in b until it is read.
+/// Replica `b` misses both writes during its outage. Reading `x` at `a` completes locally, but
+/// `b`'s stale response still triggers read repair 10 ms later. Key `y` stays stale on `b` until a
+/// client reads it.
 #[test]
 fn late_stale_response_triggers_read_repair() {
     let repair = indoc! {"
@@ -158,8 +158,9 @@ fn late_stale_response_triggers_read_repair() {
     assert_eq!(versions_behind(&records), [0, 0, 1]);
 }
 
-/// Messages from a to b between 10 s and 11 s take 5 s longer. With a log, an entry sent at 12 s
-/// waits for the one sent at 10.5 s, until 15.5 s. Without a log it arrives immediately.
+/// The link from `a` to `b` adds 5 s to messages sent between 10 s and 11 s. With a log, the write
+/// at 10.5 s blocks the write at 12 s until 15.5 s. Per-key replication delivers the second write
+/// immediately.
 #[test]
 fn log_causes_head_of_line_blocking() {
     let slow = indoc! {"
@@ -182,10 +183,11 @@ fn log_causes_head_of_line_blocking() {
     }
 }
 
-/// A link fails at 10 s. Its connections retry after 0.2 s, 0.6 s, 1.4 s, 3 s, 6.2 s, 12.6 s,
-/// 25.4 s, 51 s and 102.2 s, and are replaced after 60 s. An entry of the log waits until they work
-/// again and arrives 50 ms later. The write that was lost is requested then, and takes a round trip
-/// of 100 ms. Requests of clients do not wait.
+/// After the link fails at 10 s, connections back off exponentially (retrying 0.2, 0.6, 1.4, 3,
+/// 6.2, 12.6, 25.4, 51, and 102.2 s later) and are replaced after 60 s.
+///
+/// Once the connection resumes, the queued log entry arrives in 50 ms, and refetching the lost
+/// write takes a 100 ms round trip. Client requests don't wait for the connection.
 #[test]
 fn connections_resume_on_first_retry_after_link_failure() {
     for (seconds, resume) in [(10.0, 22.6), (14.0, 35.4), (55.0, 70.0)] {
@@ -210,9 +212,9 @@ fn connections_resume_on_first_retry_after_link_failure() {
     }
 }
 
-/// A link fails from 10 s to 11 s, and messages take 50 ms. Connections resend a lost message after
-/// 0.2 s, 0.6 s and 1.4 s. So the response that leaves at 10.03 s arrives at 11.48 s, and the
-/// requests sent at 10.3 s and 10.9 s arrive at 11.75 s and 11.15 s.
+/// The link is down from 10 s to 11 s and has a one-way delay of 50 ms. Lost messages are
+/// retransmitted after 0.2, 0.6, and 1.4 s. The response sent at 10.03 s therefore arrives at 11.48
+/// s, and the requests sent at 10.3 s and 10.9 s arrive at 11.75 s and 11.15 s.
 #[test]
 fn short_link_failure_delays_responses() {
     let policy = indoc! {"
@@ -231,9 +233,9 @@ fn short_link_failure_delays_responses() {
     assert_eq!(latencies, [1_500, 1_500, 300]);
 }
 
-/// The same failure delays a write at 10.3 s that needs responses of other replicas. Messages of a
-/// quorum and of a consensus group arrive at 11.75 s. Replicas that share a connection for a log
-/// use it again at 11.4 s.
+/// A write at 10.3 s needs remote acks while the links are down from 10 s to 11 s. Retransmitted
+/// quorum and consensus messages arrive at 11.75 s. Log shipping uses a shared connection, which
+/// resumes at 11.4 s.
 #[test]
 fn short_link_failure_delays_write_acks() {
     for (replication, millis) in [
@@ -264,10 +266,9 @@ fn short_link_failure_delays_write_acks() {
     }
 }
 
-/// A replica that restarts at 20 s opens a new connection to the primary. It has the missed write
-/// after five round trips of 100 ms, as measured with Redis and PostgreSQL (tools/validation).
-/// Until then it answers from its old data, or its clients read from another replica, which takes
-/// 100 ms.
+/// Reconnecting to the primary and catching up takes five round trips, as measured on Redis and
+/// PostgreSQL (`tools/validation`). A replica that restarts at 20 s is therefore current at 20.5 s.
+/// Until then, it either serves stale data or its clients pay 100 ms to read from another replica.
 #[test]
 fn restarted_replica_reconnects_and_catches_up() {
     for (serves, missed, nanos) in [(true, 1, 0), (false, 0, 100_000_000)] {
@@ -295,9 +296,8 @@ fn restarted_replica_reconnects_and_catches_up() {
     }
 }
 
-/// Members of a consensus group open new connections soon after a link failure: etcd was measured
-/// to recover within 0.3 s after a cut of 20 s. They have the missed write after a round trip of
-/// 100 ms.
+/// Consensus members reconnect promptly, so the missed write arrives one 100 ms round trip after
+/// the partition heals. In measurements, etcd recovered from a 20 s partition within 0.3 s.
 #[test]
 fn consensus_members_catch_up_without_backoff() {
     let policy = indoc! {"
@@ -319,9 +319,9 @@ fn consensus_members_catch_up_without_backoff() {
     assert_eq!(versions_behind(&records), [1, 0]);
 }
 
-/// Writes pass from a through b to c. Messages from b to c between 10 s and 11 s take 5 s longer.
-/// Each link keeps the order, so a write forwarded at 12 s waits in c for the one forwarded at
-/// 10.5 s, until 15.5 s.
+/// Writes follow the chain `a` → `b` → `c` over FIFO links. The last hop adds 5 s to messages sent
+/// between 10 s and 11 s, so the write at 10.5 s blocks the write at 12 s from reaching `c` until
+/// 15.5 s.
 #[test]
 fn replica_chain_causes_head_of_line_blocking() {
     let chain = indoc! {"
@@ -345,8 +345,8 @@ fn replica_chain_causes_head_of_line_blocking() {
     assert_eq!(versions_behind(&records), [0, 1, 1, 0, 0]);
 }
 
-/// An entry filled at 100 s is valid for 10 s. The replica is down from 105 s on, so the entry is
-/// served for 20 s more after a timeout of 100 ms, until 130 s.
+/// The entry is cached at 100 s and expires at 110 s. The replica goes down at 105 s, so fetches
+/// time out after 100 ms and fall back to the expired entry for another 20 s, until 130 s.
 #[test]
 fn stale_if_error_window_starts_at_expiry() {
     let cache = indoc! {"
@@ -366,9 +366,9 @@ fn stale_if_error_window_starts_at_expiry() {
     assert_eq!(failed, [false, false, false, false, false, true]);
 }
 
-/// The clock in a runs 10% fast from 10 s on and shows 32 s at 30 s. A write in b has an older
-/// timestamp at 31 s and a newer one at 33 s. With a slow clock, the first write in b would be
-/// newer.
+/// The clock at `a` runs 10% fast starting at 10 s, so the write at 30 s is stamped 32 s. Under
+/// last-write-wins, it beats `b`'s write at 31 s but loses to the one at 33 s. With a slow clock,
+/// it would lose to both.
 #[test]
 fn fast_clock_produces_later_timestamps() {
     let clock = indoc! {"
@@ -397,7 +397,8 @@ fn fast_clock_produces_later_timestamps() {
     assert_eq!(records[4].version(), records[3].version());
 }
 
-/// One replica that accepts writes of a key at this rate, and clients with these `retries`.
+/// Builds a single-replica scenario with a per-key write limit of `rate` and the given client retry
+/// settings.
 fn throttled_scenario(rate: &str, retries: &str) -> String {
     let quota = formatdoc! {"
         replication.single = {{}}
@@ -405,9 +406,9 @@ fn throttled_scenario(rate: &str, retries: &str) -> String {
     scenario_toml("0s", "['a']", &quota) + &format!("retries = {{ {retries} }}\n")
 }
 
-/// A second write of a key within an hour is rejected immediately, and so are its 100 retries. Each
-/// waits up to 20 ms, 10 ms on average with a standard deviation of 20/√12 ms: 1,000 ± 58 ms in
-/// total.
+/// The quota allows less than one write per hour, so the second write and all 100 retries fail
+/// immediately. Each backoff is uniform over 0–20 ms (mean 10 ms, standard deviation 20/√12 ms),
+/// for a total of 1,000 ± 58 ms.
 #[test]
 fn jittered_backoff_is_capped_at_twice_longest() {
     let text = throttled_scenario(
@@ -424,8 +425,8 @@ fn jittered_backoff_is_capped_at_twice_longest() {
     assert!((seconds - 1.0).abs() < 5.0 * 0.058, "{seconds} s");
 }
 
-/// Twenty writes of a key fail together and are repeated together, 1, 3, 7 and 15 s later. One of
-/// them succeeds each time.
+/// Without jitter, 20 simultaneous writes to one key form a thundering herd. They retry in lockstep
+/// after 1, 3, 7, and 15 s, and the quota admits one per wave.
 #[test]
 fn retries_without_jitter_stay_synchronized() {
     let text = throttled_scenario("1/s", "retries = 4, backoff = '1s', jitter = false");
@@ -439,8 +440,9 @@ fn retries_without_jitter_stay_synchronized() {
     assert_eq!(seconds, [10.0, 11.0, 13.0, 17.0, 25.0]);
 }
 
-/// A write fails at once, and so do its three retries. The waits are 1 + 2 + 4 s, 1 + 2 + 3 s, 1 +
-/// 1 + 1 s, or 1 + 2 + 2 s if none is longer than 2 s.
+/// The second write and its three retries fail immediately, so all the elapsed time is backoff: 1 +
+/// 2 + 4 s (exponential), 1 + 2 + 3 s (linear), 1 + 1 + 1 s (constant), or 1 + 2 + 2 s (capped at 2
+/// s).
 #[test]
 fn backoff_grows_as_configured() {
     for (extra, seconds) in [
@@ -461,9 +463,9 @@ fn backoff_grows_as_configured() {
     }
 }
 
-/// The budget allows one retry per two operations and saves up to ten. Clients start with ten,
-/// which the first rejected write uses. The next twenty writes add ten. Forty reads add no more
-/// than ten, which the next write uses.
+/// The retry budget is a token bucket that holds 10 retries, starts full, and gains 0.5 per
+/// operation. The first rejected write drains it, and the next 20 writes earn 10 more. The 40 reads
+/// then hit the cap, leaving only 10 for the final write.
 #[test]
 fn retry_budget_is_capped_at_ten() {
     let text = throttled_scenario("0.0002/s", "retries = 100, backoff = '0s', budget = 0.5");
@@ -482,8 +484,8 @@ fn retry_budget_is_capped_at_ten() {
     assert_eq!(write_retries(&replay(&text, &operations).trial), 30);
 }
 
-/// The way from a to the replica in c takes one second longer. After 200 ms a client in a hedges
-/// its read to b, whose cache asks c. Both round trips take 100 ms each, so the read takes 400 ms.
+/// The link from `a` to replica `c` adds 1 s, so after 200 ms the client hedges to the cache at
+/// `b`, which fetches from `c`. Two 100 ms round trips bring the total to 400 ms.
 #[test]
 fn hedged_read_uses_another_location() {
     let slow = indoc! {"
@@ -499,7 +501,8 @@ fn hedged_read_uses_another_location() {
     assert_eq!(latency(&records[0]), Duration::from_millis(400));
 }
 
-/// Responses to reads take 70 ms from c to a, and no time to b.
+/// The override delays responses from `c` to `a` by 70 ms and leaves responses to `b`
+/// instantaneous.
 #[test]
 fn link_overrides_response_delay() {
     let link = indoc! {"
@@ -513,8 +516,8 @@ fn link_overrides_response_delay() {
     assert_eq!(latencies, [Duration::from_millis(70), Duration::ZERO]);
 }
 
-/// Three of four voters are a majority: a write in a waits for c or d, to which requests take
-/// 100 ms, not just for b.
+/// A majority of four voters is three, so `b`'s ack isn't enough. Leader `a` must also wait 100 ms
+/// to reach `c` or `d`.
 #[test]
 fn commit_requires_strict_majority() {
     let slow_links = indoc! {"
@@ -528,8 +531,8 @@ fn commit_requires_strict_majority() {
     assert_eq!(latency(&records[0]), Duration::from_millis(100));
 }
 
-/// The upper cache got the value at 1 s, so the edge cache in b, which gets it at 6 s, keeps it
-/// until 11 s only.
+/// The 10 s TTL starts when the upper tier fetches the value at 1 s. The edge entry at `b`
+/// therefore expires at 11 s, even though it was filled at 6 s.
 #[test]
 fn origin_ttl_includes_time_in_upper_tier() {
     let caches = indoc! {"
@@ -546,9 +549,9 @@ fn origin_ttl_includes_time_in_upper_tier() {
     assert_eq!(versions_behind(&records), [0, 0, 0]);
 }
 
-/// A replica misses a delete at 60 s. Anti-entropy every 100 s delivers it at 200 s, unless the
-/// tombstone has expired by then: Cassandra's replicas have then forgotten the delete
-/// (`gc_grace_seconds`), and take the old value for a new one.
+/// Replica `c` misses a delete at 60 s, and anti-entropy, which runs every 100 s, first reaches it
+/// at 200 s. If the tombstone has expired by then, the other replicas accept the old value as new,
+/// as Cassandra does after `gc_grace_seconds`.
 #[test]
 fn expired_tombstone_resurrects_deleted_value() {
     for (tombstones, expected) in [("150s", [0, 0, 0]), ("120s", [0, 1, 1])] {
@@ -579,8 +582,8 @@ fn expired_tombstone_resurrects_deleted_value() {
     }
 }
 
-/// A write waits until its commit time, 800 ms ahead, or longer if its backups need longer: the
-/// primary is in a, and the replica in b answers after a round trip.
+/// Commit wait overlaps with replication, so a write takes 800 ms or one round trip from leader `a`
+/// to follower `b`, whichever is longer.
 #[test]
 fn commit_wait_overlaps_replication() {
     let policy = "replication.consensus = { leader = 'a', commit_wait = '800ms' }";

@@ -1,5 +1,5 @@
-//! Isolated writes, sampled directly from delays and policy. They must give the same results as
-//! widely spaced writes of the traffic, for every policy.
+//! Isolated writes are sampled directly from the delay distributions and the policy. These tests
+//! check that, for every policy, this shortcut matches a full simulation of widely spaced writes.
 
 use std::sync::Mutex;
 
@@ -8,8 +8,8 @@ use indoc::formatdoc;
 use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::lab::{CaseResult, TRIALS, agrees, load, run, standard_error};
 
-/// Writers at three locations, two of them with replicas. All messages arrive long before the next
-/// write.
+/// Builds a scenario with writers at three locations, two of which host replicas. Each write
+/// finishes propagating long before the next one starts.
 fn scenario_toml(replication: &str, isolated_writes: u64) -> String {
     format!(
         r#"
@@ -66,14 +66,14 @@ const POLICIES: [&str; 13] = [
      after.exponential.mean = '200ms' } }",
 ];
 
-/// The number of sampled reads.
+/// Counts the sampled reads across all trials.
 fn sample_count(result: &CaseResult) -> u64 {
     result
         .per_trial(|counters| counters.thresholds.at_once + counters.thresholds.later.count())
         .sum()
 }
 
-/// The simulated traffic provides the expected values.
+/// Tracked writes from the full simulation serve as the reference.
 #[test]
 #[ignore = "slow"]
 fn isolated_writes_match_tracked_writes() {
@@ -101,7 +101,7 @@ fn isolated_writes_match_tracked_writes() {
     }
 }
 
-/// Sampling takes most of the time of such a trial.
+/// Sampling isolated writes dominates this trial's run time, so it has to report progress.
 #[test]
 fn sampling_reports_progress() {
     let scenario = load(&scenario_toml(POLICIES[0], 1_000_000));
@@ -146,9 +146,9 @@ fn sampling_can_be_interrupted() {
     assert!(trial.is_err());
 }
 
-/// Each write commits immediately at a replica whose responses to reads take one second. The other
-/// replica receives it 70.03 ms later and answers immediately. Reads are fresh from exactly then
-/// on, although buckets of a histogram are up to 0.1% wide.
+/// Writes commit instantly at `slow`, which takes 1 s to serve a read. They reach `late`, which
+/// responds instantly, after 70.03 ms. Reads must turn fresh at exactly that delay, even though
+/// histogram buckets are up to 0.1% wide.
 #[test]
 fn counts_are_exact_at_configured_delays() {
     let result = run(r#"
@@ -181,7 +181,7 @@ fn counts_are_exact_at_configured_delays() {
         .map(|at| result.fresh_at("threshold", "*", at).value);
     assert_eq!(fresh, [0.0, 0.0, 0.0, 1.0, 1.0]);
 
-    // No event in 2,000 independent pairs: 1 − 0.05^(1/2000).
+    // With zero fresh reads in 2,000 independent samples, the 95% upper bound is 1 − 0.05^(1/2000).
     let (low, high) = result
         .fresh_at("threshold", "*", 0.07)
         .interval
@@ -203,11 +203,13 @@ fn counts_are_exact_at_configured_delays() {
     }
 }
 
-/// Request and response take half of one measured round trip each. With exponential halves of mean
-/// 1, a write to two replicas commits at twice the shorter half X, and reaches the other replica an
-/// exponential time E after X. A read has its first response from that replica with probability
-/// 1/2, and reaches it after the shorter half Y. It is stale if E > X + Y, where X and Y have mean
-/// 1/2: 1/2 · (2/3)² = 2/9.
+/// A request and its response each take half of the same sampled RTT. Let that one-way delay be
+/// exponential with mean 1, so the minimum over two replicas has mean 1/2. Call that minimum X for
+/// the write and Y for the read.
+///
+/// The write commits at 2X and reaches the slower replica at X + E, where E is exponential with
+/// mean 1. The read is stale if that replica responds first (probability 1/2) and E > X + Y, which
+/// gives 1/2 · (2/3)² = 2/9.
 #[test]
 fn isolated_writes_use_measured_rtts() {
     let round_trip = "{ exponential.mean = '80ms' }";

@@ -1,10 +1,10 @@
-//! Replicas that merge writes: invariants over random scenarios.
+//! Property tests for replicas that merge concurrent writes.
 
 use edgelag_model::workload::OpKind;
 use edgelag_test_support::generator::part::{fields, one_of};
 use edgelag_test_support::generator::{Feature, Scenarios, policy};
 
-/// Each rule, and operations that it supports.
+/// Merge rules, each paired with an operation mix it supports.
 const RULES: [(&str, &str); 3] = [
     (
         "siblings",
@@ -14,7 +14,7 @@ const RULES: [(&str, &str); 3] = [
     ("set", "read = 0.6, write = 0.2, update = 0.1, delete = 0.1"),
 ];
 
-/// Scenarios whose replicas merge writes by any rule.
+/// Returns a scenario generator that covers every merge rule.
 fn merge_scenarios() -> Scenarios {
     let rules = RULES.map(|(rule, mix)| {
         fields(&format!(
@@ -25,13 +25,13 @@ fn merge_scenarios() -> Scenarios {
         .allow(&[Feature::Sessions])
         .without("client.users.mix")
         .with(one_of(rules))
-        // Only a replica that writes to all others can merge.
+        // Merging requires a coordinator that is itself a replica and writes to all the others.
         .without("namespace.kv.replication.quorum.coordinator")
         .without("namespace.kv.replication.quorum.writes_to")
 }
 
-/// R + W > N: one of the R responses includes each committed write, and responses are merged. No
-/// read misses a committed write or anything that its user has seen.
+/// With R + W > N, every committed write appears in at least one of the R responses. The merged
+/// result therefore can't miss a committed write or anything the session has already seen.
 #[test]
 #[ignore = "slow"]
 fn merging_strict_quorum_is_never_stale() {
@@ -49,7 +49,8 @@ fn merging_strict_quorum_is_never_stale() {
             let (kept, total) = counters.updates_kept.as_fraction();
             assert_eq!(kept, total);
 
-            // A completed write has committed, and so has the result of a read that is not ahead.
+            // Session guarantees follow: completed writes are committed, and so are read results
+            // unless the read was ahead of the commit.
             let sessions = counters.all.sessions.reads;
             assert_eq!(sessions.violated[0], 0);
             checked += sessions.checked[0];
@@ -58,8 +59,7 @@ fn merging_strict_quorum_is_never_stale() {
     assert!(checked > 1_000, "{checked}");
 }
 
-/// Trials are independent and have their own random streams, so results do not depend on the number
-/// of threads.
+/// Trials are independent and use separate RNG streams, so the thread count can't affect results.
 #[test]
 #[ignore = "slow"]
 fn results_do_not_depend_on_threads() {
@@ -76,7 +76,8 @@ fn results_do_not_depend_on_threads() {
     });
 }
 
-/// Failed replicas miss writes and receive them later by hints, anti-entropy or fallback nodes.
+/// A replica recovers the writes it missed during an outage through hinted handoff, anti-entropy,
+/// or sloppy quorum fallback nodes.
 #[test]
 fn outages_lose_no_updates() {
     let scenarios = merge_scenarios()

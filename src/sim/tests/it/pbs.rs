@@ -1,9 +1,11 @@
-//! Reproduces the published fits of PBS (P. Bailis et al., Probabilistically Bounded Staleness for
-//! Practical Partial Quorums, PVLDB 5(8), 2012, sections 3.1 and 5.3 to 5.6) with
-//! `scenarios/pbs.toml`. The expected values come from the paper's own model, sampled independently
-//! of this program with more trials than in the paper. Values printed in the paper lie within its
-//! sampling error of them. For YMMR this needs the shape 3.5 instead of the 3.35 in the paper's
-//! Table 3: see the scenario. Times are in milliseconds.
+//! Validates the simulator by reproducing the PBS results with `scenarios/pbs.toml`. See P. Bailis
+//! et al., "Probabilistically Bounded Staleness for Practical Partial Quorums," PVLDB 5(8), 2012,
+//! sections 3.1 and 5.3 to 5.6.
+//!
+//! The expected values come from an independent Monte Carlo run of the paper's model with more
+//! trials, and match the published values within the paper's sampling error. YMMR only matches with
+//! a shape of 3.5 rather than the 3.35 in Table 3 (see the scenario file). All times are in
+//! milliseconds.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +17,7 @@ use edgelag_test_support::lab::{
 
 const SCENARIO: &str = include_str!("../../../../scenarios/pbs.toml");
 
-/// Rows of N, R, W, metric and value.
+/// Expected results as CSV, with the columns N, R, W, metric, and value.
 type Table = &'static str;
 
 const LNKD_SSD: Table = "\
@@ -101,7 +103,8 @@ const WAN: Table = "\
     3,1,1,P_consistent_t0,0.33363
 ";
 
-/// Write legs of rate 4, 1 and 0.1, all others of rate 1 (section 5.5).
+/// Expected results for exponential delays (section 5.5), keyed by mean write delay. Write requests
+/// have λ = 4, 1, or 0.1 per ms, and all other legs have λ = 1.
 const EXPONENTIAL: [(&str, Table); 3] = [
     (
         "250us",
@@ -118,7 +121,7 @@ struct Quorum {
     w: u32,
 }
 
-/// The rest of a row of a [`Table`].
+/// The metric and value columns from a [`Table`] row.
 struct ExpectedMetric {
     metric: &'static str,
     value: f64,
@@ -145,8 +148,8 @@ fn rows_by_quorum(table: Table) -> BTreeMap<Quorum, Vec<ExpectedMetric>> {
     rows
 }
 
-/// The scenario at one point of its sweep, with this number of isolated writes and half as many
-/// probed ones; one operation per 10 s.
+/// Runs one sweep point with `writes` isolated writes and half as many probed writes. Each location
+/// issues one operation every 10 s.
 fn run_point(locations: &str, quorum: Quorum, writes: f64, overrides: &[&str]) -> CaseResult {
     let Quorum { n, r, w } = quorum;
     let replicas: Vec<String> = (1..=n).map(|replica| format!("\"r{replica}\"")).collect();
@@ -168,7 +171,7 @@ fn run_point(locations: &str, quorum: Quorum, writes: f64, overrides: &[&str]) -
     run_all(&load_with(SCENARIO, &settings)).remove(0)
 }
 
-/// Runs each point of a table once and compares it with its rows.
+/// Simulates each quorum configuration in `table` once and checks all of its expected metrics.
 fn assert_matches_table(locations: &str, table: Table, writes: f64, overrides: &[&str]) {
     for (quorum, rows) in rows_by_quorum(table) {
         let result = run_point(locations, quorum, writes, overrides);
@@ -210,9 +213,9 @@ fn assert_metric(label: &str, result: &CaseResult, metric: &str, expected: f64) 
     }
 }
 
-/// Asserts that a percentile agrees within four standard errors and 1% for the table's own
-/// simulation, and within 3% in any case. Percentiles with few values in the tail have no
-/// interval.
+/// Asserts that a percentile is within four standard errors of `expected`, plus 1% for sampling
+/// noise in the reference, capped at 3%. If the tail has too few samples for a confidence interval,
+/// only the cap applies.
 fn assert_percentile_near(label: &str, actual: IntervalEstimate, expected: f64) {
     let error = actual
         .interval
@@ -225,7 +228,7 @@ fn assert_percentile_near(label: &str, actual: IntervalEstimate, expected: f64) 
     );
 }
 
-/// With R + W > N neither sampled reads nor probes are stale.
+/// Asserts that no sampled read or probe was stale, as R + W > N guarantees.
 fn assert_never_stale(result: &CaseResult) {
     assert_eq!(result.read("fresh_at_commit", "rate").value, 1.0);
     assert_eq!(result.read("stale_rate", "rate").value, 0.0);
@@ -239,8 +242,8 @@ fn lnkd_ssd() {
     assert_matches_table("\"lnkd-ssd\"", LNKD_SSD, 1e6, &[]);
 }
 
-/// The tail of this fit is so heavy that two million writes leave a standard error of 1.3% at
-/// p99.9. Ten million keep chance well within the tolerance of 3%.
+/// This distribution is heavy-tailed: 2 million writes leave a 1.3% standard error at p99.9. Using
+/// 10 million keeps sampling noise well below the 3% tolerance.
 #[test]
 #[ignore = "slow"]
 fn before_release_lnkd_disk() {
@@ -286,7 +289,8 @@ const RANDOM_QUORUMS: [&str; 4] = [
     "namespace.pbs.visibility.isolated_writes=0",
 ];
 
-/// Asserts for each k the share of reads within k versions of the newest, with random quorums.
+/// Checks k-staleness under random quorums. Each `expected` pair gives k and the fraction of reads
+/// that should return one of the latest k versions.
 fn assert_k_staleness(quorum: Quorum, expected: &[(usize, f64)]) {
     let mut settings = RANDOM_QUORUMS.to_vec();
     settings.push(r#"warmup="10000s""#);
@@ -298,7 +302,8 @@ fn assert_k_staleness(quorum: Quorum, expected: &[(usize, f64)]) {
     }
 }
 
-/// A read misses each of the last k writes independently, with probability C(N − W, R)/C(N, R).
+/// A random read quorum misses each write independently with probability p = C(N − W, R)/C(N, R),
+/// so it sees one of the last k with probability 1 − p^k.
 #[test]
 fn versions_behind_random_quorums() {
     let one_replica = [
@@ -314,8 +319,8 @@ fn versions_behind_random_quorums() {
     assert_k_staleness(Quorum { n: 3, r: 2, w: 1 }, &two_replicas);
 }
 
-/// Two quorums of 30 among 100 are disjoint with probability 1.884349e-6. Among 400,000 reads this
-/// occurs 0.75 times on average, and more than six times with probability below 1e-5.
+/// With N = 100 and R = W = 30, two random quorums are disjoint with probability 1.884349e-6. That
+/// predicts 0.75 stale reads in 400,000, and the probability of more than six is about 1e-5.
 #[test]
 #[ignore = "slow"]
 fn large_random_quorums_intersect() {

@@ -1,5 +1,5 @@
-//! Invariants of replication policies, verified on many random scenarios of all policies, many with
-//! outages. Each test explains why its invariant holds.
+//! Property tests across all replication policies, often with outages injected. Each test documents
+//! why its invariant holds.
 
 mod convergence;
 mod elsewhere;
@@ -15,13 +15,14 @@ use edgelag_test_support::lab::count_stale;
 
 use crate::properties::{assert_no_staler, stale_read_count};
 
-/// Scenarios of any policy, with outages in half of them and other faults in half of them.
+/// Returns a scenario generator covering all policies. Outages and other faults each appear in half
+/// the scenarios.
 fn fault_scenarios() -> Scenarios {
     Scenarios::any_policy().allow(&[Feature::Outages, Feature::Faults])
 }
 
-/// Asserts that each operation of regular arrivals completes or fails exactly once. Returns the
-/// number of failures.
+/// Asserts that every operation completes or fails exactly once, and returns the failure count.
+/// `sample` must use fixed-interval arrivals.
 fn assert_each_operation_ends(sample: &GeneratedScenario) -> u64 {
     let trial = sample.trial();
     let mut responses = 0;
@@ -40,9 +41,9 @@ fn assert_each_operation_ends(sample: &GeneratedScenario) -> u64 {
     failures
 }
 
-/// R + W > N: the R replicas that answer include one of the W that had the write when it committed.
-/// Repairs do not affect this: acknowledgments and responses of hedged reads count once per
-/// replica, however often it received the request.
+/// With R + W > N, every read quorum intersects every write quorum. Repair and hedging can send a
+/// replica duplicate requests, but its ack or response counts only once, so the quorums still
+/// intersect.
 #[test]
 #[ignore = "slow"]
 fn strict_quorum_with_repair_is_never_stale() {
@@ -59,8 +60,8 @@ fn strict_quorum_with_repair_is_never_stale() {
     assert!(all_reads > 10_000, "{all_reads}");
 }
 
-/// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each location. Each operation
-/// completes or fails exactly once, whatever is down, rejected or retried.
+/// One arrival every 100 ms gives exactly 100 operations per location in 10 s, regardless of phase.
+/// Outages, rejections, and retries must not drop or double-count any of them.
 #[test]
 #[ignore = "slow"]
 fn operations_end_exactly_once_under_faults() {
@@ -76,10 +77,12 @@ fn operations_end_exactly_once_under_faults() {
     assert!(failed > 1_000, "hardly anything failed: {failed}");
 }
 
-/// `age = T`: a response at t includes everything that the primary held at t − T. If a version that
-/// committed at c is missed, the primary received it after t − T and before its commit, so c > t −
-/// T, and the read began at t or earlier. `versions = K`: a response at t is at most K versions
-/// behind the primary, which had all versions committed at the start of the read.
+/// With `age = T`, a response at time t includes everything the primary had at t − T. A missed
+/// version reached the primary, and therefore committed, after t − T. The read started no later
+/// than t, so it is stale by at most T.
+///
+/// With `versions = K`, a response trails the primary by at most K versions, and the primary has
+/// every version committed before the read started.
 #[test]
 fn reads_respect_staleness_bounds() {
     let scenarios = Scenarios::any_policy()
@@ -127,9 +130,9 @@ fn reads_respect_staleness_bounds() {
     );
 }
 
-/// Repairs and anti-entropy only deliver versions to replicas earlier. With the same seed, a read
-/// asks the same replicas and gets their responses at the same times, and writes do not depend on
-/// reads or commit earlier. So no read becomes more stale.
+/// Read repair and anti-entropy can only deliver a version sooner. With common random numbers, each
+/// read queries the same replicas with the same timing. Writes don't depend on reads and commit no
+/// earlier, so no read can get staler.
 #[test]
 #[ignore = "slow"]
 fn repairs_never_make_reads_staler() {

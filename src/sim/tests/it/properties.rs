@@ -1,5 +1,5 @@
-//! Invariants of every scenario, verified on many random ones. Each test explains why its invariant
-//! holds.
+//! Property tests that check simulator invariants on random scenarios. Each test documents why its
+//! invariant holds.
 
 mod guarantees;
 mod observers;
@@ -29,12 +29,12 @@ fn assert_never_stale(sample: &GeneratedScenario) {
     assert!(all_reads > 0, "nothing was read");
 }
 
-/// Simple scenarios with one or two tiers of caches.
+/// Returns a generator for simple scenarios with one or two cache tiers.
 fn cache_scenarios() -> Scenarios {
     Scenarios::simple().always(Feature::Caches)
 }
 
-/// A single store without options, for reads and writes.
+/// Returns a generator for single-replica scenarios with default options and a read/write mix.
 fn one_store() -> Scenarios {
     Scenarios::simple()
         .replicas(1..=1)
@@ -45,7 +45,8 @@ fn one_store() -> Scenarios {
 const RTT: &str = "network.rtt.constant";
 const MAX_JITTER: &str = "network.jitter.uniform.max";
 
-/// A single store, on a network whose delays [`RTT`] and [`MAX_JITTER`] bound.
+/// Returns a generator for single-replica scenarios with network delays bounded by [`RTT`] and
+/// [`MAX_JITTER`].
 fn one_store_with_bounded_delays() -> Scenarios {
     one_store().without("warmup").without("network").with(all([
         set(RTT, millis(0..=400)),
@@ -54,7 +55,7 @@ fn one_store_with_bounded_delays() -> Scenarios {
     ]))
 }
 
-/// R + W > N: any R replicas include one of the W that had the write when it committed.
+/// With R + W > N, every read quorum intersects every write quorum.
 #[test]
 #[ignore = "slow"]
 fn strict_quorum_is_never_stale() {
@@ -64,8 +65,8 @@ fn strict_quorum_is_never_stale() {
         .check(120, assert_never_stale);
 }
 
-/// A write commits when all replicas have it, so no replica can return an older version. The same
-/// holds for stores that must all acknowledge.
+/// With synchronous backups or `stores.ack = "all"`, a write commits only after reaching every
+/// replica, so none can serve an older version.
 #[test]
 #[ignore = "slow"]
 fn synchronous_replication_is_never_stale() {
@@ -81,7 +82,7 @@ fn synchronous_replication_is_never_stale() {
         .check(100, assert_never_stale);
 }
 
-/// Without writes there is no newer version.
+/// A read can only be stale if a write has created a newer version.
 #[test]
 #[ignore = "slow"]
 fn read_only_workload_is_never_stale() {
@@ -90,8 +91,8 @@ fn read_only_workload_is_never_stale() {
         .check(60, assert_never_stale);
 }
 
-/// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each location, and each
-/// operation completes once. Poisson arrivals: within 5 sigma of their mean.
+/// One arrival every 100 ms must yield exactly 100 responses per location in 10 s, regardless of
+/// phase. With Poisson arrivals, the count must be within five standard deviations of the mean.
 #[test]
 #[ignore = "slow"]
 fn each_operation_ends_exactly_once() {
@@ -127,15 +128,15 @@ fn each_operation_ends_exactly_once() {
     });
 }
 
-/// The number of answered operations of all kinds.
+/// Counts successful operations of all kinds.
 fn response_count(counters: &LocationCounters) -> u64 {
     let counts = OpKind::ALL.map(|kind| counters.op(kind).latency.count());
     counts.iter().sum()
 }
 
-/// A cached value was current when the replica was read. It takes at most one way back (half the
-/// round trip and two jitters: within the origin, and to the edge) until it is stored, and one TTL
-/// until it is last used. The commit that a read misses came after the replica was read.
+/// A cached value was current when the replica served it, so any commit it misses came later. The
+/// value then spends one return trip in flight and at most one TTL in the cache. The return trip is
+/// at most RTT/2 plus two jitter delays, one within the origin and one to the edge.
 #[test]
 #[ignore = "slow"]
 fn staleness_is_bounded_by_ttl_plus_fetch() {
@@ -163,10 +164,11 @@ fn staleness_is_bounded_by_ttl_plus_fetch() {
     );
 }
 
-/// With the same seed, a read asks the same replicas and receives their responses at the same times
-/// for any R, and writes do not depend on reads. R + 1 responses therefore include the R responses,
-/// and no single read becomes more stale. (This does not hold for R random replicas, whose sets are
-/// not nested, or for updates, whose writes wait for their reads.)
+/// With common random numbers, a read gets the same responses at the same times for any R, and
+/// writes don't depend on reads. The first R + 1 responses are a superset of the first R, so no
+/// read can get staler.
+///
+/// The test excludes random quorums, which aren't nested, and updates, whose writes wait on a read.
 #[test]
 #[ignore = "slow"]
 fn larger_r_never_makes_reads_staler() {
@@ -203,7 +205,8 @@ pub(crate) fn stale_read_count(trial: &TrialResult) -> u64 {
     trial.namespaces[0].all.op(OpKind::Read).checked.stale
 }
 
-/// Asserts that a trial has the reads of `reference`, and that they are no staler by any measure.
+/// Asserts that `trial` has the same read count as `reference` and is no worse on stale reads,
+/// versions behind, or total staleness.
 #[track_caller]
 pub(crate) fn assert_no_staler(trial: &TrialResult, reference: &TrialResult) {
     let actual = trial.namespaces[0].all.op(OpKind::Read).checked;
@@ -218,8 +221,8 @@ pub(crate) fn assert_no_staler(trial: &TrialResult, reference: &TrialResult) {
     );
 }
 
-/// Each read has one verdict, each stale read one cause, and each request to a tier one result. The
-/// counts of locations add up to the total.
+/// The counters must record exactly one check per read, one cause per stale read, and one result
+/// per cache request. Per-location counts must sum to the totals.
 #[test]
 #[ignore = "slow"]
 fn counts_add_up() {
@@ -284,7 +287,7 @@ fn assert_requests_add_up(counters: &LocationCounters, sample: &GeneratedScenari
         assert!(tier.hits + tier.coalesced <= tier.requests);
     }
 
-    // Without background refreshes, exactly the misses are forwarded.
+    // Forwarded requests only match misses when there are no background refreshes.
     let text = sample.text();
     if text.contains("stale_while_revalidate") || text.contains("refresh_") {
         return;
@@ -305,8 +308,8 @@ fn assert_requests_add_up(counters: &LocationCounters, sample: &GeneratedScenari
     }
 }
 
-/// Whether a later tier may serve every response again when it arrives. If not, a request that has
-/// joined a fetch needs one of its own afterward, and the tier still counts it as coalesced.
+/// Returns whether a tier beyond the first can reuse every fetched response for coalesced requests.
+/// If it can't, a waiting request issues its own fetch but still counts as coalesced.
 fn reuses_all_responses(sample: &GeneratedScenario, tier: &str) -> bool {
     let setting = |key: &str| sample.get(&format!("namespace.kv.cache.{tier}.{key}"));
     let zero = "0ms".into();
@@ -317,7 +320,7 @@ fn reuses_all_responses(sample: &GeneratedScenario, tier: &str) -> bool {
         && setting("negative") != Some(&false.into())
 }
 
-/// The stale rate equals 1 − the share of reads that are 0 versions behind.
+/// A read is fresh if it is zero versions behind, so the curve must start at 1 − stale rate.
 #[test]
 #[ignore = "slow"]
 fn versions_behind_curve_starts_at_fresh_rate() {
@@ -337,8 +340,8 @@ fn versions_behind_curve_starts_at_fresh_rate() {
         });
 }
 
-/// Compares the rows that `is_compared` selects. Their order follows the first mention of
-/// locations, so it is ignored.
+/// Asserts that both scenarios produce the same summary rows among those matching `filter`. Ignores
+/// location order, which depends on where a scenario first mentions each location.
 #[track_caller]
 fn assert_same_rows(
     first: &GeneratedScenario,
@@ -360,8 +363,8 @@ fn assert_same_rows(
     assert_eq!(first.len(), second.len());
 }
 
-/// Namespaces share nothing if capacity and servers are unbounded. Every estimate of the first is
-/// identical with and without a second one.
+/// With unlimited capacity and servers, namespaces don't contend for anything, so adding one must
+/// leave the other's estimates unchanged.
 #[test]
 #[ignore = "slow"]
 fn namespaces_are_independent() {
@@ -378,9 +381,9 @@ fn namespaces_are_independent() {
         });
 }
 
-/// Readers at an additional location do not affect others: random draws belong to operations, and
-/// edge caches to locations. (An upper tier would be shared, and writes would be visible to all;
-/// this scenario has neither.)
+/// Random draws are per operation and edge caches are per location, so readers at a new location
+/// can't affect the others. The test avoids upper tiers and extra writes, both of which would
+/// couple locations.
 #[test]
 #[ignore = "slow"]
 fn extra_location_does_not_affect_others() {
@@ -391,13 +394,13 @@ fn extra_location_does_not_affect_others() {
         .replace("client.writers", fields(writers));
 
     scenarios.check(40, |sample| {
-        // By default, the share of the observed writes depends on the number of locations, and the
-        // time to settle on their rates.
+        // Pin two defaults: the tracked write fraction depends on the location count, and the
+        // warm-up depends on the request rates.
         let before = &sample
             .without("namespace.kv.visibility")
             .with("namespace.kv.visibility.writes = 0.2, start = 'cold'");
 
-        // Placed before all others, so that indices change too.
+        // Insert at the front so that the other locations' indices shift too.
         let mut edges = before.locations("locations.edges");
         edges.insert(0, "BOM");
         let after = before.with(&format!("locations.edges = {edges:?}"));
@@ -411,14 +414,15 @@ fn extra_location_does_not_affect_others() {
                 .contains(&row.metric())
         });
 
-        // The intervals of these three rest on all locations, so their observations are compared.
+        // The three excluded metrics pool all locations for their confidence intervals, so compare
+        // the raw counters instead.
         for location in &edges[1..] {
             assert_eq!(stale_times(before, location), stale_times(&after, location));
         }
     });
 }
 
-/// What each trial has observed of stale reads and their times at a location, as text.
+/// Formats the stale times and read check counters at location `name`, one string per trial.
 fn stale_times(sample: &GeneratedScenario, name: &str) -> Vec<String> {
     let mut locations = sample.case().locations.iter();
     let position = locations.position(|location| location.name == name);

@@ -1,4 +1,4 @@
-//! Queues, timeouts and retries: invariants over many random scenarios, and worked examples.
+//! Property tests and worked examples for queues, timeouts, and retries.
 
 mod pools;
 mod rejections;
@@ -12,7 +12,7 @@ use edgelag_test_support::generator::{Feature, Scenarios, policy};
 use edgelag_test_support::lab::{load, metric_named, rows, run, trial};
 use edgelag_test_support::scenario_text::scenario;
 
-/// Completed and failed operations by kind.
+/// Counts the operations of each kind that either completed or failed.
 fn finished_ops(trial: &TrialResult) -> [u64; 4] {
     OpKind::ALL.map(|kind| {
         let op = trial.namespaces[0].all.op(kind);
@@ -20,22 +20,24 @@ fn finished_ops(trial: &TrialResult) -> [u64; 4] {
     })
 }
 
-/// Scenarios with servers and links at the locations of replicas and caches.
+/// Generates scenarios that model servers, and sometimes bandwidth limits, at replica and cache
+/// locations.
 fn with_servers() -> Scenarios {
     Scenarios::any_policy()
         .always(Feature::Servers)
         .allow(&[Feature::Bandwidth])
 }
 
-/// As [`with_servers`], with full queues and clients that do not wait.
+/// Extends [`with_servers`] with bounded queues and clients that give up early.
 fn overloaded() -> Scenarios {
     with_servers()
         .sometimes(Feature::BoundedQueues, 67)
         .with_impatient_clients()
 }
 
-/// Arrivals are independent of results. Each operation ends exactly once, completed or failed,
-/// whatever waits, times out, is hedged or retried.
+/// Queueing, timeouts, hedging, and retries must neither drop nor double-count an operation.
+/// Arrivals are open-loop, so a baseline without those features must finish the same number of
+/// operations.
 #[test]
 #[ignore = "slow"]
 fn every_operation_ends_exactly_once() {
@@ -62,7 +64,7 @@ fn every_operation_ends_exactly_once() {
             .without("client.users.hedge")
             .without("client.users.retries");
         if !baseline.is_valid() {
-            // A fault slows the servers down.
+            // The baseline is invalid if a fault slows down the servers we just removed.
             return;
         }
         let queued_trial = sample.trial();
@@ -85,8 +87,8 @@ fn every_operation_ends_exactly_once() {
     );
 }
 
-/// R + W > N: queues change when replicas are read and written, but R and W replicas still overlap.
-/// Hedged reads also ask R replicas.
+/// With R + W > N, read and write quorums intersect no matter how long requests queue. Hedging
+/// preserves this, because a hedged read also queries R replicas.
 #[test]
 #[ignore = "slow"]
 fn strict_quorum_is_never_stale_under_load() {
@@ -104,8 +106,8 @@ fn strict_quorum_is_never_stale_under_load() {
     assert!(reads > 5_000, "{reads}");
 }
 
-/// Little's law: the time integral of the queue length equals the sum of waiting times. Waits are
-/// cut at the end of the trial. The difference is at most the longest wait times the maximum queue
+/// By Little's law, the queue length integrated over time equals the total wait time. The integral
+/// stops when the trial ends, so it can fall short by up to the longest wait times the peak queue
 /// length.
 #[test]
 #[ignore = "slow"]
@@ -131,9 +133,8 @@ fn queues_follow_littles_law() {
     assert!(total_wait > 0);
 }
 
-/// By hand: one server gets a request every 2 ms and needs 4 ms for each, so it is never idle after
-/// the first arrival. Request k, counted from 0, waits 2k ms. Values of 1,000 B leave at 1 MB/s, in
-/// 1 ms.
+/// Requests arrive every 2 ms and take 4 ms to serve, so the single server stays busy and request k
+/// (zero-based) waits 2k ms. Sending a 1,000 B value at 1 MB/s adds 1 ms of latency.
 #[test]
 fn waits_grow_at_overloaded_server() {
     let text = scenario()
@@ -162,17 +163,18 @@ fn waits_grow_at_overloaded_server() {
         "{latency}"
     );
 
-    // Demand is twice the capacity, less up to 4 ms at the start and the end.
+    // The offered load is twice the capacity, minus up to 4 ms of boundary effects.
     let utilization = result.site("here", "utilization", "rate").value;
     assert!((1.96..=2.0).contains(&utilization), "{utilization}");
 
-    // One value every 4 ms.
+    // The server sends 1,000 B every 4 ms.
     let egress = result.site("here", "egress", "rate").value;
     assert!((egress / 250_000.0 - 1.0).abs() < 0.03, "{egress}");
 }
 
-/// By hand: a write every 2 s, which a server stores within 1.5 s. After 0.3 s it counts as missed
-/// and is checked every 0.2 s, but because it is still in progress it is served only once.
+/// Hinted handoff must not duplicate an in-flight write. Writes arrive every 2 s and take 1.5 s at
+/// the slow replica. Each write's hint comes due after 0.3 s and is rechecked every 0.2 s, yet the
+/// replica must serve the write only once.
 #[test]
 fn hint_is_not_sent_for_in_flight_write() {
     let text = scenario()
@@ -227,11 +229,11 @@ fn availability_with_retries(budget: &str, has_outage: bool) -> f64 {
     1.0 - error_row.expect("reads may fail").estimate.value
 }
 
-/// 600 requests a second for a server that handles 1,000. During an outage of 3 s requests
-/// accumulate. With a timeout of 50 ms and four retries, clients send 3,000 requests a second as
-/// long as responses are late. This exceeds the capacity, so the overload persists (a metastable
-/// failure: Bronson et al., HotOS 2021). With a retry budget of 10% they send 660, and the backlog
-/// shrinks by 340 a second.
+/// Reproduces a metastable failure (Bronson et al., HotOS 2021).
+///
+/// Clients send 600 requests/s to a server that handles 1,000/s, and a 3 s outage builds a backlog.
+/// While responses miss the 50 ms timeout, four retries amplify the load to 3,000/s, so the server
+/// never recovers. A 10% retry budget caps the load at 660/s, which drains the backlog at 340/s.
 #[test]
 #[ignore = "slow"]
 fn unbudgeted_retries_sustain_overload() {
@@ -240,7 +242,7 @@ fn unbudgeted_retries_sustain_overload() {
     assert!(availability_with_retries(", budget = '10%'", true) > 0.9999);
 }
 
-/// A queue that grows without bound stops the run at the limit, and the message names the location.
+/// A trial stops once its backlog exceeds `limits.waiting`, and reports the overloaded location.
 #[test]
 fn runaway_queue_stops_trial() {
     let text = scenario()
@@ -267,7 +269,8 @@ fn runaway_queue_stops_trial() {
     let stopped_by = results[0].trials[0].stopped_by.as_deref();
     assert_eq!(stopped_by, Some("the servers of FRA"));
 
-    // The backlog of a peak might drain, so it is no proof of an overload.
+    // A peak's backlog could still drain, so hitting the limit no longer proves overload and the
+    // run fails instead.
     let text = text.table("peak.sale", "start = '0.1s', for = '0.1s', factor = 2");
     let scenario = load(&text.text());
     let result = experiment::run(&scenario.cases, 1, Execution::Partitioned, &|_| true);
@@ -279,8 +282,9 @@ fn runaway_queue_stops_trial() {
     assert!(overrun.to_string().contains("more than 1000 requests"));
 }
 
-/// In one second the server completes nine requests of 0.1 s each; the first one arrived soon after
-/// the start. The others wait when the site fails, and never get a response.
+/// The burst starts 1 s before the outage and its first request arrives slightly later, leaving
+/// time to serve nine 0.1 s requests. The rest are still queued when the outage hits and never get
+/// a response.
 #[test]
 fn outage_drops_queued_requests() {
     let text = scenario()
@@ -309,7 +313,7 @@ fn outage_drops_queued_requests() {
     assert!(reads.failed.iter().sum::<u64>() > 50, "about 100 began");
 }
 
-/// The first write of a key reaches only one replica or none. Anti-entropy still terminates.
+/// Anti-entropy must terminate even if a key's first write reaches at most one replica.
 #[test]
 fn anti_entropy_terminates_after_lost_write() {
     for (replication, fault) in [

@@ -1,4 +1,4 @@
-//! Checks polls and heartbeats against closed forms.
+//! Checks periodic traffic, such as polls and heartbeats, against closed forms.
 
 use std::collections::BTreeMap;
 
@@ -38,8 +38,8 @@ fn schedule_is_periodic_per_key_and_location() {
     }
 }
 
-/// One poll misses, and then all polls within the TTL hit. The trial covers no whole number of
-/// these cycles, so the caches must also start in the right state.
+/// Each cycle is one miss followed by hits until the TTL expires. The trial spans a fractional
+/// number of cycles, so the hit ratio only matches if caches also start in steady state.
 #[test]
 fn one_poll_per_cycle_misses() {
     for (ttl, polls_per_cycle) in [("20s", 1.0), ("40s", 2.0), ("60s", 3.0), ("140s", 5.0)] {

@@ -1,5 +1,4 @@
-//! Replicated stores as they behave: failover, lag, positions in the log and routing. Each test
-//! derives the value that it expects.
+//! Tests failover, replication lag, log positions, and routing against hand-derived values.
 
 mod deployments;
 mod failover;

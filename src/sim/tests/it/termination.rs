@@ -1,4 +1,4 @@
-//! Trials that would run forever: they end, are stopped, or can be interrupted.
+//! Checks that potentially endless trials finish, hit a limit, or respond to cancellation.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -12,7 +12,7 @@ use edgelag_sim::{Execution, TrialError, record_trial, record_trial_while, run_t
 use edgelag_test_support::lab::{load, trial};
 use edgelag_test_support::snapshot::assert_text;
 
-/// SIN is cut off from the start for this time.
+/// Returns a fault table that partitions SIN for the first `duration` of the trial.
 fn partition_fault(duration: &str) -> String {
     formatdoc! {"
         [fault.cut]
@@ -22,7 +22,7 @@ fn partition_fault(duration: &str) -> String {
     "}
 }
 
-/// SIN loses its disk after a second.
+/// A fault table that wipes SIN's disk 1 s into the trial.
 const LOST_DISK: &str = indoc! {"
     [fault.disk]
     what.site-down = { at = 'SIN', disk = 'lost' }
@@ -30,7 +30,7 @@ const LOST_DISK: &str = indoc! {"
     for = '1s'
 "};
 
-/// One location writes to three replicas.
+/// Builds a scenario in which clients in FRA write to three replicas.
 fn write_scenario(policy: &str, clients: &str) -> String {
     formatdoc! {r#"
         trials = 1
@@ -51,8 +51,8 @@ fn write_scenario(policy: &str, clients: &str) -> String {
     "#}
 }
 
-/// Some of 120 clients have messages that travel for a century. Their writes are ordered and
-/// propagated like others, and the trial ends.
+/// Heavy-tailed access latency delays some of the roughly 120 writes by a century. The trial must
+/// order and replicate these stragglers as usual and still terminate.
 #[test]
 fn terminates_despite_century_late_writes() {
     let slow_access = r#"access.lognormal = { median = "3s", sigma = 10 }"#;
@@ -72,7 +72,8 @@ fn terminates_despite_century_late_writes() {
     }
 }
 
-/// Asserts that a limit of 50,000 timers stops a trial in every execution, with this advice.
+/// Asserts that the trial exceeds a 50,000-timer limit in every execution mode, and that the error
+/// contains `help`.
 #[track_caller]
 fn assert_hits_timer_limit(help: &str, system: &str, faults: &str) {
     let scenario = load(&formatdoc! {"
@@ -102,7 +103,7 @@ fn assert_hits_timer_limit(help: &str, system: &str, faults: &str) {
     }
 }
 
-/// Each timer that repeats fires at least 100,000 times here.
+/// Left unchecked, each of these periodic timers would fire at least 100,000 times.
 #[test]
 fn every_repeating_timer_is_limited() {
     let partition = partition_fault("1000h");
@@ -125,16 +126,17 @@ fn every_repeating_timer_is_limited() {
     assert_hits_timer_limit("shorten the faults", quorum, &(partition + LOST_DISK));
 }
 
-/// Whether the first trial finishes within this limit of timers.
+/// Returns whether the first trial finishes with `limits.timers` set to `limit`.
 fn finishes(case: &Case, limit: u64, execution: Execution, threads: usize) -> bool {
     let mut case = case.clone();
     case.limits.timers = Some(limit);
     run_trial(&case, 0, execution, threads, &|_| true).is_ok()
 }
 
-/// The least limit that lets the general execution finish is also the least for the direct one,
-/// whether its threads share locations or, with faults, keys. Every group of keys simulates the
-/// same rebuild, which must count once.
+/// Binary-searches for the smallest timer limit that sequential execution needs, then checks that
+/// partitioned execution needs exactly the same. Work is partitioned by location, or by key if
+/// there are faults. Every key partition simulates the same replica rebuild, whose timers must
+/// count only once.
 #[test]
 fn timer_limit_is_independent_of_thread_count() {
     let quorum = "replication.quorum = { r = 1, w = 1 }";
@@ -181,7 +183,7 @@ fn timer_limit_is_independent_of_thread_count() {
     }
 }
 
-/// A recording of 1,000 hours of a closed loop would not fit into any memory.
+/// Without cancellation, recording 1,000 hours of closed-loop traffic would exhaust memory.
 #[test]
 fn recording_can_be_canceled() {
     let scenario = load(indoc! {"
@@ -199,7 +201,7 @@ fn recording_can_be_canceled() {
     assert_eq!(result.err(), Some(TrialError::Canceled));
 }
 
-/// By hand: 2 cases of 10 trials share 100,000 operations, so each trial has 5,000.
+/// Splitting 100,000 operations across 2 cases × 10 trials leaves 5,000 per trial.
 #[test]
 fn cases_share_operation_limit() {
     for cases in [
@@ -225,7 +227,7 @@ fn cases_share_operation_limit() {
     }
 }
 
-/// How many operations a closed loop begins depends on latencies, so only its trial can tell.
+/// A closed loop's operation count depends on latency, so the limit has to be enforced at run time.
 #[test]
 fn closed_loops_count_toward_operation_limit() {
     let scenario = load(indoc! {"
@@ -250,9 +252,9 @@ trial 0 was stopped at 0 s of simulated time: closed loops began more than 10000
     );
 }
 
-/// These scenarios only generate random numbers: reads of which one in 100,000 is a write, and
-/// reads of one key. Each asks at least ten times whether to continue. After the first refusal, it
-/// must end.
+/// Cancellation must work while a trial is only drawing random numbers, as with one write per
+/// 100,000 operations or a single read-only key. Each run must call the progress callback at least
+/// ten times and stop promptly once it returns `false`.
 #[test]
 fn long_random_generation_can_be_interrupted() {
     for clients in [

@@ -1,4 +1,4 @@
-//! Traces with a TTL per row.
+//! Tests per-row TTLs in replayed traces.
 
 use snapbox::str;
 
@@ -7,7 +7,7 @@ use edgelag_test_support::fixtures::traces::{NEGATIVE_TTL, TTL_WORLD, stale_read
 use edgelag_test_support::lab::{first_history, load_with_file, try_load};
 use edgelag_test_support::snapshot::assert_text;
 
-/// What happens to a row.
+/// The expected outcome of replaying a trace row.
 #[derive(Clone, Copy)]
 enum Expected {
     Hit,
@@ -17,32 +17,32 @@ enum Expected {
     Write,
 }
 
-/// By hand: a miss takes 100 ms and then fills the entry; a hit takes no time. Entries are valid
-/// for 10 s unless a row has a TTL.
+/// Latency distinguishes hits (instant) from misses (100 ms). A TTL starts when the fetch completes
+/// and defaults to 10 s.
 #[test]
 fn entries_expire_by_row_ttl() {
     use Expected::{Hit, Miss, StaleHit, Write};
 
     let rows = [
-        // The read's own: until 4.1.
+        // The read sets the TTL, so the entry expires at 4.1 s.
         ("1,FRA,get,a,3", Miss),
         ("4,FRA,get,a,", Hit),
-        // The namespace's: until 14.3. Zero means no TTL.
+        // Zero means unset, so the namespace TTL applies: the entry expires at 14.3 s.
         ("4.2,FRA,get,a,0", Miss),
         ("14.2,FRA,get,a,1", Hit),
         ("20,SIN,set,a,2", Write),
-        // The value's: until 23.1. The TTL of a read applies only to a fetch, not to a hit.
+        // The write's TTL applies, so the entry expires at 23.1 s. A hit ignores the read's TTL.
         ("21,FRA,get,a,", Miss),
         ("23,FRA,get,a,30", Hit),
-        // The read's own has priority: until 54.1.
+        // The read's TTL overrides the write's, so the entry expires at 54.1 s.
         ("24,FRA,get,a,30", Miss),
         ("25,SIN,set,a,", Write),
         ("54,FRA,get,a,", StaleHit),
-        // The newer value has none: until 64.3.
+        // The latest write set no TTL, so the entry expires at 64.3 s.
         ("54.2,FRA,get,a,", Miss),
         ("64.2,FRA,get,a,", Hit),
         ("64.4,FRA,get,a,", Miss),
-        // Even very short TTLs apply.
+        // A tiny TTL must not be treated as unset.
         ("80,FRA,get,a,1e-12", Miss),
         ("80.2,FRA,get,a,", Miss),
     ];
@@ -71,7 +71,7 @@ fn entries_expire_by_row_ttl() {
     }
 }
 
-/// All counts of the first trial, which must have stale reads.
+/// Runs the first trial and returns its result as JSON. Asserts that it has over 100 stale reads.
 fn trial_json(text: &str, trace: &str) -> String {
     let scenario = load_with_file(text, trace);
     let (result, history) = record_trial(&scenario.cases[0], 0).expect("nothing waits");
@@ -79,7 +79,8 @@ fn trial_json(text: &str, trace: &str) -> String {
     serde_json::to_string(&result).expect("JSON")
 }
 
-/// If all rows have the TTL of the cache tiers, only the fingerprint of the trace changes.
+/// A `ttl` column that repeats the tiers' TTL changes the trace's fingerprint, but not the trial
+/// result.
 #[test]
 fn redundant_ttl_column_has_no_effect() {
     let tiers = "cache.edge = { ttl = \"7s\", refresh_ahead = \"1s\", write_through = 0.3 }, \
@@ -128,7 +129,8 @@ error: `t.csv` has 1 row that cannot be replayed
     );
 }
 
-/// A column that the scenario names is rejected, and one that it does not name is ignored.
+/// Without an edge cache, an explicitly mapped TTL column is an error. An auto-detected column is
+/// ignored with a warning.
 #[test]
 fn reports_ttl_column_without_cache() {
     let uncached = TTL_WORLD.replace(r#", cache.edge.ttl = "10s""#, "");

@@ -1,4 +1,4 @@
-//! Tracing a key does not affect the trial.
+//! Checks that tracing a key doesn't perturb the simulation.
 
 mod one_key;
 
@@ -8,7 +8,7 @@ use edgelag_sim::record_trial;
 use edgelag_test_support::fixtures::tracing::with_outages_and_caches;
 use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
-/// One of the three most popular keys of any namespace.
+/// Picks a random key from among each namespace's three most popular keys.
 fn popular_key(sample: &GeneratedScenario) -> (NamespaceIx, KeyId) {
     let mut keys = Vec::new();
     for (position, namespace) in sample.case().namespaces.iter().enumerate() {
@@ -19,7 +19,8 @@ fn popular_key(sample: &GeneratedScenario) -> (NamespaceIx, KeyId) {
     sample.pick(&keys)
 }
 
-/// Compares all results of a trial with and without tracing a key. Returns the number of steps.
+/// Asserts that a trial has the same result and history with and without tracing. Returns the
+/// number of traced steps.
 fn assert_tracing_is_transparent(sample: &GeneratedScenario) -> usize {
     let (baseline, history) = record_trial(sample.case(), 0).expect("nothing waits");
     let (namespace, key) = popular_key(sample);
@@ -38,7 +39,7 @@ fn assert_tracing_is_transparent(sample: &GeneratedScenario) -> usize {
     traced.trace.steps.len()
 }
 
-/// Tracing changes nothing, over random scenarios of all policies with faults.
+/// Covers every replication policy, including under faults.
 #[test]
 #[ignore = "slow"]
 fn tracing_changes_nothing_under_any_policy() {
@@ -51,7 +52,7 @@ fn tracing_changes_nothing_under_any_policy() {
     assert!(steps > 10_000, "{steps}");
 }
 
-/// Tracing changes nothing, over random caches with many simultaneous events.
+/// Covers random cache configurations with many simultaneous events.
 #[test]
 #[ignore = "slow"]
 fn tracing_changes_nothing_in_any_cache() {

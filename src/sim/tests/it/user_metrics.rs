@@ -1,12 +1,12 @@
-//! Metrics in the terms of users, counted again from the history of a trial.
+//! Cross-checks user-facing metrics by recomputing them from the trial history.
 
 use edgelag_base::Duration;
 use edgelag_sim::oracle::Guarantee;
 use edgelag_sim::{History, Record, Status};
 use edgelag_test_support::lab::{first_history, load, run};
 
-/// Users who read back their writes in Singapore, keys that do not exist, and 20 s in which most
-/// writes time out.
+/// A scenario with missing keys, editors who read back their writes in Singapore, and a 20 s outage
+/// during which most writes time out.
 const USERS: &str = r#"
     seed = 3
     trials = 1
@@ -71,7 +71,8 @@ fn not_found_rate_matches_history() {
     assert!(not_found > 0.1, "{not_found}");
 }
 
-/// A read-back begins exactly one second after the response to a write of the same user.
+/// Pairs each write with its read-back, which the same user starts exactly 1 s after the write
+/// completes.
 #[test]
 fn read_backs_match_history() {
     let result = run(USERS);
@@ -127,9 +128,9 @@ fn monotonic_read_violations_match_history() {
     assert_eq!(actual, expected);
 }
 
-/// By hand: one replica, and 100 writes in 100 s, each to a key of its own. The disk is lost at
-/// 50 s, after 50 writes. The replica is down for a second and misses one write: 99 commit, and 50
-/// of them are lost.
+/// A single replica receives one write per second for 100 s, each to a different key. Losing the
+/// disk at 50 s destroys the first 50 writes, and the 1 s outage fails one more. That makes 50 lost
+/// writes out of 99 commits.
 #[test]
 fn disk_loss_loses_committed_writes() {
     let result = run(r#"

@@ -1,19 +1,20 @@
-//! The engine of a page.
+//! Connects a page to the simulation engine.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use maud::{Markup, PreEscaped, html};
 
-/// What simulates for a page.
+/// The backend that runs a page's simulations.
 #[derive(Clone, Copy)]
 pub(crate) enum Engine<'a> {
-    /// The program that serves the page.
+    /// The native binary that serves the page.
     Server,
-    /// WebAssembly in the page, packed by gzip.
+    /// A gzipped WebAssembly module embedded in the page.
     Wasm(&'a [u8]),
 }
 
 impl Engine<'_> {
-    /// What the Content Security Policy must permit: a source of scripts, and a further directive.
+    /// Returns the `script-src` source and the extra directive that this engine needs in the
+    /// Content Security Policy.
     pub(crate) fn csp_additions(self) -> (&'static str, &'static str) {
         match self {
             Engine::Server => ("", "connect-src 'self';"),
@@ -21,7 +22,7 @@ impl Engine<'_> {
         }
     }
 
-    /// The elements from which `engine.js` loads it.
+    /// Renders the data blocks that `engine.js` loads the engine from.
     pub(crate) fn elements(self) -> Markup {
         let wasm = if let Engine::Wasm(bytes) = self {
             bytes
@@ -35,7 +36,7 @@ impl Engine<'_> {
     }
 }
 
-/// Data for the script, in an element that browsers do not run.
+/// Wraps `text`, unescaped, in an inert `<script>` element for the page's JavaScript to read.
 pub(crate) fn data_block(id: &str, text: &str) -> Markup {
     html! { script type="text/plain" id=(id) { (PreEscaped(text)) } }
 }

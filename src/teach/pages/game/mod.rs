@@ -1,4 +1,4 @@
-//! "Catch the old value": the first page of `edgelag play`, as one HTML file.
+//! Renders "Catch the old value", the game that `edgelag play` opens with, as a single HTML file.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::pages::engine::{Engine, data_block};
 use crate::pages::script;
 use crate::playground::lessons;
 
-/// `screens.css` is last, because it overrides the others.
+/// The game's style sheet. `screens.css` overrides the other files, so it must come last.
 const STYLE: &str = concat!(
     include_str!("page.css"),
     include_str!("glyphs.css"),
@@ -23,8 +23,10 @@ const STYLE: &str = concat!(
     include_str!("screens.css"),
 );
 
-/// The page. With the address of a playground, it links to that and to the lessons there. Without
-/// an engine, it has stored results and one cache rule.
+/// Renders the game page, with links to the playground and its lessons if `playground_url` is set.
+///
+/// Without an `engine`, the game falls back to precomputed results and a simple JavaScript cache
+/// model.
 pub(crate) fn render(playground_url: Option<&str>, engine: Option<Engine>) -> String {
     let script = script::bundle("game/main.js");
     let policy = content_security_policy(&script, engine);
@@ -41,7 +43,8 @@ pub(crate) fn render(playground_url: Option<&str>, engine: Option<Engine>) -> St
                 script #links-out type="application/json" { (PreEscaped(links)) }
                 (data_block("land-outline", LAND))
                 script { (PreEscaped(script)) }
-                // After the script, so that the first scene does not wait for these megabytes.
+                // The engine is several megabytes, so it goes last to avoid delaying the first
+                // scene.
                 @if let Some(engine) = engine { (engine.elements()) }
             }
         }
@@ -49,7 +52,8 @@ pub(crate) fn render(playground_url: Option<&str>, engine: Option<Engine>) -> St
     document.into_string()
 }
 
-/// Allows the page's own script and style, and what its engine needs.
+/// Builds a policy that allows the page's inline script and style sheet, plus whatever `engine`
+/// requires.
 fn content_security_policy(script: &str, engine: Option<Engine>) -> String {
     let (wasm_source, engine_directive) = engine.map_or(("", ""), Engine::csp_additions);
     let script_hash = csp_hash(script);
@@ -60,7 +64,7 @@ fn content_security_policy(script: &str, engine: Option<Engine>) -> String {
     )
 }
 
-/// `LINKS` of `links.js`.
+/// Builds the JSON that `links.js` exports as `LINKS`.
 fn links_as_json(playground_url: Option<&str>, has_engine: bool) -> String {
     let titles: BTreeMap<_, _> = lessons()
         .iter()
@@ -69,6 +73,6 @@ fn links_as_json(playground_url: Option<&str>, has_engine: bool) -> String {
     let links =
         json!({ "playground": playground_url, "lessons": titles, "has_engine": has_engine });
 
-    // A `</script>` in the address would end the element.
+    // Escape `<` so that a `</script>` in the URL can't close the element.
     links.to_string().replace('<', "\\u003c")
 }

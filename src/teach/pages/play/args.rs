@@ -1,4 +1,4 @@
-//! Arguments of `edgelag play`.
+//! Command-line arguments for `edgelag play`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -50,7 +50,7 @@ pub struct PlayArgs {
 }
 
 impl PlayArgs {
-    /// The end of the help text.
+    /// Usage examples appended to `--help`.
     pub const EXAMPLES: &str = "Examples:
   edgelag play                          start with \"Catch the old value\"
   edgelag play my.toml                  open the playground with your scenario

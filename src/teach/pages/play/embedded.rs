@@ -1,5 +1,4 @@
-//! Files embedded in the page: compressed, in base64, in `script` elements that browsers do not
-//! run.
+//! Embeds files in the page as compressed, base64-encoded data in inert `<script>` elements.
 
 use std::io::Read;
 
@@ -8,11 +7,11 @@ use flate2::Compression;
 use flate2::bufread::ZlibEncoder;
 use maud::{Markup, PreEscaped, html};
 
-/// The compression level, 0 to 9. Level 9 takes five times as long as this one and saves 2%. The
-/// format is zlib, which browsers call `deflate`; it has no time stamp.
+/// The zlib compression level (0 to 9). Level 9 is five times slower and only 2% smaller. The zlib
+/// format, which browsers call `deflate`, contains no timestamp.
 const COMPRESSION_LEVEL: Compression = Compression::new(5);
 
-/// An embedded file. Scripts can restore its exact bytes.
+/// Renders an element from which the page's JavaScript can recover `bytes` exactly.
 pub(super) fn embed_file(name: &str, bytes: &[u8]) -> Markup {
     let mut compressed = Vec::new();
     ZlibEncoder::new(bytes, COMPRESSION_LEVEL)

@@ -1,11 +1,12 @@
-//! Answers each request of the page in a process of its own.
+//! Isolates each playground request in a child process.
 //!
-//! A link of somebody else can make the page ask for anything. Only a process can be stopped at any
-//! moment, be it loading a scenario, simulating or drawing, and returns all its memory then.
+//! An untrusted link can make the page request arbitrarily expensive work. Unlike a thread, a
+//! process can be killed at any point during loading, simulation, or rendering, and doing so frees
+//! all its memory.
 //!
-//! The server starts this program with `play --answer`, and writes the length of the request and
-//! the request to its standard input. It responds on standard output. The input stays open, so the
-//! process notices if the server ends.
+//! The server spawns its own binary with `play --answer`, writes a length-prefixed request to the
+//! child's stdin, and reads the response from its stdout. Stdin stays open, so EOF tells the child
+//! that the server has exited.
 
 use std::io::{self, Read, Write};
 use std::path::PathBuf;
@@ -18,18 +19,17 @@ use std::{env, thread};
 use edgelag_cli::failure::CliError;
 use edgelag_cli::{allocated, print_bytes};
 
-/// The memory of a request, unless the `[limits]` of its scenario allow less.
+/// Per-request memory limit. A scenario's `[limits]` can lower it.
 const MAX_MEMORY_BYTES: u64 = 2 << 30;
-/// The time of a request.
 const REQUEST_TIMEOUT: Duration = Duration::from_mins(10);
-/// How often the server checks whether a response is still needed, and a process its memory.
+/// How often the server polls for cancellation and the child checks its memory usage.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
-/// The parser of scenarios recurses into nested tables.
+/// Thread stack size, with room for the scenario parser to recurse into nested tables.
 const STACK_BYTES: usize = 8 << 20;
-/// The exit code of a process that needs too much memory. No command has it.
+/// The child's exit code when it exceeds the memory limit. No other command uses this code.
 const OOM_EXIT_CODE: i32 = 99;
 
-/// Why a request has no response.
+/// A failure to get a response from the engine process.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum EngineError {
     #[error("the request was canceled")]
@@ -46,12 +46,13 @@ pub(super) enum EngineError {
     Crashed,
 }
 
-/// Has a new process answer a request. The process has ended when this returns.
+/// Runs `request` in a new child process and returns the response once the child has exited.
+/// Cancels the request if `is_client_waiting` returns false.
 pub(super) fn run_request(
     request: &[u8],
     is_client_waiting: impl Fn() -> bool,
 ) -> Result<Vec<u8>, EngineError> {
-    // The request may have waited for a free engine.
+    // The client may have given up while the request was queued.
     if !is_client_waiting() {
         return Err(EngineError::Abandoned);
     }
@@ -63,11 +64,11 @@ pub(super) fn run_request(
         .spawn()?;
     let output = communicate(&mut child, request, is_client_waiting);
     if output.is_err() {
-        // It may have ended by itself.
+        // Ignore errors, since the child may have already exited.
         let _ = child.kill();
     }
 
-    // `wait` would close the input, which tells the process to give up.
+    // Keep stdin open. `wait` would close it, and the child aborts on EOF.
     let _stdin = child.stdin.take();
     let status = child.wait()?;
     match status.code() {
@@ -77,17 +78,17 @@ pub(super) fn run_request(
     }
 }
 
-/// The path that starts this program again.
+/// Returns a path for re-executing the running binary.
 fn self_exe() -> io::Result<PathBuf> {
     if cfg!(target_os = "linux") {
-        // The link leads to the running program even after an update has replaced its file. The
-        // text of the link, which `current_exe` returns, then leads nowhere.
+        // Executing the symlink works even after an upgrade replaces the binary on disk.
+        // `current_exe` returns the link's target path, which no longer exists at that point.
         return Ok(PathBuf::from("/proc/self/exe"));
     }
     env::current_exe()
 }
 
-/// Sends the request, and waits until the process closes its output.
+/// Sends `request` to the child and reads its stdout until EOF, cancellation, or timeout.
 fn communicate(
     child: &mut Child,
     request: &[u8],
@@ -102,7 +103,7 @@ fn communicate(
     thread::Builder::new().spawn(move || {
         let mut response = Vec::new();
         let result = stdout.read_to_end(&mut response).map(|_| response);
-        // Nobody receives the rest of an abandoned response.
+        // The receiver is gone if the request was canceled or timed out.
         let _ = sender.send(result);
     })?;
 
@@ -120,7 +121,7 @@ fn communicate(
     Err(EngineError::TooSlow)
 }
 
-/// `play --answer`: answers the request on standard input.
+/// Handles one request from stdin. This is the child's entry point (`play --answer`).
 pub(super) fn handle_stdin_request() -> Result<ExitCode, CliError> {
     static MEMORY_LIMIT: AtomicU64 = AtomicU64::new(MAX_MEMORY_BYTES);
 
@@ -143,7 +144,7 @@ pub(super) fn handle_stdin_request() -> Result<ExitCode, CliError> {
         crate::playground::handle_request(&request)
     })?;
 
-    // A panic has printed its message.
+    // The panic hook has already printed the message.
     let Ok(response) = engine.join() else {
         return Ok(ExitCode::FAILURE);
     };

@@ -1,5 +1,5 @@
-//! `edgelag play`: "Catch the old value", and the playground, where a change of a scenario shows
-//! its results at once.
+//! The `edgelag play` command, which serves or exports the "Catch the old value" game and the
+//! playground, a scenario editor with live results.
 
 mod args;
 mod embedded;
@@ -28,17 +28,18 @@ use crate::pages::game;
 use crate::playground::ScenarioText;
 use server::Pages;
 
-/// Maximum size of a file that the page contains.
+/// Size limit for each input file embedded in the page.
 const MAX_INPUT_BYTES: u64 = 16 << 20;
 
-/// Maximum size of the engine for browsers; it has about 5 MB.
+/// Size limit for the WebAssembly engine. A typical build is about 5 MB.
 const MAX_ENGINE_BYTES: u64 = 64 << 20;
 
-/// Writes the page, or serves it until a signal arrives.
+/// Runs `edgelag play`, which serves the pages until interrupted, or writes one to the `--out`
+/// file.
 ///
 /// # Errors
-/// The scenario or the engine cannot be read, a playground as a file has no engine, or the page
-/// cannot be written or served.
+/// Fails if the scenario or engine is unreadable, if the playground is exported without `--engine`,
+/// or if the page can't be written or served.
 pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     if args.answer {
         return engine_process::handle_stdin_request();
@@ -88,7 +89,7 @@ pub fn play(args: &PlayArgs) -> Result<ExitCode, CliError> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Reads the engine for browsers and packs it.
+/// Reads the WebAssembly engine at `path` and gzips it.
 fn read_engine(path: &Path) -> Result<Vec<u8>, CliError> {
     let name = display_path(path);
     let engine = input::read(path, MAX_ENGINE_BYTES)
@@ -108,7 +109,8 @@ fn gzip(bytes: &[u8]) -> io::Result<Vec<u8>> {
     encoder.finish()
 }
 
-/// The scenario with the files that it names. Each is announced, because the page may be published.
+/// Bundles a scenario with the files it references. Prints each file name, since the user may
+/// publish the page.
 fn bundle_inputs(source: &ScenarioSource) -> ScenarioText {
     let mut inputs = BTreeMap::new();
     for (name, file) in source.referenced_files() {
@@ -134,7 +136,7 @@ fn bundle_inputs(source: &ScenarioSource) -> ScenarioText {
     }
 }
 
-/// Why the page cannot contain a file.
+/// The reason an input file can't be embedded in the page.
 #[derive(Debug, thiserror::Error)]
 enum InputError {
     #[error("it exceeds {} MiB", MAX_INPUT_BYTES >> 20)]

@@ -1,4 +1,4 @@
-//! The playground as one HTML file, which needs no network.
+//! Renders the playground as a self-contained HTML file that works offline.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Serialize;
@@ -22,7 +22,8 @@ const STYLE: &str = concat!(
     include_str!("../playback/world.css"),
 );
 
-/// The page. It opens with the scenario `start`, or else with the builder's own.
+/// Renders the playground page, which opens `initial_scenario` or, if that is `None`, the builder's
+/// default.
 pub(super) fn render(
     initial_scenario: Option<&ScenarioText>,
     game_url: Option<&str>,
@@ -45,7 +46,7 @@ pub(super) fn render(
             (head("edgelag playground", &policy, &style))
             body {
                 (body(game_url))
-                // Without `<`, no scenario can end the element.
+                // Escape `<` so that scenario text can't close the element.
                 (data_block("start", &json(&initial_scenario).replace('<', "\\u003c")))
                 (embed_file("library.json", json(&library()).as_bytes()))
                 (embed_file("schema.json", SCHEMA.as_bytes()))
@@ -100,7 +101,7 @@ fn header(game_url: Option<&str>) -> Markup {
     }
 }
 
-/// What the reader can change.
+/// Renders the section that holds the scenario controls.
 fn setup() -> Markup {
     html! {
         section #setup aria-label="Scenario" {
@@ -114,7 +115,7 @@ fn setup() -> Markup {
     }
 }
 
-/// The summary, and below it one panel at a time.
+/// Renders the results summary and the tabbed panels below it.
 fn results() -> Markup {
     html! {
         main #results tabindex="-1" {

@@ -1,5 +1,4 @@
-//! Serves the page to browsers on this machine, and answers its requests with the engine of this
-//! program.
+//! A local HTTP server that serves the pages and runs their requests on the native engine.
 
 use std::convert::Infallible;
 use std::net::SocketAddr;
@@ -24,25 +23,26 @@ use edgelag_cli::signals::Signals;
 
 use super::engine_process::{self, EngineError};
 
-/// How often the server checks whether a signal has arrived.
+/// The interval between signal checks, and the retry delay after a failed `accept`.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Maximum time for the head of a request, and for the next request of a connection.
+/// Timeout for reading request headers. Doubles as the keep-alive idle timeout.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
-/// Requests answered at the same time. A page asks for a check, a run, a comparison and a playback.
+/// Concurrency limit for engine processes. One page can request a check, a run, a comparison, and a
+/// playback at once.
 const MAX_ENGINES: usize = 4;
-/// Maximum size of a request: a scenario with the files that it names.
+/// Size limit for a request body, which holds a scenario and its input files.
 const MAX_REQUEST_BYTES: usize = 64 << 20;
 
 const HTML: &str = "text/html; charset=utf-8";
 const JSON: &str = "application/json";
 const TEXT: &str = "text/plain";
 
-/// The address of the playground, relative to the first page.
+/// The playground's URL, relative to the index page.
 pub(super) const PLAYGROUND_PATH: &str = "playground";
 
-/// The documents of the server, in HTML.
+/// The prerendered HTML pages.
 pub(super) struct Pages {
-    /// What the printed address shows: the game, or the playground.
+    /// The page served at `/`: either the game or the playground.
     pub(super) index: Bytes,
     pub(super) playground: Bytes,
 }
@@ -57,13 +57,13 @@ impl Pages {
     }
 }
 
-/// What the server needs to answer.
+/// State shared by all connections.
 struct ServerState {
     pages: Pages,
     hosts: AllowedHosts,
 }
 
-/// Serves the pages until a signal arrives.
+/// Serves `pages` on `address` until the process is interrupted.
 pub(super) fn serve(
     address: SocketAddr,
     hosts: AllowedHosts,
@@ -85,12 +85,12 @@ pub(super) fn serve(
         Ok(wait_for_signal(&signals).await)
     });
 
-    // Engines that still work end with this process.
+    // Don't wait for in-flight requests. Their child processes exit when this process does.
     runtime.shutdown_background();
     result
 }
 
-/// Opens the port, and prints the address for the browser.
+/// Binds to `address` and prints the URL to open.
 async fn listen(address: SocketAddr) -> Result<TcpListener, CliError> {
     let listener = TcpListener::bind(address)
         .await
@@ -99,7 +99,7 @@ async fn listen(address: SocketAddr) -> Result<TcpListener, CliError> {
         print_message("note: other machines can open this page and run simulations here");
     }
 
-    // For port 0, the system has chosen one.
+    // If the user requested port 0, report the port that the OS assigned.
     let address = listener.local_addr().unwrap_or(address);
     print_document(&format!("open http://{address}\n"))?;
     Ok(listener)
@@ -120,7 +120,8 @@ async fn accept_loop(listener: TcpListener, state: Arc<ServerState>) {
             Ok((stream, _)) => {
                 tokio::spawn(serve_connection(stream, Arc::clone(&state)));
             }
-            // The process has too many open files, or the client has gone.
+            // The process ran out of file descriptors or the client disconnected. Back off and
+            // retry.
             Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
         }
     }
@@ -133,11 +134,11 @@ async fn serve_connection(stream: TcpStream, state: Arc<ServerState>) {
         .timer(TokioTimer::new())
         .header_read_timeout(HEADER_TIMEOUT);
 
-    // A connection that ends with an error has no client to report it to.
+    // Ignore connection errors, since there's no client left to report them to.
     let _ = server.serve_connection(TokioIo::new(stream), service).await;
 }
 
-/// The pages at `/` and `/playground`, and engine responses at `/answer`.
+/// Routes a request to a page (`/` or `/playground`) or to the engine (`/answer`).
 async fn route(request: Request<Incoming>, state: &ServerState) -> Response<Full<Bytes>> {
     let page = state.pages.get(request.uri().path());
     let header = |name: &str| request.headers().get(name).map(HeaderValue::as_bytes);
@@ -161,7 +162,8 @@ async fn route(request: Request<Incoming>, state: &ServerState) -> Response<Full
 }
 
 fn is_engine_request(request: &Request<Incoming>) -> bool {
-    // Browsers let pages of other sites send requests, but not with this type.
+    // Requiring JSON prevents CSRF: browsers won't send this content type cross-origin without CORS
+    // approval.
     let media_type = request.headers().get(CONTENT_TYPE);
     let is_json = media_type.is_some_and(|media_type| media_type == JSON);
 
@@ -182,8 +184,8 @@ fn response(
     response
 }
 
-/// The engine's response. If the page no longer waits for it, this future is dropped, which
-/// stops the engine.
+/// Runs `request` in an engine process and returns the JSON response. A client disconnect drops
+/// this future, which kills the process.
 async fn query_engine(request: Bytes) -> Bytes {
     struct CancelOnDrop(Arc<AtomicBool>);
     impl Drop for CancelOnDrop {

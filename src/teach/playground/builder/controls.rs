@@ -1,4 +1,4 @@
-//! The controls of the builder, and the design behind each of their choices.
+//! Defines the builder's form controls and the design that each choice produces.
 
 use std::mem::discriminant;
 
@@ -15,19 +15,19 @@ use super::field::{Field, display};
 use super::slo::Slo;
 use crate::playground::error::RequestError;
 
-/// Where the replicas go when a policy replaces a preset.
+/// Replica locations to use when the user switches from a preset to a plain policy.
 const DEFAULT_REPLICAS: [&str; 3] = ["IAD", "FRA", "SIN"];
 
 const EDIT_FILE_HINT: &str = "Edit the scenario file to change this.";
 
-/// A setting, as `pages/play/controls.js` shows it.
+/// A form control, rendered by `pages/play/controls.js`.
 #[derive(Debug, Serialize)]
 pub(crate) struct Control {
-    /// Also identifies it.
+    /// The display label, which doubles as the control's ID.
     pub(super) label: &'static str,
     #[serde(flatten)]
     input: Input,
-    /// Why it can't be changed.
+    /// The reason the control is disabled, or `None` if it's enabled.
     disabled: Option<&'static str>,
 }
 
@@ -45,7 +45,7 @@ enum Input {
     },
     Text {
         value: String,
-        /// What applies while the box is empty.
+        /// Describes the default that applies when the box is empty.
         placeholder: String,
         #[serde(skip)]
         target: Target,
@@ -57,7 +57,7 @@ enum Input {
     },
 }
 
-/// What a text box edits.
+/// The value that a text box is bound to.
 #[derive(Clone, Copy, Debug)]
 enum Target {
     Field(Field),
@@ -69,7 +69,7 @@ struct Choice {
     label: String,
     hint: Option<&'static str>,
     is_selected: bool,
-    /// The design after a click, or why there is none.
+    /// The design that this choice produces, or the reason it isn't allowed.
     #[serde(skip)]
     outcome: Result<Design, &'static str>,
 }
@@ -100,7 +100,7 @@ impl Control {
         }
     }
 
-    /// Returns the field that this button solves for.
+    /// Returns the field to solve for, or `None` if this control isn't a solve button.
     pub(super) fn solve_target(&self) -> Option<Field> {
         match self.input {
             Input::Solve { field } => Some(field),
@@ -108,7 +108,8 @@ impl Control {
         }
     }
 
-    /// Returns the design after clicking the choice with this label, or entering this text.
+    /// Returns the design that results from `choice`, which is a choice's label or a text box's
+    /// contents.
     pub(super) fn choose(&self, choice: &str, design: &Design) -> Result<Design, RequestError> {
         let reject = |reason: &str| RequestError::Impossible(reason.to_owned());
         if let Some(reason) = self.disabled {
@@ -136,7 +137,8 @@ impl Control {
 }
 
 impl Choice {
-    /// It is selected if it would change nothing.
+    /// Creates a choice that applies `change` to `design`, and marks it selected if the change is a
+    /// no-op.
     fn new(label: &str, design: &Design, change: impl FnOnce(&mut Design)) -> Choice {
         let mut new_design = design.clone();
         change(&mut new_design);
@@ -186,7 +188,8 @@ fn clients(design: &Design, case: &Case) -> Control {
     }
 }
 
-/// A checkbox for each of the builder's cities, and for any other selected location.
+/// Builds a checkbox for each builder city and any other `selected` location. `apply` maps a new
+/// selection to its design.
 fn location_checkboxes(
     case: &Case,
     selected: &[String],
@@ -324,7 +327,8 @@ fn preset_list(design: &Design) -> Control {
     )
 }
 
-/// Returns true if a vendor runs the store, and so limits what customers can change.
+/// Returns true if the store is a managed service, whose vendor restricts which settings can
+/// change.
 pub(super) fn is_hosted(case: &Case) -> bool {
     case.namespaces[0].adjustable().is_some()
 }

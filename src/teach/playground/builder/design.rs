@@ -1,4 +1,4 @@
-//! The part of a scenario that the builder can change.
+//! Maps between a scenario's TOML and the settings that the builder can edit.
 
 use std::collections::BTreeMap;
 
@@ -18,28 +18,31 @@ use super::slo::Slo;
 /// The name of the fault that the builder adds.
 const FAULT: &str = "incident";
 
-/// Locations are canonical names, such as `FRA`.
+/// The builder's editable view of a scenario. Locations are stored by canonical name, such as
+/// `FRA`.
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct Design {
     namespace: String,
-    /// The name of the first clients in the file.
+    /// The name of the file's first client group.
     client: String,
     pub(super) policy: Policy,
     pub(super) replicas: Vec<String>,
-    /// `None` unless the file lists them one by one.
+    /// Client locations. `None` unless the file has a single client group and lists each location
+    /// explicitly.
     pub(super) clients: Option<Vec<String>>,
-    /// `None` if the file leaves purging to the preset or the default.
+    /// Whether writes purge the cache. `None` if the file defers to the preset or the default.
     pub(super) purges: Option<bool>,
     /// Whether the TTL also applies to a preset's upper tier, as with `--set ttl=30s`.
     has_shared_ttl: bool,
     pub(super) is_shardable: bool,
     pub(super) fault: Option<Fault>,
     pub(super) slo: Option<Slo>,
-    /// The fields that the file sets.
+    /// Field values set explicitly in the file.
     pub(super) values: BTreeMap<Field, Value>,
-    /// The fields after merging in the preset and parent files.
+    /// Field values after merging in the preset and parent files.
     pub(super) effective: BTreeMap<Field, Value>,
-    /// The fields that would misrepresent the file, such as one rate among several clients.
+    /// Fields to hide because a single text box would be misleading, such as the read rate when
+    /// there are several client groups.
     pub(super) file_only: Vec<Field>,
 }
 
@@ -56,23 +59,25 @@ pub(super) enum Policy {
         leader: String,
     },
     MultiPrimary,
-    /// The name of a preset, which also places the replicas.
+    /// A named preset, which also determines replica placement.
     Preset(&'static str),
-    /// One that only the file can describe.
+    /// A policy that the builder can't represent.
     Other,
 }
 
 #[derive(Clone, PartialEq, Debug)]
 pub(super) struct Fault {
-    /// Such as `Partition Asia`.
+    /// The display label, such as `Partition Asia`.
     pub(super) label: String,
-    /// Its key in `what`.
+    /// The fault's key in the `what` table, such as `partition`.
     kind: &'static str,
     at: Vec<String>,
 }
 
 impl Design {
-    /// `None` unless the scenario has one case, and its own text has the only namespace and clients.
+    /// Extracts the design from `scenario` and its TOML source. Returns `None` unless there is
+    /// exactly one case and one namespace, and `text` itself defines that namespace and a client
+    /// group.
     pub(super) fn from_scenario(scenario: &Scenario, text: &str) -> Option<Design> {
         let case = scenario.cases.iter().exactly_one().ok()?;
         let namespace = case.namespaces.iter().exactly_one().ok()?;
@@ -85,7 +90,7 @@ impl Design {
             .iter()
             .find(|group| group.name == *client)?;
 
-        // A control must describe all of the traffic, or it would not show what is simulated.
+        // A control that covered only part of the traffic would misrepresent the simulation.
         let is_only_client = case.client_groups.iter().all(|group| group.name == *client);
         let location_count = traffic.get("at").and_then(Value::as_array).map(Vec::len);
         let lists_all_locations = is_only_client && location_count == Some(client_group.at.len());
@@ -167,7 +172,8 @@ impl Design {
         matches!(self.policy, Policy::Preset(_))
     }
 
-    /// The same design with other replicas, which must not be empty. The policy adapts to them.
+    /// Replaces the replicas, adjusting the policy's leader or quorum sizes to match. `replicas`
+    /// must not be empty.
     pub(super) fn with_replicas(mut self, replicas: Vec<String>) -> Design {
         match &mut self.policy {
             Policy::Primary { at } | Policy::Consensus { leader: at } if !replicas.contains(at) => {
@@ -186,7 +192,7 @@ impl Design {
         Design { replicas, ..self }
     }
 
-    /// The keys that express it.
+    /// Flattens the design into TOML key paths and values.
     pub(super) fn settings(&self) -> Settings {
         let mut settings = Settings::new();
         let mut add = |table: &[&str], entries: Vec<(&str, Option<Value>)>| {
@@ -231,7 +237,8 @@ impl Design {
         settings
     }
 
-    /// An empty table stands for all that the file has in it, which goes when the table does.
+    /// Returns the settings under the namespace's table. An empty table is a marker: when an edit
+    /// drops it, the file loses that table and all its keys.
     fn store_settings(&self) -> Vec<(&'static str, Option<Value>)> {
         let text = |text: &str| Some(Value::from(text));
         let table_if = |is_needed: bool| is_needed.then(|| Value::from(Table::new()));
@@ -307,7 +314,8 @@ impl Policy {
 }
 
 impl Fault {
-    /// Each replica going down, and each continent being cut off from the others.
+    /// Lists the available faults: an outage for each replica, and a partition isolating each
+    /// continent.
     pub(super) fn all(case: &Case) -> Vec<Fault> {
         let replicas = case.namespaces[0]
             .placement

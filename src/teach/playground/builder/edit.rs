@@ -1,13 +1,13 @@
-//! Changes keys in the text of a scenario, and keeps the rest of the text as it is.
+//! Edits a scenario's TOML while preserving its formatting and comments.
 
 use indexmap::IndexMap;
 use toml_edit::{DocumentMut, InlineTable, Item, Table, TableLike};
 
-/// Values in TOML by their paths. A table comes before its keys.
+/// TOML-encoded values, indexed by key path. Each table must precede its keys.
 pub(super) type Settings = IndexMap<Vec<String>, String>;
 
-/// Removes the keys that only `old` has, and sets those that differ in `new`. `None` if the text or
-/// a value is not TOML.
+/// Applies the diff between `old` and `new` to `text`, removing dropped keys and setting new or
+/// changed ones. Returns `None` if `text` or a value is invalid TOML.
 pub(super) fn rewrite(text: &str, old: &Settings, new: &Settings) -> Option<String> {
     let mut document: DocumentMut = text.parse().ok()?;
 
@@ -31,12 +31,13 @@ fn remove(table: &mut dyn TableLike, path: &[String]) -> Option<Item> {
 }
 
 fn set(mut table: &mut dyn TableLike, path: &[String], value: &str) -> Option<()> {
-    /// Scenarios have headers such as `[namespace.kv]`, and dotted keys below them.
+    /// The number of path segments in a table header, as in `[namespace.kv]`. Deeper segments use
+    /// dotted keys.
     const HEADER_DEPTH: usize = 2;
 
     let (last, parents) = path.split_last()?;
     for (depth, key) in parents.iter().enumerate() {
-        // A shorthand such as `keys = 100` gives way to the table that it stands for.
+        // Create the parent table if needed, expanding shorthand such as `keys = 100`.
         if table
             .get(key)
             .and_then(Item::as_table_like)

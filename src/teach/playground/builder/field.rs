@@ -1,4 +1,4 @@
-//! The settings that users type in. The scenario loader validates their values.
+//! The builder's free-text fields. Validation is left to the scenario loader.
 
 use toml::Value;
 
@@ -27,7 +27,7 @@ impl Field {
         Field::Peak,
     ];
 
-    /// Each of these requires the one before it.
+    /// The capacity fields, in dependency order: each requires the previous one.
     pub(super) const CAPACITY: [Field; 3] = [Field::Service, Field::Concurrency, Field::Machines];
 
     pub(super) fn all() -> impl Iterator<Item = Field> {
@@ -93,7 +93,7 @@ pub(super) fn with_unit(text: &str, unit: &str) -> String {
     }
 }
 
-/// Formats a value for a text box, which is too small for a distribution.
+/// Formats a value for a text box. A distribution wouldn't fit, so it appears as "varies".
 pub(super) fn display(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),

@@ -1,8 +1,9 @@
-//! The builder: controls that edit the text of a scenario.
+//! The scenario builder, which lets users edit a scenario through form controls instead of writing
+//! TOML.
 //!
-//! The text is the only state. Each request reads a [`Design`] from it, and each choice of a control
-//! is another design. Choosing one writes only the keys that differ, so that comments and settings
-//! without a control survive.
+//! The TOML is the single source of truth. Each request parses it into a [`Design`], and each
+//! choice in a control maps to a modified design. Applying a choice diffs the two designs and
+//! rewrites only the changed keys, preserving comments and any settings that have no control.
 
 mod controls;
 mod design;
@@ -24,7 +25,7 @@ pub(super) use controls::Control;
 use design::{Design, Fault};
 use field::Field;
 
-/// The scenario that the page opens with.
+/// The playground's initial scenario.
 pub(super) const DEFAULT_SCENARIO: &str = include_str!("start.toml");
 
 /// The cities that the builder offers, from west to east.
@@ -32,28 +33,29 @@ const CITIES: [&str; 10] = [
     "SJC", "IAD", "GRU", "LHR", "FRA", "JNB", "BOM", "SIN", "NRT", "SYD",
 ];
 
-/// The trials for each value that a search tries. Without a cap, values near the SLO's limit use
-/// their whole budget, and a search takes minutes. The cap errs toward values that clearly pass.
+/// Trial cap for each candidate value in a search. Without it, candidates near the SLO limit
+/// exhaust their trial budget and the search takes minutes. The cap biases the result toward values
+/// that clearly pass.
 const SEARCH_TRIALS: u32 = 10;
 
-/// A click on a control.
+/// A request to change one control's value.
 #[derive(Debug, Deserialize)]
 pub(super) struct Change {
     #[serde(flatten)]
     scenario: ScenarioText,
-    /// The label of the control.
+    /// The control's label.
     control: String,
-    /// The label of a choice, or the text that was entered.
+    /// The selected choice's label, or the contents of a text box.
     choice: String,
 }
 
-/// The scenario after a change.
+/// The updated scenario TOML.
 #[derive(Debug, Serialize)]
 pub(super) struct ChangeResult {
     text: String,
 }
 
-/// A click on a solve button.
+/// A request to run the search behind a solve button.
 #[derive(Debug, Deserialize)]
 pub(super) struct SolveRequest {
     #[serde(flatten)]
@@ -71,7 +73,7 @@ pub(super) struct SolveResult {
     verdict: Option<String>,
 }
 
-/// The locations that the map shows even if they are empty.
+/// Returns the builder's cities, which appear on the map even when unused.
 pub(super) fn cities() -> Vec<Location> {
     CITIES
         .into_iter()
@@ -80,7 +82,8 @@ pub(super) fn cities() -> Vec<Location> {
         .collect()
 }
 
-/// The controls for a scenario and its text; none unless it has one case with one namespace.
+/// Builds the controls for `scenario`, whose TOML source is `text`. Returns an empty list if the
+/// builder can't represent the scenario, such as one with multiple cases or namespaces.
 pub(super) fn controls(scenario: &Scenario, text: &str) -> Vec<Control> {
     let design = Design::from_scenario(scenario, text);
     design.map_or_else(Vec::new, |design| {
@@ -88,10 +91,10 @@ pub(super) fn controls(scenario: &Scenario, text: &str) -> Vec<Control> {
     })
 }
 
-/// Applies a choice.
+/// Applies a control change and returns the updated TOML.
 ///
 /// # Errors
-/// The choice does not exist, is disabled, or would make the scenario invalid.
+/// Fails if the choice is unknown, is disabled, or would make the scenario invalid.
 pub(super) fn apply_change(change: &Change) -> Result<ChangeResult, RequestError> {
     let editor = Editor::open(&change.scenario, &change.control)?;
     let old = &editor.design;
@@ -106,7 +109,7 @@ pub(super) fn apply_change(change: &Change) -> Result<ChangeResult, RequestError
         }
     }
 
-    // What a fault can strike depends on the locations that the rest of the change leaves.
+    // Resolve the fault last, because the change may add or remove the locations it targets.
     if let Some(fault) = fault {
         let mut candidates = Fault::all(&editor.write(&new)?.case).into_iter();
         new.fault = candidates.find(|other| other.label == fault.label);
@@ -151,7 +154,7 @@ pub(super) fn solve(request: &SolveRequest) -> Result<SolveResult, RequestError>
     })
 }
 
-/// A loaded scenario, and the control that a request names.
+/// A loaded scenario and the control that the request targets.
 struct Editor<'a> {
     scenario: &'a ScenarioText,
     case: Case,
@@ -159,7 +162,7 @@ struct Editor<'a> {
     control: Control,
 }
 
-/// A valid scenario after an edit.
+/// An edited scenario that loaded successfully.
 struct EditedScenario {
     text: String,
     case: Case,

@@ -10,13 +10,13 @@ use super::field::with_unit;
 pub(super) struct Slo {
     pub(super) label: &'static str,
     metric: &'static str,
-    /// The unit of a limit that's entered as a bare number.
+    /// The unit to assume when the user enters a bare number.
     unit: &'static str,
     pub(super) limit: String,
 }
 
 impl Slo {
-    /// Lists the SLOs on offer, each with a typical limit.
+    /// Lists the SLOs available for `case`, each with a typical limit.
     pub(super) fn all(case: &Case, has_queues: bool) -> Vec<Slo> {
         let slo = |label, metric, limit, unit| Slo {
             label,

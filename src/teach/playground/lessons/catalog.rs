@@ -1,11 +1,11 @@
-//! The lessons that are built into the program.
+//! The catalog of lessons compiled into the binary.
 
 use std::sync::OnceLock;
 
 use super::lesson::Lesson;
 use crate::playground::error::RequestError;
 
-/// The files of a lesson, as they are built into the program.
+/// A lesson's embedded source files.
 struct LessonFiles {
     directory: &'static str,
     lesson: &'static str,
@@ -23,7 +23,7 @@ impl LessonFiles {
     }
 }
 
-/// Defines `LESSON_FILES` from the names of the folders in `scenarios/lessons`.
+/// Defines `LESSON_FILES` by embedding the listed subdirectories of `scenarios/lessons`.
 macro_rules! lessons {
     ($($name:literal,)*) => {
         const LESSON_FILES: &[LessonFiles] = &[
@@ -54,16 +54,16 @@ lessons! {
     "13-lost-in-a-failover",
 }
 
-/// All lessons, in order.
+/// Returns all lessons in course order.
 pub fn lessons() -> &'static [Lesson] {
     static LESSONS: OnceLock<Vec<Lesson>> = OnceLock::new();
     LESSONS.get_or_init(|| LESSON_FILES.iter().map(LessonFiles::parse).collect())
 }
 
-/// The lesson in the folder with this name.
+/// Looks up a lesson by its directory name.
 ///
 /// # Errors
-/// There is none.
+/// Fails if no lesson has that name.
 pub(super) fn find_lesson(name: &str) -> Result<&'static Lesson, RequestError> {
     let lesson = lessons().iter().find(|lesson| lesson.name == name);
     lesson.ok_or_else(|| RequestError::UnknownLesson {
@@ -71,7 +71,6 @@ pub(super) fn find_lesson(name: &str) -> Result<&'static Lesson, RequestError> {
     })
 }
 
-/// The text from its first line that is not a comment.
 fn strip_header_comment(text: &str) -> &str {
     let mut rest = text;
     while rest.starts_with('#') {

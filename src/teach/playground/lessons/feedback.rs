@@ -1,4 +1,4 @@
-//! Compares a student's prediction with the result of the lesson.
+//! Grades a student's prediction against the lesson's result.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,28 +10,28 @@ use super::lesson::{Lesson, LessonResult, LessonUnit, Mistake, Prediction, QuizO
 use super::outcome::RenderedChart;
 use crate::playground::error::RequestError;
 
-/// A prediction within this factor of the result is right: it may differ by rounding.
+/// A prediction within this factor of the result counts as correct, to allow for rounding.
 const RIGHT_FACTOR: f64 = 1.03;
-/// A prediction within this factor of the result is close.
+/// A prediction within this factor of the result counts as close.
 const CLOSE_FACTOR: f64 = 1.25;
 
-/// What a student predicts.
+/// A student's prediction, submitted for grading.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Guess {
     lesson: String,
-    /// A number in the unit of the lesson's result, or the position of an option, from 0.
+    /// A value in the lesson's unit, or a zero-based option index for a multiple-choice question.
     prediction: f64,
 }
 
-/// The response to a prediction.
+/// The grade and explanation shown to the student.
 #[derive(Debug, Serialize)]
 pub(crate) struct Feedback {
     grade: Grade,
-    /// The grade and the prediction, in words.
+    /// A headline such as "Too low: you predicted 5%."
     heading: String,
-    /// What probably went wrong.
+    /// Explanations of the student's likely mistake.
     remarks: Vec<String>,
-    /// A predicted number beside the result.
+    /// A bar chart comparing the prediction with the result. `None` for multiple-choice questions.
     chart: Option<RenderedChart>,
 }
 
@@ -43,10 +43,10 @@ enum Grade {
     Wrong,
 }
 
-/// Grades a prediction.
+/// Grades a prediction and explains the likely mistake, if any.
 ///
 /// # Errors
-/// The prediction is not a valid answer to the question.
+/// Fails if the lesson is unknown or the prediction isn't a valid answer to its question.
 pub(crate) fn feedback(guess: &Guess) -> Result<Feedback, RequestError> {
     let lesson = find_lesson(&guess.lesson)?;
     let prediction = guess.prediction;
@@ -118,8 +118,8 @@ fn numeric_feedback(lesson: &Lesson, mistakes: &[Mistake], number: f64) -> Optio
     })
 }
 
-/// Numbers are compared by their ratio. For a share, the rest must agree, too: 99% is not close
-/// to 85%, because it leaves 1 of 100 instead of 15.
+/// Grades `number` by its ratio to the result. For percentages, the complements must also agree:
+/// 99% isn't close to 85%, because 1% is far from 15%.
 fn grade(result: &LessonResult, number: f64) -> Grade {
     let mut factor = ratio(result.value, number);
     if result.unit == LessonUnit::Percent {
@@ -135,7 +135,8 @@ fn grade(result: &LessonResult, number: f64) -> Grade {
     }
 }
 
-/// The larger of two numbers divided by the smaller; infinite if only one is zero.
+/// Divides the larger number by the smaller. Returns 1 if they're equal, and infinity if exactly
+/// one is zero.
 fn ratio(a: f64, b: f64) -> f64 {
     if a == b { 1.0 } else { a.max(b) / a.min(b) }
 }

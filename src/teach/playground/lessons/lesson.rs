@@ -1,4 +1,4 @@
-//! What a `lesson.toml` contains.
+//! The `lesson.toml` file format.
 
 use std::collections::BTreeMap;
 
@@ -6,155 +6,161 @@ use serde::{Deserialize, Serialize};
 
 use edgelag_model::case::MetricKey;
 
-/// A lesson. Its texts consist of paragraphs, separated by empty lines.
+/// A playground lesson: the student predicts a result, sees it, and then tunes the scenario until
+/// its thresholds pass.
+///
+/// Text fields separate paragraphs with blank lines.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Lesson {
-    /// Its folder, such as `05-what-a-ttl-costs`.
+    /// The lesson's directory name, such as `05-what-a-ttl-costs`.
     #[serde(skip_deserializing)]
     pub name: &'static str,
-    /// The scenario, without the comments that give the result away.
+    /// The scenario TOML, stripped of comments that would spoil the result.
     #[serde(skip_deserializing)]
     pub scenario: &'static str,
-    /// The heading in lists and slides, in one line.
+    /// A one-line heading for lesson lists and slides.
     pub title: String,
-    /// About how long a student needs for it.
+    /// The estimated time to complete the lesson.
     pub minutes: u8,
-    /// The situation that leads to the question.
+    /// The backstory that sets up the question.
     pub story: String,
-    /// The student predicts the answer to this question.
+    /// The question that the student answers before seeing the result.
     pub question: String,
-    /// How the student answers, and the common mistakes.
+    /// The answer format and common wrong answers.
     pub prediction: Prediction,
-    /// The result that answers the question.
+    /// The simulation result that answers the question.
     pub result: LessonResult,
-    /// Why the result is as it is.
+    /// An explanation of the result.
     pub finding: String,
-    /// The name of the report's chart that supports the finding, if one does.
+    /// The name of the report chart that illustrates the finding, if any.
     pub chart: Option<String>,
-    /// The start of the read that the map shows, in nanoseconds. By default, the map shows a
-    /// typical stale read.
+    /// The start time of the read to feature on the map, in nanoseconds. Defaults to a typical
+    /// stale read.
     pub explained_ns: Option<u64>,
-    /// What the student must achieve with the controls: the thresholds of the scenario, in words.
+    /// The exercise to solve with the controls, which restates the scenario's thresholds in plain
+    /// language.
     pub task: String,
     /// The settings that the student can change.
     #[serde(rename(deserialize = "control"))]
     pub controls: Vec<Control>,
-    /// What the results of the thresholds mean in the story, by their names, such as `stale_rate`.
+    /// Student-facing threshold labels, keyed by metric name, such as `stale_rate`.
     pub thresholds: BTreeMap<String, String>,
     /// A hint for the task.
     pub hint: String,
-    /// What the student has learned.
+    /// The lesson's takeaway.
     pub summary: String,
-    /// Which guarantee the story breaks, and whether the solution restores it.
+    /// Names the guarantee that the story violates and says whether the solution restores it.
     pub guarantee: String,
-    /// The one key that the map follows, and what the map's terms mean in the story.
+    /// Introduces the key shown on the map and relates the map's terms to the story.
     pub map_subject: Option<String>,
-    /// The narration of the map, in three moments. Each begins with its time. A lesson
-    /// without them has no map.
+    /// The map narration: three moments, each starting with a timestamp. If `None`, the lesson has
+    /// no map.
     pub moments: Option<String>,
-    /// For the teacher: background, and ideas for the discussion.
+    /// Teacher notes, with background and discussion ideas.
     pub teacher: String,
 }
 
-/// How the student answers the question.
+/// The answer format for a lesson's question.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Prediction {
-    /// With a number in the unit of the lesson's result.
+    /// The student enters a number, in the same unit as the lesson result.
     Number {
         /// The common wrong answers.
         #[serde(rename = "mistake")]
         mistakes: Vec<Mistake>,
     },
-    /// With one of these options.
+    /// The student picks from multiple choices.
     Choice(Vec<QuizOption>),
 }
 
-/// A common wrong number.
+/// A common wrong answer to a numeric question.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Mistake {
-    /// The typical answer, for the teacher.
+    /// A representative wrong answer, shown to the teacher.
     pub answer: String,
-    /// The lowest and the highest prediction that this mistake explains.
+    /// Predictions within `[min, max]` are attributed to this mistake.
     pub range: [f64; 2],
-    /// The misunderstanding behind it.
+    /// The misconception that leads to this answer.
     pub because: String,
 }
 
-/// An answer to choose.
+/// One option in a multiple-choice question.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct QuizOption {
-    /// The answer.
+    /// The text shown to the student.
     pub text: String,
-    /// Why it is wrong; `None` for the right answer.
+    /// The reason this option is wrong, or `None` if it's correct.
     pub wrong_because: Option<String>,
 }
 
-/// The one result of a lesson. Its value is written down, so that texts can quote it; a test holds
-/// it to the digits that the report gives.
+/// A lesson's headline result.
+///
+/// The value is hard-coded so that the lesson text can quote it. A test checks it against the
+/// report, at the report's precision.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct LessonResult {
-    /// The answer to a yes-or-no question. The result then follows as its evidence.
+    /// The answer, if the question is yes-or-no. The value is then shown after it as evidence.
     pub(crate) yes_or_no: Option<String>,
-    /// The value, in the `unit`.
+    /// The expected value, expressed in `unit`.
     pub value: f64,
-    /// The unit of the value, and of a predicted number.
+    /// The unit for both `value` and numeric predictions.
     pub unit: LessonUnit,
-    /// Continues the sentence that begins with the value.
+    /// The text that follows the value to complete the sentence.
     pub label: String,
-    /// The columns `op`, `metric` and `stat` of its row in `summary.csv`.
+    /// Identifies the source row in `summary.csv` by its `op`, `metric`, and `stat` columns.
     pub row: [String; 3],
-    /// How the value follows from the row.
+    /// Selects the part of the row's estimate that `value` represents.
     #[serde(default)]
     pub reading: ResultTransform,
 }
 
 impl LessonResult {
-    /// The value with its unit, such as `66%`.
+    /// Formats the value with its unit, such as `66%`.
     pub fn text(&self) -> String {
         self.unit.format(self.value)
     }
 
-    /// Whether its row has this operation, metric and statistic.
+    /// Returns whether `metric` identifies this result's summary row.
     pub fn measures(&self, metric: MetricKey) -> bool {
         self.row == metric.names()
     }
 }
 
-/// How the result of a lesson follows from an estimate.
+/// The part of an estimate that a lesson reports as its result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ResultTransform {
-    /// It is the estimate itself.
+    /// The point estimate.
     #[default]
     Value,
-    /// It is the upper end of the 95% interval.
+    /// The upper bound of the 95% confidence interval.
     UpperBound,
 }
 
 /// The unit of a lesson's result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, Serialize)]
 pub enum LessonUnit {
-    /// A share from 0 to 100.
+    /// A percentage, from 0 to 100.
     #[serde(rename = "%")]
     Percent,
-    /// A time in seconds.
+    /// A duration in seconds.
     #[serde(rename = "s")]
     Seconds,
-    /// A time in milliseconds.
+    /// A duration in milliseconds.
     #[serde(rename = "ms")]
     Milliseconds,
-    /// A number of things.
+    /// A unitless count.
     #[serde(rename = "")]
     None,
 }
 
 impl LessonUnit {
-    /// Such as `ms`; empty for a number of things.
+    /// Returns the unit symbol, such as `ms`, or an empty string for a count.
     pub fn symbol(self) -> &'static str {
         match self {
             LessonUnit::Percent => "%",
@@ -164,7 +170,7 @@ impl LessonUnit {
         }
     }
 
-    /// A number with all its digits and this unit.
+    /// Formats `number` at full precision, followed by the unit symbol.
     pub fn format(self, number: f64) -> String {
         let digits = edgelag_report::with_separators(number);
         match self {
@@ -175,34 +181,36 @@ impl LessonUnit {
     }
 }
 
-/// A setting of the scenario that the student changes with a row of buttons.
+/// A row of buttons that lets the student change one scenario setting.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Control {
-    /// What the setting means in the story.
+    /// The setting's student-facing name, in the story's terms.
     pub label: String,
-    /// Its dotted key, as for `--set`.
+    /// The setting's dotted key, in `--set` syntax.
     pub(crate) key: String,
-    /// The buttons, in their order.
+    /// The buttons, in display order.
     pub choices: Vec<Choice>,
-    /// The label of the choice that the story has.
+    /// The label of the initial choice, which matches the story.
     pub start: String,
-    /// The label of a choice that solves the task, together with those of the other controls.
+    /// The label of a choice that solves the task when every other control is also set to its
+    /// solution.
     pub solution: String,
 }
 
-/// A button of a control.
+/// One button in a `Control`.
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Choice {
-    /// The text on the button.
+    /// The button text.
     pub label: String,
-    /// The value, as for `--set`.
+    /// The value to assign, in `--set` syntax.
     pub(crate) value: String,
 }
 
 impl Control {
-    /// The setting behind the button with this label, as `KEY=VALUE`; `None` if there is none.
+    /// Returns the `KEY=VALUE` override for the button labeled `label`, or `None` if there is no
+    /// such button.
     pub fn setting(&self, label: &str) -> Option<String> {
         let choice = self.choices.iter().find(|choice| choice.label == label)?;
         Some(format!("{}={}", self.key, choice.value))

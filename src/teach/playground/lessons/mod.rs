@@ -1,4 +1,5 @@
-//! The lessons: their texts and scenarios, the feedback on a prediction, and the runs of a task.
+//! Interactive lessons, in which students predict a result, get feedback, and then try their own
+//! settings.
 
 mod catalog;
 mod feedback;

@@ -1,4 +1,5 @@
-//! Runs a lesson with the student's settings. Values, verdict and chart are those of the report.
+//! Runs and grades a student's attempt at a lesson, reusing the report's values, verdict, and
+//! charts.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,54 +14,54 @@ use super::sequence;
 use crate::playground::error::RequestError;
 use crate::theory::{TheoryRow, compare_with_theory};
 
-/// The buttons that a student has chosen.
+/// A request to run a lesson with the student's choices.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Attempt {
     lesson: String,
-    /// The label of a choice for each control.
+    /// The selected button label for each control, in control order.
     choices: Vec<String>,
 }
 
-/// What the page shows of a run.
+/// The result of an attempt, ready for display on the lesson page.
 #[derive(Debug, Serialize)]
 pub(crate) struct Outcome {
     is_solved: bool,
-    /// The scenario with the chosen settings.
+    /// The scenario TOML with the student's choices applied.
     text: String,
     thresholds: Vec<ThresholdLine>,
-    /// The chart that the lesson names, if the report of these settings has it.
+    /// The lesson's chart, or `None` if these settings don't produce it.
     chart: Option<RenderedChart>,
-    /// The first lines of `edgelag run`.
+    /// The summary lines that `edgelag run` prints first.
     verdict: Vec<String>,
-    /// The closed form of the lesson's metric, if one is known.
+    /// The closed-form expression for the lesson's metric, if there is one.
     formula: Option<FormulaText>,
 }
 
 #[derive(Debug, Serialize)]
 struct FormulaText {
     expression: &'static str,
-    /// What the expression and its symbols mean, in lines.
+    /// Lines that explain the expression and define its symbols.
     legend: Vec<&'static str>,
 }
 
-/// A threshold in the words of the story.
+/// A threshold check, labeled and formatted for the student.
 #[derive(Debug, Serialize)]
 struct ThresholdLine {
     label: String,
     value: String,
-    /// Such as `< 10%`.
+    /// The comparison operator and limit, such as `< 10%`.
     limit: String,
     status: Status,
-    /// The 95% CI if the threshold is inconclusive; otherwise empty.
+    /// The 95% confidence interval. Empty unless the threshold is inconclusive.
     interval: String,
 }
 
-/// A chart of the report.
+/// A report chart rendered as SVG.
 #[derive(Debug, Serialize)]
 pub(super) struct RenderedChart {
     title: String,
     subtitle: String,
-    /// An `svg` element, without the title.
+    /// The `<svg>` element, which omits the title.
     svg: String,
 }
 
@@ -74,10 +75,10 @@ impl RenderedChart {
     }
 }
 
-/// Runs a lesson with the chosen buttons.
+/// Runs a lesson with the student's choices and checks whether they solve the task.
 ///
 /// # Errors
-/// The lesson does not have these buttons.
+/// Fails if the lesson is unknown, a choice is missing or unknown, or the simulation fails.
 pub(crate) fn run_attempt(attempt: &Attempt) -> Result<Outcome, RequestError> {
     let lesson = find_lesson(&attempt.lesson)?;
 
@@ -93,7 +94,8 @@ pub(crate) fn run_attempt(attempt: &Attempt) -> Result<Outcome, RequestError> {
     }
     let results = run(lesson, settings)?;
 
-    // It shows what goes wrong in the story, so other settings don't have it.
+    // The sequence diagram illustrates the story's failure, so it only applies to the initial
+    // settings.
     let has_initial_settings = lesson
         .controls
         .iter()
@@ -128,8 +130,9 @@ pub(crate) fn run_attempt(attempt: &Attempt) -> Result<Outcome, RequestError> {
     }))
 }
 
-/// A lesson asks students to make something vanish from its own experiment, not to prove it
-/// impossible.
+/// Returns the status to show the student. An equality threshold passes if it held in this run,
+/// even without a guarantee: students only have to eliminate the anomaly from the experiment, not
+/// prove it impossible.
 fn lesson_status(check: &Check) -> Status {
     let is_exact = check.threshold.operator == Operator::Equal;
     match check.inconclusive_reason {
@@ -138,10 +141,10 @@ fn lesson_status(check: &Check) -> Status {
     }
 }
 
-/// Runs the scenario of a lesson with settings of the form `KEY=VALUE`.
+/// Runs the lesson's scenario with `KEY=VALUE` overrides.
 ///
 /// # Errors
-/// The scenario does not allow a setting.
+/// Fails if an override is invalid for the scenario.
 fn run(lesson: &Lesson, settings: Vec<String>) -> Result<Results, edgelag_api::Error> {
     let mut options = Options::new().name(lesson.name);
     for setting in settings {
@@ -150,7 +153,8 @@ fn run(lesson: &Lesson, settings: Vec<String>) -> Result<Results, edgelag_api::E
     edgelag_api::run(lesson.scenario, &options)
 }
 
-/// The estimates of a run for which a closed form is known, case by case.
+/// Returns every estimate that has a closed-form prediction, paired with that prediction, in case
+/// order.
 pub fn theory_rows(results: &Results) -> Vec<TheoryRow> {
     results.with_bundle(|bundle| {
         let runs = bundle.results.runs_with_cases(&bundle.scenario.cases);
@@ -192,7 +196,8 @@ impl ThresholdLine {
             line.interval = interval(metric, value);
         }
 
-        // A threshold for the lesson's own metric must not show it in a second form.
+        // If the lesson reports this metric as an upper bound, do the same here, so that the
+        // student doesn't see two different numbers for it.
         if lesson.result.measures(metric)
             && lesson.result.reading == ResultTransform::UpperBound
             && let Some((_, high)) = value.estimate.interval

@@ -1,4 +1,4 @@
-//! The events that a lesson replays on its map.
+//! Selects and records the events for a lesson's map replay.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::playground::scenario_text::ScenarioText;
 use crate::recording::{Recording, RecordingSelector, record};
 
 impl Lesson {
-    /// Selects the read that the story is about.
+    /// Returns a selector for the lesson's featured read.
     pub(crate) fn selector(&self) -> RecordingSelector {
         let at = self
             .explained_ns
@@ -26,7 +26,8 @@ impl Lesson {
         }
     }
 
-    /// Selects the key and the time of that read, in a system that may no longer get it wrong.
+    /// Returns a selector pinned to the key, period, and featured read of the lesson's original
+    /// recording. This replays the same read under new settings, even if it's no longer stale.
     pub(crate) fn pinned_selector(&self) -> Result<RecordingSelector, RequestError> {
         let (case, recording) = self.record()?;
         let namespace = case
@@ -46,7 +47,8 @@ impl Lesson {
         })
     }
 
-    /// The case of the story, and its events.
+    /// Records trial 0 of the lesson's unmodified scenario, and returns the case with the
+    /// recording.
     pub(super) fn record(&self) -> Result<(Case, Recording), RequestError> {
         let scenario = ScenarioText {
             name: self.name.to_owned(),

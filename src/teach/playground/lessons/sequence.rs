@@ -1,4 +1,5 @@
-//! The sequence diagram of two quorum reads, of which the second returns the older value.
+//! Draws a sequence diagram of a new/old inversion: two successive quorum reads where the second
+//! returns an older value than the first.
 
 use edgelag_model::case::MetricKey;
 use edgelag_report::amount;
@@ -7,10 +8,11 @@ use edgelag_report::charts::{Chart, Plot, Tone};
 
 use crate::recording::{RecordedOperation, Recording, Store};
 
-/// The name by which a lesson asks for this chart.
+/// The `chart` value in `lesson.toml` that selects this diagram.
 pub(super) const NAME: &str = "sequence";
 
-/// `None` unless the featured read returns an older version than a read before it.
+/// Builds the diagram. Returns `None` unless an earlier read saw a newer version than the featured
+/// read, and the recording includes that version's commit.
 pub(super) fn chart(recording: &Recording) -> Option<Chart> {
     let operations = &recording.operations;
     let second = &operations[recording.featured?];
@@ -65,7 +67,7 @@ struct Diagram<'a> {
 }
 
 impl Diagram<'_> {
-    /// Since the start of the write.
+    /// Converts a trial timestamp to seconds since the write started.
     fn seconds(&self, nanos: i64) -> f64 {
         (nanos - self.write.begun_ns) as f64 / 1e9
     }
@@ -74,7 +76,8 @@ impl Diagram<'_> {
         &self.recording.locations[usize::from(store.location)].name
     }
 
-    /// When a replica stores the write, or the end of the recording.
+    /// Returns the time when `store` first holds the written version or a newer one, falling back
+    /// to the end of the recording.
     fn stored_ns(&self, store: &Store) -> i64 {
         let first_update = store
             .held
@@ -95,7 +98,7 @@ impl Diagram<'_> {
         }
     }
 
-    /// The responses that arrive before a read ends, in the order in which they are sent.
+    /// Builds a step for each replica response that arrives by the time `read` ends, in send order.
     fn responses(&self, read: &RecordedOperation, ordinal: &str) -> Vec<LaneStep> {
         let timely_messages = self.recording.messages.iter().filter(|message| {
             Some(message.request) == read.request

@@ -1,4 +1,4 @@
-//! The lessons: every number in their texts, their feedback, and their tasks.
+//! Tests each lesson's quoted numbers, prediction feedback, and task.
 
 mod feedback;
 mod results;
@@ -9,12 +9,12 @@ use serde_json::Value;
 use edgelag_api::{Options, Results};
 use edgelag_teach::playground::{Lesson, lessons};
 
-/// The lesson with this number, from 1.
+/// Looks up a lesson by its 1-based number.
 fn lesson(number: usize) -> &'static Lesson {
     &lessons()[number - 1]
 }
 
-/// Runs the scenario of a lesson with settings of the form `KEY=VALUE`.
+/// Runs a lesson's scenario with `KEY=VALUE` overrides.
 fn run(lesson: &Lesson, settings: &[&str]) -> Results {
     let mut options = Options::new();
     for &setting in settings {
@@ -24,7 +24,7 @@ fn run(lesson: &Lesson, settings: &[&str]) -> Results {
         .unwrap_or_else(|error| panic!("{}: {error}", lesson.name))
 }
 
-/// Sends a request as the page does.
+/// Sends a JSON request to the playground engine, as the web page would.
 fn send_request(request: &Value) -> Value {
     let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
     serde_json::from_slice(&response).expect("the answer is JSON")

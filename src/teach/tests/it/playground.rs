@@ -1,4 +1,4 @@
-//! The engine of the playground: its native responses, and the same bytes as WebAssembly.
+//! Tests the playground engine's responses and checks that the native and WebAssembly builds agree.
 
 mod builder;
 mod wasm;
@@ -12,7 +12,7 @@ use snapbox::str;
 use edgelag_test_support::scenario_text::SMALL;
 use edgelag_test_support::snapshot::assert_text;
 
-/// The native engine's response.
+/// Sends `request` to the native engine and parses the response.
 fn send_request(request: &Value) -> Value {
     let response = edgelag_teach::playground::handle_request(request.to_string().as_bytes());
     serde_json::from_slice(&response).expect("answers are JSON")
@@ -35,14 +35,15 @@ fn library() -> Value {
     serde_json::to_value(edgelag_teach::playground::library()).expect("it is JSON")
 }
 
-/// The text in an error's span. Spans count UTF-16 code units, like JavaScript strings.
+/// Returns the slice of `text` that `error` points to. Span offsets are in UTF-16 code units, as in
+/// JavaScript.
 fn span_text(text: &str, error: &Value) -> String {
     let [start, end] = <[usize; 2]>::deserialize(&error["span"]).expect("it has a span");
     let units: Vec<u16> = text.encode_utf16().collect();
     String::from_utf16_lossy(&units[start..end])
 }
 
-/// The fox is four bytes, two units of UTF-16, and one character.
+/// The emoji exposes unit mix-ups: it is four bytes, two UTF-16 code units, and one `char`.
 #[test]
 fn error_spans_use_utf16_offsets() {
     let text = format!("# 🦊\n{}", QUICKSTART.replace("w = 2", "w = 9"));
@@ -62,7 +63,7 @@ fn invalid_request_fails() {
     assert!(send_request(&broken)["failure"].is_string());
 }
 
-/// The page passes the files that it contains with each request. Others are errors.
+/// The page sends its bundled files with every request. Referencing any other file is an error.
 #[test]
 fn scenarios_can_reference_bundled_files() {
     let text = "extends = \"base.toml\"\n[client.users]\ntrace.file = \"rows.csv\"\n";
@@ -88,7 +89,7 @@ fn scenarios_can_reference_bundled_files() {
     );
 }
 
-/// All scenarios that the page offers are valid, and each has an address of its own.
+/// Every bundled scenario must be valid and have a unique name to link to.
 #[test]
 fn library_is_valid() {
     let library = library();
@@ -108,7 +109,8 @@ fn library_is_valid() {
     }
 }
 
-/// The page inserts these parts as HTML, and a link of somebody else can hold any names.
+/// Guards against XSS: the page inserts the report as HTML, and a shared link can contain arbitrary
+/// names.
 #[test]
 fn names_are_html_escaped() {
     let text = QUICKSTART
@@ -128,7 +130,7 @@ fn names_are_html_escaped() {
     assert!(html.contains("&lt;img&gt;") && !html.contains("<img"));
 }
 
-/// The request to explain the stale read that the moving world of [`SMALL`] shows first.
+/// Builds an `explain` request for the stale read featured in the recording of [`SMALL`].
 fn explain_request() -> Value {
     let recording = send_request(&json!({ "request": "record", "name": "small", "text": SMALL }));
     let featured = recording["featured"].as_u64().expect("a read is stale");
@@ -145,7 +147,6 @@ fn explain_request() -> Value {
     request
 }
 
-/// The stale read that the moving world shows first can be explained, with its diagram.
 #[test]
 fn explains_featured_stale_read_with_diagram() {
     let response = send_request(&explain_request());

@@ -1,5 +1,4 @@
-//! Recordings of one key: they show what the trace of the trial has, and check reads as the trial
-//! does.
+//! Checks single-key recordings against the trial's trace and read checks.
 
 use indoc::indoc;
 
@@ -30,8 +29,8 @@ fn record_between(case: &Case, from: Time, until: Time) -> Recording {
     record(case, 0, &selector).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// One replica in a. Clients in b read through a cache with a TTL of 10 s, a client in c writes. A
-/// round trip takes 100 ms, so a message takes 50 ms.
+/// A scenario small enough to work out by hand. The only replica is at `a`, clients at `b` read
+/// through a cache with a 10 s TTL, and a client at `c` writes. Messages take 50 ms one way.
 const SINGLE_REPLICA: &str = indoc! {"
     trials = 1
     duration = '400s'
@@ -57,7 +56,7 @@ fn name(recording: &Recording, location: u16) -> &str {
     &recording.locations[usize::from(location)].name
 }
 
-/// A line for each message, with times in milliseconds.
+/// Formats each message as one line, with times in milliseconds.
 fn format_messages(recording: &Recording) -> Vec<String> {
     let mut lines = Vec::new();
     for message in &recording.messages {
@@ -77,7 +76,7 @@ fn format_messages(recording: &Recording) -> Vec<String> {
     lines
 }
 
-/// A version in a store, with times in milliseconds.
+/// A version and the interval during which a store held it. Times are in milliseconds.
 #[derive(Debug, PartialEq)]
 struct StoredVersion {
     version: u32,
@@ -86,7 +85,7 @@ struct StoredVersion {
     expires: Option<i64>,
 }
 
-/// What the first store of a kind holds after 9 s.
+/// Returns the versions held after 9 s by the first store of the given `kind`.
 fn stored_versions(recording: &Recording, kind: StoreKind) -> Vec<StoredVersion> {
     let store = recording.stores.iter().find(|store| store.kind == kind);
     store
@@ -103,9 +102,8 @@ fn stored_versions(recording: &Recording, kind: StoreKind) -> Vec<StoredVersion>
         .collect()
 }
 
-/// The first read stores the initial value at 10.1 s until 20.1 s. The write reaches the replica at
-/// 12.05 s and commits there. So the read at 15 s is stale, and the one at 21 s fetches the new
-/// version.
+/// The first read caches version 0 from 10.1 s to 20.1 s. The write commits at the replica at 12.05
+/// s, so the read at 15 s is a stale hit. The read at 21 s misses and fetches version 1.
 #[test]
 fn recording_matches_hand_calculation() {
     let trace = indoc! {"
@@ -177,8 +175,8 @@ fn recording_matches_hand_calculation() {
     assert_eq!(recording.commits, [(1, 12_050_000_000)]);
 }
 
-/// The caches in b are down from 12 s to 17 s. So a read at 13 s goes from b to c, the only other
-/// location in use, which cached the value at 11 s. The cache in b has lost its entry.
+/// The cache at `b` is down from 12 s to 17 s and loses its entry. The read at 13 s fails over to
+/// `c`, the only other active location, which cached the value at 11 s.
 #[test]
 fn rerouted_read_records_request_and_response() {
     let outage = indoc! {"
@@ -220,7 +218,7 @@ fn rerouted_read_records_request_and_response() {
     assert_eq!(faults, [("b down", true)]);
 }
 
-/// Whether a step is a message between two locations.
+/// Returns whether `step` is a message, delivered or lost, between different locations.
 fn is_remote_message(step: &TraceStep) -> bool {
     match step.kind {
         StepKind::Sent { from, to, .. } | StepKind::Lost { from, to, .. } => from != to,
@@ -228,8 +226,8 @@ fn is_remote_message(step: &TraceStep) -> bool {
     }
 }
 
-/// The recording of a whole trial has each message of the trace, and the stale reads that the trial
-/// counts. Over random scenarios of all policies with outages.
+/// A full-trial recording must match the trace's message count and the trial's stale read count.
+/// Covers random scenarios with outages under every policy.
 #[test]
 #[ignore = "slow"]
 fn recording_matches_trial_counters() {
@@ -276,8 +274,8 @@ fn recording_matches_trial_counters() {
     );
 }
 
-/// By default, a recording encloses a stale read at another location than the write, and reads
-/// before and after it.
+/// The default recording should feature a stale read at a different location from the write it
+/// missed, with surrounding reads for context.
 #[test]
 fn default_recording_features_instructive_stale_read() {
     let scenario = load(include_str!("../../../../scenarios/quickstart.toml"));
@@ -326,7 +324,7 @@ fn rejects_namespace_with_unordered_versions() {
     );
 }
 
-/// Each cause of stale reads has a sentence in the moving world.
+/// The playback script needs a caption for every stale read cause.
 #[test]
 fn every_cause_is_explained() {
     let script = include_str!("../../pages/playback/moments.js");

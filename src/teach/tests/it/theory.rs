@@ -1,12 +1,14 @@
-//! Formulas beside the results. Expected values were computed independently of this program, from
-//! the formulas of the literature that `closed_forms/` states. Rates are per second unless stated.
+//! Tests the closed-form predictions shown next to simulated results.
+//!
+//! Expected values were computed independently of edgelag, from the published formulas in
+//! `closed_forms/`. Rates are per second unless noted.
 
 use edgelag_experiment as experiment;
 use edgelag_teach::theory::{TheoryRow, compare_with_theory};
 use edgelag_test_support::lab::{self, load, metric_key};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// The rows of theory of a scenario with one case.
+/// Runs a single-case scenario and returns its closed-form predictions.
 fn theory(text: &ScenarioText) -> Vec<TheoryRow> {
     let scenario = load(&text.text());
     let trials = lab::run_cases(&scenario);
@@ -16,8 +18,8 @@ fn theory(text: &ScenarioText) -> Vec<TheoryRow> {
     )
 }
 
-/// Asserts the value of a formula. `names` are the operation, the metric and the statistic,
-/// separated by blanks.
+/// Asserts that a prediction matches `expected` to a relative error of 1e-6. `names` selects the
+/// operation, metric, and statistic, as in `"read latency p99"`.
 #[track_caller]
 fn assert_formula(rows: &[TheoryRow], names: &str, expected: f64) {
     let [op, metric, stat] = names.split(' ').collect::<Vec<_>>()[..] else {
@@ -34,7 +36,7 @@ fn assert_formula(rows: &[TheoryRow], names: &str, expected: f64) {
     );
 }
 
-/// Clients read at an edge through a cache, and write at the only replica.
+/// Builds a scenario with a single replica behind an edge cache. The caller adds the clients.
 fn cache_scenario(cache: &str) -> ScenarioText {
     scenario()
         .trials(3)
@@ -79,8 +81,8 @@ fn caches_with_zipf_keys() {
     assert_formula(&rows, "read origin_requests rate", 32.832_199_055_806_726);
 }
 
-/// The sum over a million keys, in Python: p = k^(−0.99) / Σ, Σ p · 200 p T / (1 + 200 p T) with T
-/// = 10.
+/// The expected value was summed over a million keys in Python: Σ p · 200pT / (1 + 200pT), with p ∝
+/// k^(−0.99) and T = 10.
 #[test]
 fn formulas_hold_for_many_keys() {
     let text = cache_scenario("ttl = '10s'")
@@ -90,7 +92,7 @@ fn formulas_hold_for_many_keys() {
     assert_formula(&rows, "read hit_ratio rate", 0.366_223_965_850_910_1);
 }
 
-/// 500 of 10,000 keys with the Zipf exponent 0.8.
+/// The cache holds 500 of 10,000 keys, whose popularity is Zipf with exponent 0.8.
 #[test]
 fn bounded_caches() {
     for (eviction, hit_ratio) in [
@@ -104,8 +106,8 @@ fn bounded_caches() {
     }
 }
 
-/// While a popular key is fetched, many reads miss it. The approximation for that has no published
-/// values.
+/// A hot key keeps missing while its fetch is in flight. This approximation has no published
+/// values, so the test checks it against the simulation.
 #[test]
 #[ignore = "slow"]
 fn bounded_caches_with_slow_fetches() {
@@ -126,8 +128,8 @@ fn bounded_caches_with_slow_fetches() {
     }
 }
 
-/// The formula of `closed_forms/purge.rs`, evaluated there for entries that never expire: λ = 2, μ
-/// = 0.2, a delay of 1 s.
+/// Expected values come from `closed_forms/purge.rs`, for nonexpiring entries with λ = 2, μ = 0.2,
+/// and a 1 s purge delay.
 #[test]
 fn caches_with_purges() {
     for (loss, stale, hit_ratio) in [
@@ -137,19 +139,19 @@ fn caches_with_purges() {
         let purge = format!("purge = {{ delay.constant = '1s', lease = true, loss = '{loss}' }}");
         let text =
             cache_scenario(&format!("ttl = '10000000s', {purge}")).top_level("start = 'cold'");
-        // A cache without a TTL needs time to reach its long-run state.
+        // With an effectively infinite TTL, a cold cache takes time to reach steady state.
         let rows = theory(&text.readers("edge", "2/s").writers("origin", "0.2/s"));
         assert_eq!(rows, []);
 
         let text = cache_scenario(&format!("ttl = '100s', {purge}"));
         let rows = theory(&text.readers("edge", "2/s").writers("origin", "0.2/s"));
-        // With e^(−20) of the entries expiring first, the difference is far below the tolerance.
+        // An entry expires before it is purged with probability e^(−20), far below the tolerance.
         assert_formula(&rows, "read stale_rate rate", stale);
         assert_formula(&rows, "read hit_ratio rate", hit_ratio);
     }
 }
 
-/// λ = 0.5 including the users' own reads, T = 60, d = 10.
+/// Uses read rate λ = 0.5 (including read-backs), TTL T = 60, and read-back delay d = 10.
 #[test]
 fn read_your_writes_with_ttl_cache() {
     let steps = "steps = [{ write = 'store' }, { read = 'store', at = 'edge', after = '10s' }]";
@@ -163,7 +165,8 @@ fn read_your_writes_with_ttl_cache() {
     );
 }
 
-/// All messages have exponential delays: requests to write with the given mean, others with 1 ms.
+/// Message delays are exponential, with mean `write_mean` for write requests and 1 ms for
+/// everything else.
 #[test]
 fn partial_quorums() {
     struct Point {
@@ -217,7 +220,8 @@ fn partial_quorums() {
     }
 }
 
-/// The second of three round trips with legs of rates 0.2 and 0.1 per millisecond.
+/// Read latency is the second order statistic of three round trips, whose legs are exponential with
+/// rates of 0.2 and 0.1 per millisecond.
 #[test]
 fn quorum_latency() {
     let legs = "write_request.exponential.mean = '1ms', write_ack.exponential.mean = '1ms', \
@@ -226,7 +230,7 @@ fn quorum_latency() {
     assert_formula(&rows, "read latency mean", 0.0135);
     assert_formula(&rows, "read latency p50", 0.012_279_471_772_995_155);
     assert_formula(&rows, "read latency p99", 0.035_099_460_003_168_87);
-    // R + W > N
+    // R + W > N, so read and write quorums overlap.
     assert_formula(&rows, "read fresh_at_commit rate", 1.0);
 }
 
@@ -242,7 +246,7 @@ fn quorum(r: u16, w: u16, network: &str) -> ScenarioText {
         .clients("users", "here", users)
 }
 
-/// Two updates per second, 0.3 s from read to commit.
+/// Updates arrive at 2/s, and each has a 0.3 s race window between its read and its commit.
 #[test]
 fn lost_updates() {
     let text = scenario()
@@ -259,7 +263,7 @@ fn lost_updates() {
     );
 }
 
-/// M/M/5 with a load of 4.
+/// The store is an M/M/5 queue with an offered load of 4 erlangs.
 #[test]
 fn multi_server_queue() {
     let text = scenario()
@@ -275,7 +279,7 @@ fn multi_server_queue() {
     assert_formula(&rows, "* utilization rate", 0.8);
 }
 
-/// Each change makes the formula wrong, so none may be shown.
+/// Each change violates an assumption behind the formulas, so it must suppress all predictions.
 #[test]
 fn unsupported_scenarios_have_no_theory() {
     let baseline = || {

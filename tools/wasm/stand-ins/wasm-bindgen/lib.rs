@@ -1,4 +1,5 @@
-//! Just enough of wasm-bindgen for plotters to compile. `../web-sys/lib.rs` says why.
+//! A minimal `wasm-bindgen` stub that lets `plotters` compile. See `../web-sys/lib.rs` for the
+//! rationale.
 
 pub trait JsCast: Sized {
     fn dyn_into<T>(self) -> Result<T, Self> {

@@ -1,13 +1,14 @@
-//! Just enough of web-sys for plotters to compile.
+//! A minimal `web-sys` stub that lets `plotters` compile.
 //!
-//! In browsers, plotters measures text in the page, and no feature turns that off. The real crates
-//! would add 660 kB to the engine, and imports that only a generated script can supply. The engine
-//! runs in a worker, which has no page, and our charts measure their text themselves.
+//! In the browser, `plotters` measures text through the DOM, and no feature flag disables that. The
+//! real crates would add 660 kB to the engine and require generated JavaScript glue for their
+//! imports. We don't need them: the engine runs in a web worker with no DOM, and our charts do
+//! their own text measurement.
 //!
-//! So nothing here is ever called, unless a chart uses a caption, a legend or a right-hand axis of
-//! plotters. That would panic, and `src/teach/tests/it/playground/wasm.rs` would fail.
+//! These stubs are only reached if a chart uses a `plotters` caption, legend, or right-hand axis.
+//! Such a chart would panic, which `src/teach/tests/it/playground/wasm.rs` catches.
 
-/// Window, document and element in one.
+/// A single stub for the DOM's window, document, and element types.
 #[derive(Debug)]
 pub struct HtmlElement;
 

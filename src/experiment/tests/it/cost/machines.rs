@@ -1,4 +1,4 @@
-//! The machines that are billed are the machines that are simulated, at the prices of their regions.
+//! Checks that a scenario is billed for exactly the machines it simulates, at regional prices.
 
 use indoc::{formatdoc, indoc};
 
@@ -27,7 +27,7 @@ fn assert_dollars(actual: f64, expected: f64) {
     );
 }
 
-/// A namespace with replicas at these locations and with these prices, and its clients.
+/// Builds the TOML for a namespace with the given replicas and prices, plus a client group.
 fn namespace(name: &str, replicas: &str, price: &str) -> String {
     formatdoc! {"
         [namespace.{name}]
@@ -55,9 +55,8 @@ const SITES: &str = indoc! {"
     service.write = '1ms'
 "};
 
-/// By hand, from the hourly price of the machine in us-east-1 for 720 hours, and from the hourly
-/// prices of an m5.2xlarge in the regions: 0.384 USD in Ashburn, 0.460 in Frankfurt, 0.480 in
-/// Singapore, and 0.384 in Oregon.
+/// Each machine costs its us-east-1 hourly price × 720 hours, scaled by the region's m5.2xlarge
+/// price: 0.384 USD/h in Ashburn and Oregon, 0.460 in Frankfurt, and 0.480 in Singapore.
 #[test]
 fn presets_use_regional_machine_prices() {
     let m5_2xlarge = |hourly: &[f64]| 720.0 * hourly.iter().sum::<f64>();
@@ -67,7 +66,7 @@ fn presets_use_regional_machine_prices() {
         ("postgres-async", 720.0 * 0.145 * three_continents),
         ("redis-replicas", 720.0 * 0.156 * three_continents),
         ("cassandra-local-quorum", 3.0 * m5_2xlarge(&[0.384, 0.460])),
-        // South Carolina is nearest to Ashburn or Ohio, and Belgium to Paris: 0.448 USD.
+        // South Carolina maps to Ashburn or Ohio, and Belgium maps to Paris (0.448 USD/h).
         ("cockroachdb", m5_2xlarge(&[0.384, 0.384, 0.448])),
     ] {
         let results = summary(&format!("extends = 'cards/{preset}.toml'"), &[]);
@@ -75,7 +74,8 @@ fn presets_use_regional_machine_prices() {
     }
 }
 
-/// No preset bills a replica that serves any load, and twice the machines cost twice as much.
+/// Every billed replica must have finite capacity, and doubling the machine count must double the
+/// cost.
 #[test]
 #[ignore = "slow"]
 fn presets_bill_simulated_machines() {
@@ -110,8 +110,8 @@ fn presets_bill_simulated_machines() {
     assert!(billed_presets >= 10, "{billed_presets} presets");
 }
 
-/// Each replica is one machine, whatever its concurrency. A price without a list
-/// is the same everywhere.
+/// A replica counts as one machine regardless of concurrency. Prices only vary by region if the
+/// namespace uses a price list.
 #[test]
 fn unlimited_replica_bills_one_machine_and_warns() {
     let kv = namespace("kv", "['IAD', 'FRA', 'SIN']", "machine_per_month = 10");
@@ -129,7 +129,7 @@ fn unlimited_replica_bills_one_machine_and_warns() {
     assert!(!warns(&text.replace("machine_per_month", "base_per_month")));
 }
 
-/// The first namespace pays for the machine in IAD, so the second has only the one in FRA.
+/// `first` pays for the shared IAD machine, so `second` only pays for FRA.
 #[test]
 fn shared_machines_are_billed_once() {
     let first = namespace("first", "['IAD']", "machine_per_month = 10");
@@ -141,7 +141,7 @@ fn shared_machines_are_billed_once() {
     assert_dollars(cost(&results, "*", "machines"), 20.0);
 }
 
-/// Each namespace pays for its own machines, even at the same location and price.
+/// Dedicated machines are never shared, even if their location and price match.
 #[test]
 fn dedicated_machines_are_billed_per_namespace() {
     let with_machines = |name, machines| {
@@ -159,7 +159,7 @@ fn dedicated_machines_are_billed_per_namespace() {
     assert_dollars(cost(&results, "second", "machines"), 80.0);
 }
 
-/// A different price means different machines, so the second namespace pays for both.
+/// Different prices imply different machines, so `second` pays for both IAD and FRA.
 #[test]
 fn machines_with_different_prices_are_not_shared() {
     let first = namespace("first", "['IAD']", "machine_per_month = 10");
@@ -170,9 +170,8 @@ fn machines_with_different_prices_are_not_shared() {
     assert_dollars(cost(&results, "second", "machines"), 40.0);
 }
 
-/// An m5.2xlarge costs 0.384 USD an hour in us-east-1, 0.508 in Cape Town, the nearest region to
-/// Johannesburg, and 0.480 in Sydney, the nearest to Auckland. Each replica has one machine, and
-/// stores 1 GB.
+/// Johannesburg maps to Cape Town and Auckland to Sydney, where an m5.2xlarge costs 0.508 and 0.480
+/// USD/h, versus 0.384 in us-east-1. Each replica is one machine storing 1 GB.
 #[test]
 fn replica_uses_nearest_region_price() {
     for (location, factor) in [
@@ -192,7 +191,7 @@ fn replica_uses_nearest_region_price() {
     }
 }
 
-/// Loading a scenario relies on this.
+/// The scenario loader assumes that every region in a price list is a built-in location.
 #[test]
 fn machine_and_dynamodb_price_lists_use_built_in_regions() {
     for (name, list) in price_lists() {

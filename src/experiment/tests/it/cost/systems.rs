@@ -1,4 +1,4 @@
-//! Monthly costs of systems in presets, calculated by hand from the prices of their providers.
+//! Checks presets' monthly costs against hand calculations from provider prices.
 
 use indoc::formatdoc;
 
@@ -7,9 +7,10 @@ use edgelag_test_support::lab::{self, load_with};
 
 use super::cost;
 
-/// The monthly cost of parts of a preset with ten reads and one write per second, and a deletion
-/// every ten seconds, measured for 1,000 s. A month is 2,592 times as long: 25.92 million reads,
-/// 2.592 million writes, 259,200 deletions.
+/// Asserts a preset's itemized monthly costs in USD.
+///
+/// The workload is 10 reads/s, 1 write/s, and 0.1 deletes/s for 1,000 s. Scaled by 2,592 to a
+/// month, that's 25.92 million reads, 2.592 million writes, and 259,200 deletes.
 #[track_caller]
 fn assert_costs(preset: &str, location: &str, keys: &str, expected: &[(&str, f64)]) {
     let text = formatdoc! {"
@@ -47,15 +48,16 @@ fn assert_costs(preset: &str, location: &str, keys: &str, expected: &[(&str, f64
     }
 }
 
-/// aws.amazon.com/dynamodb/pricing/on-demand, 2026-09-11, 0.625 USD per million replicated write
-/// units in Ashburn, 0.705 in Ireland and 0.715 in Tokyo, together 2.045. In Ashburn,
-/// 0.125 USD per million read units, of which an
-/// eventually consistent read takes half; 0.25 USD per GB, of which 25 are free in each region.
-/// Here values have 1 KB, so a write takes one unit.
+/// Prices are in USD, from aws.amazon.com/dynamodb/pricing/on-demand (2026-09-11). A million
+/// replicated write units cost 0.625 (Ashburn) + 0.705 (Ireland) + 0.715 (Tokyo) = 2.045. In
+/// Ashburn, a million read units cost 0.125, and storage is 0.25 per GB after 25 free GB per
+/// region. With 1 kB values, a write uses one unit and an eventually consistent read uses half a
+/// unit.
 ///
-/// Reads: 25.92 × 0.5 × 0.125 = 1.62. Writes: 2.592 × 2.045 = 5.301. Deletions: 0.2592 × 2.045 =
-/// 0.530. Each written value is sent to two other regions at 0.02 USD per GB: 2.592 × 2 ×
-/// 0.02 = 0.10368.
+/// - Reads: 25.92 × 0.5 × 0.125 = 1.62.
+/// - Writes: 2.592 × 2.045 = 5.301.
+/// - Deletes: 0.2592 × 2.045 = 0.530.
+/// - Transfer to two other regions at 0.02 per GB: 2.592 × 2 × 0.02 = 0.10368.
 #[test]
 fn dynamodb_bills_writes_per_region() {
     let expected = [
@@ -70,7 +72,7 @@ fn dynamodb_bills_writes_per_region() {
     assert_costs("dynamodb-mrec", "aws:us-east-1", keys, &expected);
 }
 
-/// A reader in Tokyo pays the price of its own region: 25.92 × 0.5 × 0.125 × 0.715 / 0.625 = 1.853.
+/// Reads in Tokyo are billed at Tokyo prices: 25.92 × 0.5 × 0.125 × 0.715 / 0.625 = 1.853 USD.
 #[test]
 fn dynamodb_bills_reads_in_reader_region() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1kB' }";
@@ -78,8 +80,8 @@ fn dynamodb_bills_reads_in_reader_region() {
     assert_costs("dynamodb-mrec", "aws:ap-northeast-1", keys, &expected);
 }
 
-/// In São Paulo, a million write units cost 0.9375 USD and a million read units 0.1875: 2.592 ×
-/// 0.9375 = 2.43, and 25.92 × 0.5 × 0.1875 = 2.43.
+/// São Paulo charges 0.9375 USD per million write units and 0.1875 per million read units. Writes
+/// cost 2.592 × 0.9375 = 2.43, and reads cost 25.92 × 0.5 × 0.1875 = 2.43.
 #[test]
 fn dynamodb_table_uses_regional_prices() {
     let namespace = "namespace.kv={ keys = { count = 1000, size.constant = '1kB' }, \
@@ -88,8 +90,8 @@ fn dynamodb_table_uses_regional_prices() {
     assert_costs("dynamodb-mrec", "GRU", namespace, &expected);
 }
 
-/// Six nodes stand in two regions, so each value crosses once: 2.592 million × 100 kB × 0.02 USD
-/// per GB = 5.184.
+/// The six nodes span two regions, so each write incurs one cross-region transfer: 2.592 million ×
+/// 100 kB × 0.02 USD/GB = 5.184 USD.
 #[test]
 fn transfer_is_billed_across_regions_not_zones() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '100kB' }";
@@ -101,7 +103,7 @@ fn transfer_is_billed_across_regions_not_zones() {
     );
 }
 
-/// A unit of writing has 1,024 bytes, so 2 kB are two units.
+/// A write unit covers 1,024 bytes, so a 2 kB value needs two.
 #[test]
 fn dynamodb_bills_large_values_as_multiple_units() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '2kB' }";
@@ -114,8 +116,8 @@ fn dynamodb_bills_large_values_as_multiple_units() {
     assert_costs("dynamodb-mrec", "aws:us-east-1", keys, &expected);
 }
 
-/// 250,000 values of 400 KB are 100 GB in each of three regions, at the factors of the
-/// writes: (100 − 25) × 0.25 × 2.045 / 0.625 = 61.35.
+/// Each of the three regions stores 250,000 × 400 kB = 100 GB. Storage uses the same regional
+/// multipliers as writes: (100 − 25) × 0.25 × 2.045 / 0.625 = 61.35 USD.
 #[test]
 fn dynamodb_bills_storage_per_region() {
     let keys = "namespace.kv.keys={ count = 250000, size.constant = '400kB' }";
@@ -127,10 +129,12 @@ fn dynamodb_bills_storage_per_region() {
     );
 }
 
-/// Cosmos DB with autoscale: 0.012 USD an hour for 100 request units per second, so 0.0333 USD for
-/// a million units. A read of 1 kB takes one unit, or two at the strong level: 25.92 × 0.0333 =
-/// 0.863 and 25.92 × 0.0667 = 1.729. A write takes 11 units in each region: 2.592 × 0.3667 = 0.950
-/// in one, 2.851 in three.
+/// Cosmos DB autoscale charges 0.012 USD/h for 100 request units (RU) per second, or 0.0333 USD per
+/// million RU.
+///
+/// - Eventual 1 kB reads use 1 RU: 25.92 × 0.0333 = 0.863.
+/// - Strong reads use 2 RU: 25.92 × 0.0667 = 1.729.
+/// - Writes use 11 RU per region: 2.592 × 0.3667 = 0.950, or 2.851 for three regions.
 #[test]
 fn cosmos_db_bills_by_request_units() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1kB' }";
@@ -148,7 +152,7 @@ fn cosmos_db_bills_by_request_units() {
     );
 }
 
-/// 1,000 values of 1 MB in three regions are 3 GB at 0.25 USD.
+/// Three regions each store 1,000 × 1 MB, for a total of 3 GB at 0.25 USD/GB.
 #[test]
 fn cosmos_db_bills_storage_per_region() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '1MB' }";

@@ -1,5 +1,5 @@
-//! Coverage of intervals for rare events. A single event affects many operations, and most seeds
-//! see few events.
+//! Checks confidence interval coverage for rare events. These are hard to estimate because most
+//! runs see only a few, and each one can affect many operations.
 
 use edgelag_experiment::{Scope, Summary};
 use edgelag_stats::IntervalEstimate;
@@ -9,8 +9,8 @@ use edgelag_test_support::scenario_text::scenario;
 
 use super::{SEEDS, count_covered};
 
-/// These bounds may be conservative but must contain the true value for at least 95% of the seeds,
-/// less three standard errors.
+/// Asserts that coverage is at least 95% minus three standard errors. The check is one-sided
+/// because rare-event intervals may be conservative.
 #[track_caller]
 fn assert_min_coverage(label: &str, covered_count: u32) {
     let coverage = f64::from(covered_count) / f64::from(SEEDS);
@@ -28,9 +28,9 @@ fn availability<const N: usize>(namespaces: [&str; N], summary: &Summary) -> [In
     })
 }
 
-/// Stores fail once in 20,000, 5,000 or 1,500 s, for 20 s on average (exponential), which is d /
-/// (d + 1 / r) of the time. Ten trials of 1,000 s see a failure in one of two cases, two failures,
-/// or seven on average.
+/// The three stores have an MTTF of 20,000, 5,000, and 1,500 s, and exponential outages with an
+/// MTTR of 20 s. Unavailability is MTTR / (MTTR + MTTF). On average, ten 1,000 s trials see a total
+/// of 0.5, 2, and 7 outages, respectively.
 #[test]
 #[ignore = "slow"]
 fn intervals_cover_availability_under_random_faults() {
@@ -75,8 +75,8 @@ fn intervals_cover_availability_under_random_faults() {
     }
 }
 
-/// Links lose 1 in 10,000 or 1 in 1,000 messages independently; ten trials send 4,000. With
-/// requests and responses lost with probability p, 1 − (1 − p)² of the reads fail.
+/// Links drop requests and responses independently with probability p = 0.0001 or 0.001, so a read
+/// fails with probability 1 − (1 − p)². Ten trials send only 4,000 messages per link.
 #[test]
 #[ignore = "slow"]
 fn intervals_cover_availability_under_message_loss() {
@@ -127,9 +127,9 @@ fn intervals_cover_availability_under_message_loss() {
     }
 }
 
-/// Stale reads behind a TTL T of 60 s with l = 0.5 reads/s as in [`super`], but only one write in
-/// 4,000 s. Ten trials of 600 s see one or two writes on average, and one seed in five sees none.
-/// Of the 1 + l T reads of a cycle, l (T − (1 − e^(−m T)) / m) are stale.
+/// Uses the cache scenario from [`super`] (TTL T = 60 s, λ = 0.5 reads/s) with a write rate μ of
+/// one per 4,000 s. Ten 600 s trials total 1.5 writes on average, and one seed in five has none.
+/// The true stale rate is λ(T − (1 − e^(−μT)) / μ) / (1 + λT).
 #[test]
 fn intervals_cover_stale_rate_with_rare_writes() {
     let ttl = 60.0;
@@ -146,9 +146,9 @@ fn intervals_cover_stale_rate_with_rare_writes() {
     assert_min_coverage("stale rate, few writes", covered_count);
 }
 
-/// One server with eight slots in the queue and a load of 0.5 (M/M/1/9). It rejects (1 − ρ) ρ^9 /
-/// (1 − ρ^10) of the requests, one in 1,000, in groups while the queue is full. Ten trials send
-/// 4,000.
+/// One server with eight queue slots is an M/M/1/9 queue. At ρ = 0.5, the blocking probability is
+/// (1 − ρ) ρ^9 / (1 − ρ^10), about 1 in 1,000. Rejections come in bursts while the queue is full,
+/// and ten trials send only 4,000 requests.
 #[test]
 #[ignore = "slow"]
 fn intervals_cover_rare_queue_rejections() {

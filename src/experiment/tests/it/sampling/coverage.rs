@@ -1,6 +1,7 @@
-//! Coverage of the 95% intervals of sampled runs: of 500 runs with five trials, at least 92% must
-//! contain the true stale reads, 99th percentile of reads, and origin load. That is three standard
-//! deviations of the binomial distribution below 95%.
+//! Checks that sampling preserves the coverage of 95% confidence intervals.
+//!
+//! Over 500 five-trial runs, the stale rate, p99 read latency, and origin load each need at least
+//! 92% coverage, which is three binomial standard deviations below 95%.
 
 use edgelag_experiment::{self as experiment, CaseMetrics};
 use edgelag_model::case::{Case, MetricKey};
@@ -23,7 +24,8 @@ fn estimate_metrics(case: &Case) -> [IntervalEstimate; 3] {
     METRICS.map(|metric| metrics.get(metric).expect("it is measured").estimate)
 }
 
-/// `true_value` has the order of [`METRICS`].
+/// Asserts that at least 92% of sampled runs cover each of `true_values`, given in [`METRICS`]
+/// order.
 #[track_caller]
 fn assert_covered(text: &str, sample: u32, true_values: [f64; 3]) {
     let settings = ["trials=5".to_owned(), format!("sample={sample}")];
@@ -61,11 +63,13 @@ fn assert_covered(text: &str, sample: u32, true_values: [f64; 3]) {
     );
 }
 
-/// A cache whose key is read at the rate l and written at the rate m goes through cycles: a wait of
-/// 1 / l, a fetch of mean d, and the TTL T. A cycle has 1 + l (d + T) reads and one origin request.
-/// Of these reads, l (T − (1 − e^(−m T)) / m) are stale, and 1 + l d wait for the fetch. That wait
-/// is exponential also for those who join it, so if they are the share s of all reads, the 99th
-/// percentile is d ln(100 s).
+/// The expected values come from renewal theory. For a key with read rate λ and write rate μ, a
+/// cache cycle consists of an idle period (mean 1/λ), one origin fetch (mean d), and the TTL T. Of
+/// the 1 + λ(d + T) reads per cycle, λ(T − (1 − e^(−μT)) / μ) are stale and 1 + λd wait for the
+/// fetch.
+///
+/// Fetch times are memoryless, so coalesced reads see the same exponential wait. If a fraction f of
+/// reads wait, the p99 is d ln(100f).
 #[test]
 #[ignore = "slow: 2,500 trials"]
 fn intervals_cover_closed_form_values() {
@@ -120,8 +124,8 @@ fn intervals_cover_closed_form_values() {
     );
 }
 
-/// The reference value comes from 40 full trials. They have over a hundred times the operations of
-/// a sampled run, so their error is a small part of its interval.
+/// Uses 40 unsampled trials as the reference. They simulate over 100 times as many operations as a
+/// sampled run, so their error is small relative to the intervals under test.
 #[test]
 #[ignore = "slow: 2,500 trials"]
 fn intervals_cover_unsampled_values() {
@@ -147,9 +151,9 @@ fn intervals_cover_unsampled_values() {
     assert_covered(text, 5_000, true_values.map(|estimate| estimate.value));
 }
 
-/// A key that is written at the rate m rejects the share m / (1 + m) of its writes if it allows one
-/// a second, like a counter with a dead time. The keys that are read most are always in the sample,
-/// and show a few rejections. Most rejections are on the others, of which the sample meets none.
+/// A quota of one write per second acts like a counter with dead time: a key with write rate m
+/// rejects a fraction m / (1 + m) of its writes. The hottest read keys are always sampled and see a
+/// few rejections. Most rejections hit the long tail, where the sample observes none.
 #[test]
 #[ignore = "slow: 125 trials"]
 fn rare_event_interval_accounts_for_unsampled_keys() {
@@ -174,8 +178,8 @@ fn rare_event_interval_accounts_for_unsampled_keys() {
         write_keys.popularity.zipf = 0.4
     "#;
 
-    // All rates are below 0.003, so the share is Σ m² / Σ m. The sum of k^−s up to K is
-    // K^(1−s) / (1 − s) + ζ(s), with ζ(0.4) = −1.135 and ζ(0.8) = −4.438.
+    // Every per-key rate m is below 0.003, so the rejection rate is approximately Σ m² / Σ m. For k
+    // up to K, Σ k^−s ≈ K^(1−s) / (1 − s) + ζ(s), where ζ(0.4) = −1.135 and ζ(0.8) = −4.438.
     let sum = KEYS.powf(0.6) / 0.6 - 1.135;
     let sum_of_squares = KEYS.powf(0.2) / 0.2 - 4.438;
     let rejection_rate = WRITE_RATE * sum_of_squares / (sum * sum);

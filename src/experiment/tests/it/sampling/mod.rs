@@ -1,4 +1,4 @@
-//! Intervals and thresholds of weighted samples.
+//! Tests confidence intervals and thresholds under weighted sampling.
 
 mod coverage;
 mod observers;

@@ -1,4 +1,4 @@
-//! Followed writes and probes estimate the same in a sample as in a full run.
+//! Checks that sampling doesn't bias the estimates from tracked writes and probes.
 
 use edgelag_experiment::{Check, InconclusiveReason, Status};
 use edgelag_test_support::sample_comparison::SamplingComparison;
@@ -6,12 +6,13 @@ use edgelag_test_support::sample_comparison::SamplingComparison;
 use crate::flows::check;
 
 const SAMPLE: u32 = 20_000;
-/// The width of a bucket of a histogram.
+/// Allows an error of one histogram bucket width.
 const TOLERANCE: f64 = 0.002;
 
-/// Each trial has 100,000 operations, of which a sample simulates about a fifth. Writes to hot keys
-/// meet an entry in every cache, and those to the others mostly none. So unweighted times are far
-/// too long.
+/// Builds a scenario with 100,000 operations per trial, of which sampling keeps about a fifth.
+///
+/// Hot keys are cached everywhere and cold keys almost nowhere, so an unweighted sample would
+/// greatly overestimate staleness.
 fn scenario(store: &str) -> String {
     format!(
         r#"
@@ -67,16 +68,16 @@ fn sampled_quorum_staleness_matches_full_run() {
     });
 }
 
-/// Checks a threshold in two sampled trials, with edge caches in front of the store.
+/// Evaluates `threshold` over two sampled trials, with edge caches in front of `store`.
 fn check_sampled(threshold: &str, store: &str) -> Check {
     let store = format!("{store}\ncache.edge.ttl = '2s'");
     let text = scenario(&store).replace("trials = 20", "trials = 2");
     check(threshold, &format!("sample = {SAMPLE}\n{text}"))
 }
 
-/// By hand: a store misses one write in a million, and gets it within a minute. The 20,000 writes
-/// of two trials hardly show that, and a sample must not rule it out. Without such misses, entries
-/// of 2 s and delays of less than a second keep any old value below 5 s.
+/// The lossy store misses one write in a million and repairs it within a minute. Two trials (20,000
+/// writes) will rarely observe a miss, but the verdict must still allow for one. For the quorum
+/// store, the 2 s TTL and subsecond delays guarantee staleness under 5 s.
 #[test]
 fn sampled_max_passes_only_if_guaranteed() {
     let lossy_store = "replication.stores = { ack = 'first', read = 'nearest', \

@@ -1,5 +1,5 @@
-//! Checks of thresholds in scenarios with known results. What is unknown or forbidden never meets
-//! one.
+//! Tests threshold verdicts on scenarios with known results. A missing value or a configuration
+//! that the real system forbids must never pass.
 
 use indoc::indoc;
 
@@ -9,7 +9,7 @@ use edgelag_test_support::assessed::{assess, assess_all, check, check_for, metri
 use edgelag_test_support::fixtures::thresholds::{EXACT, with_cache, with_thresholds};
 use edgelag_test_support::scenario_text::SMALL;
 
-/// By hand: each operation takes 80 ms, and there are 40 in a second.
+/// The scenario runs 40 operations per second, each taking exactly 80 ms.
 #[test]
 fn exact_values_pass_or_fail() {
     let expected = [
@@ -36,8 +36,9 @@ fn exact_values_pass_or_fail() {
     );
 }
 
-/// A single trial has no interval, only the bound for events that never occurred. It still refutes
-/// a maximum, and what the configuration guarantees needs no trials.
+/// One trial gives no confidence interval, apart from the upper bound on unobserved events. It can
+/// still exceed a maximum, and a threshold guaranteed by the configuration passes regardless of
+/// trial count.
 #[test]
 fn one_trial_decides_only_by_bounds() {
     let text = EXACT.replace("trials = 3", "trials = 1");
@@ -65,7 +66,7 @@ fn limit_inside_interval_is_inconclusive() {
     }
 }
 
-/// Entries last 2 s, and their fetches less than a second. Latencies have no derived bound.
+/// The 2 s TTL plus a subsecond fetch bounds staleness below 3 s. Latency has no analytical bound.
 #[test]
 fn max_passes_only_with_analytical_bound() {
     let cached = with_cache(EXACT, "2s");
@@ -84,7 +85,7 @@ fn max_passes_only_with_analytical_bound() {
     }
 }
 
-/// A read is stale only within a microsecond after a write, so none is.
+/// A 1 µs TTL makes stale reads possible but too rare to observe.
 #[test]
 fn zero_passes_only_if_guaranteed() {
     let cached = with_cache(&EXACT.replace("80ms", "0ms"), "1us");
@@ -98,7 +99,7 @@ fn zero_passes_only_if_guaranteed() {
     assert_eq!(check("stale_rate < 5%", &cached).status, Status::Pass);
 }
 
-/// The link is slow for 1 s of 400, which the whole run hardly shows.
+/// The link is slow for only 1 s out of 400, so whole-run statistics would hide the fault.
 #[test]
 fn latency_is_checked_during_fault() {
     let text = EXACT.replace("41s", "401s")
@@ -111,7 +112,8 @@ fn latency_is_checked_during_fault() {
     }
 }
 
-/// With a timeout, 480 writes without a failure only bound the rate by 3 / 480.
+/// Adding a timeout makes failures possible. By the rule of three, 480 successful writes then only
+/// bound the error rate at 3/480.
 #[test]
 fn infallible_operations_need_no_samples() {
     assert_eq!(
@@ -128,9 +130,9 @@ fn infallible_operations_need_no_samples() {
     );
 }
 
-/// One trial of 40 s with 16,000 reads without failures or stale reads. But no fault occurred; it
-/// would last 10 s and come once a day. With the timeout of 5 s it fits twice into the trial, so
-/// availability is above 1 − (1 − 0.05^(1/2)) = 22%. Nothing was written either, so no read could
+/// A 40 s trial completes 16,000 reads with no errors or stale values, but that proves little. The
+/// daily 10 s fault never fires. Counting the 5 s timeout, only two such faults fit in the trial,
+/// so the lower bound on availability is 0.05^(1/2) = 22%. No writes occur either, so no read could
 /// be stale.
 #[test]
 fn uneventful_trial_proves_neither_availability_nor_freshness() {
@@ -195,7 +197,7 @@ fn missing_value_is_inconclusive_with_reason() {
     assert_eq!(assessment.status(), Status::Inconclusive);
 }
 
-/// A second namespace whose reads take no time, and which has a price.
+/// An extra namespace with zero read latency and a price list.
 const SECOND_NAMESPACE: &str = r#"[namespace.near]
 keys.count = 5
 replicas = ["SIN"]
@@ -207,7 +209,7 @@ namespace = "near"
 arrivals.poisson = "60/s"
 "#;
 
-/// By hand: the namespaces take 80 and 0 ms, and have 40 and 60 operations a second.
+/// `kv` serves 40 ops/s at 80 ms, and `near` serves 60 ops/s at 0 ms.
 #[test]
 fn latency_uses_worst_namespace_but_load_and_cost_sum() {
     let thresholds = [
@@ -233,8 +235,8 @@ fn latency_uses_worst_namespace_but_load_and_cost_sum() {
     assert_eq!(checks[5].status, Status::Pass, "nobody writes to `near`");
 }
 
-/// By hand: a write takes one round trip of 80 ms and an update two. One in four of them is an
-/// update, so together their median is 80 ms, their p90 160 ms and their mean 100 ms.
+/// A write takes one 80 ms round trip and an update takes two. With 25% updates, the combined
+/// median is 80 ms, the p90 is 160 ms, and the mean is 100 ms.
 #[test]
 fn write_metrics_include_updates() {
     let text = EXACT.replace("read = 0.9, write = 0.1", "write = 0.75, update = 0.25");
@@ -252,8 +254,8 @@ fn write_metrics_include_updates() {
     }
 }
 
-/// Paris is near London, and Melbourne near Sydney, but either is more than 16,000 km from the
-/// other location: over 160 ms there and back at the speed of light in fibre.
+/// Both placements leave some clients over 16,000 km away (Paris to Sydney, Melbourne to London).
+/// That round trip takes more than 160 ms at the speed of light in fiber.
 #[test]
 fn worst_location_decides_verdict() {
     let text = r#"trials = 3
@@ -288,7 +290,7 @@ arrivals.poisson = "30/s"
     );
 }
 
-/// SIN cannot reach the replica within the timeout, so it has no latency.
+/// Every request from SIN times out, so SIN has no latency samples.
 #[test]
 fn location_without_responses_is_inconclusive() {
     let text = EXACT
@@ -302,7 +304,7 @@ fn location_without_responses_is_inconclusive() {
     );
 }
 
-/// By hand: one server needs 5 ms for a read, so 190 and 210 reads a second load it to 95 and 105%.
+/// With one server and 5 ms per read, 190 and 210 reads/s give an offered load of 95% and 105%.
 #[test]
 #[ignore = "slow"]
 fn only_unstable_queue_fails_automatically() {
@@ -331,8 +333,8 @@ arrivals.poisson = "100/s"
     }
 }
 
-/// Workers KV accepts no TTL below 30 s (`limits.min_ttl` of the preset). With 4 s, nothing stays
-/// stale for 20 s, so only the limit of the system rules that case out.
+/// Workers KV requires a TTL of at least 30 s (the preset's `limits.min_ttl`). A 4 s TTL keeps
+/// staleness under 20 s, so that case fails only because it violates the limit.
 #[test]
 fn forbidden_setting_fails() {
     let text = r#"extends = "cards/workers-kv.toml"
@@ -358,9 +360,9 @@ values = ["4s", "30s"]
     assert_eq!(long.status(), Status::Fail);
 }
 
-/// Workers KV keeps old values for its TTL of 60 s, and DynamoDB replicates within a second or two
-/// (their presets). The slowest system once had "no data" in a run this short, and failed no
-/// threshold.
+/// In the presets, Workers KV serves stale values for its 60 s TTL, while DynamoDB replicates in a
+/// second or two. This is a regression test: in short runs, the slower system used to report "no
+/// data" instead of failing.
 #[test]
 #[ignore = "slow"]
 fn slowest_system_fails_even_in_short_run() {
@@ -382,7 +384,8 @@ mix = { read = 0.9, write = 0.1 }
     assert_eq!(assessments[1].checks[0].status, Status::Pass);
 }
 
-/// Caches keep old values for an hour. A run of 41 s cannot see that, but knows the bound.
+/// A 41 s run can't observe the hour of staleness that the TTL allows, so passing depends on the
+/// analytical bound.
 #[test]
 fn staleness_longer_than_run_uses_analytical_bound() {
     let text = format!("start = 'cold'\n{}", with_cache(EXACT, "1h"));
@@ -395,7 +398,8 @@ fn staleness_longer_than_run_uses_analytical_bound() {
     }
 }
 
-/// A primary in IAD that is replaced after 15 s.
+/// A primary-backup scenario that fails over from IAD after 15 s. Tests append the rest of the
+/// fault.
 const PRIMARY: &str = r#"trials = 2
 duration = "100s"
 network.rtt.constant = "60ms"
@@ -413,8 +417,8 @@ mix = { write = 0.5, read = 0.5 }
 start = "30s"
 "#;
 
-/// Real systems lose writes if a primary is cut off and replaced: 56% in Jepsen's test of Redis
-/// Sentinel, and those of 43 s in GitHub's incident of October 2018.
+/// Real systems lose writes when they fail over from a partitioned primary. Redis Sentinel lost 56%
+/// in Jepsen's test, and GitHub lost 43 s of writes in its October 2018 incident.
 #[test]
 fn partitioned_primary_fails_lost_writes_threshold() {
     for (location, status) in [("IAD", Status::Fail), ("FRA", Status::Inconclusive)] {
@@ -423,7 +427,7 @@ fn partitioned_primary_fails_lost_writes_threshold() {
     }
 }
 
-/// Both namespaces are uncached, with 36 and 60 reads a second.
+/// Neither namespace has a cache, so all 36 + 60 reads/s reach the origin.
 #[test]
 fn origin_requests_sum_across_namespaces() {
     let check = check(
@@ -446,7 +450,8 @@ fn partitioned_location_has_zero_throughput() {
     }
 }
 
-/// Only updates can conflict, so their own share of conflicts exceeds that of all writes.
+/// Only updates can conflict, but the conflict rate must be relative to all writes or it would
+/// exceed the total error rate.
 #[test]
 fn write_error_causes_sum_to_total() {
     let text = EXACT
@@ -465,7 +470,7 @@ fn write_error_causes_sum_to_total() {
     );
 }
 
-/// The leader is the second node, and serves 160 operations of 4 ms each second.
+/// The leader (node 2) serves 160 ops/s at 4 ms each, for 64% utilization.
 #[test]
 fn location_utilization_uses_busiest_node() {
     let text = indoc! {"

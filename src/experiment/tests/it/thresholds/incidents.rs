@@ -1,4 +1,5 @@
-//! Thresholds in scenarios with faults and peaks, which a long run must not dilute.
+//! Checks that a long run can't hide a threshold violation during a fault or peak by averaging it
+//! away.
 
 use indoc::indoc;
 
@@ -15,8 +16,8 @@ fn assert_between(check: &Check, min: f64, max: f64) {
     assert!((min..=max).contains(&value), "{check:?}");
 }
 
-/// By hand: reads wait for the replica up to their timeout of 5 s, so at least those of 55 s fail.
-/// That is 92% of the fault, or 550 reads.
+/// Reads wait up to their 5 s timeout for the replica, so all reads in the first 55 s of the outage
+/// fail. That's 550 reads, or 92% of those issued during the fault.
 #[test]
 fn failures_are_measured_during_fault() {
     let thresholds = [
@@ -45,7 +46,8 @@ fn failures_are_measured_during_fault() {
     assert_eq!(checks[4].status, Status::Pass);
 }
 
-/// A slow link fails no read. Over both faults, only 55 / 660 = 8% of the reads fail.
+/// The slow link causes no errors, so pooling both faults would dilute the error rate to 55/660 =
+/// 8%.
 #[test]
 #[ignore = "slow"]
 fn threshold_defaults_to_worst_fault() {
@@ -74,7 +76,7 @@ fn threshold_defaults_to_worst_fault() {
     );
 }
 
-/// The outages take a sixth of the time, and in these trials none meets the peak.
+/// Outages cover a sixth of the run. With this seed, none overlaps the peak.
 #[test]
 fn peak_does_not_hide_random_outages() {
     let incidents = indoc! {"
@@ -96,8 +98,8 @@ fn peak_does_not_hide_random_outages() {
     assert_eq!(check("error_rate == 0", &text).status, Status::Fail);
 }
 
-/// Normally 6 of 7 reads hit. Nothing refills the cache during the outage, so that ratio falls
-/// linearly to zero over one TTL, for a mean of 3/7.
+/// The steady-state hit ratio is 6/7. The cache can't refill during the outage, so the ratio decays
+/// linearly to zero over one TTL and averages 3/7.
 #[test]
 fn hit_ratio_is_checked_during_fault() {
     let text = OUTAGE.replace(
@@ -109,7 +111,7 @@ fn hit_ratio_is_checked_during_fault() {
     assert_between(&hits, 0.37, 0.49);
 }
 
-/// The fault fails all reads for a minute, which is less than 1% of the run.
+/// The one-minute outage fails every read but covers less than 1% of the run.
 #[test]
 fn location_threshold_is_checked_during_fault() {
     let during_fault = check("error_rate{location=FRA} < 2%", OUTAGE);
@@ -136,8 +138,8 @@ fn rejects_invalid_periods() {
     }
 }
 
-/// By hand: for 60 s, 400 reads a second of 5 ms each are twice what one server can do, so half
-/// of them are rejected.
+/// The 60 s peak sends 400 reads/s at 5 ms each. That's twice the server's capacity, so it rejects
+/// half.
 #[test]
 fn utilization_is_measured_during_peak() {
     let thresholds = [

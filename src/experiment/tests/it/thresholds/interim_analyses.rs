@@ -1,24 +1,25 @@
-//! The error rate of verdicts under interim analyses stays within its limit.
+//! Checks that testing after every round (interim analysis) keeps the rate of wrong verdicts within
+//! its limit.
 
 use rand::RngExt;
 
 use edgelag_base::RngStream;
 use edgelag_stats::{InterimAnalyses, Outcomes, TrialEstimate, difference, estimate_ratio};
 
-/// The rounds of a search of 64 trials.
+/// Cumulative trial counts after each round of a 64-trial search.
 const TRIALS: [usize; 5] = [4, 8, 16, 32, 64];
 const RUNS: u64 = 3_000;
 
 const TRUE_MEAN: f64 = 100.0;
 
-/// A standard normal value (Box and Muller).
+/// Draws a standard normal sample using the Box-Muller transform.
 fn normal(rng: &mut impl RngExt) -> f64 {
     let radius = (-2.0 * (1.0 - rng.random::<f64>()).ln()).sqrt();
     let angle = std::f64::consts::TAU * rng.random::<f64>();
     radius * angle.cos()
 }
 
-/// The values of all 64 trials.
+/// Draws one value for each of the 64 trials.
 fn series(rng: &mut impl RngExt) -> Vec<f64> {
     (0..64).map(|_| TRUE_MEAN + normal(rng)).collect()
 }
@@ -32,13 +33,13 @@ fn excludes(interval: Option<(f64, f64)>, true_value: f64) -> bool {
     true_value < low || high < true_value
 }
 
-/// The shares of runs in which any interim analysis of two series with the same mean gives a wrong
-/// verdict.
+/// Family-wise error rates for two series with equal means: the fraction of runs in which at least
+/// one interim analysis reaches a wrong verdict.
 #[derive(Debug)]
 struct ErrorRates {
-    /// The verdict is that the first series lies on one side of its true mean.
+    /// How often the first series' interval excludes its true mean.
     threshold: f64,
-    /// The verdict is that one series is better than the other.
+    /// How often the two series appear significantly different.
     comparison: f64,
 }
 
@@ -69,9 +70,9 @@ fn error_rates(analyses: InterimAnalyses) -> ErrorRates {
     }
 }
 
-/// Student's interval is exact for normal values, so by Bonferroni's inequality at most 5% of runs
-/// give a wrong verdict at any of five analyses; three standard deviations of the binomial are 1.2
-/// points. Without the adjustment more than twice 5% would.
+/// Student's t interval is exact for normal data, so the Bonferroni correction caps the error rate
+/// across five analyses at 5%. The test allows another 1.2 percentage points (three binomial
+/// standard deviations). The uncorrected rate exceeds 10%.
 #[test]
 #[ignore = "slow"]
 fn bonferroni_caps_error_rate_at_five_percent() {
@@ -86,8 +87,9 @@ fn bonferroni_caps_error_rate_at_five_percent() {
     }
 }
 
-/// By hand: t(3) is 3.18245 at 97.5% and 4.17653 at 98.75% (tables). For two analyses the
-/// interval of 1, 2, 3, 4, with a standard error of 0.645497, is 2.5 ± 2.69594, cut at 0.
+/// A second analysis raises the critical value from t(3, 0.975) = 3.18245 to t(3, 0.9875) = 4.17653
+/// (standard tables). The sample 1, 2, 3, 4 has a standard error of 0.645497, so the interval is
+/// 2.5 ± 2.69594, clamped at zero.
 #[test]
 fn two_interim_analyses_widen_interval() {
     let unadjusted = mean(&[1.0, 2.0, 3.0, 4.0]);

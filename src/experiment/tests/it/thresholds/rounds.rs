@@ -1,4 +1,4 @@
-//! Which cases get more trials, in scenarios with known answers.
+//! Tests adaptive trial allocation on scenarios with known results.
 
 use indoc::formatdoc;
 
@@ -10,7 +10,7 @@ use edgelag_stats::InterimAnalyses;
 use edgelag_test_support::fixtures::thresholds::{TTL, with_thresholds};
 use edgelag_test_support::lab;
 
-/// Runs rounds until no case needs more, and assesses each case with the trials that it got.
+/// Runs rounds until no case needs more trials, then returns each case's final assessment.
 fn search(thresholds: &[&str], text: &str) -> Vec<Assessment> {
     let scenario = lab::load(&with_thresholds(thresholds, text));
     let cases = &scenario.cases;
@@ -54,13 +54,13 @@ fn statuses(cases: &[Assessment]) -> Vec<Status> {
     cases.iter().map(Assessment::status).collect()
 }
 
-/// [`TTL`] with a small budget instead of a number of trials.
+/// Returns the [`TTL`] scenario with a small effort budget in place of its fixed trial count.
 fn ttl_sweep() -> String {
     TTL.replace("trials = 16", "effort = 0.05")
 }
 
-/// The shares of stale reads are 3.2, 7.5, 15.6, 29.3 and 48.6%, with 2/9 fetches a second in the
-/// third case.
+/// The five cases have stale rates of 3.2%, 7.5%, 15.6%, 29.3%, and 48.6%. The third makes 2/9
+/// fetches per second.
 #[test]
 fn clear_verdicts_stop_after_first_round() {
     let cases = search(&["stale_rate < 22%"], &ttl_sweep());
@@ -97,7 +97,8 @@ fn undecidable_max_stops_early() {
     );
 }
 
-/// Two locations, and a hub without users between them. Nine of ten reads come from FRA.
+/// A scenario with clients in FRA (90% of reads) and SIN. The DXB hub lies between them and has no
+/// clients.
 const HUB: &str = r#"trials = 8
 duration = "10s"
 minimize = 'read{location="each"}.mean'
@@ -128,7 +129,7 @@ hub = ["DXB"]
 east = ["SIN"]
 "#;
 
-/// The value of the objective in each case, in whole milliseconds.
+/// Returns each case's objective value, rounded to the nearest millisecond.
 fn objective_millis(cases: &[Assessment]) -> Vec<f64> {
     cases
         .iter()
@@ -137,8 +138,8 @@ fn objective_millis(cases: &[Assessment]) -> Vec<f64> {
         .collect()
 }
 
-/// By hand: the slower location waits 100, 60 and 100 ms; the faster one 0, 50 and 0 ms; the mean
-/// reader 10, 51 and 90 ms.
+/// For the three placements, latency is 100, 60, and 100 ms at the slower location, and 0, 50, and
+/// 0 ms at the faster one. The overall means are 10, 51, and 90 ms.
 #[test]
 fn objective_uses_worst_location() {
     let lowest = search(&[], HUB);
@@ -151,8 +152,8 @@ fn objective_uses_worst_location() {
     assert!(objective_millis(&overall).is_sorted());
 }
 
-/// If SIN is cut off, no case serves both locations. The latency of the other location is no
-/// objective.
+/// With SIN partitioned, no placement serves both locations. The objective must not fall back to
+/// the reachable location's latency.
 #[test]
 fn location_without_responses_leaves_objective_unknown() {
     let text = formatdoc! {"
@@ -173,8 +174,8 @@ fn location_without_responses_leaves_objective_unknown() {
     }
 }
 
-/// All keys are overwritten while a link is slow. With a TTL of an hour no read is fresh again
-/// before the end of the trial, so this is worse than a TTL of 5 s.
+/// A burst overwrites every key during the fault. With a 5 s TTL, reads recover. With a 1 h TTL,
+/// they stay stale for the rest of the trial, which must rank worse.
 #[test]
 fn unrecovered_case_has_infinite_recovery_time() {
     let text = r#"seed = 5

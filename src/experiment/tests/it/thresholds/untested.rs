@@ -1,4 +1,4 @@
-//! A threshold does not pass in a run that could not have failed it.
+//! Guards against vacuous passes: a threshold must not pass if the run never exercised it.
 
 use indoc::indoc;
 
@@ -66,7 +66,8 @@ fn read_only_namespace_is_ignored_unless_selected() {
     );
 }
 
-/// With reads, old values would last for the TTL of 1 s.
+/// A pass would be misleading: if reads filled the cache, values could stay stale for the full 1 s
+/// TTL.
 #[test]
 fn cache_staleness_needs_reads() {
     let only_writes = with_cache(&EXACT.replace(MIX, "mix.write = 1"), "1s");
@@ -132,9 +133,10 @@ fn untriggered_random_fault_is_inconclusive() {
     }
 }
 
-/// The clients' own site is down for 30 s. With a confidence of 95%, 5 of 100 seeds may meet a
-/// limit below that; 11 are three standard deviations more. Nor can rare operations hide more than
-/// the fault lasts.
+/// The clients' location is down for 30 s. At 95% confidence, 5 of 100 seeds may wrongly pass
+/// `longest_outage < 30s`, and three standard deviations raise the allowance to 11. The 70 s
+/// threshold must always pass, because gaps between requests can't hide more downtime than the
+/// fault's duration.
 #[test]
 #[ignore = "slow"]
 fn sparse_traffic_does_not_understate_outage() {

@@ -1,3 +1,3 @@
-//! Explanations of failed flows.
+//! Tests explanations of failed flows.
 
 mod why;

@@ -1,5 +1,5 @@
-//! `why` explains a failed flow: what it records agrees with the counts of the trial, and its story
-//! with the scenario.
+//! Tests `why` on failed flows. The recorded failures must match the trial's counters, and the
+//! narrative must match the scenario.
 
 use indoc::formatdoc;
 
@@ -16,7 +16,8 @@ use edgelag_test_support::lab::{load, load_with};
 use edgelag_test_support::phrases::assert_contains_all;
 use edgelag_test_support::pictures::{assert_labels_legible, words};
 
-/// The backup lags by 10 s, and the last retry comes 3 s after the first attempt.
+/// A job that can't read its own write: the backup lags by 10 s, but the last retry starts only 3 s
+/// after the first attempt.
 const SIGNUP: &str = r#"
     duration = "2min"
     trials = 4
@@ -42,7 +43,8 @@ const SIGNUP: &str = r#"
     retries = { retries = 3, backoff = "1s", growth = "constant", jitter = false }
 "#;
 
-/// Two keys in one namespace, whose entries in the cache expire at different times.
+/// Flows that use two keys from the same namespace. The keys' cache entries expire at different
+/// times.
 const ONE_NAMESPACE: &str = r#"
     duration = "10min"
     trials = 4
@@ -67,7 +69,8 @@ const ONE_NAMESPACE: &str = r#"
     steps = [{ read = "shop", key = "index" }]
 "#;
 
-/// The second step of a visit needs this version or a newer one, which is written 5 s too late.
+/// Overrides that deploy the assets 5 s after the page. Visitors require assets at least as new as
+/// their page.
 const WRONG_ORDER: [&str; 3] = [
     r#"client.deploy.steps=[{ write = "pages" }, { write = "assets", after = "5s" }]"#,
     r#"client.visitors.steps=[{ read = "pages" }, { read = "assets", requires = "at-least" }]"#,
@@ -83,7 +86,8 @@ fn to_strings(settings: &[&str]) -> Vec<String> {
     settings.iter().map(|&setting| setting.to_owned()).collect()
 }
 
-/// An explained flow, its heading and sentences as one text, and the words of its chart.
+/// A failed flow's explanation and its rendered output. `text` holds the narrative's heading and
+/// sentences, and `chart` holds the chart's text.
 struct ExplainedFlow {
     flow: FlowExplanation,
     text: String,
@@ -122,8 +126,9 @@ fn explain_typical(text: &str, settings: &[&str]) -> ExplainedFlow {
     explanations.remove(0)
 }
 
-/// A visit fails from 10 s after the commit of the assets until the old page expires. The page
-/// commits 5 s after the assets and was cached before that, so this is at most 65 s, plus its way.
+/// Visits start failing 10 s after the new assets commit and keep failing until the old page
+/// expires. The old page was cached before the new page committed, 5 s after the assets, so the
+/// window closes within 65 s plus network delay.
 #[test]
 fn stale_page_requires_deleted_assets() {
     let ExplainedFlow { flow, text, chart } = explain_typical(DEPLOYMENT, &[]);
@@ -139,7 +144,7 @@ fn stale_page_requires_deleted_assets() {
     let age = flow.flow().required_retention.unwrap().as_secs_f64();
     assert!((10.0..65.5).contains(&age), "{age}");
 
-    // The assets are not cached, so they are read within the round trip of the step.
+    // Assets aren't cached, so the store reads them during the step's round trip.
     let since_commit = flow
         .last
         .operation
@@ -169,7 +174,7 @@ fn stale_page_requires_deleted_assets() {
     );
 }
 
-/// Both writes commit in the same instant, so only the steps tell their order.
+/// The two writes have the same commit time, so the narrative has to break the tie by step order.
 #[test]
 fn simultaneous_writes_keep_step_order() {
     for (first, second) in [("assets", "pages"), ("pages", "assets")] {
@@ -182,8 +187,8 @@ fn simultaneous_writes_keep_step_order() {
     }
 }
 
-/// The visit reads the assets 30 s after the page. At one read per key and second, nearly all get
-/// them from an entry that an earlier visit has fetched.
+/// Visitors request the assets 30 s after the page. Each key gets one read per second, so almost
+/// every visitor hits a cache entry that an earlier visitor filled.
 #[test]
 fn shows_cache_that_fetched_too_new_version() {
     let settings = [
@@ -196,7 +201,8 @@ fn shows_cache_that_fetched_too_new_version() {
     assert_contains_all(&chart, &["Cache (assets)"]);
 }
 
-/// Without a cache no read is stale. The page is read before its commit, and the assets 30 s later.
+/// A flow can fail without a stale read. With caching off, the visitor reads the page before the
+/// new one commits, then reads the assets 30 s later.
 #[test]
 fn page_left_open_is_not_labeled_stale() {
     let settings = [
@@ -210,7 +216,7 @@ fn page_left_open_is_not_labeled_stale() {
     assert!(!chart.contains("stale"), "{chart}");
 }
 
-/// The visit reads the assets within the 5 s between the two commits.
+/// The failing asset read falls in the 5 s gap between the page commit and the asset commit.
 #[test]
 fn page_deployed_first_lacks_assets() {
     let ExplainedFlow { flow, text, .. } = explain_typical(DEPLOYMENT, &WRONG_ORDER);
@@ -232,8 +238,8 @@ fn page_deployed_first_lacks_assets() {
     );
 }
 
-/// Each of the four attempts comes before the backup has the write. It also lacks earlier writes to
-/// the key, but the story must be about the user's own.
+/// All four attempts reach the backup before the user's write does. The backup is missing earlier
+/// writes to the key too, but the narrative must focus on the user's write.
 #[test]
 fn retries_run_out_before_own_write_replicates() {
     for second in [30, 60, 90] {
@@ -292,7 +298,7 @@ fn failed_step_names_fault() {
     assert_contains_all(&chart, &["Fault ", "fails after"]);
 }
 
-/// A scenario and the settings that change it.
+/// A scenario's TOML source plus overrides.
 struct Variant {
     text: &'static str,
     settings: Vec<&'static str>,
@@ -304,7 +310,8 @@ impl Variant {
     }
 }
 
-/// Scenarios of all causes, also with several keys in a step, changes that overlap, and sessions.
+/// Returns scenarios that cover every failure cause, as well as multi-key steps, overlapping
+/// changes, and sessions.
 fn variants() -> Vec<Variant> {
     let several_keys = vec![
         "client.visitors.steps.1.keys=2",
@@ -332,7 +339,8 @@ fn variants() -> Vec<Variant> {
     ]
 }
 
-/// The recorded flows are those that the tallies count, by step and cause.
+/// For each step and cause, the history must hold exactly as many failed flows as the counters
+/// report.
 #[test]
 fn recorded_failures_match_counters() {
     for Variant { text, settings } in variants() {
@@ -349,7 +357,7 @@ fn recorded_failures_match_counters() {
     }
 }
 
-/// Of the two steps, one has seen the decisive write and the other has not, unless changes overlap.
+/// Exactly one of the two steps sees the decisive write, unless changes overlap.
 #[test]
 #[ignore = "slow"]
 fn decisive_write_separates_steps() {
@@ -371,7 +379,8 @@ fn decisive_write_separates_steps() {
     }
 }
 
-/// The same under any policy, with faults, caches, updates and streams of changes.
+/// Checks that explanations are consistent in random scenarios with any policy, including faults,
+/// caches, updates, and change streams.
 #[test]
 #[ignore = "slow"]
 fn explains_failed_flows_in_random_scenarios() {
@@ -417,7 +426,7 @@ fn assert_consistent(ExplainedFlow { flow, text, .. }: &ExplainedFlow) {
         _ => (&flow.last, earlier),
     };
 
-    // A read can return a write that never commits.
+    // `write` can be `None`, because a read may observe a write that never commits.
     assert_eq!(
         newer.is_new(newer.operation.version()),
         newer.write.is_some(),
@@ -442,7 +451,7 @@ fn assert_consistent(ExplainedFlow { flow, text, .. }: &ExplainedFlow) {
     }
 }
 
-/// Of several cases, the first with failed flows is explained, or else the first with stale reads.
+/// `why` picks the first case with failed flows, and falls back to the first case with stale reads.
 #[test]
 fn prefers_case_with_failed_flows() {
     for (keep, expected_case) in [("10s", 1), ("2h", 0)] {

@@ -1,4 +1,4 @@
-//! Checks when a lost update is the example, and that its story is true.
+//! Tests when `why` chooses to explain a lost update, and whether the explanation is accurate.
 
 use serde_json::Value;
 

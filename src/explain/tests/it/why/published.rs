@@ -1,8 +1,12 @@
-//! Checks explanations of the published scenarios against exported histories: the read, the newest
-//! version, missed versions and time overdue; the missed write with its start and commit;
-//! and the first later read that returned it. Cache entries, replica responses and acknowledgments,
-//! purges and outages come from the trace and are not in the history; `known` covers some of them
-//! by hand.
+//! Cross-checks `why` output for the published scenarios against the exported history.
+//!
+//! The checks cover:
+//! - The stale read, the newest version, and the read's staleness in versions and in time.
+//! - The missed write, including its start and commit times.
+//! - The next fresh read.
+//!
+//! Cache entries, replica responses and acks, purges, and outages appear only in the trace. The
+//! handwritten `known` tests cover some of those.
 
 use std::fs;
 
@@ -23,12 +27,12 @@ fn read_scenario(scenario: &str) -> String {
     fs::read_to_string(path).unwrap()
 }
 
-/// Converts a time in the JSON to one in an exported history.
+/// Converts a JSON timestamp to the exported history's time base.
 fn to_history_time(nanos: &Value) -> Option<u64> {
     Some(ZERO.wrapping_add_signed(nanos.as_i64()?))
 }
 
-/// Checks each explained read against the rows of the history.
+/// Asserts that every read in the report matches the exported history.
 fn assert_matches_history(why: &WhyReport, history: &History) {
     let case = why.trial_context.case;
     let client_rows = export_rows(case, history, WriteEnd::Return);
@@ -89,8 +93,8 @@ fn assert_matches_history(why: &WhyReport, history: &History) {
     }
 }
 
-/// Checks the explanations of the first trial of each case with stale reads, of which there must be
-/// `cases`.
+/// Verifies the stale-read explanations for each case's first trial, and asserts that exactly
+/// `expected_stale_cases` cases have stale reads.
 fn assert_explanations_hold(text: &str, settings: &[&str], expected_stale_cases: usize) {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
     let scenario = load_with(text, &settings);
@@ -129,20 +133,21 @@ fn assert_explanations_hold(text: &str, settings: &[&str], expected_stale_cases:
 #[test]
 #[ignore = "slow"]
 fn user_preferences() {
-    // Only a few keys' rows are checked, but all reads have to be exported and parsed.
+    // Keep the run small: the test exports and parses every read, even though it checks only a few
+    // keys.
     let settings = ["duration=9min", "client.users.reads=500/s"];
     assert_explanations_hold(&read_scenario("user-preferences"), &settings, 1);
 }
 
-/// Cases with R + W > 3 have no stale reads. The other three do, the one with R = 1 and W = 2 for
-/// two in a thousand reads.
+/// Only the three cases with R + W ≤ 3 have stale reads. With R = 1 and W = 2, the stale rate is
+/// 0.2%.
 #[test]
 #[ignore = "slow"]
 fn quorum_n_r_w() {
     assert_explanations_hold(&read_scenario("quorum-n-r-w"), &[], 3);
 }
 
-/// A few keys that change often.
+/// A scenario with a small, frequently updated key space.
 const BUSY_KEYS: &str = r#"
 warmup = "190s"
 duration = "255s"
@@ -160,7 +165,7 @@ access.lognormal = { median = "2ms", sigma = 0.5 }
 sessions = { users = 80, route_change = "2%" }
 "#;
 
-/// The last six systems are strongly consistent, so they have no stale reads.
+/// Only the first eight presets produce stale reads. The other six are strongly consistent.
 #[test]
 #[ignore = "slow"]
 fn representative_presets() {
@@ -182,7 +187,8 @@ fn gossip() {
     assert_explanations_hold(BUSY_KEYS, &settings, 1);
 }
 
-/// The rows of a history. Writes end with the response to their client or with their commit.
+/// Exports `history` and parses it back into rows. `write_end` selects whether a write ends at its
+/// client response or at its commit.
 fn export_rows(case: &Case, history: &History, write_end: WriteEnd) -> Vec<HistoryRow> {
     let mut bytes = Vec::new();
     write_history(

@@ -1,4 +1,4 @@
-//! Checks every step of a story against a raw trace of the whole trial.
+//! Verifies each narrative step against the trial's raw trace.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use edgelag_test_support::generator::{
     Feature, GeneratedScenario, READS_AND_WRITES, Scenarios, policy,
 };
 
-/// What really happened to the key of an explained read.
+/// The writes and trace steps for a stale read's key, used to verify the read's narrative.
 struct GroundTruth<'a> {
     case: &'a Case,
     explained: &'a Explanation,
@@ -27,7 +27,7 @@ struct GroundTruth<'a> {
     steps: Vec<TraceStep>,
 }
 
-/// The start of a true sentence, and its time.
+/// A sentence prefix that describes a real event, paired with the event's time.
 type Fact = (String, Time);
 
 impl GroundTruth<'_> {
@@ -46,7 +46,8 @@ impl GroundTruth<'_> {
             .at[replica]
     }
 
-    /// Lists everything that a story may say, without using the timeline.
+    /// Returns every statement that the narrative is allowed to make, derived independently of the
+    /// timeline.
     fn facts(&self) -> Vec<Fact> {
         let read = &self.explained.facts.read;
         let mut facts = Vec::new();
@@ -197,7 +198,8 @@ impl GroundTruth<'_> {
         }
     }
 
-    /// Checks when each replica first had the missed write or a newer one.
+    /// Asserts that the JSON reports when each replica first held the missed write or a newer
+    /// version.
     fn assert_json_holds(&self, entry: &Value) {
         for reported_replica in entry["replicas"].as_array().unwrap() {
             let first = self.steps.iter().find_map(|step| match step.kind {
@@ -228,7 +230,7 @@ impl GroundTruth<'_> {
     }
 }
 
-/// How often each predicate and each headline was checked.
+/// The number of times each step text or headline was checked.
 type Coverage = BTreeMap<String, usize>;
 
 fn assert_narrative_holds(why: &WhyReport, coverage: &mut Coverage) {
@@ -267,7 +269,8 @@ fn assert_narrative_holds(why: &WhyReport, coverage: &mut Coverage) {
     ground_truth.assert_json_holds(&json["reads"][0]);
 }
 
-/// Checks a typical read, the most overdue one, and one of each other cause.
+/// Verifies the narratives for a typical stale read, the stalest read, and one read per remaining
+/// cause.
 fn assert_narratives_hold(sample: &GeneratedScenario, coverage: &mut Coverage) {
     let case = sample.case();
     let Ok((_, history)) = record_trial(case, 0) else {

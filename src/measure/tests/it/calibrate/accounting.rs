@@ -1,4 +1,5 @@
-//! Logs whose rates and times are known by construction, with what used to distort them.
+//! Regression tests for inputs that used to skew calibration. Each synthetic log has known rates
+//! and latencies.
 
 use edgelag_test_support::measurement_files::{line, log};
 use edgelag_test_support::phrases::assert_contains_all;
@@ -24,7 +25,8 @@ fn rejects_mostly_unreadable_log() {
     assert_contains_all(&error, &["18000 of", "line 2"]);
 }
 
-/// 330,000 requests in an hour, by the rule of Prometheus that a decrease is a restart.
+/// Prometheus treats any decrease as a counter reset, so this series represents 330,000 requests in
+/// one hour.
 #[test]
 fn counter_reset_loses_no_traffic() {
     let counts = [1, 61, 121, 181, 241, 301, 30].iter().enumerate();
@@ -44,7 +46,7 @@ fn counter_reset_loses_no_traffic() {
     assert_contains_all(&calibrate("query", &text), &["\"91.7/s\"", "1 restart"]);
 }
 
-/// 180 requests of 0 ms and 20 of 80 ms.
+/// The log is bimodal: 180 requests take 0 ms and 20 take 80 ms.
 #[test]
 fn service_time_keeps_ties_and_excludes_cache_hits() {
     let log = |hit: &str, miss: &str| -> String {
@@ -72,7 +74,7 @@ fn service_time_keeps_ties_and_excludes_cache_hits() {
     );
 }
 
-/// In 10 s, each of two edges has one hit and one miss a second.
+/// Two edges each serve one hit and one miss per second for 10 s.
 #[test]
 fn cdn_logs_keep_edge_locations() {
     let mut cloudfront = "#Version: 1.0\n#Fields: date time x-edge-location cs-method cs-uri-stem sc-status x-edge-result-type time-taken\n".to_owned();
@@ -110,7 +112,8 @@ fn cdn_logs_keep_edge_locations() {
     }
 }
 
-/// Cloudflare caches by host and path, so ten sites with one page each are like one with ten pages.
+/// Cloudflare's cache key includes both host and path, so ten hosts with one page each are
+/// equivalent to one host with ten pages.
 #[test]
 fn key_includes_host() {
     let fragment_with_ten = |field: &str| {

@@ -1,9 +1,12 @@
-//! The property of damaged files. If one line in ten is damaged, a file of any format is rejected,
-//! or:
+//! Tests that a corrupted measurement file can't silently skew calibration.
 //!
-//! - each line is read, or reported as skipped;
-//! - no rate changes by more than a fifth, unless there is a new warning;
-//! - the same holds for each operation's rate and each typical time, if the damage can be seen.
+//! With every tenth line corrupted, a file in any format must either be rejected or satisfy these
+//! properties:
+//!
+//! - Every line is parsed or reported as skipped.
+//! - Arrival rates stay within 20%, unless a new warning appears.
+//! - If the corruption is detectable, the same rule applies to per-operation rates and typical
+//!   latencies.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,27 +18,28 @@ use super::specimens::specimens;
 use super::try_calibrate;
 
 const MAX_CHANGE: f64 = 0.2;
-/// Rates are written with three digits.
+/// Extra relative tolerance, because fragments round rates to three significant digits.
 const ROUNDING_TOLERANCE: f64 = 0.005;
-/// One of this many lines is damaged.
+/// The distance between corrupted lines.
 const STRIDE: usize = 10;
 
 struct Corruption {
     name: &'static str,
     effect: Effect,
-    /// From a line with its end, and a number below [`STRIDE`] that varies the damage.
+    /// Corrupts one line, including its terminator. The second argument is a seed less than
+    /// `STRIDE`.
     apply: fn(&str, usize) -> String,
 }
 
 #[derive(Clone, Copy, PartialEq)]
 enum Effect {
-    /// Nothing of the line remains, so it cannot count as read.
+    /// Overwrites the whole line, so the parser must skip it.
     Destroys,
-    /// The line no longer looks like the others.
+    /// Leaves the line visibly malformed.
     Garbles,
-    /// Each line can still be valid.
+    /// Drops or duplicates the line, so every resulting line may still be valid.
     ChangesLines,
-    /// Only a comparison with other lines can show it.
+    /// Alters a number, which is detectable only by comparing lines.
     ChangesNumber,
 }
 
@@ -97,7 +101,7 @@ const CORRUPTIONS: [Corruption; 11] = [
     },
 ];
 
-/// Replaces the first digit of the `nth` number of a line. After the last number comes the first.
+/// Replaces the leading digit of the `nth` number in `line`. `nth` wraps around.
 fn replace_first_digit(line: &str, nth: usize, replace: fn(u8) -> String) -> String {
     let bytes = line.as_bytes();
     let starts_number =
@@ -111,7 +115,7 @@ fn replace_first_digit(line: &str, nth: usize, replace: fn(u8) -> String) -> Str
 }
 
 impl Corruption {
-    /// Damages the line with the index `first`, and each tenth after it.
+    /// Corrupts every tenth line of `text`, starting at index `first`.
     fn corrupt(&self, text: &str, first: usize) -> String {
         let mut lines: Vec<String> = text.split_inclusive('\n').map(str::to_owned).collect();
         for line in lines.iter_mut().skip(first).step_by(STRIDE) {
@@ -121,22 +125,22 @@ impl Corruption {
     }
 }
 
-/// What a user learns from a file. Numbers have the paths of their keys as names.
+/// The user-visible result of calibrating from one file. The maps are keyed by TOML path.
 #[derive(Default)]
 struct Calibration {
     lines: LineCount,
-    /// `None` if nothing in the file is of use.
+    /// The scenario fragment, or `None` if the file has no usable data.
     text: Option<String>,
     warnings: Vec<String>,
-    /// Per second, like `rates_of_operations`.
+    /// Arrival rates in requests per second. `operation_rates` uses the same unit.
     rates: BTreeMap<String, f64>,
     operation_rates: BTreeMap<String, f64>,
-    /// In nanoseconds.
+    /// Typical latencies in nanoseconds.
     typical_latencies: BTreeMap<String, f64>,
 }
 
 impl Calibration {
-    /// `None` if the file cannot be read.
+    /// Calibrates from `text`. Returns `None` if the file fails to parse.
     fn new(name: &str, text: &str) -> Option<Calibration> {
         let file = MeasurementFile::read(name, text.as_bytes(), ReadPurpose::Calibration).ok()?;
         let mut calibration = Calibration {
@@ -176,8 +180,8 @@ impl Calibration {
         }
     }
 
-    /// A warning that the intact file has, too, says nothing about the damage, even if its numbers
-    /// differ.
+    /// Returns whether the corruption triggered a warning that `intact` lacks. Warnings that differ
+    /// only in their numbers count as equal, since they don't alert the user to the corruption.
     fn has_new_warning(&self, intact: &Calibration) -> bool {
         let normalize = |warning: &String| warning.replace(|c: char| !c.is_alphabetic(), "");
         let baseline: BTreeSet<String> = intact.warnings.iter().map(normalize).collect();
@@ -191,7 +195,7 @@ fn number(value: &Value) -> f64 {
     value.clone().try_into().unwrap()
 }
 
-/// The median of a distribution of times, or the least time if that is all it has.
+/// Returns a latency distribution's median in nanoseconds, falling back to its minimum.
 fn typical_latency(value: &Value) -> Option<f64> {
     if let Some(text) = value.as_str() {
         let has_unit = text.ends_with('s');
@@ -212,7 +216,8 @@ fn typical_latency(value: &Value) -> Option<f64> {
     Some(low + progress * (high - low))
 }
 
-/// Describes the numbers that differ too much. One that is missing is 0.
+/// Describes each value that changed by more than the tolerance. A value missing from `after`
+/// counts as 0.
 fn excessive_changes(before: &BTreeMap<String, f64>, after: &BTreeMap<String, f64>) -> Vec<String> {
     let mut changes = Vec::new();
     for (name, before) in before {
@@ -224,7 +229,8 @@ fn excessive_changes(before: &BTreeMap<String, f64>, after: &BTreeMap<String, f6
     changes
 }
 
-/// How the account of the lines of a damaged `text` breaks the property.
+/// Checks that every line in the corrupted `text` was parsed or reported as skipped, and returns
+/// the violations.
 fn line_count_violations(text: &str, damaged: &Calibration, destroyed: usize) -> Vec<String> {
     let mut violations = Vec::new();
     let lines = &damaged.lines;
@@ -257,7 +263,7 @@ fn silent_changes(intact: &Calibration, damaged: &Calibration, effect: Effect) -
         let rates = &damaged.operation_rates;
         changes.extend(excessive_changes(&intact.operation_rates, rates));
 
-        // A time that is missing misleads nobody.
+        // Ignore omitted latencies, since they can't mislead the user.
         let mut latencies = intact.typical_latencies.clone();
         latencies.retain(|name, _| damaged.typical_latencies.contains_key(name));
         changes.extend(excessive_changes(&latencies, &damaged.typical_latencies));
@@ -299,13 +305,13 @@ fn corruption_is_harmless_or_reported() {
     assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
-/// Rejecting everything would obey the property, and so would a result in which the test finds
-/// nothing.
+/// Guards against a vacuous property test, which would pass if calibration rejected every file or
+/// the test extracted no values.
 #[test]
 fn log_with_junk_lines_still_calibrates() {
     let mut files_with_rates = 0;
     for (name, text) in specimens() {
-        // A JSON value of many lines is read as a whole, or not at all.
+        // Skip multiline JSON documents, since parsing them is all or nothing.
         let is_document = serde_json::from_str::<serde_json::Value>(&text).is_ok();
         if is_document || text.lines().count() < 50 {
             continue;

@@ -1,4 +1,5 @@
-//! Each format with times of 1 to 100 ms: their median is 50.5 ms, and 90% are below 90.5 ms.
+//! Tests calibration from each input format. The raw sample files hold latencies from 1 to 100 ms,
+//! so p50 is 50.5 ms and p90 is 90.5 ms.
 
 use indoc::indoc;
 
@@ -35,9 +36,9 @@ fn raw_samples_yield_expected_quantiles() {
     fragments.assert_eq(stored("calibrate/formats/samples_have_their_quantiles"));
 }
 
-/// Prometheus' response with the cumulative values of the buckets up to 10 ms, 100 ms and 1 s.
+/// Builds a Prometheus response from cumulative values for the 10 ms, 100 ms, and 1 s buckets.
 fn prometheus_histogram([to_10_ms, to_100_ms, all]: [&str; 3]) -> String {
-    // Sorted as text, as Prometheus does.
+    // Prometheus sorts bucket bounds lexicographically.
     let buckets = [
         ("+Inf", all),
         ("0.01", to_10_ms),
@@ -67,14 +68,14 @@ const OTLP_HISTOGRAM: &str = r#"
   }
 }]}]}]}"#;
 
-/// 50 samples up to 10 ms, 40 more up to 100 ms and 10 up to 1 s: p90 is exactly 100 ms, and half
-/// of the second bucket is 70%.
+/// The 10 ms, 100 ms, and 1 s buckets hold 50%, 40%, and 10% of the samples. That puts p90 at
+/// exactly 100 ms and p70 halfway through the second bucket.
 #[test]
 fn interpolates_within_histogram_buckets() {
     let counts = prometheus_histogram(["500", "900", "1000"]);
-    // `rate(…[5m])` has the same samples, divided by 300 s.
+    // `rate(…[5m])` reports the same counts divided by 300 s.
     let rates = prometheus_histogram(["1.6666666666666667", "3", "3.3333333333333335"]);
-    // Cumulative counts are exported again and again.
+    // Every OTLP export repeats the cumulative counts.
     let otlp = format!("{}\n", compact(OTLP_HISTOGRAM)).repeat(3);
 
     let mut fragments = Transcript::default();
@@ -106,7 +107,7 @@ const DASHBOARD: &str = r#""Time","p50","p99","requests"
 2,20 ms,2 s,10 req/s
 "#;
 
-/// With 1,200 and 400 requests a second.
+/// A dashboard export with decimal commas. The rows have 1,200 and 400 requests per second.
 const DASHBOARD_WITH_COMMAS: &str = "\
 Time;GET p50;GET 99th percentile;PUT p50;requests
 1;10,5 ms;1 s;7 ms;1,2K req/s
@@ -139,7 +140,7 @@ const PGBENCH_INTERVALS: &str = "\
 1800000005 100 7000000 0 20000 90000
 ";
 
-/// HdrHistogram's table of percentiles, with ten samples at each millisecond.
+/// Builds an HdrHistogram percentile table with ten samples per millisecond value.
 fn percentile_table() -> String {
     let mut table = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n".to_owned();
     for time in 1..=100 {
@@ -149,8 +150,8 @@ fn percentile_table() -> String {
     table
 }
 
-/// Files with percentiles become tables of percentiles. What a file cannot tell is missing, and
-/// said.
+/// Summary files produce percentile tables. If a file lacks a value, the fragment omits it and says
+/// so.
 #[test]
 fn summaries_yield_available_statistics() {
     let mut fragments = Transcript::default();

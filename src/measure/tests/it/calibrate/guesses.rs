@@ -1,4 +1,5 @@
-//! Files that can be read in two ways. The file decides, or the terminal says what was assumed.
+//! Tests ambiguous input. Calibration must either resolve the ambiguity from the file's contents or
+//! report its assumption.
 
 use serde_json::{Value, json};
 
@@ -8,7 +9,7 @@ use edgelag_test_support::phrases::assert_contains_all;
 
 use super::{calibrate, try_calibrate};
 
-/// The warnings of a calibration with these files, one in each line.
+/// Calibrates from the given file contents and returns the warnings, one per line.
 #[track_caller]
 fn warnings(texts: &[&str]) -> String {
     let read = |text: &&str| MeasurementFile::read("a", text.as_bytes(), ReadPurpose::Calibration);
@@ -23,7 +24,8 @@ fn warnings(texts: &[&str]) -> String {
         .join("\n")
 }
 
-/// 10 requests a second for 20 s, each with the fields that its number gives.
+/// Builds a 20 s access log with 10 requests per second. `extra_fields` maps a request's index to
+/// its trailing fields.
 fn log(extra_fields: impl Fn(usize) -> String) -> String {
     (0..200)
         .map(|index| line("10.0.0.1", 21, index / 10, &extra_fields(index)))
@@ -77,7 +79,8 @@ fn infers_decimal_separator_from_table() {
     }
 }
 
-/// A histogram with these labels and one count a minute, whose requests are all below `bound`.
+/// Builds Prometheus bucket series in which every request falls below `bound`. `counts` holds one
+/// sample per minute.
 fn histogram(labels: &Value, bound: &str, counts: &[usize]) -> [Value; 2] {
     let samples = counts.iter().enumerate();
     let values: Vec<Value> = samples
@@ -94,7 +97,8 @@ fn response(series: &[Value]) -> String {
     json!({ "data": { "resultType": "matrix", "result": series } }).to_string()
 }
 
-/// 100 requests a second. One of the summed counters restarts.
+/// The series sums several counters at 100 requests per second in total. When one counter resets,
+/// the sum drops only partway.
 #[test]
 fn handles_partial_reset_in_summed_counters() {
     for lost in [0, 10_000, 500_000, 1_000_000] {
@@ -153,7 +157,7 @@ fn warns_that_cloudfront_keys_omit_query() {
     }
 }
 
-/// 10 requests a second in each of these seconds.
+/// Builds an access log with 10 requests from `address` in each of the given seconds.
 fn requests(address: &str, seconds: impl Iterator<Item = usize>) -> String {
     seconds
         .map(|second| line(address, 21, second, "0.010").repeat(10))

@@ -1,9 +1,10 @@
-//! Files that are made to exhaust the machine, or to break the result.
+//! Tests malicious files crafted to exhaust resources or corrupt the output.
 
 use super::specimens::hdr_histogram;
 use super::{calibrate, try_calibrate};
 
-/// Each count of one byte takes 16 in memory, so each file would need at least 1 GiB.
+/// These files are decompression bombs. Each one-byte count expands to 16 bytes in memory, so every
+/// file would need at least 1 GiB.
 #[test]
 #[ignore = "slow"]
 fn small_histogram_log_cannot_exhaust_memory() {
@@ -22,7 +23,7 @@ fn small_histogram_log_cannot_exhaust_memory() {
     }
 }
 
-/// [`calibrate`] loads the result as a part of a scenario.
+/// Relies on `calibrate` to check that the fragment loads in a scenario.
 #[test]
 fn sanitizes_invisible_characters_in_names() {
     for hidden in ['\u{202e}', '\u{200b}', '\u{1b}', '\u{7f}', '\u{e0041}'] {

@@ -1,4 +1,4 @@
-//! Intact files of every format, for properties that must hold for all of them.
+//! Valid sample files in every format, shared by the property tests.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -11,10 +11,10 @@ use serde_json::{Value, json};
 
 use edgelag_test_support::measurement_files::{lines, samples};
 
-/// Seconds since 1970.
+/// The first timestamp, in seconds since the Unix epoch.
 const START: usize = 1_800_000_000;
 
-/// The name and the text of each file. A format with several layouts has one for each.
+/// Returns a `(name, contents)` pair for every layout of every format.
 pub(super) fn specimens() -> Vec<(&'static str, String)> {
     let mut files = samples();
     files.extend([
@@ -43,8 +43,8 @@ pub(super) fn specimens() -> Vec<(&'static str, String)> {
     files
 }
 
-/// Methods and edges repeat after numbers of lines that share no factor with ten, so that damage
-/// to each tenth line hits all alike.
+/// Returns the HTTP method for line `index`. The periods here (7) and in `edge` (3) are coprime to
+/// 10, so corrupting every tenth line affects all methods and edges evenly.
 fn method(index: usize) -> &'static str {
     if index % 7 < 2 { "PUT" } else { "GET" }
 }
@@ -96,7 +96,7 @@ fn cloudflare() -> String {
     })
 }
 
-/// A request of a user and its work in the store on each line.
+/// Builds OTLP traces. Each line holds a user request span and a child span for the store's work.
 fn traces() -> String {
     lines("", |index, time| {
         let start = (START + index) as u64 * 1_000_000_000;
@@ -115,7 +115,7 @@ fn traces() -> String {
     })
 }
 
-/// The temporality is 1 for the counts since the last export, and 2 for those since the start.
+/// Builds OTLP histogram exports. `temporality` is 1 for delta counts and 2 for cumulative counts.
 fn otlp_metrics(temporality: u8) -> String {
     lines("", |index, _| {
         let exports = if temporality == 1 { 1 } else { index + 1 };
@@ -131,7 +131,7 @@ fn otlp_metrics(temporality: u8) -> String {
     })
 }
 
-/// A range query of counters, with each sample on a line.
+/// Builds a Prometheus range query response with one counter sample per line.
 fn prometheus() -> String {
     let series = [("0.01", 600), ("0.1", 900), ("+Inf", 1000)].map(|(bound, count)| {
         let samples: Vec<String> = (1..=30)
@@ -164,7 +164,8 @@ fn panel() -> String {
     })
 }
 
-/// A histogram with three digits as text for a `.hlog`. Its `counts` are in the encoding V2.
+/// Encodes a histogram with three significant digits for a `.hlog` file. `counts` must already be
+/// V2-encoded.
 pub(super) fn hdr_histogram(counts: &[u8]) -> String {
     let mut encoder = ZlibEncoder::new(Vec::new(), Compression::fast());
     for field in [0x1c84_9313, counts.len() as u32, 0, 3] {
@@ -180,7 +181,8 @@ pub(super) fn hdr_histogram(counts: &[u8]) -> String {
     STANDARD.encode([header.as_flattened(), &packed].concat())
 }
 
-/// Intervals of 5 s, in which each of three tags has one sample of each time from 0 to 49 ms.
+/// Builds an HdrHistogram log with three tags and 5 s intervals. Each histogram has one sample per
+/// millisecond from 0 to 49.
 fn hdr_log() -> String {
     let histogram = hdr_histogram(&[2; 50]);
     lines("#[Histogram log format version 1.3]\n", |index, _| {
@@ -210,7 +212,7 @@ fn mtr_json() -> String {
     pretty_json(&json!({ "report": { "mtr": { "dst": "sin.example" }, "hubs": hubs } }))
 }
 
-/// Two runs in one file.
+/// Builds the concatenated output of two `ping` runs.
 fn pings() -> String {
     let mut text = String::new();
     for (host, millis, packets) in [("ams.example", 8, 20), ("sin.example", 160, 40)] {

@@ -1,4 +1,5 @@
-//! Variations of files, and what would make their numbers misleading.
+//! Tests file quirks, such as encodings, and measurement artifacts that could skew calibration,
+//! such as warm-up and saturation.
 
 use indoc::indoc;
 use snapbox::str;
@@ -10,7 +11,8 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 use super::calibrate;
 use super::specimens::specimens;
 
-/// A spreadsheet on Windows, a full disk, an editor that adds a byte order mark.
+/// Covers CRLF line endings from a Windows spreadsheet, a byte order mark from an editor, and
+/// truncation from a full disk.
 #[test]
 #[ignore = "slow"]
 fn tolerates_crlf_bom_and_truncation() {
@@ -35,7 +37,7 @@ fn fragment_or_error(name: &str, bytes: &[u8]) -> String {
     }
 }
 
-/// PowerShell writes UTF-16, and Excel a byte order mark.
+/// Users will run into these encodings: PowerShell writes UTF-16, and Excel adds a byte order mark.
 #[test]
 #[ignore = "slow"]
 fn encoding_does_not_affect_result() {
@@ -55,8 +57,8 @@ fn encoding_does_not_affect_result() {
     }
 }
 
-/// 200 transactions, of which the first 50 take 60 ms more. 10 a second, so the warm-up ends after
-/// 5 s.
+/// The first 50 of 200 transactions are about 60 ms slower. At 10 transactions per second, that
+/// makes a 5 s warm-up.
 #[test]
 fn excludes_warmup() {
     let mut log = String::new();
@@ -81,8 +83,9 @@ fn excludes_warmup() {
     assert_text(text, stored("calibrate/a_warm_up_is_left_out"));
 }
 
-/// Ten workers on a server that needs 10 ms for each request: the first waits for none, the tenth
-/// and all later ones for nine. Only the last one is fast, because the others have finished.
+/// Models ten closed-loop workers and a 10 ms service time. The first request doesn't queue, but
+/// from the tenth on, each waits behind nine others. Only the last is fast again, because the other
+/// workers have finished.
 #[test]
 fn rejects_saturated_server_latencies() {
     let mut text = "response-time,offset\n".to_owned();
@@ -107,7 +110,7 @@ cannot read file: no usable times or requests (format: hey)
     );
 }
 
-/// Why a file cannot be read.
+/// Returns the error message from calibrating `text`. Panics if calibration succeeds.
 #[track_caller]
 fn calibration_error(text: &str) -> String {
     super::try_calibrate("file", text)
@@ -115,7 +118,7 @@ fn calibration_error(text: &str) -> String {
         .to_string()
 }
 
-/// A Prometheus response with these labels and values.
+/// Builds a Prometheus instant query response from `(labels, value)` pairs.
 fn prometheus(series: &[(&str, &str)]) -> String {
     let series: Vec<String> = series
         .iter()
@@ -147,7 +150,7 @@ fn rejects_files_without_usable_data() {
     ));
 }
 
-/// Labels, names of locations and names of files are not trusted.
+/// Labels, location names, and file names are untrusted input, so the fragment must escape them.
 #[test]
 fn prevents_toml_injection() {
     let label = r#""method":"GET\n[limits]\nmemory = \"1kB\"\n#""#;
@@ -170,7 +173,8 @@ fn prevents_toml_injection() {
     }
 }
 
-/// Two hosts in Frankfurt, and a location that edgelag does not know.
+/// The two Frankfurt hosts must share one `[site.FRA]` table, and the unknown `dc-one` must be
+/// declared as a custom location.
 #[test]
 fn merges_hosts_and_declares_unknown_locations() {
     let series = [
@@ -191,7 +195,8 @@ fn merges_hosts_and_declares_unknown_locations() {
     );
 }
 
-/// A histogram of 10,000 times, of which 1,000 are below the bound `low`.
+/// Builds a 10,000-sample histogram with cumulative counts of 1,000 at `low` and `below_high` at
+/// `high`.
 fn two_buckets(name: &str, low: &str, high: &str, below_high: &str) -> String {
     let low = format!(r#"{name}"le":"{low}""#);
     let high = format!(r#"{name}"le":"{high}""#);
@@ -199,7 +204,8 @@ fn two_buckets(name: &str, low: &str, high: &str, below_high: &str) -> String {
     prometheus(&[(&low, "1000"), (&high, below_high), (&all, "10000")])
 }
 
-/// 20% are below 100 ms, the highest bound; then 99%.
+/// The highest finite bound is 100 ms. It covers 20% of the samples in the first two histograms and
+/// 99% in the third.
 #[test]
 fn overflow_bucket_yields_only_lower_bounds() {
     let name = r#""__name__":"http_request_duration_milliseconds_bucket","#;
@@ -223,7 +229,7 @@ cannot read file: no usable times or requests (format: Prometheus query)
     );
 }
 
-/// Versions of k6 before 0.31 do not write `expected_response`.
+/// k6 didn't emit `expected_response` until version 0.31.
 #[test]
 fn detects_k6_failures_by_status() {
     let text = indoc! {"
@@ -241,7 +247,8 @@ fn detects_k6_failures_by_status() {
     );
 }
 
-/// The connection takes 4 ms, and failed requests 1 ms.
+/// Subtracting the 4 ms connect time from the 24 ms latency leaves a 20 ms service time. The 1 ms
+/// failed requests don't count.
 #[test]
 fn subtracts_rtt_from_client_latency() {
     let text = lines(

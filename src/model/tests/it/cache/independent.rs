@@ -1,5 +1,5 @@
-//! Compares each hit with libcachesim (J. Yang and others,
-//! <https://github.com/1a1a11a/libCacheSim>), version 0.3.5 of the Python package.
+//! Differential test that compares every hit and miss against libCacheSim (J. Yang et al.,
+//! <https://github.com/1a1a11a/libCacheSim>), using version 0.3.5 of its Python package.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -8,16 +8,15 @@ use std::process::{Command, Stdio};
 use super::traces::{LARGE_OBJECTS, Request, Trace, traces};
 use super::{access, new_cache};
 
-/// Policies with the same name and the same definition in both programs.
+/// Policies that edgelag and libCacheSim name and define identically.
 const SHARED_POLICIES: [&str; 5] = ["fifo", "lru", "lfu", "sieve", "s3-fifo"];
 
-/// Known differences: S3-FIFO in libcachesim never stores objects as large as its small queue,
-/// which the paper does not state.
+/// Returns whether both implementations should agree on `policy` for `trace`. libCacheSim's S3-FIFO
+/// never admits an object as large as its small queue, a rule that isn't in the paper.
 fn is_comparable(policy: &str, trace: &str) -> bool {
     policy != "s3-fifo" || trace != LARGE_OBJECTS
 }
 
-/// Whether Python has libcachesim.
 fn is_libcachesim_installed() -> bool {
     let import = Command::new("python3")
         .args(["-c", "import libcachesim"])
@@ -70,7 +69,8 @@ fn hits_match_libcachesim() {
     assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
 }
 
-/// Finds the first difference between the hits of both programs.
+/// Replays `trace` and describes the first request, if any, where our cache disagrees with
+/// libCacheSim. `theirs` has a `1` per hit and a `0` per miss.
 fn first_mismatch(trace: &Trace, policy: &str, limit: u64, theirs: &str) -> Option<String> {
     let mut cache = new_cache(policy, limit);
     let ours: String = trace

@@ -1,4 +1,4 @@
-//! Eviction policies, compared with an independent program and with their invariants.
+//! Checks the eviction policies against their invariants and a reference implementation.
 
 mod independent;
 mod properties;
@@ -9,7 +9,7 @@ use edgelag_model::cache::{BoundedCache, Capacity, CapacityLimit, EvictionSpec, 
 
 use self::traces::Request;
 
-/// Parses the name of a policy, as a scenario does.
+/// Parses an eviction policy name the same way the scenario loader does.
 fn parse_eviction(text: &str) -> EvictionSpec {
     #[derive(serde::Deserialize)]
     struct Wrapper {
@@ -19,7 +19,7 @@ fn parse_eviction(text: &str) -> EvictionSpec {
     wrapper.eviction
 }
 
-/// An empty cache with a limit in bytes.
+/// Creates an empty cache that holds up to `limit` bytes.
 fn new_cache(policy: &str, limit: u64) -> BoundedCache {
     let capacity = Capacity {
         limit: CapacityLimit::Bytes(limit),
@@ -32,7 +32,7 @@ fn object(key: u32) -> Object {
     Object::new(NamespaceIx(0), KeyId(key))
 }
 
-/// Requests an object and stores it after a miss. Returns whether it was a hit.
+/// Looks up an object, inserting it on a miss. Returns `true` on a hit.
 fn access(cache: &mut BoundedCache, request: Request) -> bool {
     let object = object(request.key);
     let hit = cache.contains(object);

@@ -1,4 +1,4 @@
-//! Invariants of every eviction policy on every trace.
+//! Checks eviction policy invariants on the synthetic traces.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,14 +10,14 @@ use edgelag_model::cache::{BoundedCache, Capacity, CapacityLimit, EvictionSpec, 
 use super::traces::{Request, Trace, traces};
 use super::{access, new_cache, object, parse_eviction};
 
-/// The traces whose objects all have the same size.
+/// Returns the traces in which every object has size 1.
 fn unit_size_traces() -> impl Iterator<Item = Trace> {
     traces()
         .into_iter()
         .filter(|trace| trace.requests.iter().all(|request| request.size == 1))
 }
 
-/// The number of hits of a policy in a cache of this size.
+/// Replays `trace` through a cache of `limit` bytes and counts the hits.
 fn count_hits(trace: &Trace, policy: &str, limit: u64) -> usize {
     let mut cache = new_cache(policy, limit);
     trace
@@ -27,8 +27,8 @@ fn count_hits(trace: &Trace, policy: &str, limit: u64) -> usize {
         .count()
 }
 
-/// Stored objects minus evicted and removed objects equal the content of the cache, which never
-/// exceeds the limit.
+/// The cache must hold exactly the objects that were stored and not yet evicted or removed, and
+/// must never exceed its limit.
 #[test]
 fn content_equals_stored_minus_removed_objects() {
     for trace in traces() {
@@ -94,9 +94,9 @@ fn check_against_model(trace: &Trace, policy: &str, limit: CapacityLimit) {
     assert_eq!(cache.objects().count(), 0);
 }
 
-/// The stack property (R. L. Mattson and others, Evaluation techniques for storage hierarchies, IBM
-/// Systems Journal 9(2), 1970): for objects of one size, a larger LRU cache contains everything
-/// that a smaller one contains.
+/// Checks LRU's stack property: with equal-sized objects, a larger cache always holds a superset of
+/// a smaller cache's contents. See R. L. Mattson et al., "Evaluation techniques for storage
+/// hierarchies," IBM Systems Journal 9(2), 1970.
 #[test]
 fn lru_has_stack_property() {
     for trace in unit_size_traces() {
@@ -111,9 +111,9 @@ fn lru_has_stack_property() {
     }
 }
 
-/// MIN evicts the object whose next request is farthest in the future (L. A. Belady, A study of
-/// replacement algorithms for a virtual-storage computer, IBM Systems Journal 5(2), 1966). For
-/// objects of one size no policy has more hits.
+/// Belady's MIN evicts the object needed furthest in the future, which is optimal for equal-sized
+/// objects. See L. A. Belady, "A study of replacement algorithms for a virtual-storage computer,"
+/// IBM Systems Journal 5(2), 1966.
 #[test]
 fn no_policy_beats_belady() {
     for trace in unit_size_traces() {
@@ -138,7 +138,7 @@ fn belady_hits(trace: &Trace, limit: usize) -> usize {
         next_use[index] = seen.insert(*key, index).unwrap_or(usize::MAX);
     }
 
-    // Sorted by the time of the next request. Objects without one have unique values.
+    // Entries sort by next use. The key keeps objects that are never used again distinct.
     let mut cache: BTreeSet<(usize, u32)> = BTreeSet::new();
     let mut hits = 0;
     for (index, &Request { key, .. }) in trace.requests.iter().enumerate() {
@@ -152,7 +152,7 @@ fn belady_hits(trace: &Trace, limit: usize) -> usize {
     hits
 }
 
-/// A cache that is never full evicts nothing under any policy.
+/// No policy evicts until the cache is full, so only compulsory misses remain.
 #[test]
 fn large_cache_misses_each_object_once() {
     for trace in traces() {
@@ -169,7 +169,6 @@ fn large_cache_misses_each_object_once() {
     }
 }
 
-/// Objects larger than the cache are not stored and evict nothing.
 #[test]
 fn oversized_object_is_rejected_without_eviction() {
     for policy in EvictionSpec::ALL.map(EvictionSpec::name) {

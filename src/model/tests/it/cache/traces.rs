@@ -1,4 +1,4 @@
-//! Synthetic traces of requests.
+//! Synthetic request traces for the eviction tests.
 
 use std::collections::BTreeMap;
 
@@ -6,14 +6,14 @@ use rand::RngExt;
 
 use edgelag_base::{Rng, RngStream};
 
-/// A request for an object. Keys are numbered from 1, and sizes are in bytes.
+/// One cache access. Keys start at 1, and `size` is in bytes.
 #[derive(Clone, Copy)]
 pub(super) struct Request {
     pub(super) key: u32,
     pub(super) size: u64,
 }
 
-/// Requests for objects with sizes, and the cache limits to test.
+/// A request sequence and the cache capacities to test it with.
 pub(super) struct Trace {
     pub(super) name: &'static str,
     pub(super) requests: Vec<Request>,
@@ -23,10 +23,9 @@ pub(super) struct Trace {
 const REQUESTS: usize = 6_000;
 const UNIT_SIZE_LIMITS: [u64; 5] = [20, 37, 100, 256, 999];
 
-/// The trace with some objects as large as a cache, or larger.
+/// Names the trace in which some objects meet or exceed the cache capacity.
 pub(super) const LARGE_OBJECTS: &str = "large objects";
 
-/// All traces.
 pub(super) fn traces() -> Vec<Trace> {
     vec![
         unit_size_trace("zipf 0.6", |rng| zipf(rng, 0.6)),
@@ -48,7 +47,7 @@ pub(super) fn traces() -> Vec<Trace> {
     ]
 }
 
-/// A trace whose objects all have the size 1.
+/// Builds a trace from the keys that `draw` generates, giving every object size 1.
 fn unit_size_trace(name: &'static str, draw: fn(&mut Rng) -> Vec<u32>) -> Trace {
     let keys = draw(&mut rng(name));
     let requests = keys
@@ -66,7 +65,7 @@ fn rng(name: &str) -> Rng {
     RngStream::for_trial(2026, 0).named(name).rng()
 }
 
-/// Draws from 2,000 objects with Zipf popularity.
+/// Returns a Zipf sampler over 2,000 keys.
 fn zipf_sampler(alpha: f64) -> impl Fn(&mut Rng) -> u32 {
     let mut cumulative_weights: Vec<f64> = Vec::new();
     for rank in 1..=2_000 {
@@ -85,7 +84,7 @@ fn zipf(rng: &mut Rng, alpha: f64) -> Vec<u32> {
     (0..REQUESTS).map(|_| draw(rng)).collect()
 }
 
-/// Popular objects, interrupted by one long scan or by a repeated short one.
+/// Interleaves Zipf traffic with long one-time scans and short loops.
 fn scans_and_loops(rng: &mut Rng) -> Vec<u32> {
     let draw = zipf_sampler(0.9);
     let mut requests = Vec::new();
@@ -104,7 +103,7 @@ fn scans_and_loops(rng: &mut Rng) -> Vec<u32> {
     requests
 }
 
-/// Half of the requests are for objects that are requested only once.
+/// Generates an even mix of Zipf traffic and keys that are requested only once.
 fn one_hit_wonders(rng: &mut Rng) -> Vec<u32> {
     let draw = zipf_sampler(1.0);
     (0..REQUESTS as u32)
@@ -118,7 +117,7 @@ fn one_hit_wonders(rng: &mut Rng) -> Vec<u32> {
         .collect()
 }
 
-/// The popular objects change every thousand requests.
+/// Generates Zipf traffic whose hot set shifts every 1,000 requests.
 fn shifting_popularity(rng: &mut Rng) -> Vec<u32> {
     let draw = zipf_sampler(1.1);
     (0..REQUESTS as u32)
@@ -126,7 +125,8 @@ fn shifting_popularity(rng: &mut Rng) -> Vec<u32> {
         .collect()
 }
 
-/// Objects of 1 to 1,000 bytes, and a few of up to `most` bytes.
+/// Generates requests for objects of varying size. Most objects are 1 to 1,000 bytes, but about 2%
+/// range up to `max_size`.
 fn variable_size_requests(max_size: u64) -> Vec<Request> {
     let mut rng = rng("sizes");
     let draw = zipf_sampler(0.9);

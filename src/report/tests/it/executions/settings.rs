@@ -1,4 +1,5 @@
-//! Random scenarios that combine all settings. The general execution is the reference.
+//! Fuzzes partitioned execution with random combinations of all settings, using sequential
+//! execution as the reference.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,8 @@ use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
 use super::run;
 
-/// Adds to every second scenario the settings that only refine others. `None` if it stays as it is.
+/// Adds the settings that only refine other settings, with 50% probability. Returns `None` if
+/// nothing was added or the result is invalid.
 fn with_refinements(sample: &GeneratedScenario) -> Option<GeneratedScenario> {
     let mut fields = Vec::new();
     if sample.has("namespace.kv.token") && !sample.has("namespace.kv.token.covers") {
@@ -31,7 +33,8 @@ fn with_refinements(sample: &GeneratedScenario) -> Option<GeneratedScenario> {
     Some(sample.with(&fields.join(", "))).filter(GeneratedScenario::is_valid)
 }
 
-/// Calls `on_compared` with each scenario that was compared.
+/// Asserts that both executions agree on random scenarios, calling `on_compared` after each
+/// comparison.
 fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
     let mut with_fewer_events = 0;
     let mut partitioned_by_key = 0;
@@ -46,7 +49,8 @@ fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario
         with_fewer_events += usize::from(agreement == Agreement::PartitionedSavesEvents);
         partitioned_by_key += usize::from(case.needs_time_order() && case.key_groups(3) > 1);
 
-        // No scenario may break tables, charts and the page. They take much longer than trials.
+        // Smoke-test report generation on just 1 in 50 scenarios, since it is much slower than a
+        // trial.
         if sample.number("seed").is_multiple_of(50) {
             run(sample.scenario(), Execution::Partitioned, 1);
         }
@@ -59,8 +63,10 @@ fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario
     );
 }
 
-/// As [`assert_agreement`], with flows. They join all keys and need the order of time, so they
-/// would hide most shortcuts from the other scenarios.
+/// Runs the [`assert_agreement`] check on scenarios with flows.
+///
+/// Flows couple all keys and require events in time order. Mixing them into the other scenarios
+/// would disable most of the optimizations under test.
 fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
     let scenarios = Scenarios::all_settings()
         .always(Feature::Flows)
@@ -90,11 +96,11 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Generate
     );
 }
 
-/// As [`assert_agreement`], for weighted samples, which need longer times and more traffic. Hot
-/// reads depend on the state of caches, so any difference in that state would show.
+/// Runs the [`assert_agreement`] check with weighted sampling, which needs longer trials and more
+/// traffic. Hot reads depend on cache state, so they expose any divergence in it.
 fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
     let scenarios = Scenarios::read_heavy()
-        // Short trials with little traffic are rarely worth sampling.
+        // Sampling rarely pays off for short, low-traffic trials.
         .rates(800..=2_000)
         .replace("duration", one_of(["40s"]))
         .sometimes(Feature::Servers, 15)
@@ -107,7 +113,8 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Genera
         let Some(sampled) = full.sampled() else {
             return;
         };
-        // A load that a sample cannot follow must be rejected by all alike.
+        // Compare errors too: if sampling can't handle the load, every execution must reject it the
+        // same way.
         let trial_bytes = |execution, threads| {
             let trial = run_trial(sampled.case(), 0, execution, threads, &|_| true);
             trial.map(|trial| TrialResult { events: 0, ..trial }.to_bytes())
@@ -133,9 +140,11 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Genera
     );
 }
 
-/// As [`assert_agreement`], for the stores that the generator does not write: a preset, policies
-/// without settings, and a primary with service times of its own. Replicas that merge writes are
-/// here, too, because so many other settings rule them out that few random scenarios have them.
+/// Runs the [`assert_agreement`] check on stores that the generator never produces: a preset, bare
+/// policy names, and a primary with separate service times.
+///
+/// It also covers replicas that merge writes. Merging is incompatible with so many settings that
+/// random scenarios rarely include it.
 fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&GeneratedScenario)) {
     let stores = [
         "system = 'primary-backup'",
@@ -182,7 +191,7 @@ fn executions_agree_on_other_stores() {
     coverage.assert_complete();
 }
 
-/// Tracks which settings of the schema no scenario has used yet.
+/// Tracks the schema settings that no scenario has exercised yet.
 struct Coverage {
     schema: Value,
     missing: BTreeSet<String>,
@@ -237,7 +246,7 @@ impl Coverage {
     }
 }
 
-/// A new cache option fails here until the generator has it. This test runs no trials.
+/// Fails if the schema has a cache option that the generator never produces. Runs no trials.
 #[test]
 fn generator_covers_all_cache_options() {
     let mut coverage = Coverage::new();
@@ -253,7 +262,7 @@ fn generator_covers_all_cache_options() {
     coverage.assert_complete();
 }
 
-/// A new setting fails here until the generator has it.
+/// Also checks coverage, so adding a setting breaks this test until the generator produces it.
 #[test]
 #[ignore = "slow"]
 fn before_release_executions_agree_on_all_settings() {
@@ -265,7 +274,7 @@ fn before_release_executions_agree_on_all_settings() {
     coverage.assert_complete();
 }
 
-/// More of the same. Differences have been as rare as one in 8,000 scenarios.
+/// Uses a much larger sample, because past divergences affected as few as 1 in 8,000 scenarios.
 #[test]
 #[ignore = "slow"]
 fn before_release_executions_agree_on_rare_combinations() {
@@ -278,9 +287,11 @@ fn before_release_executions_agree_on_rare_samples() {
     assert_agreement_on_samples(3_000, |_| {});
 }
 
-/// Calls `found` with each key and each named value of a schema, as `Definition.key` or
-/// `Definition=value`. With a `value`, only with those that it has. `found` returns whether to
-/// visit what the key contains.
+/// Walks `schema`, calling `on_setting` for each key (`Definition.key`) and enum value
+/// (`Definition=value`).
+///
+/// If `value` is given, the walk covers only the settings it uses. The callback returns whether to
+/// descend into a key.
 fn visit(
     schema: &Value,
     name: &str,
@@ -347,8 +358,8 @@ fn visit(
     }
 }
 
-/// Definitions and keys of the schema that act before or after trials, or only spell something
-/// else.
+/// Schema definitions and keys that are exempt from coverage, because they take effect outside
+/// trials or are only syntactic sugar.
 const NOT_COMPARED: &[&str] = &[
     ".title",
     ".effort",

@@ -1,10 +1,10 @@
-//! The naive checker itself, on histories that are written by hand.
+//! Tests the naive checker against handwritten histories.
 
 use std::ops::Range;
 
 use edgelag_test_support::history_checker::{Op, ReportedCheck, is_linearizable, missed};
 
-/// An operation of a history that is written by hand.
+/// A read or write in a handwritten history.
 #[derive(Debug)]
 struct Access {
     is_write: bool,
@@ -28,7 +28,7 @@ fn write(version: u32, during: Range<u64>) -> Access {
     }
 }
 
-/// A history of one key, in which each operation has its own client.
+/// Builds a single-key history with a separate client for each operation.
 fn build_history(history: &[Access]) -> Vec<Op> {
     let mut ops = Vec::new();
     for access in history {
@@ -50,7 +50,7 @@ fn build_history(history: &[Access]) -> Vec<Op> {
     ops
 }
 
-/// Each of these has a valid order, such as write 1, read 1, write 2, read 2.
+/// Each history has a valid linearization, such as write 1, read 1, write 2, read 2.
 #[test]
 fn accepts_linearizable_histories() {
     let histories: [&[_]; 5] = [
@@ -85,8 +85,12 @@ fn accepts_linearizable_histories() {
     }
 }
 
-/// An old value after a newer one; the initial value after a completed write; a value before its
-/// write; two values that are each read before and after the other.
+/// The anomalies, in order:
+/// - A read returns an older value than the previous read.
+/// - A read returns the initial value after a write completes.
+/// - A read returns a value before its write starts.
+/// - Reads alternate between two values.
+/// - A read returns an overwritten value.
 #[test]
 fn rejects_non_linearizable_histories() {
     let histories: [&[_]; 5] = [
@@ -112,8 +116,8 @@ fn rejects_non_linearizable_histories() {
     }
 }
 
-/// A read of version 1 begins at 30. Version 3 has committed at 20 and version 2 at 30; version 4
-/// commits later.
+/// The read starts at 30 and returns version 1. It misses version 3 (committed at 20) and version 2
+/// (at 30) but not version 4 (at 31), so it is stale by 30 − 20 = 10.
 #[test]
 fn counts_missed_versions() {
     let ops = build_history(&[

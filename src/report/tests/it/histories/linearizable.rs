@@ -1,4 +1,5 @@
-//! Linearizability of policies, verified with exported histories, and guarantees of tokens.
+//! Uses exported histories to check which policies are linearizable and that tokens provide their
+//! session guarantees.
 
 use edgelag_test_support::generator::part::{SettingsStrategy, fields, one_of, set};
 use edgelag_test_support::generator::policy::{
@@ -9,7 +10,7 @@ use edgelag_test_support::history_checker::is_linearizable;
 
 use super::histories;
 
-/// Unique values and no deletions, as the checker requires.
+/// Operation mixes that satisfy the checker's preconditions: unique values and no deletes.
 const MIXES: &[&str] = &[
     "read = 0.7, write = 0.3",
     "read = 0.6, write = 0.2, update = 0.2",
@@ -18,9 +19,9 @@ const MIXES: &[&str] = &[
 
 fn linearizable_policy(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
-        // A single replica is linearizable under any policy.
+        // With only one replica, every policy is linearizable.
         return one_of([
-            // A replica that applies its own writes late is stale by design.
+            // `replay_lag` deliberately delays a replica's own writes, which causes stale reads.
             policy::multi_primary(context).without("replication.multi-primary.replay_lag"),
             policy::quorum(context),
             policy::consensus_with(context, &[Reads::Lease, Reads::Local, Reads::Log]),
@@ -37,10 +38,12 @@ fn linearizable_policy(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// One replica orders all operations of a key: the leader of a log while it has a lease or a
-/// majority, or the primary. With R and W above one half and blocking repair, a read stores its
-/// result at enough replicas that no later read misses it (Attiya, Bar-Noy, Dolev, J. ACM 42(1),
-/// 1995). Half of the histories have outages, so leaders are elected.
+/// A primary serializes all operations on a key, as does a consensus leader that holds a lease or a
+/// majority. Majority quorums with blocking read repair implement ABD: a read writes its result
+/// back to enough replicas that no later read can miss it (Attiya, Bar-Noy, and Dolev, J. ACM
+/// 42(1), 1995).
+///
+/// Half of the histories include outages to exercise leader election.
 #[test]
 #[ignore = "slow"]
 fn linearizable_policies_are_linearizable() {
@@ -65,7 +68,7 @@ fn linearizable_policies_are_linearizable() {
     );
 }
 
-/// The smallest majorities, with this kind of read repair.
+/// Generates a quorum policy with the given read repair mode, where R and W are bare majorities.
 fn majority_quorum(context: &Context, read_repair: &str) -> SettingsStrategy {
     let majority = context.replicas.len() / 2 + 1;
     let sizes = fields(&format!("r = {majority}, w = {majority}"));
@@ -73,7 +76,7 @@ fn majority_quorum(context: &Context, read_repair: &str) -> SettingsStrategy {
         .overridden_by(set("replication.quorum.read_repair", read_repair))
 }
 
-/// The number of these scenarios, out of 40, whose history is not linearizable.
+/// Runs 40 random scenarios under `policy` and counts the non-linearizable histories.
 fn count_violations(scenarios: &Scenarios, policy: PolicyStrategy) -> usize {
     let mut violations = 0;
     scenarios.clone().policies(&[policy]).check(40, |sample| {
@@ -83,8 +86,9 @@ fn count_violations(scenarios: &Scenarios, policy: PolicyStrategy) -> usize {
     violations
 }
 
-/// With R + W > N, only a write in progress can be seen by one read and missed by the next. Few
-/// random scenarios have such reads, so these have one key, slow writes and random replicas.
+/// With R + W > N, a violation requires one read to see an in-flight write that the next read
+/// misses. That race is rare, so the test provokes it with a single key, slow writes, and random
+/// replica selection.
 #[test]
 fn majorities_are_linearizable_only_with_blocking_read_repair() {
     let slow_writes = fields("write_request.exponential.mean = '1s'");
@@ -114,7 +118,7 @@ fn majorities_are_linearizable_only_with_blocking_read_repair() {
     assert_eq!(blocking_repair, 0);
 }
 
-/// Under each of these policies some read returns an older version than an earlier read.
+/// These policies all allow a read to return an older version than an earlier read did.
 #[test]
 #[ignore = "slow"]
 fn weak_policies_are_not_linearizable() {
@@ -141,8 +145,8 @@ fn weak_policies_are_not_linearizable() {
     }
 }
 
-/// A replica or cache answers a read with a token only if it has everything that the user has read
-/// or written.
+/// A replica or cache may serve a read that carries a token only once it has caught up with the
+/// user's earlier reads and writes.
 #[test]
 #[ignore = "slow"]
 fn tokens_guarantee_read_your_writes_and_monotonic_reads() {

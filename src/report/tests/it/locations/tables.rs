@@ -1,4 +1,4 @@
-//! Reads the tables of a run.
+//! Helpers that run a scenario and query its CSV output.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use edgelag_report::{Bundle, TABLES};
 use edgelag_sim::Execution;
 use edgelag_test_support::lab::load_with_file;
 
-/// A row by column name.
+/// A CSV row, indexed by column name.
 #[derive(Clone, Debug)]
 pub(crate) struct Row(BTreeMap<String, String>);
 
@@ -25,14 +25,14 @@ impl Row {
     }
 }
 
-/// The sum over the rows of the total, and that over the rows of single locations.
+/// Separate sums for the aggregate (`*`) rows and the per-location rows.
 #[derive(Default)]
 pub(super) struct Sums {
     pub(super) total: f64,
     pub(super) locations: f64,
 }
 
-/// The tables of a run by name.
+/// A run's CSV tables, keyed by file name.
 pub(crate) struct Tables(BTreeMap<String, Vec<u8>>);
 
 impl Tables {
@@ -41,7 +41,7 @@ impl Tables {
         Tables::with_file(text, "")
     }
 
-    /// The tables of a scenario that reads a file.
+    /// Runs a scenario that references an external file, using `contents` as that file's text.
     #[track_caller]
     pub(crate) fn with_file(text: &str, contents: &str) -> Tables {
         Tables::with_changes(text, contents, |_, _| {})
@@ -78,7 +78,8 @@ impl Tables {
         self.0.contains_key(name)
     }
 
-    /// A table without rows has no file.
+    /// Returns all rows in table `name`. Empty tables aren't written, so a missing file yields no
+    /// rows.
     pub(crate) fn all(&self, name: &str) -> Vec<Row> {
         assert!(TABLES.iter().any(|table| table.name == name), "{name}");
         let content = self.0.get(name).map_or(&[][..], Vec::as_slice);
@@ -89,14 +90,15 @@ impl Tables {
             .collect()
     }
 
-    /// The rows with this value in a column.
+    /// Returns the rows in table `name` whose `column` equals `value`.
     pub(crate) fn rows(&self, name: &str, column: &str, value: &str) -> Vec<Row> {
         let mut rows = self.all(name);
         rows.retain(|row| row.text(column) == value);
         rows
     }
 
-    /// Adds up a number of each row, separately for each text in the column `key`.
+    /// Sums `value` over the rows in table `name`, grouped by the `key` column. Skips per-phase
+    /// rows.
     pub(super) fn sums(
         &self,
         name: &str,

@@ -1,4 +1,4 @@
-//! Error messages for the capacity of caches.
+//! Tests the diagnostics for invalid cache capacities.
 
 use snapbox::str;
 
@@ -29,7 +29,8 @@ arrivals.poisson = "20/s"
 [site.edge]
 "#;
 
-/// The error messages for a site, and for the cache of the other namespace.
+/// Returns the load errors for `BASE` with `site` added to `[site.edge]` and `other` added to
+/// `[namespace.other]`.
 #[track_caller]
 fn errors(site: &str, other: &str) -> String {
     let text = format!("{}{site}\n", BASE.replace("OTHER", other));

@@ -1,4 +1,5 @@
-//! Warnings about scenarios whose results would mislead. Each has a counterpart without a warning.
+//! Tests the warnings for scenarios that would produce misleading results. Each warning is paired
+//! with a similar scenario that must not trigger it.
 
 use snapbox::str;
 
@@ -6,7 +7,7 @@ use edgelag_test_support::lab::load;
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 use edgelag_test_support::snapshot::assert_text;
 
-/// All warnings about a scenario, one in each line.
+/// Loads the scenario and returns its warnings, one per line.
 fn warnings(text: &ScenarioText) -> String {
     let warnings = load(&text.text()).warnings();
     warnings
@@ -32,8 +33,8 @@ fn slow_store_behind_ttl(ttl: &str) -> ScenarioText {
         )
 }
 
-/// Each of 100 keys is read twice a second through a TTL of 1 s, so one in three reads misses:
-/// 200/3 reads of 30 ms in a second are a load of 2.0.
+/// Each of the 100 keys gets 2 reads/s, so with a 1 s TTL, one read in three misses. The offered
+/// load is 200/3 misses/s × 30 ms = 2.0.
 #[test]
 fn warns_when_cache_misses_overload_servers() {
     assert_text(
@@ -46,7 +47,7 @@ offered load exceeds capacity: the load on the servers of origin is about 2.0, b
     assert!(!warns(&slow_store_behind_ttl("10s"), "offered load"));
 }
 
-/// Two `[site]` tables, the first of which names the only edge.
+/// Builds a scenario with two `[site]` tables. The first applies to the only edge location.
 fn two_sites(first: &str, second: &str) -> ScenarioText {
     scenario()
         .times("0s", "100s")
@@ -58,7 +59,7 @@ fn two_sites(first: &str, second: &str) -> ScenarioText {
         .table("site.second", second)
 }
 
-/// Property: two tables that set different parts of a location equal one table that sets both.
+/// Splitting a location's settings across two tables is equivalent to putting them all in one.
 #[test]
 fn site_tables_for_same_location_merge() {
     let parts = [
@@ -93,7 +94,7 @@ fn random_fault(rate: &str) -> ScenarioText {
         )
 }
 
-/// A trial of 10 minutes has 0.07 faults at a rate of ten a day, and four trials have 0.3.
+/// At 10 faults per day, a 10-minute trial averages 0.07 faults, or about 0.3 across four trials.
 #[test]
 fn warns_on_rare_faults() {
     assert_text(
@@ -119,7 +120,8 @@ fn clients_with_timeout(timeout: &str) -> ScenarioText {
         )
 }
 
-/// A cache serves the expired entry when its fetch has timed out.
+/// A cache falls back to an expired entry only after its fetch times out, which is too late for a
+/// client with a shorter timeout.
 #[test]
 fn warns_when_clients_time_out_before_caches() {
     assert_text(
@@ -170,7 +172,7 @@ fn limited_link(bandwidth: &str) -> ScenarioText {
         )
 }
 
-/// 100 values of 1 kB a second are 0.8 Mbit/s.
+/// The link needs 100 reads/s × 1 kB = 0.8 Mbit/s.
 #[test]
 fn warns_on_overloaded_link() {
     assert_text(
@@ -183,7 +185,8 @@ offered load exceeds capacity: the load on the link of edge is 2.00; its queue g
     assert!(!warns(&limited_link("1Mbit/s"), "the load on the link"));
 }
 
-/// 20 reads a second of one key, whose fetches take 100 ms. The namespace has these caches.
+/// Builds a scenario with the given cache settings, in which a single key gets 20 reads/s and each
+/// fetch takes 100 ms.
 fn slow_fetches(caches: &str) -> ScenarioText {
     scenario()
         .times("0s", "100s")
@@ -197,7 +200,8 @@ fn slow_fetches(caches: &str) -> ScenarioText {
         )
 }
 
-/// The reads need twice as much time as there is. Without coalescing they do not wait.
+/// Coalescing serializes reads of an uncacheable key, for an offered load of 20 reads/s × 100 ms =
+/// 2.0. With coalescing off, the reads don't queue.
 #[test]
 fn warns_when_coalescing_serializes_reads() {
     let text = |rules: &str| slow_fetches(&format!("cache.edge = {{ {rules} }}"));
@@ -220,7 +224,7 @@ reads of the same key of `store` wait for one another in edge: the edge cache do
     assert!(!warns(&text("ttl = '1s'"), "wait for one another"));
 }
 
-/// No key exists, and "not found" is not stored.
+/// Without negative caching, reads of a missing key can't share a fetch.
 #[test]
 fn warns_when_coalescing_serializes_missing_key_reads() {
     let missing_key = |rules: &str| {
@@ -248,7 +252,7 @@ reads of the same key of `store` wait for one another in edge: the edge cache do
     ));
 }
 
-/// Without entries of its own, the edge cache passes all reads on.
+/// With a zero TTL, the edge cache forwards every read to the upper tier.
 #[test]
 fn warns_when_upper_tier_serializes_reads() {
     let upper = |edge_ttl: &str| {
@@ -279,9 +283,9 @@ fn service_time(time: &str) -> ScenarioText {
         )
 }
 
-/// p50 and p99 allow each mean above 0.49 · 12 + 0.01 · 80 ms. That of the log-normal distribution
-/// through both is 17 ms. With a p90 of 500 ms, it is 12 · exp(σ² / 2) = 830 ms for σ = ln(500
-/// / 12) / 1.2816, and nothing limits the tail.
+/// A p50 of 12 ms and a p99 of 80 ms only bound the mean from below, at 0.49 · 12 + 0.01 · 80 ms.
+/// The log-normal fit has a mean of 17 ms. With a p90 of 500 ms instead, the tail is unconstrained,
+/// and the fit has σ = ln(500/12) / 1.2816 and a mean of 12 · exp(σ²/2) = 830 ms.
 #[test]
 fn warns_when_percentiles_underdetermine_distribution() {
     assert_text(

@@ -1,4 +1,5 @@
-//! `{ choose = …, from = […] }`. Expected cases are listed by hand.
+//! Tests that `{ choose = …, from = […] }` expands into one case per combination. The expected
+//! cases were enumerated by hand.
 
 use edgelag_model::case::Case;
 use edgelag_test_support::lab::{load, load_with};
@@ -8,10 +9,10 @@ use super::load_errors;
 
 const TWO_OF_FOUR: &str = "{ choose = 2, from = ['SIN', 'FRA', 'GRU', 'NRT'] }";
 
-/// Its primary is in Washington (IAD).
+/// A base scenario with the primary pinned to Washington (IAD).
 const POSTGRES: &str = "extends = 'cards/postgres-async.toml'\n\
                         namespace.kv.replication.primary-backup.primary = 'IAD'\n";
-/// Its policy names no replica.
+/// A base scenario whose replication policy doesn't refer to any specific replica.
 const DYNAMODB: &str = "extends = 'cards/dynamodb-mrec.toml'\n";
 
 fn replicas(case: &Case) -> String {
@@ -20,7 +21,7 @@ fn replicas(case: &Case) -> String {
     names.join(" ")
 }
 
-/// AWS has 20 built-in regions, and Japan has four cities.
+/// The built-in locations include 20 AWS regions and four Japanese cities.
 #[test]
 fn providers_and_territories_expand_to_locations() {
     let cases =
@@ -51,7 +52,8 @@ fn combinations_expand_in_list_order() {
         assert_eq!(actual, expected);
         assert_eq!(scenario.cases[1].label, "replicas=[SIN,GRU]");
 
-        // Results folders and `why` load the merged text again.
+        // The merged TOML must round-trip, because it's reloaded from results directories and by
+        // `why`.
         assert_eq!(load(&scenario.merged_toml).cases.len(), expected.len());
         let extracted = scenario.single_case(4);
         let case = extracted.load_with(&[], &|_| Err(String::new())).unwrap();
@@ -77,7 +79,8 @@ fn plus_adds_primary_to_every_combination() {
     assert_eq!(actual, ["IAD FRA", "IAD SIN"]);
 }
 
-/// 30 of 60 have 1.2e17 combinations, and 50 of 100 have 1e29, so building them would never end.
+/// C(60, 30) ≈ 1.2e17 and C(100, 50) ≈ 1e29, so the loader would hang if it enumerated the
+/// combinations before checking the limit.
 #[test]
 fn rejects_too_many_combinations_up_front() {
     for (choose, count) in [(30, "118264581564861424"), (50, "more than 9e18")] {

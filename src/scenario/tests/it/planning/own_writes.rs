@@ -1,4 +1,5 @@
-//! Users who read their own writes, and guarantees that no operation tests.
+//! Tests flows that read back their own writes, and checks that a session guarantee counts only the
+//! operations that exercise it.
 
 use indoc::indoc;
 
@@ -9,12 +10,13 @@ use edgelag_test_support::lab::{first_history, load, rows, run};
 
 use super::FOUR_CITIES;
 
-/// Four of six locations read from a replica. A write and its response travel as far as the copy
-/// for the replica does. The replica stores it in 1.75 ms, and the read takes 1 ms. So a reload
-/// after 20 ms misses the write if the replay takes more than 19.25 ms. The preset's log-normal
-/// replay (median 10 ms, σ = 1) does that with probability 1 − Φ(ln 1.925) = 0.26, which gives at
-/// most 0.17 in all. In London and Tokyo, the detour of the read leaves the replica a few
-/// milliseconds more.
+/// Four of the six locations read from a replica. The write's response and its replication message
+/// travel the same distance, so network delay cancels out. Storing the write takes 1.75 ms and the
+/// read takes 1 ms, so a read-back after 20 ms is stale if replay takes over 19.25 ms.
+///
+/// The preset's replay lag is log-normal (median 10 ms, σ = 1), so that happens with probability 1
+/// − Φ(ln 1.925) = 0.26, or 0.17 across all locations. This is an upper bound: reads from London
+/// and Tokyo take a detour that gives the replica a few extra milliseconds.
 #[test]
 #[ignore = "slow"]
 fn one_in_six_local_read_backs_is_stale() {
@@ -37,13 +39,13 @@ fn one_in_six_local_read_backs_is_stale() {
     assert_eq!(with_token.missed_own_writes().value, 0.0);
 }
 
-/// Users who write, and then read the key with these settings.
+/// Builds a scenario in which users write a key and then read it back with `read_options`.
 fn with_read_back(read_options: &str) -> String {
     let steps = format!("steps = [{{ write = 'kv' }}, {{ read = 'kv', {read_options} }}]");
     FOUR_CITIES.replace(r#"namespace = "kv""#, &steps) + "arrivals.poisson = '5/s'\n"
 }
 
-/// Messages take no time, so each write is followed at once by its read-back.
+/// With zero network latency, each read-back directly follows its write in the history.
 #[test]
 fn read_back_location_respects_stickiness() {
     for sticky in [true, false] {
@@ -64,7 +66,8 @@ fn read_back_location_respects_stickiness() {
     }
 }
 
-/// A purge arrives long before the read-back, also at a cache that only read-backs fill.
+/// The purge lands well before the read-back, and must reach even a cache that only read-backs
+/// populate.
 #[test]
 fn purge_reaches_read_back_caches() {
     let cache = "cache.edge = { ttl = '1h', purge = { by = 'key', delay = '10ms' } }\nkeys.count";
@@ -77,7 +80,7 @@ fn purge_reaches_read_back_caches() {
     }
 }
 
-/// Nothing is written, so no operation can violate anything.
+/// A read-only workload can't violate any session guarantee.
 #[test]
 fn unexercised_guarantee_has_no_row() {
     let text = format!("{FOUR_CITIES}reads = '100/s'\nsessions.users = 12");
@@ -86,7 +89,8 @@ fn unexercised_guarantee_has_no_row() {
     assert!(!metrics.iter().any(|name| name.ends_with("_violations")));
 }
 
-/// Whether `earlier` lets `later` test a guarantee, from the table in the guide.
+/// Returns whether `earlier` makes it possible for `later` to violate `guarantee`, per the table in
+/// the guide.
 fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
     let precedes = earlier.client == later.client
         && earlier.status() == Status::Done
@@ -105,7 +109,8 @@ fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
         }
 }
 
-/// Each operation is compared with all earlier ones. No violation is outside the tests.
+/// Checks the counters against a brute-force comparison of each operation with all earlier ones.
+/// Every violation must come from an operation that exercises the guarantee.
 #[test]
 #[ignore = "slow"]
 fn counts_only_operations_that_exercise_guarantee() {

@@ -1,4 +1,5 @@
-//! Peaks of traffic. Expected counts are areas of rectangles and trapezoids, found by hand.
+//! Tests for traffic peaks. The expected counts come from integrating the piecewise linear rate by
+//! hand.
 
 use indoc::{formatdoc, indoc};
 
@@ -10,7 +11,7 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use super::{FOUR_CITIES, assert_close, load_errors};
 
-/// Rises from 10 s to 20 s, stays at five times the traffic, and falls from 40 s to 50 s.
+/// A peak that ramps up from 10 s to 20 s, holds at 5x traffic, and ramps down from 40 s to 50 s.
 const SALE: &str = indoc! {"
 
     [peak.sale]
@@ -20,22 +21,24 @@ const SALE: &str = indoc! {"
     factor = 5
 "};
 
-/// The mean factor of [`SALE`] in each 5 s of a minute.
+/// The mean traffic multiplier under [`SALE`] for each 5 s bucket of the 60 s trial.
 const FACTORS: [f64; 12] = [1.0, 1.0, 2.0, 4.0, 5.0, 5.0, 5.0, 5.0, 4.0, 2.0, 1.0, 1.0];
 
 fn case_with(traffic: &str) -> Case {
     load(&format!("{FOUR_CITIES}{traffic}")).cases.remove(0)
 }
 
-/// Asserts that a count is within four standard deviations of a Poisson distribution.
+/// Asserts that a Poisson-distributed `count` is within four standard deviations of its mean,
+/// `expected`.
 #[track_caller]
 fn assert_poisson(count: usize, expected: f64) {
     let deviation = (count as f64 - expected).abs();
     assert!(deviation <= 4.0 * expected.sqrt(), "{count} for {expected}");
 }
 
-/// Asserts the operations that start in each 5 s of a trial, of which a quarter are writes, and
-/// that the case expects as many in all.
+/// Runs `traffic` under `SALE` and checks the operation count in each 5 s bucket against
+/// `expected`. Also asserts that a quarter of the operations are writes and that the case predicts
+/// the same total.
 #[track_caller]
 fn assert_counts(traffic: &str, expected: [f64; 12]) {
     let case = case_with(&format!("{traffic}{SALE}"));
@@ -66,7 +69,7 @@ fn peak_multiplies_steady_traffic() {
     );
 }
 
-/// Bursts fill every second slice. The peak starts in the middle of the second burst.
+/// The bursts fill every other bucket, and the peak starts with the second burst.
 #[test]
 fn peak_multiplies_bursts() {
     let bursts = "arrivals.bursts = { at = ['0s', '10s', '20s', '30s', '40s', '50s'], \
@@ -79,8 +82,8 @@ fn peak_multiplies_bursts() {
     assert_counts(bursts, expected);
 }
 
-/// At midnight UTC, only Singapore (7 h of local solar time) and Tokyo (9 h) are awake. They have
-/// twice their mean rate.
+/// At midnight UTC, only Singapore (07:00 local solar time) and Tokyo (09:00) are active. Both run
+/// at twice their mean rate, so the total is unchanged.
 #[test]
 fn peak_multiplies_diurnal_traffic() {
     let mut weights = [0; 24];
@@ -92,8 +95,8 @@ fn peak_multiplies_diurnal_traffic() {
     assert_counts(&traffic, FACTORS.map(|factor| 2_000.0 * factor));
 }
 
-/// The bursts last from 0 to 8 s, 20 to 28 s and 40 to 48 s. The peak covers the last 3 s of the
-/// second one and the first 5 s of the third one.
+/// The bursts span 0–8 s, 20–28 s, and 40–48 s. The peak overlaps the second burst by 3 s and the
+/// third by 5 s.
 #[test]
 fn peak_can_start_mid_burst() {
     let case = case_with(indoc! {"
@@ -108,7 +111,7 @@ fn peak_can_start_mid_burst() {
     assert_poisson(history.records.len(), expected);
 }
 
-/// The duration cuts the peak halfway up its ramp, where the factor is 3.
+/// The trial ends halfway through the ramp-up, when the multiplier has reached 3.
 #[test]
 fn trial_end_truncates_peak() {
     let case = case_with(&format!(
@@ -147,8 +150,8 @@ fn sequential_and_partitioned_execution_agree() {
     assert!(partitioned.to_bytes() == sequential.to_bytes());
 }
 
-/// One server with 2 ms for each request has a load of 0.24 at 120 requests/s. The mean of the
-/// trial is 0.72, and the peak has 1.2, with 100 writes/s.
+/// At the baseline 120 requests/s, one server with a 2 ms service time has a load of 0.24. The load
+/// averages 0.72 over the trial but hits 1.2 at the peak, when writes reach 100/s.
 #[test]
 fn load_and_limits_are_checked_at_peak() {
     let site = indoc! {"

@@ -1,4 +1,5 @@
-//! `reads`, `writes` and the other total rates. All expected rates follow from the text by hand.
+//! Tests the total-rate keys, such as `reads` and `writes`. The expected rates were computed by
+//! hand from the TOML.
 
 use indoc::formatdoc;
 
@@ -13,7 +14,8 @@ use super::{FOUR_CITIES, assert_close, load_errors};
 const TOTALS: &str = "reads = '300/s'\nwrites = '100/s'\n";
 const ARRIVALS: &str = "arrivals.poisson = '10/s'\nmix = { read = 0.5, update = 0.5 }\n";
 
-/// Asserts the total rate of each kind of operations. Those that are not listed must have none.
+/// Asserts the total rate for each operation kind. Kinds missing from `expected` must have a rate
+/// of zero.
 #[track_caller]
 fn assert_rates(case: &Case, expected: &[(OpKind, f64)]) {
     for kind in OpKind::ALL {
@@ -67,7 +69,9 @@ fn totals_and_arrivals_produce_identical_trials() {
     }
 }
 
-/// The last case of `base` with these keys of the users, for each way to set them.
+/// Overrides `keys` in `base`'s `client.users` table through each mechanism: `extends`, settings, a
+/// sweep, and variants. Returns each scenario's last case twice, once extracted with `single_case`
+/// and once as loaded.
 fn cases_with_overrides(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
     let mut table = String::new();
     let mut paths = String::new();
@@ -132,7 +136,8 @@ fn invalid_total_rates_are_reported() {
     messages.assert_eq(stored("planning/mistakes_in_total_rates"));
 }
 
-/// One key of the other form would drop the inherited operations that it says nothing about.
+/// Switching between `arrivals` and total rates with a single key would silently drop the inherited
+/// operations that the key doesn't cover.
 #[test]
 fn rejects_override_that_drops_operations() {
     for (inherited, override_key) in [

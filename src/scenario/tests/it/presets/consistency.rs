@@ -1,9 +1,9 @@
-//! Presets of strongly consistent systems have no stale reads, and those of their weaker modes do.
+//! Checks that strongly consistent presets never serve stale reads, and that their weaker modes do.
 
 use super::{find, load, run_preset};
 
-/// Outages as TOML in which up to four replicas of a preset are down in turn. Each returns without
-/// the writes that it has missed.
+/// Returns TOML faults that take down up to four of the preset's replicas, one at a time. Each
+/// replica comes back without the writes it missed.
 fn rolling_outages(preset: &str) -> String {
     let case = &load(find(preset), &[]).cases[0];
     let mut outages = Vec::new();
@@ -16,7 +16,7 @@ fn rolling_outages(preset: &str) -> String {
     outages.join(", ")
 }
 
-/// Strong consistency: no read misses a write that was acknowledged before the read began.
+/// Under strong consistency, a read sees every write that was acknowledged before the read started.
 #[test]
 fn strongly_consistent_presets_are_never_stale() {
     let strong = [
@@ -39,7 +39,8 @@ fn strongly_consistent_presets_are_never_stale() {
     }
 }
 
-/// The weaker modes of the same systems have stale reads, so the previous test can detect them.
+/// Serves as a control for the strong consistency test by showing that stale reads are detected in
+/// weaker modes.
 #[test]
 #[ignore = "slow"]
 fn weakly_consistent_presets_are_stale() {

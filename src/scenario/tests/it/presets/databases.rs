@@ -1,4 +1,4 @@
-//! Presets of replicated databases, held against statements of their sources.
+//! Checks the replicated database presets against their published sources.
 
 use indoc::formatdoc;
 
@@ -6,10 +6,11 @@ use edgelag_test_support::lab::{self, CaseResult};
 
 use super::run_preset;
 
-/// Users who read each of their writes back at once.
+/// A setting that makes users read back every write immediately.
 const READ_BACK: &str = "client.users.steps=[{ write = 'kv' }, { read = 'kv' }]";
 
-/// The results of a system under a workload with a network of its own, next to the first replica.
+/// Runs `system` under a custom workload that defines its own network and puts all clients at
+/// `location`.
 fn run_custom_workload(system: &str, location: &str) -> CaseResult {
     let workload = formatdoc! {"
         trials = 2
@@ -25,8 +26,8 @@ fn run_custom_workload(system: &str, location: &str) -> CaseResult {
         .expect("the system has a case")
 }
 
-/// Microsoft, consistency levels: a write reaches three of four replicas, and an eventual read asks
-/// any one. So some read-backs are stale, but at most one in four.
+/// Per Microsoft's consistency level docs, a write reaches three of four replicas, and an eventual
+/// read queries any one of the four. Some read-backs are therefore stale, but no more than 25%.
 #[test]
 fn cosmos_eventual_reads_can_be_stale_in_region() {
     let result = run_preset("cosmos-eventual", &[READ_BACK]);
@@ -35,8 +36,9 @@ fn cosmos_eventual_reads_can_be_stale_in_region() {
     assert!(stale > 0.0 && stale <= 0.25, "{stale}");
 }
 
-/// The same page: reads take 4 ms or less at p50. That is the time of the service, so it stays when
-/// the clients are replaced. The median of 6,000 reads has a standard error of 0.03 ms.
+/// Microsoft's consistency level docs put median read latency at 4 ms or less. That's server-side
+/// time, so it must carry over to other clients. With 6,000 reads, the median has a standard error
+/// of 0.03 ms.
 #[test]
 fn cosmos_read_latency_applies_to_any_workload() {
     for level in ["eventual", "session", "strong"] {
@@ -47,8 +49,8 @@ fn cosmos_read_latency_applies_to_any_workload() {
     }
 }
 
-/// A backup lags by less than 1 s for 85% of the writes, so half of them reach the backup in
-/// Frankfurt only after 0.5 s. The network alone would take 0.05 s.
+/// Replication lag is under 1 s for 85% of writes, which puts the median for the Frankfurt backup
+/// near 0.5 s. Network delay alone would be 0.05 s.
 #[test]
 fn primary_backup_lag_applies_to_any_workload() {
     let result = run_custom_workload("primary-backup", "FRA");
@@ -57,8 +59,8 @@ fn primary_backup_lag_applies_to_any_workload() {
     assert!((0.4..0.7).contains(&seconds), "{seconds} s");
 }
 
-/// A witness of Spanner serves no reads. The nearest other replica is more than 1,000 km from
-/// Iowa, which takes light in fibre 10 ms there and back.
+/// The Iowa replica is a witness, so local reads must go elsewhere. The next closest replica is
+/// over 1,000 km away, a round trip of at least 10 ms in fiber.
 #[test]
 fn spanner_witness_serves_no_reads() {
     let settings = ["trials=1", "client.users.at='gcp:us-central1'"];
@@ -68,17 +70,18 @@ fn spanner_witness_serves_no_reads() {
     assert!(millis > 10.0, "{millis} ms");
 }
 
-/// The leader is down for all 30 s of the measurement, and writes fail until another one leads. The
-/// ranges are those of the timers, less up to 1 s, for which a write can wait.
+/// The leader is down for the entire 30 s measurement window, and writes fail until a new leader
+/// takes over. Each expected range comes from the system's timers, minus up to 1 s that a write can
+/// wait before timing out.
 #[test]
 #[ignore = "slow"]
 fn leader_failover_matches_published_timers() {
     let systems = [
-        // All groups have leaders when the leases of 10 s have ended.
+        // Every group has a leader once the 10 s leases expire.
         ("spanner", "gcp:us-east4", 4.0..10.0),
-        // Six missed heartbeats of 500 ms, and up to as much again.
+        // Failover takes six missed 500 ms heartbeats, plus up to another 3 s.
         ("yugabytedb-follower", "aws:us-east-2", 2.0..6.0),
-        // syncLimit is 10 s. The mean of eight elections has a standard error of 0.5 s.
+        // `syncLimit` is 10 s. Averaging eight elections gives a standard error of 0.5 s.
         ("zookeeper", "IAD", 7.0..12.0),
         ("zookeeper-sync", "IAD", 7.0..12.0),
     ];
@@ -101,8 +104,8 @@ fn leader_failover_matches_published_timers() {
     }
 }
 
-/// A follower of ZooKeeper closes its connections when the leader has been silent for syncLimit,
-/// 10 s. So it serves no older data, although it is cut off for 40 s.
+/// A ZooKeeper follower drops its connections if it hasn't heard from the leader within `syncLimit`
+/// (10 s). That caps staleness at 10 s, even in a 40 s partition.
 #[test]
 fn partitioned_zookeeper_follower_stops_serving() {
     let settings = [

@@ -1,15 +1,15 @@
-//! Presets of DNS and replicated SQLite, held against statements of their sources.
+//! Checks the DNS and replicated SQLite presets against their published sources.
 
 use edgelag_test_support::lab::{self, CaseResult};
 
-/// Runs a preset with the keys of `changes`.
+/// Runs `preset` with the TOML in `overrides` applied on top.
 fn run(preset: &str, overrides: &str) -> CaseResult {
     lab::run(&format!("extends = 'cards/{preset}.toml'\n{overrides}"))
 }
 
-/// BIND serves expired records only if configured. Five minutes into an outage of the zone, all
-/// records have expired. Only reads of the last 5 of these 20 s can succeed: they may still be
-/// waiting at the end of the trial, where every fault ends.
+/// By default, BIND doesn't serve expired records, and every record has expired five minutes into a
+/// zone outage. Only reads in the last 5 s of the 20 s window can succeed, because they may still
+/// be pending when the trial ends and all faults clear.
 #[test]
 fn dns_fails_after_ttl_during_zone_outage() {
     let result = run(
@@ -26,9 +26,9 @@ fn dns_fails_after_ttl_during_zone_outage() {
     assert!(availability < 0.25, "{availability}");
 }
 
-/// A client keeps a record for its own maximum of 5 s, or for what remains of the resolver's 30 s.
-/// With 5 reads a second, about one in 25 misses. If the 5 s counted from the query to the zone,
-/// five in six would.
+/// The client caches a record for its 5 s maximum TTL or the rest of the resolver's 30 s TTL,
+/// whichever is shorter. At 5 reads/s, about 1 read in 25 misses. If the 5 s were measured from the
+/// resolver's zone query, 5 in 6 would miss.
 #[test]
 fn dns_client_with_short_max_ttl_still_hits() {
     let result = run(
@@ -47,15 +47,15 @@ fn dns_client_with_short_max_ttl_still_hits() {
         "#,
     );
 
-    // A cycle of 30.2 s has 151 reads and six misses.
+    // Each 30.2 s cycle averages 151 reads, six of which miss.
     let hit_ratio = result.metric("edge", "hit_ratio", "rate").value;
     assert!((hit_ratio - 145.0 / 151.0).abs() < 0.005, "{hit_ratio}");
     let max_staleness = result.read("staleness", "max").value;
     assert!(max_staleness < 30.1, "{max_staleness} s");
 }
 
-/// On the Scaler plan, a commit waits for up to 25 ms: 12.5 ms on
-/// average, with a standard deviation of 7.2 ms. For 720 writes that is ± 0.27 ms.
+/// Turso's Scaler plan delays each commit by up to 25 ms (mean 12.5 ms, standard deviation 7.2 ms).
+/// Over 720 writes, the standard error is 0.27 ms.
 #[test]
 fn turso_batches_commits() {
     let result = run(
@@ -70,8 +70,9 @@ fn turso_batches_commits() {
     assert!((mean - 12.5).abs() < 4.0 * 0.27, "{mean} ms");
 }
 
-/// The "confirm lag" from a primary in eastern North America (blog.cloudflare.com,
-/// d1-read-replication-beta). The cities of the regions are assumed, hence a tolerance of 10%.
+/// The expected values are Cloudflare's "confirm lag" for a primary in eastern North America
+/// (blog.cloudflare.com, d1-read-replication-beta). The tolerance is 10% because we had to guess a
+/// city for each region.
 #[test]
 fn d1_lag_matches_cloudflare_measurements() {
     for (city, published) in [("SJC", 45.0), ("LHR", 55.0), ("WAW", 67.0)] {

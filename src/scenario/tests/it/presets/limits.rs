@@ -1,4 +1,5 @@
-//! Published limits of systems: a scenario beyond them is warned of and not ranked.
+//! Tests for published system limits. A scenario that exceeds one gets a warning and is excluded
+//! from ranking.
 
 use indoc::{formatdoc, indoc};
 
@@ -7,7 +8,8 @@ use edgelag_test_support::cards;
 use edgelag_test_support::fixtures::workloads::PREFERENCES;
 use edgelag_test_support::lab::{load, load_with, load_with_file};
 
-/// The warnings about limits for the workload on a system, with other keys.
+/// Returns the limit warnings for the `PREFERENCES` workload on `system`, with `keys` replacing the
+/// default key count.
 fn limit_warnings(system: &str, keys: &str) -> Vec<String> {
     let text = PREFERENCES.replace("count = 50_000", keys);
     let settings = [format!("sweep.system = ['{system}', 'dynamo-quorum']")];
@@ -19,7 +21,7 @@ fn limit_warnings(system: &str, keys: &str) -> Vec<String> {
         .collect()
 }
 
-/// Each warning names the value, the limit, the source and the system.
+/// The warning must include the offending value, the limit, its source, and the system name.
 #[test]
 fn warns_when_total_size_exceeds_limit() {
     assert_eq!(
@@ -37,7 +39,7 @@ fn warns_when_value_size_exceeds_limit() {
     assert!(warnings[0].contains("values of 500 kB; the limit is 400 KiB"));
 }
 
-/// The writes arrive at each of two locations.
+/// The rate applies at each of two locations, so 51/s adds up to 102 writes/s.
 #[test]
 fn warns_when_write_rate_exceeds_limit() {
     let violations_at = |rate: &str| {
@@ -65,8 +67,8 @@ fn warns_when_key_count_exceeds_limit() {
     );
 }
 
-/// A sweep to a TTL of 5 s once passed a threshold without a word; the minimum of Workers KV is 30
-/// s.
+/// Regression test: a sweep point with a 5 s TTL used to pass a threshold with no warning, even
+/// though Workers KV requires at least 30 s.
 #[test]
 fn warns_on_ttl_below_minimum() {
     let text = indoc! {r#"
@@ -83,7 +85,7 @@ fn warns_on_ttl_below_minimum() {
     );
 }
 
-/// The warnings of a scenario about limits, without their source.
+/// Returns the scenario's limit warnings, stripped of their common prefix and source citation.
 fn limit_violations(scenario: &scenario::Scenario) -> Vec<String> {
     let mut violations = Vec::new();
     for warning in scenario.warnings() {
@@ -122,7 +124,8 @@ fn warns_on_expiry_below_minimum() {
         ["too short an expiry in 100% of the writes; the minimum is 1m"]
     );
     assert!(expiry_violations("{ uniform = { min = '60s', max = '1h' } }").is_empty());
-    // Shorter than 60 s are 1 - exp(-0.1) = 9.5% with a mean of 10 min, and 0.07% with one day.
+    // The fraction of expiries under 60 s is 1 - exp(-0.1) = 9.5% for a 10-minute mean, but only
+    // 0.07% for a one-day mean.
     assert_eq!(expiry_violations("{ exponential.mean = '10min' }").len(), 1);
     assert!(expiry_violations("{ exponential.mean = '1d' }").is_empty());
 }
@@ -140,7 +143,7 @@ fn trace_violations(ttl: u32, expires: u32) -> Vec<String> {
     limit_violations(&load_with_file(text, &rows))
 }
 
-/// A single row with a TTL or an expiry that the service would reject is enough.
+/// The warning fires if even one row has a TTL or expiry that the service would reject.
 #[test]
 fn trace_rows_are_checked_against_minimums() {
     assert!(trace_violations(30, 60).is_empty());

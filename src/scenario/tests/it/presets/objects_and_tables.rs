@@ -1,4 +1,4 @@
-//! Presets of Durable Objects, Cassandra, and DynamoDB, checked against their sources.
+//! Checks the Durable Objects, Cassandra, and DynamoDB presets against their published sources.
 
 use indoc::indoc;
 
@@ -7,8 +7,9 @@ use edgelag_test_support::lab;
 
 use super::{find, load, run_preset};
 
-/// Cloudflare, data location: an object is created near its first user. So with all operations at
-/// home, a read in a city that has objects takes 1 ms of work and no long-distance hop.
+/// Per Cloudflare's data location docs, an object is created near its first user. When users access
+/// only their home keys, a read in a city that hosts objects costs 1 ms of service time and no WAN
+/// hop.
 #[test]
 fn durable_object_is_placed_near_user() {
     let settings = [
@@ -35,9 +36,9 @@ fn durable_object_availability(object_count: u32) -> f64 {
     result.availability("read").value
 }
 
-/// Cloudflare, limits: each object serves about 1,000 requests a second, and a namespace can have
-/// any number of objects. Of 40,000 reads, the share that one object serves has a standard
-/// deviation of 0.25 × 0.5%.
+/// Per Cloudflare's limits page, one object handles about 1,000 requests/s, but a namespace can
+/// hold any number of objects. A single object therefore serves 25% of the 40,000 reads, with a
+/// standard deviation of 0.25 × 0.5%.
 #[test]
 fn durable_object_throughput_limit_is_per_object() {
     let availability = durable_object_availability(1);
@@ -45,7 +46,8 @@ fn durable_object_throughput_limit_is_per_object() {
     assert_eq!(durable_object_availability(100), 1.0);
 }
 
-/// Cloudflare, SQLite in Durable Objects: three of five followers have each acknowledged write.
+/// Per Cloudflare's "SQLite in Durable Objects," every acknowledged write is stored on three of
+/// five followers.
 #[test]
 fn durable_object_writes_survive_disk_loss() {
     for fault in [
@@ -59,9 +61,10 @@ fn durable_object_writes_survive_disk_loss() {
     }
 }
 
-/// Cassandra, dynamo.adoc: a read asks only as many replicas as it needs, and one more if it is
-/// slow. A request takes 0.1 ms × e^(1.35² / 2) on average, with a coefficient of variation of 2.3.
-/// So the work for 60,000 reads is known to 1%, and speculative retries add 1% at most.
+/// Per Cassandra's `dynamo.adoc`, a read queries only the required number of replicas, plus one
+/// more if the response is slow. Mean service time is 0.1 ms × e^(1.35² / 2), with a coefficient of
+/// variation of 2.3. Total busy time over 60,000 reads thus has a 1% standard error, and
+/// speculative retries add at most 1%.
 #[test]
 #[ignore = "slow"]
 fn cassandra_queries_only_required_replicas() {
@@ -92,7 +95,8 @@ fn cassandra_queries_only_required_replicas() {
     }
 }
 
-/// cassandra.yaml: 5 s for reads, 2 s for writes. Tables retry speculatively at p99.
+/// The default timeouts in `cassandra.yaml` are 5 s for reads and 2 s for writes. Tables default to
+/// speculative retry at p99.
 #[test]
 fn cassandra_uses_default_timeouts_and_retries() {
     let seconds = |count: u64| Some(Duration::from_secs(count));
@@ -111,7 +115,8 @@ fn cassandra_uses_default_timeouts_and_retries() {
     }
 }
 
-/// The timeouts of a system apply unless the workload's own file has others, and stay with it.
+/// A system's timeouts apply unless the workload file overrides them. They don't carry over when
+/// the workload switches to another system.
 #[test]
 fn timeouts_follow_selected_system() {
     let seconds = |count: u64| Some(Duration::from_secs(count));
@@ -142,7 +147,8 @@ fn timeouts_follow_selected_system() {
     }
 }
 
-/// The share of about 20,000 writes that a read in the same region misses after this time.
+/// Simulates about 20,000 writes and returns the fraction missed by a same-region read issued
+/// `delay` later.
 fn missed_write_fraction(name: &str, delay: &str, extra_settings: &[&str]) -> f64 {
     let clients = format!(
         "client={{ users = {{ at = 'aws:us-east-1', arrivals.poisson = '50/s', \
@@ -159,8 +165,9 @@ fn missed_write_fraction(name: &str, delay: &str, extra_settings: &[&str]) -> f6
     result.missed_own_writes().value
 }
 
-/// A. DeBrie measured these shares, with 5,000 reads each. The tolerance is four standard errors of
-/// the simulated share. A region of a global table is assumed to behave like a table.
+/// The expected stale rates come from A. DeBrie's measurements of 5,000 reads each. The tolerance
+/// is four standard errors of the simulated rate. We assume that each region of a global table
+/// behaves like a standalone table.
 #[test]
 #[ignore = "slow"]
 fn dynamodb_in_region_stale_rate_matches_measurements() {
@@ -179,8 +186,8 @@ fn dynamodb_in_region_stale_rate_matches_measurements() {
     }
 }
 
-/// AWS, read consistency: a strongly consistent read reflects all earlier successful writes. The
-/// heads of the presets name these settings.
+/// Per AWS's read consistency docs, a strongly consistent read reflects all prior successful
+/// writes. The settings below come from the presets' header comments.
 #[test]
 #[ignore = "slow"]
 fn dynamodb_strongly_consistent_reads_are_fresh() {

@@ -1,5 +1,5 @@
-//! Presets of databases on servers of one's own, held against what their sources say about
-//! capacity, failovers and read concerns.
+//! Checks the self-hosted database presets against their published capacity, failover times, and
+//! read concern behavior.
 
 use indoc::formatdoc;
 
@@ -7,7 +7,8 @@ use edgelag_test_support::lab::{self, CaseResult};
 
 use super::{find, load, run_preset};
 
-/// Whether `check` warns of overload if a preset gets this many reads a second at one location.
+/// Returns whether `check` reports an overload when `preset` receives `rate` reads per second at
+/// `location`.
 fn is_overloaded(preset: &str, location: &str, rate: u32) -> bool {
     let at = format!("client.users.at=['{location}']");
     let arrivals = format!("client.users.arrivals.poisson='{rate}/s'");
@@ -25,9 +26,11 @@ fn is_overloaded(preset: &str, location: &str, rate: u32) -> bool {
         .any(|warning| warning.starts_with("offered load exceeds capacity"))
 }
 
-/// redis/docs, benchmarks: one thread executes 72,000 commands a second. PostgreSQL has two vCPUs
-/// and reads in 0.46 ms on average, so 4,400 a second; CockroachDB has eight and takes 1.05 ms, so
-/// 7,600.
+/// The expected capacities are:
+///
+/// - Redis: 72,000 commands/s on one thread (redis/docs, benchmarks).
+/// - PostgreSQL: 4,400 reads/s, from two vCPUs at a mean of 0.46 ms per read.
+/// - CockroachDB: 7,600 reads/s, from eight vCPUs at 1.05 ms per read.
 #[test]
 fn throughput_is_cpu_bound() {
     for (preset, location, sustainable_rate, overload_rate) in [
@@ -45,7 +48,7 @@ fn throughput_is_cpu_bound() {
     }
 }
 
-/// The mean time in seconds without an answered write after the loss of the leader, in 200
+/// Returns how many seconds writes are unavailable after `leader` goes down, averaged over 200
 /// trials.
 fn mean_failover_secs(preset: &str, leader: &str) -> f64 {
     let outage =
@@ -63,19 +66,20 @@ fn mean_failover_secs(preset: &str, leader: &str) -> f64 {
         "duration=45s",
     ];
 
-    // Downtime has the longest election, whereas failed requests are a mean.
+    // Derive the mean from failed requests, because the downtime metric reports the longest
+    // election.
     run_preset(preset, &settings)
         .write("failed_requests", "per_incident")
         .value
         / 10.0
 }
 
-/// MongoDB notices the loss after 10 s, and has a new primary within 12 s in the median.
-/// CockroachDB has a new leaseholder after 2.5 to 6.2 s. The lease of Patroni lasts 30 s from a
-/// renewal that was up to 10 s ago, and a promotion takes some seconds.
+/// MongoDB detects the failure after 10 s, and its median failover time is at most 12 s.
+/// CockroachDB picks a new leaseholder in 2.5 to 6.2 s. Patroni's 30 s lease was last renewed up to
+/// 10 s before the failure, and promotion adds a few seconds.
 ///
-/// The first of two times that are uniform in T to 2 T has the density 1.41 / T at its median. So
-/// the median of 200 failovers of MongoDB has the standard error 0.21 s.
+/// The minimum of two uniform draws from T to 2T has density 1.41 / T at its median, so the median
+/// of 200 MongoDB failovers has a standard error of 0.21 s.
 #[test]
 #[ignore = "slow"]
 fn failover_times_match_published_values() {
@@ -89,7 +93,8 @@ fn failover_times_match_published_values() {
     }
 }
 
-/// `mongodb-nearest` with three voting members that are 200 ms apart, and reads at a secondary.
+/// Runs `mongodb-nearest` with three voting members, a 200 ms RTT between them, and all reads going
+/// to a secondary.
 fn run_mongodb_secondary(setting: &str) -> CaseResult {
     lab::run(&formatdoc! {"
         extends = 'cards/mongodb-nearest.toml'
@@ -112,13 +117,13 @@ fn run_mongodb_secondary(setting: &str) -> CaseResult {
     "})
 }
 
-/// A secondary has a write 100 ms before its commit, and learns of the commit 100 ms after it. Each
-/// key is written once a second, so 1 − e⁻⁰·¹ = 9.5% of the reads fall into either time. MongoDB
-/// 8.3 had no stale read and 14% early ones with "local", and 8.3 ± 0.8% stale ones with
-/// "majority".
+/// A secondary receives a write 100 ms before it commits and learns of the commit 100 ms afterward.
+/// With one write per key per second, each window catches 1 − exp(−0.1) = 9.5% of reads. For
+/// comparison, MongoDB 8.3 returned no stale reads and 14% uncommitted reads with read concern
+/// "local", and 8.3 ± 0.8% stale reads with "majority".
 ///
-/// 28,800 reads of 9,600 writes give a standard error of 0.2 points. The range allows four of them,
-/// and 0.4 points for the time of storing.
+/// With 28,800 reads and 9,600 writes, the standard error is 0.2 percentage points. The tolerance
+/// is four standard errors, plus 0.4 points for storage latency.
 #[test]
 fn mongodb_secondary_serves_applied_writes() {
     let expected_range = 0.083..0.107;

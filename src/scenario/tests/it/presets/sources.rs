@@ -1,4 +1,4 @@
-//! Each preset says when it was checked, and where each value of its system comes from.
+//! Checks that every preset records its verification date and the provenance of each system value.
 
 use edgelag_scenario::{Preset, Provenance, preset_system_values, presets};
 
@@ -32,7 +32,7 @@ fn every_system_value_has_provenance() {
     );
 }
 
-/// The numbers of the sources that comments cite, with their brackets.
+/// Extracts the citation markers, such as `[1]`, from the TOML comments in `text`.
 fn citations(text: &str) -> Vec<String> {
     let mut markers = Vec::new();
     for (_, comment) in text.lines().filter_map(|line| line.split_once("# ")) {
@@ -55,7 +55,7 @@ fn lists_source(preset: &Preset, source: &str) -> bool {
         .any(|line| line.trim_start_matches(['#', ' ']).starts_with(source))
 }
 
-/// In the list, a source begins its line.
+/// A source counts as listed if its marker starts a line in the preset's header comment.
 #[test]
 fn each_cited_source_is_listed() {
     let mut unlisted = Vec::new();

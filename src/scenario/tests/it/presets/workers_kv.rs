@@ -1,5 +1,6 @@
-//! Workers KV and KV Instant match the values that Cloudflare publishes. Unless a test names
-//! another source, it is blog.cloudflare.com/workers-kv-instant, 2026-10-01.
+//! Checks the Workers KV and KV Instant presets against Cloudflare's published numbers. Expected
+//! values come from blog.cloudflare.com/workers-kv-instant (2026-10-01) unless a test cites another
+//! source.
 
 use indoc::indoc;
 
@@ -8,14 +9,16 @@ use edgelag_test_support::lab::{self, CaseResult};
 
 use super::run_preset;
 
-/// Only writes, of so many keys that hardly any is rejected: 48,000 in all trials.
+/// A write-only workload with 48,000 writes across all trials, spread over enough keys that almost
+/// none are rejected.
 const WRITE_ONLY: [&str; 3] = [
     "namespace.kv.keys={ count = 100_000 }",
     "client.users.arrivals={ poisson = '2/s' }",
     "client.users.mix={ write = 1 }",
 ];
 
-/// Asserts that a time is within 20% of the published one, the tolerance of the cards.
+/// Asserts that `seconds` is within 20% of the published time. The preset cards use the same
+/// tolerance.
 #[track_caller]
 fn assert_near(label: &str, seconds: f64, published_ms: f64) {
     let deviation = seconds * 1e3 / published_ms - 1.0;
@@ -33,7 +36,7 @@ fn run_first(scenario: &Scenario) -> CaseResult {
     lab::run_all(scenario).remove(0)
 }
 
-/// Median and p90 are from blog.cloudflare.com/faster-workers-kv, 2024-09-26.
+/// The p50 and p90 values come from blog.cloudflare.com/faster-workers-kv (2024-09-26).
 #[test]
 #[ignore = "slow"]
 fn read_latency_matches_published_percentiles() {
@@ -43,7 +46,7 @@ fn read_latency_matches_published_percentiles() {
     }
 }
 
-/// developers.cloudflare.com/changelog, 2025-08-22.
+/// The expected values come from developers.cloudflare.com/changelog (2025-08-22).
 #[test]
 fn emea_and_asia_reads_match_published_percentiles() {
     let cities = "client.users.at=['LHR', 'FRA', 'MAD', 'JNB', 'DXB', 'BOM', 'SIN', 'HKG', 'NRT']";
@@ -53,7 +56,8 @@ fn emea_and_asia_reads_match_published_percentiles() {
     }
 }
 
-/// With long TTLs and no writes, nearly all reads are hits. Their p99 once was 27 ms.
+/// A long TTL and a read-only mix make nearly every read a cache hit. Regression test: the p99 for
+/// hits used to be only 27 ms.
 #[test]
 fn cache_hits_match_published_tail_latency() {
     let settings = ["trials=2", "ttl=24h", "client.users.mix={ read = 1 }"];
@@ -63,8 +67,8 @@ fn cache_hits_match_published_tail_latency() {
     assert_near("p99", read_latency(&result, "p99"), 160.0);
 }
 
-/// The time of a hit belongs to the system. So it also applies to another workload, whose hits once
-/// took no time.
+/// Hit latency is a property of the system, so it must carry over to any workload. Regression test:
+/// hits used to be instantaneous under a custom workload.
 #[test]
 fn hit_latency_applies_to_custom_workload() {
     let text = indoc! {"
@@ -80,14 +84,15 @@ fn hit_latency_applies_to_custom_workload() {
     assert_near("p99", read_latency(&result, "p99"), 160.0);
 }
 
-/// A client's location need not be one of the preset's edges.
+/// Hit latency also applies to clients outside the preset's edge locations.
 #[test]
 fn hit_latency_applies_in_any_city() {
     let result = run_preset("workers-kv", &["client.users.at=['CDG']"]);
     assert_near("p50", read_latency(&result, "p50"), 1.0);
 }
 
-/// A write that waits for all stores shows when they have it: the p95 is below 1 s, the p99 4.38 s.
+/// With `ack=all`, write latency measures the time to reach every store. Cloudflare reports under 1
+/// s at p95 and 4.38 s at p99.
 #[test]
 fn writes_reach_all_stores_in_published_time() {
     let mut settings = WRITE_ONLY.to_vec();
@@ -98,8 +103,9 @@ fn writes_reach_all_stores_in_published_time() {
     assert_near("p99", result.write("latency", "p99").value, 4_380.0);
 }
 
-/// One application reports 200 to 350 ms (github.com/Holojerm/frontier-terminal, 2026-11). No city
-/// is more than a factor of 2.5 outside of this range. Frankfurt once had 3.5 ms.
+/// One application reports put latencies of 200 to 350 ms (github.com/Holojerm/frontier-terminal,
+/// 2026-11). Each city's median must be within a factor of 2.5 of that range. Regression test: a
+/// put from Frankfurt used to take 3.5 ms.
 #[test]
 fn put_latency_is_plausible_in_each_city() {
     for city in ["FRA", "LHR", "IAD", "SJC", "SYD"] {
@@ -114,7 +120,8 @@ fn put_latency_is_plausible_in_each_city() {
     }
 }
 
-/// The quota leaves about 4,000 writes in all trials, of which 40 are slower than the p99.
+/// The write quota admits about 4,000 writes across all trials, which leaves 40 samples above the
+/// p99.
 #[test]
 #[ignore = "slow"]
 fn instant_propagation_matches_published_times() {

@@ -1,5 +1,5 @@
-//! Logs of CloudFront and Cloudflare as traces. The logs are made up, in the documented formats,
-//! and the expected operations are read from them by hand.
+//! Tests replaying CloudFront and Cloudflare logs as traces. The logs are synthetic but follow the
+//! documented formats, and the expected operations were derived by hand.
 
 use indoc::formatdoc;
 
@@ -23,7 +23,8 @@ fn load(log: &str, top_level: &str, trace_options: &str) -> Result<Scenario, Str
     try_load(&text, log)
 }
 
-/// Each operation as `milliseconds location kind key`, in order of time.
+/// Replays `log` and returns its operations in time order, each formatted as
+/// `milliseconds location kind key`.
 fn replay(log: &str) -> Vec<String> {
     let scenario = load(log, "", "").unwrap();
     let case = &scenario.cases[0];
@@ -62,7 +63,8 @@ fn cloudflare_line(time: &str, colo: &str, uri: &str) -> String {
     )
 }
 
-/// Six reads of two keys, three in each location. The second read of a key in a location is a hit.
+/// Only the first read of a key at each location misses, so three of the six reads reach the
+/// origin.
 #[test]
 fn cloudfront_log_preserves_locations() {
     let mut log = CLOUDFRONT_HEADER.to_owned();
@@ -93,7 +95,8 @@ fn cloudfront_log_preserves_locations() {
     assert_eq!(result.origin_fraction().value, 0.5);
 }
 
-/// Each edge server delivers a file of its own, and the fields of a distribution can change.
+/// Each edge server delivers a separate log file, and a CloudFront distribution's field list can
+/// change between files.
 #[test]
 fn concatenated_cloudfront_logs_are_sorted() {
     let log = [
@@ -107,7 +110,7 @@ fn concatenated_cloudfront_logs_are_sorted() {
     assert_eq!(replay(&log.concat()), expected);
 }
 
-/// 1767607200 is 2026-01-05T10:00:00Z, by `date`.
+/// Unix time 1767607200 is 2026-01-05T10:00:00Z (verified with `date`).
 #[test]
 fn parses_all_cloudflare_timestamp_formats() {
     for [earlier, later] in [
@@ -191,7 +194,8 @@ fn rejects_invalid_logs() {
     assert!(error.contains("remove `columns` and `header`"), "{error}");
 }
 
-/// One line in ten is cut, at each possible length. All lines are replayed or counted as bad.
+/// Truncates every tenth line, trying each possible length. Every line must be either replayed or
+/// counted as bad.
 #[test]
 #[ignore = "slow"]
 fn corrupt_log_accounts_for_every_line() {

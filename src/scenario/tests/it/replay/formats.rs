@@ -1,5 +1,5 @@
-//! Trace formats of other tools. Each is read, or refused with a helpful message. No rows are lost
-//! silently.
+//! Tests that traces from other tools either load or fail with a helpful message, and never lose
+//! rows silently.
 
 use indoc::{formatdoc, indoc};
 use snapbox::{IntoData, str};
@@ -8,7 +8,8 @@ use edgelag_scenario::Scenario;
 use edgelag_test_support::lab::{first_history, try_load};
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-/// Loads clients that replay `trace` with further settings.
+/// Loads a scenario that replays `trace`. `options` extends the `trace` table, and `preamble` adds
+/// top-level settings.
 fn load(options: &str, trace: &str, preamble: &str) -> Result<Scenario, String> {
     let text = formatdoc! {r#"
         {preamble}
@@ -27,7 +28,7 @@ fn load(options: &str, trace: &str, preamble: &str) -> Result<Scenario, String> 
     try_load(&text, trace)
 }
 
-/// Start times in milliseconds with the numbers of keys.
+/// Returns the sorted `(start time in ms, kind, key ID)` tuples for the first trial.
 fn replayed_ops(scenario: &Scenario) -> Vec<(u64, &'static str, u32)> {
     let history = first_history(&scenario.cases[0]);
     let records = history.records.iter();
@@ -44,21 +45,22 @@ fn replayed_ops(scenario: &Scenario) -> Vec<(u64, &'static str, u32)> {
     ops
 }
 
-/// Asserts the whole message for a trace with more settings.
+/// Asserts that loading `trace` with `options` fails with the `expected` message.
 #[track_caller]
 fn assert_rejected(options: &str, trace: &str, expected: impl IntoData) {
     let error = load(options, trace, "").expect_err("it is no trace");
     assert_text(error, expected);
 }
 
-/// The first lines of a cache trace by Twitter: time, key, sizes, client, operation, TTL.
+/// Rows in Twitter's cache trace format: time, key, key size, value size, client, operation, and
+/// TTL.
 const TWITTER: &str = indoc! {"
     0,a,47,96,12,get,0
     0,b,47,205,31,set,86400
     1,a,47,96,12,gets,0
 "};
 
-/// The first line is a row and must not be read as column names.
+/// The loader must not mistake the first data row for a header.
 #[test]
 fn headerless_trace_requires_column_numbers() {
     let columns = "columns = { time = 1, key = 2, size = 4, operation = 6, ttl = 7 }";
@@ -212,8 +214,8 @@ error: `t.csv`: it is not CSV; its first line is not text
     );
 }
 
-/// Milliseconds since 1970 in a column of seconds are an error, and dates are valid times. By hand:
-/// 1.25 s and 2 s after the first.
+/// Epoch milliseconds require `unit = "ms"`, while RFC 3339 timestamps load as is. The last two
+/// timestamps fall 1.25 s and 2 s after the first.
 #[test]
 fn parses_epoch_millis_and_dates() {
     let millis = "time,key\n1604038471123,a\n1604038471323,b\n";
@@ -249,8 +251,8 @@ error: all 2 rows of `t.csv` cannot be replayed
     );
 }
 
-/// Bad rows can be skipped. Rows out of order cannot, because either of two may have the wrong
-/// time.
+/// `skip_bad_rows` drops malformed rows but still rejects an unsorted trace, because the loader
+/// can't tell which of two out-of-order timestamps is wrong.
 #[test]
 fn bad_rows_and_unsorted_files() {
     let trace = "time,key\n1,a\n2,b\n5,\n6,f\n";
@@ -297,7 +299,7 @@ error: `t.csv` is not sorted by time: line 4 is earlier than the one before
     );
 }
 
-/// The trace determines the number of keys, unless the scenario sets a greater one.
+/// The key count comes from the trace unless the scenario specifies a larger one.
 #[test]
 fn infers_key_count_from_trace() {
     let scenario = load("", "time,key\n1,a\n2,b\n3,a\n", "").expect("the trace names its keys");

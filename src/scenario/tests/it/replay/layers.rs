@@ -1,4 +1,4 @@
-//! Traces in scenarios that extend others.
+//! Tests how traces interact with `extends`, variants, and sweeps.
 
 use std::io::Cursor;
 use std::sync::Arc;
@@ -44,8 +44,8 @@ fn has_trace(case: &Case) -> bool {
     case.client_groups[0].trace.is_some()
 }
 
-/// The extending file determines how operations begin: a trace replaces arrivals, mix and day, and
-/// arrivals replace a trace. Both in the same file are an error.
+/// `trace` overrides inherited `arrivals`, `mix`, and `day` settings, and `arrivals` overrides an
+/// inherited `trace`. Setting both in one file is an error.
 #[test]
 fn trace_overrides_inherited_arrivals() {
     let base = format!("{NAMESPACE}{ARRIVALS}");
@@ -83,8 +83,9 @@ error: `arrivals` and `trace` cannot be combined: a trace sets the times of oper
     );
 }
 
-/// The points of a sweep share their trace. Only what changes the replayed rows reads it again,
-/// here the duration. Cases with different times are resolved twice, to share what they leave out.
+/// Sweep points share one parsed trace unless the swept setting changes which rows are replayed, as
+/// `duration` does. That sweep opens the file four times: cases with different timing are resolved
+/// twice so that they agree on default times.
 #[test]
 fn sweep_reads_trace_once() {
     let text = trace_scenario();

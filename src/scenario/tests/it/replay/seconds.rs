@@ -1,10 +1,10 @@
-//! Traces whose times are whole seconds.
+//! Tests the warm-up and duration inferred from a trace.
 
 use indoc::indoc;
 
 use edgelag_test_support::lab::load_with_file;
 
-/// A trace has no operations before its start, so a part of it has to fill the caches.
+/// No traffic precedes a trace, so the trace itself must be long enough to warm the caches.
 #[test]
 fn trace_must_cover_cache_warmup() {
     let text = indoc! {r#"

@@ -1,14 +1,14 @@
-//! Purges that are collected and sent together, and the time at which faults act on a purge.
+//! Tests purge batching, and how faults affect delayed purges.
 
 use edgelag_test_support::caches::{PERIOD, READ_RATE, WRITE_RATE, batched};
 use edgelag_test_support::lab::{self, agrees_within};
 
-/// The share of stale reads, with reads at rate λ, writes at rate μ and a period T.
+/// Computes the expected stale rate for read rate λ, write rate μ, and batch period T.
 ///
-/// With probability p = 1 − e^(−μT), a batch has a purge. Otherwise the entry stays, and a read at
-/// time t of the period is stale if a write came first: 1 − e^(−μt). After a purge, that write must
-/// also follow the first read, which makes 1 − (λe^(−μt) − μe^(−λt)) / (λ − μ). A period without
-/// any read (e^(−25)) is neglected.
+/// A batch purges the key with probability p = 1 − e^(−μT). If the entry survives, a read at offset
+/// t into the period is stale whenever a write precedes it, with probability 1 − e^(−μt). If the
+/// entry is purged, the write must also come after the read that refills it, giving 1 − (λe^(−μt) −
+/// μe^(−λt)) / (λ − μ). The formula ignores periods with no reads (probability e^(−25)).
 fn expected_stale_rate() -> f64 {
     let mean_decay = |rate: f64| (1.0 - f64::exp(-rate * PERIOD)) / (rate * PERIOD);
     let purge_probability = 1.0 - f64::exp(-WRITE_RATE * PERIOD);
@@ -20,8 +20,9 @@ fn expected_stale_rate() -> f64 {
     purge_probability * if_purged + (1.0 - purge_probability) * if_kept
 }
 
-/// A naive simulation gives 53.8% and 96.6%; purges with independent delays of up to 10 s give
-/// 36.9% and 92.5%. Each batch with a purge causes one miss among λT reads.
+/// Each batch that purges the key causes one miss in that period's λT reads. For reference, a naive
+/// simulation gives 53.8% stale reads and 96.6% hits, whereas delaying each purge independently by
+/// up to 10 s gives 36.9% and 92.5%.
 #[test]
 fn stale_rate_and_hit_ratio_match_closed_form() {
     let hits = 1.0 - (1.0 - f64::exp(-WRITE_RATE * PERIOD)) / (READ_RATE * PERIOD);
@@ -36,8 +37,8 @@ fn stale_rate_and_hit_ratio_match_closed_form() {
     }
 }
 
-/// The next batch that arrives with a purge of the key causes one miss. If each purge were lost by
-/// itself, 1 − e^(−μT/2) = 63% of the batches would do so, instead of 43%.
+/// At 50% loss, 43% of batches deliver a purge for the key, each causing one miss. Dropping purges
+/// independently would give 1 − e^(−μT/2) = 63% instead.
 #[test]
 fn loss_drops_whole_batch() {
     let delivery_probability = 0.5 * (1.0 - f64::exp(-WRITE_RATE * PERIOD));
@@ -47,7 +48,7 @@ fn loss_drops_whole_batch() {
     agrees_within(0.005, "hits", result.read("hit_ratio", "rate"), hits, 0.0);
 }
 
-/// A write waits for a time that is uniform up to the period.
+/// The delay from a write to the next batch is uniform between zero and the batch period.
 #[test]
 fn stale_value_lasts_until_next_batch() {
     let result = lab::run(&batched(1, ""));
@@ -57,8 +58,8 @@ fn stale_value_lasts_until_next_batch() {
     assert!(!max.is_lower_bound(), "{max:?}");
 }
 
-/// The longest time for which an old value is read. A trace has the only write, at 20 s, and a read
-/// in each second. `fault` has the times at which all purges are lost.
+/// Returns the maximum staleness in seconds for a trace with one read per second and a single write
+/// at 20 s. Purges sent during `fault_window` are dropped.
 fn max_staleness(purge: &str, fault_window: &str) -> f64 {
     let mut trace = String::from("time,op,key\n");
     for second in 0..100 {
@@ -106,7 +107,7 @@ fn faults_apply_at_purge_send_time() {
     let repeated = max_staleness("repeat_after = '5s'", at_commit);
     assert!((4.5..=5.0).contains(&repeated), "{repeated}");
 
-    // The batch is lost, and its repetition 40 s later is not.
+    // The fault drops the batch, but the repeat 40 s later gets through.
     let both = max_staleness("batch = '10s', repeat_after = '40s'", after_commit);
     assert!((39.0..=50.0).contains(&both), "{both}");
 }

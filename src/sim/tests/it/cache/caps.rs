@@ -1,5 +1,6 @@
-//! `ttl_capped` is a second limit beside the TTL that the user has set. Messages take no time. A
-//! key is read λ times a second, and written μ times.
+//! Tests `ttl_capped`, which limits an entry's lifetime on top of its configured TTL.
+//!
+//! Network latency is zero. λ and μ are the read and write rates per key, per second.
 
 use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::caches::twenty_keys;
@@ -7,7 +8,7 @@ use edgelag_test_support::lab::{CaseResult, agrees_within, load, run, try_load};
 
 use super::rules::stale_rate;
 
-/// The age of the oldest stale read, in seconds.
+/// Returns the maximum staleness of any read in seconds, or 0 if no read was stale.
 fn max_stale_secs(result: &CaseResult) -> f64 {
     let nanos = result
         .per_trial(|counters| counters.overdue.max())
@@ -24,16 +25,18 @@ fn hits_with_ttl_from(start: &str) -> IntervalEstimate {
     run(&twenty_keys(&caches, 2.0, 0.05, 120).text()).metric("local", "hit_ratio", "rate")
 }
 
-/// No value is older than 63 s, so an hour from the origin never binds.
+/// Values are at most 63 s old, so the one-hour TTL never expires first, even when measured from
+/// the origin.
 #[test]
 fn cap_starts_at_fill_regardless_of_ttl_from() {
-    // Each miss is followed by λ × 3 s hits.
+    // Each miss is followed by λ × 3 s = 6 hits on average.
     for start in ["fill", "origin"] {
         agrees_within(0.01, start, hits_with_ttl_from(start), 6.0 / 7.0, 0.0);
     }
 }
 
-/// The oldest stale read behind capped local caches, through which editors send this mix.
+/// Returns the maximum read staleness in seconds when editors send `mix` through capped
+/// write-through local caches.
 fn max_stale_secs_with_editors(edge: &str, mix: &str) -> f64 {
     let caches = format!(
         "cache.local = {{ ttl = '1h', ttl_capped = true, write_through = 1, sub_caches = 2 }}, \
@@ -44,8 +47,8 @@ fn max_stale_secs_with_editors(edge: &str, mix: &str) -> f64 {
     max_stale_secs(&run(&text.text()))
 }
 
-/// Two processes store their own writes. A written value or delete hides later writes of the other
-/// process until it ends, which it does with the TTL of its own kind in the next tier.
+/// Two processes each cache their own writes, which mask the other's later writes until they
+/// expire. The next tier caps a cached value at its TTL and a cached delete at its negative TTL.
 #[test]
 fn positive_and_negative_entries_have_separate_caps() {
     for (edge, mix) in [
@@ -59,8 +62,9 @@ fn positive_and_negative_entries_have_separate_caps() {
     assert!(max_stale_secs_with_editors("ttl = '2s', negative_ttl = '1min'", "delete = 1") > 30.0);
 }
 
-/// The local entry ends when the edge's would without further requests, and then none has come. So
-/// both act as one cache with a TTL T: λ(T − (1 − e^(−μT))/μ) / (1 + λT) of the reads are stale.
+/// The capped tier absorbs every read, so the upstream sliding TTL never resets and both entries
+/// expire together. The pair acts as one cache with fixed TTL T, whose stale rate is λ(T − (1 −
+/// e^(−μT))/μ) / (1 + λT).
 #[test]
 fn cap_follows_sliding_ttl() {
     let reads = 0.5;
@@ -86,7 +90,7 @@ fn cap_follows_sliding_ttl() {
     }
 }
 
-/// An edge cache that refreshes ahead, and has no TTL but that of the upper tier.
+/// Builds a scenario with a refresh-ahead edge cache that inherits its expiry from the upper tier.
 fn capped_by_upper(upper: &str) -> String {
     let caches = format!(
         "cache.edge = {{ ttl = 'never', ttl_capped = true, refresh_ahead = '5s' }}, \
@@ -95,8 +99,9 @@ fn capped_by_upper(upper: &str) -> String {
     twenty_keys(&caches, 2.0, 0.05, 100).text()
 }
 
-/// With `refresh_with_edge`, the first read in the last 5 s of an entry renews both tiers. None
-/// comes in only e^(−10) of the cycles, so nearly all reads hit; without it, 1 in 61 would miss.
+/// With `refresh_with_edge`, any read in an entry's last 5 s refreshes both tiers. That window is
+/// empty with probability e^(−10), so almost every read hits. Without the refresh, 1 read in 61
+/// would miss.
 #[test]
 fn refresh_ahead_uses_capped_expiry() {
     let result = run(&capped_by_upper("ttl = '30s', refresh_with_edge = true"));

@@ -1,5 +1,5 @@
-//! What shortcuts, observers and bounds rely on, for the cache options of random scenarios and
-//! random sequences of inputs.
+//! Property tests for the cache invariants that fast paths, observers, and staleness bounds depend
+//! on. Each test feeds random inputs to randomly configured caches.
 
 use std::sync::Arc;
 
@@ -16,17 +16,17 @@ use edgelag_test_support::generator::{Feature, Scenarios};
 const KEY: KeyId = KeyId(0);
 const NANOSECOND: Duration = Duration::from_nanos(1);
 
-/// One cache on a random walk through its inputs.
+/// Drives a single cache with a random input sequence.
 struct Walk<'a> {
     options: &'a TierSpec,
     cache: Cache<u32>,
     rng: Rng,
     now: Time,
-    /// The typical time between two inputs, in nanoseconds.
+    /// Maximum gap between inputs, in nanoseconds.
     max_gap: u64,
-    /// The fetches in progress, and when they started.
+    /// ID and start time of each in-flight fetch.
     fetches: Vec<(u32, Time)>,
-    /// When each version reached the cache, by its number.
+    /// Time at which each version reached the cache, indexed by version number.
     arrivals: Vec<Time>,
 }
 
@@ -35,7 +35,7 @@ impl Walk<'_> {
         self.cache.decide(KEY, LookupMode::Any, at)
     }
 
-    /// All decisions from now on, if nothing else happens, and when each takes effect.
+    /// Lists the current and future decisions with their start times, assuming no further input.
     fn future_decisions(&self) -> Vec<(Time, CacheDecision<u32>)> {
         let mut decisions = Vec::new();
         let mut at = self.now;
@@ -110,7 +110,8 @@ impl Walk<'_> {
     }
 }
 
-/// Checks a property after each step of a walk with each tier.
+/// Runs a random walk on every tier of each generated scenario, checking `property` after each
+/// step.
 #[track_caller]
 fn check(property: impl Fn(&mut Walk)) {
     let scenarios = Scenarios::simultaneous_events()
@@ -182,7 +183,8 @@ fn no_entry_outlives_its_declared_lifetime() {
             at.since(walk.arrivals[response.version.number() as usize])
                 .min(Duration::MAX)
         };
-        // The declared maximum of a random TTL is only an estimate.
+        // A random TTL can exceed its declared maximum, which is an estimate, so allow for the
+        // tail.
         let tail = lifetimes
             .random_ttl
             .map_or(Duration::ZERO, |ttl| ttl.tail_bound(1e9) - ttl.longest);

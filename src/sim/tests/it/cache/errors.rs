@@ -1,11 +1,12 @@
-//! A store that is up, but answers with errors.
+//! Tests the `store-errors` fault, in which a store stays reachable but returns errors.
 
 use edgelag_model::workload::OpKind;
 use edgelag_sim::Execution;
 use edgelag_test_support::caches::FAILING_ORIGIN;
 use edgelag_test_support::lab::{self, TRIALS, agrees_within};
 
-/// Clients in Frankfurt read and write. Errors last for the whole trial.
+/// Builds a scenario in which reads and writes from Frankfurt fail with probability `error_rate`
+/// throughout the trial.
 fn flaky_store(error_rate: f64, namespace: &str, clients: &str) -> String {
     format!(
         r#"
@@ -35,9 +36,10 @@ fn flaky_store(error_rate: f64, namespace: &str, clients: &str) -> String {
 
 const SINGLE: &str = "replicas = ['IAD']\nreplication.single = {}";
 
-/// The entry expires on average 5 s after the fault begins. Then each read asks the origin, which
-/// makes 25 s × 20/s = 500 requests. A renewal takes 10.05 s, so there are 15 / 10.05 before the
-/// fault, and 2 after it. nginx 1.22 sent 452 in one run, whose entry expired after 7.4 s.
+/// On average, the entry expires 5 s into the fault, after which every read goes to the origin: 25
+/// s × 20/s = 500 requests. The normal 10.05 s refill cycle adds 15 / 10.05 requests before the
+/// fault and 2 after it. For comparison, nginx 1.22 sent 452 in a run where the entry expired after
+/// 7.4 s.
 #[test]
 fn every_read_queries_failing_origin_after_expiry() {
     let result = lab::run(&format!("trials = {TRIALS}\n{FAILING_ORIGIN}"));
@@ -47,7 +49,7 @@ fn every_read_queries_failing_origin_after_expiry() {
     assert_eq!(result.availability("read").value, 1.0);
 }
 
-/// A request gets one draw, however many replicas it would ask.
+/// Errors are sampled once per request, regardless of how many replicas the policy queries.
 #[test]
 #[ignore = "slow"]
 fn error_rate_matches_fault_under_every_policy() {
@@ -79,7 +81,8 @@ fn error_rate_matches_fault_under_every_policy() {
     }
 }
 
-/// With two retries, an operation fails if three draws do, and a read sends 1 + p + p² requests.
+/// With error probability p and two retries, a read fails with probability p³ and sends 1 + p + p²
+/// requests on average.
 #[test]
 fn retries_fail_independently() {
     let retries = "retries = { retries = 2, backoff = '1ms' }";
@@ -96,7 +99,7 @@ fn retries_fail_independently() {
     agrees_within(0.05, "requests", requests, 17.5, 0.0);
 }
 
-/// Only the requests that are under way when the fault ends with the trial succeed.
+/// The fault lasts until the trial ends, so only writes still in flight at that point can succeed.
 #[test]
 fn failed_write_does_not_commit() {
     for execution in [Execution::Partitioned, Execution::Sequential] {
@@ -113,9 +116,9 @@ fn failed_write_does_not_commit() {
     }
 }
 
-/// An entry is hardly ever younger than its TTL of 1 ms, and reads fall back to it with the
-/// probability of an error. So an old value can be read until a fetch succeeds, which happens at
-/// the rate 10/s × 0.5 for each of 10 keys: after 2 s on average. Without errors it takes 1 ms.
+/// With a 1 ms TTL, nearly every read fetches and falls back to the expired entry on error. The old
+/// value thus stays visible until a fetch succeeds. Successes occur at 10/s × 0.5 across 10 keys,
+/// so the mean wait is 2 s, compared with 1 ms without errors.
 #[test]
 fn observers_see_stale_if_error_entries() {
     let cache = "cache.edge = { ttl = '1ms', stale_if_error = '1h' }";
@@ -129,7 +132,7 @@ fn observers_see_stale_if_error_entries() {
     assert!(result.read("staleness", "max").value < 0.05);
 }
 
-/// Probes that fail are not counted, and all others are.
+/// Only successful probes are counted, so a 40% error rate leaves 0.6 probes per commit.
 #[test]
 fn probes_fail_like_reads() {
     let probes = "visibility = { writes = 1.0, delays = ['1ms'], from = ['FRA'] }";

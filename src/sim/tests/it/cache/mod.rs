@@ -1,4 +1,4 @@
-//! Caches in whole scenarios: the rules of their tiers, and limited capacity.
+//! End-to-end tests for cache tier rules and capacity limits.
 
 mod batches;
 mod caps;

@@ -1,11 +1,14 @@
-//! A naive simulation of one key behind caches, which shares only random numbers with edgelag.
-//! Reads and writes are Poisson processes, and fetches and purges take no time. Times are seconds.
+//! An independent reference model of one key behind a chain of caches, for differential testing. It
+//! shares only the random number generator with edgelag.
+//!
+//! Reads and writes are Poisson processes, fetches and purges are instantaneous, and all times are
+//! in seconds.
 
 use rand::RngExt;
 
 use edgelag_base::RngStream;
 
-/// The rules of one cache.
+/// Expiry and refresh settings for one cache tier.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Rules {
     pub(super) ttl: f64,
@@ -17,7 +20,7 @@ pub(super) struct Rules {
 }
 
 impl Rules {
-    /// Entries stay for ever.
+    /// Rules under which entries never expire.
     pub(super) const NO_TTL: Rules = Rules {
         ttl: f64::INFINITY,
         sliding_ttl: f64::INFINITY,
@@ -34,7 +37,7 @@ impl Rules {
         }
     }
 
-    /// The same rules as an inline table of a scenario, without its braces.
+    /// Renders the rules as the body of a TOML inline table, without the braces.
     pub(super) fn text(&self) -> String {
         let mut fields = vec![if self.ttl.is_finite() {
             format!("ttl = '{}s'", self.ttl)
@@ -67,7 +70,7 @@ struct Entry {
     version: u64,
     expires: f64,
     last_use: f64,
-    /// Whether the value was already overwritten when the cache got it.
+    /// Whether the value was already stale when it was cached.
     arrived_stale: bool,
 }
 
@@ -78,7 +81,7 @@ struct Cache {
 }
 
 impl Cache {
-    /// The entry, if the cache would answer with it.
+    /// Returns the entry if the cache can still serve it at `now`.
     fn servable(&self, now: f64) -> Option<Entry> {
         self.entry.filter(|entry| {
             now < entry.expires + self.rules.stale_while_revalidate
@@ -87,17 +90,18 @@ impl Cache {
     }
 }
 
-/// Shares of all reads.
+/// Simulation results, each as a fraction of all reads.
 #[derive(Debug)]
 pub(super) struct ReadFractions {
     pub(super) stale: f64,
-    /// Hits of the first cache.
+    /// Reads that hit in the first tier.
     pub(super) hits: f64,
-    /// Stale reads of a value that the first cache got when it was old, and that the second holds.
+    /// Stale reads attributed to the second tier: the value was already stale when the first tier
+    /// cached it, and the second tier still holds it.
     pub(super) stale_by_second: f64,
 }
 
-/// Asks the first of some caches; the origin has the version `current`.
+/// Reads through `caches`, fetching on a miss. `current` is the version at the origin.
 fn read_through(caches: &mut [Cache], now: f64, current: u64) -> Entry {
     let Some(entry) = caches.first().and_then(|cache| cache.servable(now)) else {
         return fetch(caches, now, now, current);
@@ -113,7 +117,8 @@ fn read_through(caches: &mut [Cache], now: f64, current: u64) -> Entry {
     entry
 }
 
-/// Fills the first of some caches from the others.
+/// Fills the first cache from upstream and returns the new entry. Reads the origin if `caches` is
+/// empty.
 fn fetch(caches: &mut [Cache], now: f64, last_use: f64, current: u64) -> Entry {
     let Some((cache, upstream)) = caches.split_first_mut() else {
         return Entry {
@@ -143,7 +148,7 @@ fn fetch(caches: &mut [Cache], now: f64, last_use: f64, current: u64) -> Entry {
     entry
 }
 
-/// Lets the timer of the first cache tick until `now`.
+/// Runs all of the first cache's periodic refreshes that are due by `now`.
 fn poll_until(caches: &mut [Cache], now: f64, current: u64) {
     while caches[0].next_poll <= now {
         let tick = caches[0].next_poll;
@@ -154,7 +159,7 @@ fn poll_until(caches: &mut [Cache], now: f64, current: u64) {
     }
 }
 
-/// Simulates two million operations. Only the first cache can have a timer.
+/// Simulates two million operations. Only the first tier honors `refresh_every`.
 pub(super) fn simulate(
     tiers: &[Rules],
     reads_per_second: f64,

@@ -1,10 +1,10 @@
-//! The polls of followers count as load and as cost.
+//! Checks that pull replication polls count toward load and cost.
 
 use edgelag_sim::Execution;
 use edgelag_test_support::lab;
 
-/// Three servers poll for flags. The measured time of 6,000 s is a multiple of all intervals and of
-/// no phase, so the counts are exact.
+/// Builds a feature flag scenario with four replicas. Every poll interval in these tests divides
+/// the 6,000 s measurement window, so poll counts are exact regardless of phase.
 fn flags_scenario(replication: &str, extra: &str) -> String {
     format!(
         r#"
@@ -45,7 +45,7 @@ fn each_backup_polls_once_per_interval() {
     assert_polls(&flags_scenario(&pull_policy("600s"), ""), 0.005);
 }
 
-/// Four replicas ask three others each.
+/// Four replicas each poll three peers, for 12 polls every 30 s.
 #[test]
 fn each_primary_polls_every_peer() {
     assert_polls(
@@ -54,8 +54,8 @@ fn each_primary_polls_every_peer() {
     );
 }
 
-/// Two outages overlap, and take one of three backups down for 1,500 s: 50 of 600 polls are
-/// missing.
+/// Two overlapping outages keep one of the three backups down for 1,500 s, which removes 50 of the
+/// 600 polls.
 #[test]
 fn down_backup_does_not_poll() {
     let faults = r#"
@@ -79,7 +79,7 @@ fn push_replication_reports_no_polls() {
     assert!(rows.iter().all(|row| row.metric_key().name != polls));
 }
 
-/// 0.1 polls per second are 259,200 a month, and no client reads.
+/// There are no client reads, so the whole bill comes from polls: 0.1/s, or 259,200 per month.
 #[test]
 fn poll_is_billed_as_uncached_read() {
     let price = "price = { reads.each_million = 10, origin_requests.each_million = 100 }";

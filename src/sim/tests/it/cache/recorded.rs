@@ -1,4 +1,4 @@
-//! Trials whose operations are recorded have the same measurements as others.
+//! Checks that recording a trial's history doesn't change its metrics.
 
 use indoc::formatdoc;
 
@@ -6,7 +6,8 @@ use edgelag_model::cache::EvictionSpec;
 use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_test_support::lab::{load, without_events};
 
-/// With writes, expiring entries, deleted values, and replicas at two of three locations.
+/// Covers every eviction policy, with writes, deletes, TTL expiry, and replicas at up to two of the
+/// three locations.
 #[test]
 #[ignore = "slow"]
 fn recording_does_not_change_metrics() {

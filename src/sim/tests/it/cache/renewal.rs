@@ -1,4 +1,4 @@
-//! What warnings and "at least" say about a tier without a TTL behind another tier.
+//! Tests staleness bounds and warnings when an edge cache fronts an upper tier with no fixed TTL.
 
 use edgelag_test_support::caches::twenty_keys;
 use edgelag_test_support::lab::{load, run};
@@ -9,8 +9,9 @@ fn two_tiers(edge: &str, upper: &str) -> ScenarioText {
     twenty_keys(&caches, 1.0, 0.05, 200).visibility("delays = [], writes = 1")
 }
 
-/// The bound is the time for which an edge keeps a value, plus that of the upper tier: nothing for
-/// a single edge cache; for n of them, an interval of the timer, or n sliding TTLs.
+/// Staleness is bounded by the edge's retention time plus the delay that the upper tier adds. That
+/// delay is zero with one edge cache. With n edge caches, it is one refresh interval or n sliding
+/// TTLs.
 #[test]
 #[ignore = "slow"]
 fn edge_tier_can_bound_staleness() {

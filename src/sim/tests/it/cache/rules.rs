@@ -1,5 +1,8 @@
-//! Rules of caches in every tier: no TTL, a sliding TTL, a capped TTL and timers; and the cause of
-//! stale reads. Messages take no time. A key is read λ times a second, and written μ times.
+//! Tests expiry rules (no TTL, sliding TTL, capped TTL, and periodic refresh) in every cache tier,
+//! along with root-cause attribution for stale reads.
+//!
+//! Network latency is zero unless a test sets it. λ and μ are the read and write rates per key, per
+//! second.
 
 use edgelag_model::case::MetricName;
 use edgelag_sim::Execution;
@@ -13,7 +16,8 @@ use edgelag_test_support::scenario_text::scenario;
 
 use super::naive::{self, Rules};
 
-/// Each rule alone in each tier. The upper cache stands behind an edge that passes all reads on.
+/// Returns three configurations that apply `rules` to the local, edge, and upper tier,
+/// respectively. The upper tier sits behind a pass-through edge.
 fn in_each_tier(rules: &str) -> [String; 3] {
     [
         format!("cache.local = {{ {rules} }}"),
@@ -29,7 +33,7 @@ pub(super) fn stale_rate(result: &CaseResult) -> IntervalEstimate {
     result.read("stale_rate", "rate")
 }
 
-/// The share of all reads that are stale for a cause.
+/// Returns the fraction of all reads that were stale because of `cause`.
 fn caused_by(result: &CaseResult, cause: Cause) -> IntervalEstimate {
     let mut points = result.curves.causes.iter();
     let point = points.find(|point| point.cause == cause);
@@ -41,7 +45,7 @@ fn has_cause(result: &CaseResult, cause: Cause) -> bool {
     points.any(|point| point.cause == cause && point.read_fraction.value > 0.0)
 }
 
-/// The longest time for which a value was still read after it had been replaced.
+/// Returns the longest time, in seconds, between a value being overwritten and a read returning it.
 fn max_stale_secs(result: &CaseResult) -> f64 {
     let nanos = result
         .per_trial(|counters| counters.overdue.max())
@@ -50,10 +54,11 @@ fn max_stale_secs(result: &CaseResult) -> f64 {
     nanos.expect("reads are stale") as f64 / 1e9
 }
 
-/// A read misses if the gap before it is longer than T, with probability e^(−λT). It is fresh if it
-/// misses, or if the previous read was fresh and no write lies in a shorter gap. So the fresh share
-/// is f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)). The first setting gives 97.8% stale reads,
-/// where a fixed TTL gives 2.2%.
+/// With sliding TTL T, a read misses when the key has been idle for over T, which has probability
+/// e^(−λT). Misses are always fresh. A hit is fresh if the previous read was fresh and no write has
+/// happened since. The fresh fraction therefore solves f = e^(−λT) + f λ/(λ + μ) (1 − e^(−(λ+μ)T)).
+///
+/// In the first example, 97.8% of reads are stale, versus 2.2% with a fixed TTL.
 #[test]
 #[ignore = "slow"]
 fn hit_resets_sliding_ttl() {
@@ -97,7 +102,8 @@ fn hit_resets_sliding_ttl() {
     }
 }
 
-/// Without a TTL, a read misses only if a write has purged the entry since the previous read.
+/// With no TTL, a read misses only if a write purged the entry after the previous read, so the miss
+/// ratio is μ/(λ + μ).
 #[test]
 #[ignore = "slow"]
 fn entries_without_ttl_last_until_purged() {
@@ -112,9 +118,9 @@ fn entries_without_ttl_last_until_purged() {
     }
 }
 
-/// An entry that is filled at the start is stale from the first write on. Over a time H, that is a
-/// share of 1 − (1 − e^(−μH)) / (μH). The first read comes 0.2 s late, which changes less than
-/// 0.1%.
+/// An entry filled at time zero goes stale at the first write and never recovers, so the stale rate
+/// over a duration H is 1 − (1 − e^(−μH)) / (μH). The fill actually happens about 0.2 s in, which
+/// shifts the result by under 0.1%.
 #[test]
 fn key_stays_stale_without_ttl_or_purge() {
     let text = twenty_keys("cache.local.ttl = 'never'", 5.0, 0.01, 300).top_level("start = 'cold'");
@@ -128,8 +134,8 @@ fn key_stays_stale_without_ttl_or_purge() {
     );
 }
 
-/// The age of an entry is uniform between 0 and the interval P, so a share of 1 − (1 − e^(−μP)) /
-/// (μP) of the reads is stale. Each cache polls each key once in P, however often it is read.
+/// With refresh interval P, entry age is uniform on [0, P), giving a stale rate of 1 − (1 −
+/// e^(−μP)) / (μP). Each cache polls each key once per interval, regardless of the read rate.
 #[test]
 #[ignore = "slow"]
 fn timer_refreshes_all_entries() {
@@ -150,8 +156,8 @@ fn timer_refreshes_all_entries() {
     }
 }
 
-/// 20 keys are polled every 10 s: 2 requests a second, or 5.26 million in a month of 730 hours. The
-/// 100 reads a second never leave the application.
+/// Polling 20 keys every 10 s takes 2 requests/s, or about 5.2 million per month. The 100 reads/s
+/// are served in-process and cost nothing.
 #[test]
 fn local_cache_bills_polls_but_not_hits() {
     let caches = "cache.local.refresh_every = '10s', price.reads.each_million = 1";
@@ -175,8 +181,8 @@ fn capped(ttl: f64) -> Rules {
     }
 }
 
-/// Combinations without a closed form. The naive simulation has a standard error of up to 0.2
-/// percentage points, which is the slack.
+/// These rule combinations have no closed form, so the reference model supplies the expected
+/// values. The slack covers its standard error of up to 0.2 percentage points.
 #[test]
 #[ignore = "slow"]
 fn combined_rules_match_reference_model() {
@@ -211,7 +217,8 @@ fn combined_rules_match_reference_model() {
     }
 }
 
-/// All ways to give some rules, in their order, to tiers.
+/// Returns a cache configuration for each order-preserving assignment of the rules to tiers. A
+/// single rule set is assigned only to the local and edge tiers.
 fn tier_configs(tiers: &[Rules]) -> Vec<String> {
     let names: &[&[&str]] = match tiers.len() {
         1 => &[&["local"], &["edge"]],
@@ -242,9 +249,9 @@ fn run_node_and_resolver(ttl_capped: bool) -> CaseResult {
     run(&twenty_keys(&format!("{node}, {resolver}"), 5.0, 0.2, 120).text())
 }
 
-/// A node keeps a response for 5 s, but no longer than the 30 s of its resolver. A cycle of the
-/// resolver has six misses of the node, among 5 × 30 + 1 reads: 96.0% hits. No value is served
-/// later than 30 s after it was fetched; without the cap, it could be 35 s.
+/// A node caches responses for 5 s, capped by what remains of its resolver's 30 s TTL. Each
+/// resolver cycle has 5 × 30 + 1 reads and six node misses, for a 96.0% hit ratio. The cap bounds
+/// staleness at 30 s rather than 35 s.
 #[test]
 fn capped_entry_expires_with_upstream_entry() {
     let with_cap = run_node_and_resolver(true);
@@ -260,8 +267,9 @@ fn capped_entry_expires_with_upstream_entry() {
     assert!(max_stale_secs(&without_cap) > 30.5);
 }
 
-/// The first cache is purged, and refills from a second that keeps the old value for up to 60 s.
-/// After that, only the first holds it. With an hour's TTL, that is about 95% of the stale reads.
+/// After a purge, the first tier refills from the second, which can serve the old value for up to
+/// 60 s. Once the second tier's entry expires, the first tier takes the blame. With a one-hour TTL,
+/// that covers about 95% of stale reads.
 #[test]
 #[ignore = "slow"]
 fn cause_moves_downstream_after_upstream_expiry() {
@@ -288,9 +296,9 @@ fn cause_moves_downstream_after_upstream_expiry() {
     }
 }
 
-/// The backup is 2 s behind, and the cache keeps what it gets from there for a minute. The backup
-/// is old only within 2 s of a write, a share of 1 − e^(−2μ) of the time, so it cannot be the cause
-/// of more reads. After a purge, all stale reads return a value that the backup had held too long.
+/// Every stale value enters the cache when it refills from the lagging backup after a purge, and
+/// then stays for up to a minute. The backup itself is stale for only 2 s after each write, or 1 −
+/// e^(−2μ) of the time, which bounds the fraction of reads it can be blamed for.
 #[test]
 fn cause_moves_to_cache_after_replica_catches_up() {
     let writes = 0.01;
@@ -319,7 +327,7 @@ fn cause_moves_to_cache_after_replica_catches_up() {
     }
 }
 
-/// Runs one tier of caches, through which some clients also write.
+/// Runs a single-tier scenario with extra clients that write at the cache's location.
 fn run_tier_with_editors(tier: &str, rules: &str) -> CaseResult {
     let text = twenty_keys(&format!("cache.{tier} = {{ {rules} }}"), 1.0, 0.1, 50)
         .top_level("start = 'cold'")
@@ -329,7 +337,7 @@ fn run_tier_with_editors(tier: &str, rules: &str) -> CaseResult {
     run(&text)
 }
 
-/// Without servers and faults, a local cache and an edge cache differ only in their names.
+/// Local and edge caches are equivalent as long as the scenario has no servers or faults.
 #[test]
 fn lone_local_cache_matches_edge_cache() {
     for rules in [
@@ -361,9 +369,9 @@ fn lone_local_cache_matches_edge_cache() {
     }
 }
 
-/// A fetch takes 200 ms, so a poll is nearly always under way when the sliding TTL of 1 s ends. It
-/// must not revive the entry. A read hits only if it follows another within 1.2 s at most: less
-/// than 1 − e^(−0.012) of them do.
+/// Fetches take 200 ms, so a poll is almost always in flight when the 1 s sliding TTL expires. The
+/// poll's response must not resurrect the entry. A read can then hit only within 1.2 s of the
+/// previous read, so the hit ratio is below 1 − e^(−0.012).
 #[test]
 fn polls_do_not_keep_idle_entry_alive() {
     let caches = "cache.local = { sliding_ttl = '1s', refresh_every = '100ms' }";
@@ -372,13 +380,13 @@ fn polls_do_not_keep_idle_entry_alive() {
 
     let hits = result.read("hit_ratio", "rate").value;
     assert!(hits < 0.02, "{hits}");
-    // Each of 0.2 reads a second causes at most five polls, one after the other.
+    // Reads arrive at 0.2/s, and each triggers at most five back-to-back polls.
     let polls = result.read("polls", "rate").value;
     assert!((0.5..1.1).contains(&polls), "{polls}");
 }
 
-/// Timers and caps bound how long reads are stale, also after the last writes of a trial. Neither
-/// the maximum nor a warning may say otherwise.
+/// Periodic refreshes and TTL caps bound staleness even for a trial's final writes. The reported
+/// maximum and its interval must respect the bound, and the scenario must load without warnings.
 #[test]
 fn timers_and_caps_bound_staleness() {
     for (caches, bound) in [
@@ -406,8 +414,8 @@ fn timers_and_caps_bound_staleness() {
     }
 }
 
-/// Values of writes, and values that are fetched while the upper tier is down, come from no entry
-/// that could cap them. They must not stay for ever.
+/// Write-through values and values fetched during an upper tier outage have no upstream entry to
+/// inherit an expiry from. They must still expire.
 #[test]
 fn cap_applies_to_values_that_bypass_next_tier() {
     let local = "cache.local = { ttl = 'never', ttl_capped = true, write_through = 1 }";
@@ -422,7 +430,8 @@ fn cap_applies_to_values_that_bypass_next_tier() {
     assert!((1.9..=2.01).contains(&seconds), "{seconds}");
 }
 
-/// A tier whose entries never expire caps nothing, even if a timer keeps them fresh.
+/// A tier without a TTL has no expiry to pass downstream, even if it refreshes its entries
+/// periodically.
 #[test]
 fn cap_without_upstream_ttl_is_unbounded() {
     let caches =

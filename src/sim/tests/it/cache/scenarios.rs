@@ -1,4 +1,4 @@
-//! Caches of limited capacity in whole scenarios.
+//! End-to-end tests for bounded caches.
 
 use edgelag_experiment::{self as experiment, CaseTrials, SummaryRow};
 use edgelag_model::cache::EvictionSpec;
@@ -9,7 +9,7 @@ use edgelag_test_support::generator::part::{all, fields, one_of, set};
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::lab::{self, all_rows, load, metric_named};
 
-/// The results of a scenario, and what identifies the course of each trial.
+/// A run's summary rows, plus per-trial fingerprints and event counts for detecting divergence.
 #[derive(PartialEq)]
 struct Run {
     rows: Vec<SummaryRow>,
@@ -37,7 +37,7 @@ const CAPACITY_METRICS: [&str; 4] = [
     "cache_bytes",
 ];
 
-/// A bounded cache that is never full gives the same results as an unbounded one, under any policy.
+/// A cache that never fills up must behave like an unbounded cache under every eviction policy.
 #[test]
 #[ignore = "slow"]
 fn oversized_cache_matches_unbounded_cache() {
@@ -78,7 +78,7 @@ fn oversized_cache_matches_unbounded_cache() {
     assert!(bounded_runs > 20, "{bounded_runs}");
 }
 
-/// A capacity of 0 is how a scenario says that one location has no cache.
+/// Scenarios disable caching at a single location by setting its capacity to 0.
 #[test]
 fn zero_capacity_location_has_no_hits() {
     let text = r#"
@@ -117,8 +117,8 @@ fn zero_capacity_location_has_no_hits() {
     }
 }
 
-/// Two namespaces share 40 kB at three edges and in an upper tier, with write-through, purges by
-/// tag, updates and sessions.
+/// A scenario in which two namespaces compete for 40 kB caches at three edges and one upper tier
+/// location. It also exercises write-through, tag purges, updates, and sessions.
 const SHARED: &str = r#"
     seed = 3
     trials = 2
@@ -156,7 +156,7 @@ const SHARED: &str = r#"
     capacity = { bytes = "40kB", eviction = 'POLICY' }
 "#;
 
-/// The bytes that all namespaces hold in one cache.
+/// Returns the bytes cached in `tier` at `location`, summed over all namespaces.
 fn cached_bytes(trial: &TrialResult, tier: usize, location: usize) -> u128 {
     let mut bytes = 0;
     for namespace in &trial.namespaces {
@@ -167,7 +167,7 @@ fn cached_bytes(trial: &TrialResult, tier: usize, location: usize) -> u128 {
     bytes
 }
 
-/// Together they never exceed the shared capacity, and leave less than one object of it unused.
+/// Combined usage must fit in the 40 kB capacity and leave at most one object's worth (30 kB) free.
 #[test]
 #[ignore = "slow"]
 fn namespaces_share_location_capacity() {
@@ -198,8 +198,8 @@ fn namespaces_share_location_capacity() {
     }
 }
 
-/// If each value is larger than the cache, nothing is stored, and every request that is not
-/// coalesced is fetched.
+/// A cache can't admit values that exceed its capacity, so every uncoalesced request triggers a
+/// fetch.
 #[test]
 fn cache_smaller_than_any_value_stays_empty() {
     let rows = run(TINY_CACHE).rows;

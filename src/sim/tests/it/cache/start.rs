@@ -1,4 +1,5 @@
-//! Caches start in their steady state, so no warm-up is needed.
+//! Checks that caches start in steady state, so trials have no initialization bias even without a
+//! warmup.
 
 use indoc::{formatdoc, indoc};
 
@@ -12,7 +13,7 @@ fn run(text: &ScenarioText) -> CaseResult {
     lab::run(&text.text())
 }
 
-/// The share of stale reads in the first sixtieth of the duration.
+/// Returns the stale rate in the first of the 60 timeline bins, pooled across trials.
 fn initial_stale_rate(result: &CaseResult) -> f64 {
     let mut stale = 0;
     let mut reads = 0;
@@ -23,7 +24,7 @@ fn initial_stale_rate(result: &CaseResult) -> f64 {
     stale as f64 / reads as f64
 }
 
-/// Mean number of requests to the replicas per trial.
+/// Returns the mean number of origin requests per trial.
 fn mean_fetches(result: &CaseResult) -> f64 {
     result
         .per_trial(|counters| counters.all.origin_requests)
@@ -31,16 +32,17 @@ fn mean_fetches(result: &CaseResult) -> f64 {
         / f64::from(TRIALS)
 }
 
-/// Two edges share an upper cache. Both tiers have a TTL of 60 s. Each edge has 400 reads a second
-/// over 200 keys, which have 0.4 writes a second.
+/// Two edges share an upper cache, and both tiers have TTL T = 60 s. The 200 keys get 400 reads/s
+/// per edge and 0.4 writes/s in total.
 ///
-/// After an entry expires, the first edge to request it causes the upper cache to renew it. The
-/// other edge gets the renewed entry a time d later. Expiry is more likely in the longer of the two
-/// gaps between their requests, so d has the density 2 (1 − d/T)/T. With write rate μ, T = 60 s and
-/// x = μT = 0.12, an entry is fresh with probability e = (1 − exp(−x))/x = 0.9423, and the second
-/// edge's with 2 (1 − e)/x = 0.9612 times that. Together 7.60% of the reads are stale. Monte Carlo
-/// simulations give 7.4% (1,000 keys) and 7.55% (200,000 keys). If all caches start empty, d is
-/// nearly 0: 6.1%.
+/// When an upper entry expires, one edge triggers the refill and the other picks it up after a
+/// delay d. The expiry tends to land in the longer gap between their fetches (length-biased
+/// sampling), so d has density 2 (1 − d/T)/T. Let x = μT = 0.12, where μ is the per-key write rate.
+/// The first edge is fresh with probability e = (1 − exp(−x))/x = 0.9423, and the delay scales that
+/// by 2 (1 − e)/x = 0.9612 for the second. The overall stale rate is 7.60%.
+///
+/// Monte Carlo simulations give 7.4% (1,000 keys) and 7.55% (200,000 keys). A cold start would
+/// synchronize the edges (d ≈ 0) and give 6.1%.
 #[test]
 fn two_tiers_start_with_independent_ages() {
     let text = scenario()
@@ -74,7 +76,7 @@ fn two_tiers_start_with_independent_ages() {
     );
 }
 
-/// One edge reads 100 keys, each of which is written at μ = 0.05/s.
+/// Builds a scenario in which one location reads 100 keys, each written at μ = 0.05/s.
 fn reads_and_writes(reads: &str, replicas: &str, policy: &str) -> ScenarioText {
     scenario()
         .namespace("kv")
@@ -85,14 +87,15 @@ fn reads_and_writes(reads: &str, replicas: &str, policy: &str) -> ScenarioText {
         .clients("r", "FRA", &format!("arrivals.poisson = '{reads}'"))
 }
 
-/// Each key is read at λ = 0.5/s.
+/// Builds a scenario that reads each key at λ = 0.5/s through an edge cache with a TTL of `ttl`
+/// seconds.
 fn one_tier(ttl: u32) -> ScenarioText {
     reads_and_writes("50/s", "IAD", "single = {}").with(&format!("cache.edge.ttl = '{ttl}s'"))
 }
 
-/// Entries read in the second half of their 60 s are refreshed. A key is read every 10 s on
-/// average: three times in the first half, then once more. Only that read can miss, if it comes
-/// after the expiry, with probability exp(−3).
+/// A read in the last 30 s of the 60 s TTL triggers a refresh. At one read per key every 10 s, a
+/// cycle averages three early hits plus the read that triggers the fetch. That fourth read misses
+/// only if it arrives after expiry, with probability exp(−3).
 #[test]
 fn refresh_ahead_starts_in_steady_state() {
     let text = reads_and_writes("10/s", "IAD", "single = {}")
@@ -107,8 +110,8 @@ fn refresh_ahead_starts_in_steady_state() {
     );
 }
 
-/// A backup pulls changes every T = 60 s, and keys are written with rate μ = 0.05/s, so 1 − (1 −
-/// exp(−μT))/(μT) of the reads are stale.
+/// With pull interval T = 60 s and per-key write rate μ = 0.05/s, the backup's stale rate is 1 − (1
+/// − exp(−μT))/(μT).
 #[test]
 fn replica_lag_starts_in_steady_state() {
     let backup = "primary-backup = { primary = 'IAD', fan_out.pull = '60s' }";
@@ -118,8 +121,9 @@ fn replica_lag_starts_in_steady_state() {
     agrees_within(0.05, "stale", stale, expected, 0.0);
 }
 
-/// Hits λT/(1 + λT) and stale reads λ(T − (1 − exp(−μT))/μ)/(1 + λT), as in `closed_forms`, in the
-/// first sixtieth of 600 s alone. This time is much shorter than the longer TTLs.
+/// The steady-state formulas from `closed_forms` must already hold in the first 10 s, even for much
+/// longer TTLs. The hit ratio is λT/(1 + λT), and the stale rate is λ(T − (1 − exp(−μT))/μ)/(1 +
+/// λT).
 #[test]
 #[ignore = "slow"]
 fn closed_forms_hold_from_start() {
@@ -147,8 +151,8 @@ fn closed_forms_hold_from_start() {
     }
 }
 
-/// An LRU cache for 200 of 2,000 keys has the same hit ratio in the first minute as after half an
-/// hour.
+/// For an LRU cache that fits 200 of 2,000 keys, the first minute's hit ratio must match that of a
+/// cold cache after a 30-minute warmup.
 #[test]
 #[ignore = "slow"]
 fn bounded_caches_start_full() {
@@ -169,12 +173,12 @@ fn bounded_caches_start_full() {
     agrees_within(0.01, "hits", first, later.value, slack);
 }
 
-/// In an empty cache the first read of each key misses.
+/// After a cold start, each key's first read is a compulsory miss.
 #[test]
 fn cold_start_has_empty_caches() {
     let result = run(&one_tier(300).top_level("start = 'cold'").times("0s", "1s"));
-    // 50 reads of 100 keys include 100 (1 − exp(−1/2)) = 39.3 different ones, each of which misses
-    // once.
+    // On average, 50 reads over 100 keys touch 100 (1 − exp(−1/2)) = 39.3 distinct keys, and each
+    // misses once.
     let fetches = mean_fetches(&result);
     assert!(
         (fetches - 39.3).abs() < 4.0 * 39.3_f64.sqrt() / f64::from(TRIALS).sqrt(),
@@ -182,8 +186,8 @@ fn cold_start_has_empty_caches() {
     );
 }
 
-/// A restart empties the caches of an edge 10 s after the start of a stationary trial. In the next
-/// 10 s each of 100 keys, read 5 times on average, misses once.
+/// A restart flushes the edge cache 10 s into a steady-state trial. Over the next 10 s, the 100
+/// keys average 5 reads each, so nearly every key misses once.
 #[test]
 fn restart_empties_caches() {
     let restart = "what.site-down = { at = 'FRA', caches_only = true }, start = '10s', for = '1ms'";
@@ -198,8 +202,8 @@ fn restart_empties_caches() {
     );
 }
 
-/// The seconds by which a trial starts before its measurement, with these lines for the clients and
-/// these fields for the edge caches. The TTL is 60 s.
+/// Returns how many seconds before time zero the simulation starts, for edge caches with a 60 s
+/// TTL. All arguments are TOML fragments.
 fn settling_time(clients: &str, capacity: &str, extra: &str) -> f64 {
     let text = formatdoc! {"
         duration = '100s'
@@ -222,9 +226,9 @@ fn settling_time(clients: &str, capacity: &str, extra: &str) -> f64 {
     Time::ZERO.since(starts_at).as_secs_f64()
 }
 
-/// The time in which a cache is replaced is estimated from mean sizes, nominal rates and the
-/// popularity of the namespace. Where these do not describe the reads, trials must still start one
-/// TTL early.
+/// A small cache can settle in less than one TTL, but its turnover time is estimated from mean
+/// sizes, nominal rates, and the namespace's key popularity. Workloads that break those assumptions
+/// must fall back to settling for a full TTL.
 #[test]
 fn only_simple_lru_workloads_shorten_settling_time() {
     let poisson = "arrivals.poisson = '200/s'";

@@ -1,4 +1,4 @@
-//! TTLs of two cache tiers: set together by a sweep, and checked against each other.
+//! Tests joint sweeps and consistency checks for edge and upper tier TTLs.
 
 use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
@@ -15,7 +15,7 @@ fn with_sweep(entry: &str) -> Scenario {
     load(&format!("{TEXT}sweep = {{ {entry} }}\n"))
 }
 
-/// The TTLs of the edge and of the upper tier, in seconds.
+/// Returns the mean edge and upper tier TTLs, in seconds.
 fn ttls(case: &Case) -> [f64; 2] {
     let edge = case.namespaces[0].edge.as_ref().unwrap();
     let upper = case.namespaces[0].upper.as_ref().unwrap();
@@ -54,7 +54,7 @@ fn sweep_sets_multiple_keys_jointly() {
             assert_eq!(ttls(case), [seconds, seconds], "{}", case.label);
         }
 
-        // A case can be run again by its own settings.
+        // Reloading a single case must preserve both TTLs.
         let reloaded = scenario
             .single_case(0)
             .load_with(&[], &|_| Err("no files".to_owned()))
@@ -63,7 +63,7 @@ fn sweep_sets_multiple_keys_jointly() {
     }
 }
 
-/// A shorter TTL of the edge has little effect, because that of the upper tier stays at 60 s.
+/// Lowering only the edge TTL has little effect while the upper tier still caches for 60 s.
 #[test]
 fn edge_only_sweep_warns() {
     let shorter = with_sweep("'namespace.kv.cache.edge.ttl' = ['30s', '60s']");
@@ -89,9 +89,8 @@ fn joint_keys_must_be_names() {
     messages.assert_eq(stored("cache/tier_ttls/joint_keys_must_be_names"));
 }
 
-/// The preset refreshes entries 10 s before they expire. The error must point at the TTL that the
-/// user has set, not into the preset. With the limits of the service, such a TTL is not allowed
-/// instead.
+/// A 5 s TTL conflicts with the preset's 10 s `refresh_ahead`. The error must point at the user's
+/// override rather than the preset. Service limits are off because they would reject the TTL first.
 #[test]
 fn short_ttl_error_points_at_user_override() {
     let extended = "extends = \"cards/workers-kv.toml\"\nnamespace.kv.limits = 'off'\n";

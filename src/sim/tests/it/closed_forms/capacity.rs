@@ -1,8 +1,12 @@
-//! Caches of limited capacity under independent requests, with a TTL so long that only capacity
-//! matters. Compares with the exact occupancy of LRU (W. F. King, Analysis of demand paging
-//! algorithms, 1971) and FIFO (E. Gelenbe, A unified approach to the evaluation of a class of
-//! replacement algorithms, 1973), and with Che's approximation of LRU (H. Che, Y. Tung, Z. Wang,
-//! Hierarchical Web caching systems, JSAC 20(7), 2002).
+//! Checks bounded caches under the independent reference model. The TTL is long enough that entries
+//! leave only by eviction.
+//!
+//! Expected hit ratios come from:
+//! - Exact LRU: W. F. King, "Analysis of demand paging algorithms," 1971.
+//! - Exact FIFO: E. Gelenbe, "A unified approach to the evaluation of a class of replacement
+//!   algorithms," 1973.
+//! - Che's LRU approximation: H. Che, Y. Tung, and Z. Wang, "Hierarchical Web caching systems,"
+//!   JSAC 20(7), 2002.
 
 use edgelag_sim::Execution;
 use edgelag_test_support::lab::{CaseResult, agrees, agrees_with_slack, run, run_with_execution};
@@ -21,7 +25,8 @@ fn scenario(keys: u32, exponent: f64, entries: u32, eviction: &str) -> String {
         .text()
 }
 
-/// Each miss stores one entry and evicts another, so the eviction rate equals the fetch rate.
+/// Asserts that the hit, miss, and eviction metrics all agree with `hit_ratio`. A full cache evicts
+/// one entry per miss, so the eviction rate equals the fetch rate.
 fn assert_hit_ratio(result: &CaseResult, hit_ratio: f64) {
     result.assert_reads("hit_ratio", "rate", hit_ratio);
     result.assert_reads("byte_hit_ratio", "rate", hit_ratio);
@@ -33,7 +38,6 @@ fn assert_hit_ratio(result: &CaseResult, hit_ratio: f64) {
     );
 }
 
-/// The cache holds 3 of 8 keys.
 #[test]
 #[ignore = "slow"]
 fn caching_3_of_8_keys_matches_exact_hit_ratios() {
@@ -44,7 +48,6 @@ fn caching_3_of_8_keys_matches_exact_hit_ratios() {
     );
 }
 
-/// The cache holds 4 of 10 keys.
 #[test]
 #[ignore = "slow"]
 fn caching_4_of_10_keys_matches_exact_hit_ratios() {
@@ -54,11 +57,12 @@ fn caching_4_of_10_keys_matches_exact_hit_ratios() {
     );
     let fifo = run(&scenario(10, 0.8, 4, "fifo"));
     assert_hit_ratio(&fifo, 0.496_875_636_273_996);
-    // The cache fills quickly.
+    // The cache is already full when measurement starts.
     assert_eq!(fifo.metric("*", "cache_entries", "mean").value, 4.0);
 }
 
-/// The cache holds 500 of 10,000 keys; Che's approximation of LRU within 0.003.
+/// The cache fits 500 of 10,000 keys. The LRU check allows 0.003 of slack because Che's formula is
+/// approximate.
 #[test]
 #[ignore = "slow"]
 fn large_caches_match_known_hit_ratios() {

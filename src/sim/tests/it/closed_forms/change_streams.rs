@@ -1,5 +1,7 @@
-//! Namespaces whose writes arrive over a stream of changes. All locations are one, so only the
-//! stream and caches delay them. λ is the rate of writes per key.
+//! Checks namespaces fed by a change stream (change data capture) against closed forms.
+//!
+//! Everything runs at one location, so only the stream and caches add delay. λ is the per-key write
+//! rate.
 
 use indoc::{formatdoc, indoc};
 use snapbox::str;
@@ -11,7 +13,8 @@ use edgelag_test_support::lab::{
 };
 use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
-/// Ten keys, each written 0.2 times and read 5 times per second. Writes go to `db`, reads to `kv`.
+/// Builds a scenario in which clients write to `db` and read from `kv`, which `source` feeds. Each
+/// of the ten keys gets 0.2 writes/s and 5 reads/s.
 fn stream_scenario(source: &str, extra: &str) -> String {
     formatdoc! {"
         trials = 20
@@ -47,22 +50,23 @@ fn stream_scenario(source: &str, extra: &str) -> String {
 const WRITES: f64 = 0.2;
 const READS: f64 = 5.0;
 
-/// Runs a scenario and compares its share of stale reads.
+/// Runs the scenario and asserts that its stale rate agrees with `expected`.
 #[track_caller]
 fn assert_stale(text: &str, expected: f64) {
     let stale = run(text).read("stale_rate", "rate");
     agrees_within(0.02, "stale reads", stale, expected, 0.0);
 }
 
-/// With a lag L, a read is stale if a write has committed within the last L: 1 − exp(−λL).
+/// With lag L, a read is stale if a write committed in the preceding L seconds, which has
+/// probability 1 − exp(−λL).
 #[test]
 fn reads_miss_writes_within_lag() {
     let text = stream_scenario("namespace = 'db', lag.constant = '1s'", "");
     assert_stale(&text, 1.0 - (-WRITES).exp());
 }
 
-/// Changes that are sent every B leave at most B after their commit. A read misses those since the
-/// last time, which was uniformly up to B ago: 1 − (1 − exp(−λB)) / (λB).
+/// A stream that flushes every B seconds hides all writes since the last flush. The time since that
+/// flush is uniform on [0, B), so the stale rate is 1 − (1 − exp(−λB)) / (λB).
 #[test]
 fn reads_miss_unflushed_batch() {
     let writes_per_batch = WRITES * 4.0;
@@ -73,8 +77,8 @@ fn reads_miss_unflushed_batch() {
     );
 }
 
-/// A cache with TTL T answers rT of 1 + rT reads, uniformly up to T after its fetch. So a read at
-/// age s misses the writes of the last L + s.
+/// With read rate r and TTL T, each miss is followed by rT hits at entry ages uniform on [0, T).
+/// Given stream lag L, a read at age s can't see the last L + s seconds of writes.
 #[test]
 fn cache_age_adds_to_lag() {
     let text = stream_scenario(
@@ -89,7 +93,8 @@ fn cache_age_adds_to_lag() {
     assert_stale(&text, (stale_misses + stale_hits) / (1.0 + READS * ttl));
 }
 
-/// The lags of a chain add up. Reads are checked against the first commit.
+/// Staleness is measured from the original commit, so chained lags of 2 s and 1 s act as one 3 s
+/// lag.
 #[test]
 #[ignore = "slow"]
 fn chained_lags_add_up() {
@@ -104,8 +109,8 @@ fn chained_lags_add_up() {
     assert_stale(&text, 1.0 - (-WRITES * 3.0).exp());
 }
 
-/// The stream is paused for 100 of 400 s, and each key is written on average 20 times meanwhile. A
-/// read misses the writes since the pause began: at s with probability 1 − exp(−λs).
+/// The pause covers 100 of the 400 measured seconds, or about 20 writes per key. A read s seconds
+/// into the pause is stale with probability 1 − exp(−λs).
 #[test]
 #[ignore = "slow"]
 fn paused_stream_delays_changes() {
@@ -122,11 +127,12 @@ fn paused_stream_delays_changes() {
     );
 }
 
-/// Changes with an exponential lag of mean 1/λ overtake one another. The newest write of a key was
-/// t ago, with density λ exp(−λt), and has arrived by now with probability 1 − exp(−λt). So a store
-/// that compares versions gives 1/2 old values. If the last to arrive wins, no older write may have
-/// arrived since, either: with v = exp(−λt), the share of fresh reads is ∫ 1 − exp(v − 1) dv from 0
-/// to 1, which is 1/e.
+/// Exponential lags with mean 1/λ deliver changes out of order. A key's latest write has age t with
+/// density λ exp(−λt), and has arrived with probability 1 − exp(−λt). A store that compares
+/// versions therefore has a stale rate of 1/2.
+///
+/// If the last arrival wins, a fresh read also requires that no older write arrived afterward.
+/// Substituting v = exp(−λt), the fresh fraction is ∫ 1 − exp(v − 1) dv from 0 to 1, or 1/e.
 #[test]
 #[ignore = "slow"]
 fn out_of_order_overwrites_raise_stale_rate() {
@@ -137,9 +143,9 @@ fn out_of_order_overwrites_raise_stale_rate() {
     assert_stale(&stream_scenario(&overwriting, ""), 1.0 - (-1.0_f64).exp());
 }
 
-/// Both namespaces replay columns of one file, which name the keys in different orders. x is
-/// written at 10 s for 5 s, and y at 20 s. The change of x arrives at 11 s, with the time at which
-/// its value expires.
+/// The two namespaces replay different columns of one trace, so they encounter the keys in
+/// different orders. Key x is written at 10 s with a 5 s lifetime, and y at 20 s. The change to x
+/// must reach the same key at 11 s and carry its expiry time.
 #[test]
 fn replayed_changes_preserve_key_and_expiry() {
     let rows = indoc! {"
@@ -187,7 +193,8 @@ fn replayed_changes_preserve_key_and_expiry() {
     );
 }
 
-/// The cause says which part of the way was late: the stream, or the cache behind it.
+/// Each stale read is attributed to the stage that delayed the write: the stream or the downstream
+/// cache.
 #[test]
 fn causes_distinguish_stream_from_cache() {
     let text = stream_scenario(
@@ -211,9 +218,9 @@ fn causes_distinguish_stream_from_cache() {
     );
 }
 
-/// A key is written twice a second, and the receiving store accepts one write each second. A
-/// rejected change is not sent again if a newer one follows, so the newest values arrive, and
-/// nothing is sent after the end of the trial.
+/// Each key gets 2 writes/s, but the destination accepts only 1/s. The stream doesn't retry a
+/// throttled change that a newer one supersedes, so the latest values get through and no backlog
+/// outlives the trial.
 #[test]
 #[ignore = "slow"]
 fn newer_changes_supersede_throttled_changes() {

@@ -1,14 +1,15 @@
-//! Clients that choose keys by another popularity than their namespace. For reads of a key at rate
-//! l, writes at rate m and a TTL of T, the share of stale reads is f(l, m) = l (T − (1 −
-//! exp(−mT))/m)/(1 + lT), as in `staleness`. Here 50 keys with popularities p ~ 1/i are read 20
-//! times per second in total and written twice; T = 10.
+//! Tests client groups that override their namespace's key popularity.
+//!
+//! As in `staleness`, a key with read rate l, write rate m, and TTL T has stale rate f(l, m) = l (T
+//! − (1 − exp(−mT))/m)/(1 + lT). The base scenario has T = 10 and spreads 20 reads/s and 2 writes/s
+//! over 50 keys with Zipf popularity p ~ 1/i.
 
 use edgelag_sim::Execution;
 use edgelag_test_support::lab::{agrees_within, run, run_with_execution};
 
 use super::edge_and_origin;
 
-/// The scenario with these additional fields of the writers.
+/// Builds the base scenario, appending the TOML fields in `writers` to the writing client group.
 fn base_scenario(duration: &str, writers: &str) -> String {
     edge_and_origin(duration, "ttl = '10s'")
         .keys("count = 50, popularity.zipf = 1.0")
@@ -21,8 +22,8 @@ fn base_scenario(duration: &str, writers: &str) -> String {
         .text()
 }
 
-/// Σ p f(20p, 2p) if the writers use the popularity of the namespace, and Σ p f(20p, 2/50) if they
-/// write all keys equally often.
+/// The stale rate is Σ p f(20p, 2p) when writers inherit the namespace's popularity, and Σ p f(20p,
+/// 2/50) when they pick keys uniformly.
 #[test]
 #[ignore = "slow"]
 fn writers_override_key_popularity() {
@@ -44,8 +45,8 @@ fn writers_override_key_popularity() {
 const INHERITED_STALE_RATE: f64 = 0.353_358_746_356_614_4;
 const UNIFORM_STALE_RATE: f64 = 0.146_582_570_653_403_13;
 
-/// The mean of Σ p f(20p, 2q) over all assignments of the popularities q to the keys: Σ Σ p f(20p,
-/// 2q)/50. Each trial draws one of them.
+/// Each trial randomly permutes the write popularities q. Averaging Σ p f(20p, 2q) over all
+/// permutations gives a stale rate of Σ Σ p f(20p, 2q)/50.
 #[test]
 fn shuffling_permutes_key_popularity() {
     let result = run(&base_scenario("3000s", ", write_keys.shuffled = true"));
@@ -60,8 +61,8 @@ fn shuffling_permutes_key_popularity() {
 
 const SHUFFLED_STALE_RATE: f64 = 0.117_322_607_230_008_19;
 
-/// Readers with the popularities of `ttl::a_zipf_catalog` in a namespace of equally popular keys
-/// have its hit ratio, also from the start of a trial on.
+/// Zipf readers in a uniform namespace must get the same hit ratio as the Zipf catalog test in
+/// `ttl`, even without a warmup.
 #[test]
 fn readers_override_key_popularity() {
     for shuffled in ["", ", keys.shuffled = true"] {
@@ -80,11 +81,12 @@ fn readers_override_key_popularity() {
     }
 }
 
-/// Keys of users: of 1,000 keys, 500 are at home at each of two locations. Each location reads 20
-/// times per second, 90% of that on its own keys and 10% on any key: its own keys 20 (0.9/500 +
-/// 0.1/1000) = 0.038 times per second each, the others 0.002 times. All keys are written 0.02 times
-/// per second. The stale share is 0.95 f(0.038, 0.02) + 0.05 f(0.002, 0.02), instead of f(0.02,
-/// 0.02) = 0.0156 if both locations read all keys equally.
+/// Two locations are each home to 500 of the 1,000 keys. Each issues 20 reads/s, 90% to home keys
+/// and 10% to any key. A home key thus gets 20 (0.9/500 + 0.1/1000) = 0.038 reads/s, and a remote
+/// key gets 0.002.
+///
+/// At 0.02 writes/s per key, the stale rate is 0.95 f(0.038, 0.02) + 0.05 f(0.002, 0.02). Without
+/// locality, it would be f(0.02, 0.02) = 0.0156.
 #[test]
 #[ignore = "slow"]
 fn reads_favor_home_keys() {
@@ -108,8 +110,8 @@ fn reads_favor_home_keys() {
 const EXECUTIONS: [Execution; 2] = [Execution::Sequential, Execution::Partitioned];
 const AT_HOME_STALE_RATE: f64 = 0.024_591_099_522_670_076;
 
-/// If users read and write only at home, and writes fill the cache there, no read is stale. If all
-/// locations use all keys, reads miss the writes of the other location.
+/// A write-through cache is never stale if each key is accessed only from its home location. Once
+/// locations share keys, each cache misses the other's writes.
 #[test]
 fn home_only_access_is_never_stale() {
     let stale_rates = |keys: &str| {

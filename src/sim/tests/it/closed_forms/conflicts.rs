@@ -1,4 +1,4 @@
-//! Lost updates, and conflicts of writes decided by clocks, compared with exact results.
+//! Checks lost updates and last-writer-wins conflicts against closed forms.
 
 use rand::RngExt;
 
@@ -10,10 +10,12 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 use super::blind_updates;
 
-/// 1 − exp(−LD) for L = 2 updates per second that take D = 0.3 s from read to commit.
+/// The probability that an update conflicts with another: 1 − exp(−LD), for L = 2 updates/s and D =
+/// 0.3 s from read to commit.
 const CONFLICT_PROBABILITY: f64 = 0.451_188_363_905_973_6;
 
-/// Clients update one counter by get, change and put. Each update takes 0.3 s from read to commit.
+/// Builds a scenario in which clients increment one counter by read-modify-write, taking 0.3 s from
+/// read to commit.
 fn counter_scenario(duration: &str, arrivals: &str) -> ScenarioText {
     scenario()
         .seed(8)
@@ -27,14 +29,13 @@ fn counter_scenario(duration: &str, arrivals: &str) -> ScenarioText {
         )
 }
 
-/// The share of the increments that the counter has in the end.
+/// Returns the fraction of increments reflected in the counter's final value.
 fn kept_updates(result: &CaseResult) -> IntervalEstimate {
     result.fraction(|counters| counters.updates_kept.as_fraction())
 }
 
-/// Many clients update one counter by get, change and put. Each update takes D = 0.3 from read to
-/// commit, at a rate of L = 2 per second. An update is overwritten by another that has not read it
-/// with probability 1 − exp(−LD), and 1/(1 + LD) of the increments are kept.
+/// Read-modify-write updates arrive at L = 2/s and take D = 0.3 s from read to commit. Each is
+/// blindly overwritten with probability 1 − exp(−LD), and 1/(1 + LD) of the increments survive.
 #[test]
 #[ignore = "slow"]
 fn open_loop_loses_concurrent_updates() {
@@ -50,8 +51,8 @@ fn open_loop_loses_concurrent_updates() {
     agrees("kept", kept_updates(&result), 0.625);
 }
 
-/// As before, but D = 0.3 is the time in which the clients think between get and put. It is no part
-/// of the latency, and timeouts of the get and of the put do not include it.
+/// Think time between the read and the write opens the same D = 0.3 s race window as network delay.
+/// It must not count toward latency or toward either request's timeout.
 #[test]
 #[ignore = "slow"]
 fn updates_are_lost_while_clients_think() {
@@ -84,9 +85,8 @@ fn updates_are_lost_while_clients_think() {
     assert_eq!(result.availability("update").value, 1.0);
 }
 
-/// Two clients update one counter in closed loops. Each thinks for 0.5 on average (λ = 2) and takes
-/// D = 0.3 from read to commit. The other's commit falls into that time with probability λD/(1 +
-/// λD).
+/// Two closed-loop clients update one counter, with a mean think time of 0.5 s (λ = 2) and D = 0.3
+/// s from read to commit. The other client commits within that window with probability λD/(1 + λD).
 #[test]
 #[ignore = "slow"]
 fn closed_loop_loses_concurrent_updates() {
@@ -95,8 +95,8 @@ fn closed_loop_loses_concurrent_updates() {
     agrees("blind", blind_updates(&result), 0.375);
 }
 
-/// Compares the share of pairs in which the later of two writes at different nodes has the earlier
-/// timestamp. Each pair has its own clock offsets.
+/// Asserts that clock skew inverts the timestamps of two writes at different nodes with probability
+/// `expected`. Clock offsets are resampled for each pair of writes.
 #[track_caller]
 fn assert_inversion_rate(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expected: f64) {
     const PAIRS: u32 = 400_000;
@@ -118,8 +118,8 @@ fn assert_inversion_rate(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expec
             u32::from(clocks.stamp(here, here, first) > clocks.stamp(there, there, second));
     }
 
-    // A share of independent pairs. Timestamps are rounded to microseconds, which has little
-    // effect.
+    // The pairs are independent, so the binomial standard error applies. Rounding timestamps to
+    // microseconds has a negligible effect.
     let actual = f64::from(inversions) / f64::from(PAIRS);
     let std_error = (expected * (1.0 - expected) / f64::from(PAIRS)).sqrt();
     assert!(
@@ -128,8 +128,10 @@ fn assert_inversion_rate(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expec
     );
 }
 
-/// Gap of 10 ms: Φ(−g/(σ√2)) with normal offsets of σ = 5 ms, (1 − g/2ε)²/2 with uniform offsets of
-/// up to ε = 8 ms. Exponential gap with mean 20 ms and σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), s = σ√2.
+/// The inversion probability depends on the gap between the writes and on the clock offsets:
+/// - Gap g = 10 ms, normal offsets with σ = 5 ms: Φ(−g/(σ√2)).
+/// - Gap g = 10 ms, uniform offsets up to ε = 8 ms: (1 − g/2ε)²/2.
+/// - Exponential gap with mean 1/μ = 20 ms, σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), where s = σ√2.
 #[test]
 #[ignore = "slow"]
 fn clock_skew_inverts_timestamps() {
@@ -160,9 +162,9 @@ fn superseded_writes(rule: &str, rtt: &str) -> u64 {
         .sum::<u64>()
 }
 
-/// Ten writes of one key per second at all locations, with clock offsets of up to 50 ms. With
-/// physical clocks some writes are superseded when issued. Hybrid clocks continue from the
-/// timestamps they have received, so no write is superseded by one that its node had seen.
+/// Three locations write one key with clock offsets of up to 50 ms. With physical clocks, a new
+/// write can lose to an older one. A hybrid logical clock advances past every timestamp it
+/// receives, so a write never loses to one that its node has already seen.
 #[test]
 fn hybrid_clocks_preserve_causal_order() {
     assert!(superseded_writes("clock", "0s") > 0);

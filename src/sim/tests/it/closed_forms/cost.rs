@@ -1,13 +1,13 @@
-//! The cost of requests to the origin behind a cache with a TTL.
+//! Checks billed origin requests and bytes against closed forms.
 
 use edgelag_test_support::lab::{agrees, run};
 use edgelag_test_support::scenario_text::scenario;
 
 use super::edge_and_origin;
 
-/// A cache makes λ/(1 + λT) fetches per second for λ = 0.5 and T = 60, so 0.016129
-/// · 2,592,000 in a month of 30 days. At 1,000 USD per million after the first 10,000, this costs
-/// 31.806 USD.
+/// With read rate λ = 0.5 and TTL T = 60, the cache fetches λ/(1 + λT) = 0.016129 times per second.
+/// Over a 30-day month (2,592,000 s), at 1,000 USD per million with the first 10,000 free, those
+/// fetches cost 31.806 USD.
 #[test]
 fn miss_cost_matches_closed_form() {
     let text = edge_and_origin("201000s", "ttl = '60s'")
@@ -24,8 +24,9 @@ fn miss_cost_matches_closed_form() {
     }
 }
 
-/// Half of 100 reads a second find a value of 1 kB. The responses take an exponential time with
-/// mean 10 ms, and a share of 1 − e^(−2) arrives within the timeout. Nothing else is billed.
+/// Only delivered values count as billable bytes. Half of the 100 reads/s find a 1 kB value.
+/// Response latency is exponential with mean 10 ms, so 1 − e^(−2) of the responses beat the 20 ms
+/// timeout.
 #[test]
 #[ignore = "slow"]
 fn only_delivered_values_count_as_origin_bytes() {

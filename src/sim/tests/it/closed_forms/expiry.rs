@@ -1,4 +1,4 @@
-//! Values that expire after a time L.
+//! Checks value expiry in the store against closed forms. L is a value's lifetime.
 
 use std::fmt::Write;
 
@@ -10,8 +10,8 @@ use edgelag_test_support::lab::{
 };
 use edgelag_test_support::scenario_text::scenario;
 
-/// 100 keys, each written at μ = 0.02/s. A read without caches finds a value if the last write is
-/// not older than its time to live.
+/// Runs an uncached scenario in both execution modes, rewriting each of 100 keys at μ = 0.02/s. A
+/// read finds a value only if the latest write hasn't expired.
 fn run_with_rewrites(expires: &str) -> Vec<CaseResult> {
     let writers = format!("arrivals.poisson = '2/s', mix.write = 1, expires = {expires}");
     let text = scenario()
@@ -26,7 +26,7 @@ fn run_with_rewrites(expires: &str) -> Vec<CaseResult> {
         .into()
 }
 
-/// The last of many Poisson writes is younger than L with probability 1 − e^(−μL): L = 50 s.
+/// With Poisson writes and L = 50 s, the latest write is still live with probability 1 − e^(−μL).
 #[test]
 #[ignore = "slow"]
 fn value_exists_until_expiry() {
@@ -36,8 +36,8 @@ fn value_exists_until_expiry() {
     }
 }
 
-/// With exponential times to live of mean 1/ν, a key changes between two states, so a read finds a
-/// value with probability μ/(μ + ν): 1/ν = 150 s.
+/// Exponential lifetimes with mean 1/ν = 150 s make each key a two-state Markov chain, so a read
+/// finds a value with probability μ/(μ + ν).
 #[test]
 #[ignore = "slow"]
 fn exponential_lifetimes_match_closed_form() {
@@ -46,8 +46,8 @@ fn exponential_lifetimes_match_closed_form() {
     }
 }
 
-/// 1,000 keys that are written once, at 50 s, and expire at L = 100 s later, in a trial of H =
-/// 250 s. Each is read at λ = 0.2/s through a cache with T = 10 s.
+/// Builds a scenario of duration H = 250 s that writes 1,000 keys once, at 50 s, with lifetime L =
+/// 100 s. Clients read each key at λ = 0.2/s through a cache with TTL T = 10 s.
 fn write_once_scenario() -> Scenario {
     let mut trace = "time,key,op,expires\n".to_owned();
     for key in 0..1_000 {
@@ -69,10 +69,11 @@ fn write_once_scenario() -> Scenario {
     load_with_file(&text.text(), &trace)
 }
 
-/// A cache holds an entry of the key for λT/(1 + λT) of the time, so also at the instant when the
-/// key is written. Then its remaining time is uniform in [0, T), and λT/2 reads hit it. So the
-/// write makes λ²T²/(2(1 + λT)) reads stale, that is T²λ/(2(1 + λT)H) of all. Caches know when a
-/// value expires, so the expiry makes no read stale.
+/// Caches know each value's expiry time, so only the write causes stale reads.
+///
+/// When the write lands, the key is cached with probability λT/(1 + λT). The entry's remaining TTL
+/// is uniform on [0, T), so it serves λT/2 more hits on average. That gives λ²T²/(2(1 + λT)) stale
+/// reads per key, or a stale rate of T²λ/(2(1 + λT)H).
 #[test]
 fn caches_do_not_serve_expired_values() {
     let result = run_all(&write_once_scenario()).remove(0);
@@ -96,7 +97,7 @@ fn caches_do_not_serve_expired_values() {
     });
     assert_eq!(edge.value, 0.0);
 
-    // An entry that was stored just before the write ends T later.
+    // In the worst case, an entry cached just before the write stays stale for T.
     assert_eq!(result.stale_by(10.0).value, 0.0);
     assert!(result.stale_by(9.5).value > 0.0);
 }

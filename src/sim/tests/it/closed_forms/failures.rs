@@ -1,4 +1,4 @@
-//! Failures, retries and hedged reads, compared with exact results.
+//! Checks timeouts, retries, quotas, and hedged reads against closed-form results.
 
 use edgelag_experiment::{self as experiment, Status};
 use edgelag_sim::Execution;
@@ -7,10 +7,12 @@ use edgelag_test_support::lab::{
 };
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// Responses take an exponential time with mean 10 ms. Requests time out after 20 ms, with up to
-/// three immediate attempts; late responses are ignored. An operation fails with probability q³, q
-/// = exp(−2), after 1 + q + q² attempts on average. Responses take 9.85… ms from the first start
-/// (entry E5).
+/// Response times are exponential with mean 10 ms, so an attempt hits the 20 ms timeout with
+/// probability q = exp(−2). Clients make up to three attempts without backoff and ignore late
+/// responses.
+///
+/// A read therefore averages 1 + q + q² attempts and fails with probability q³. Successful reads
+/// average about 9.85 ms, measured from the start of the first attempt.
 #[test]
 #[ignore = "slow"]
 fn request_timeout_triggers_retries() {
@@ -21,7 +23,8 @@ fn request_timeout_triggers_retries() {
     );
 }
 
-/// The same if the client itself times out while its request continues.
+/// A client-side timeout leaves the request in flight, but yields the same metrics as a request
+/// timeout.
 #[test]
 #[ignore = "slow"]
 fn client_timeout_triggers_retries() {
@@ -32,7 +35,7 @@ fn client_timeout_triggers_retries() {
 const RETRYING_CLIENT: &str =
     "arrivals.poisson = '100/s', retries = { retries = 2, backoff = '0s' }";
 
-/// The responses of a single replica take an exponential time with mean 10 ms.
+/// Builds a single-replica scenario whose read response time is exponential with mean 10 ms.
 fn exponential_responses(warmup: &str, duration: &str) -> ScenarioText {
     scenario()
         .seed(4)
@@ -58,8 +61,8 @@ fn assert_retry_metrics(text: &ScenarioText) {
     );
 }
 
-/// Responses take 10 ms on average, so none of 1,000 operations is repeated after 250 ms. This only
-/// shows that the share is below 1 − 0.05^(1/1000) = 0.3%.
+/// With a 10 ms mean response time, none of the 1,000 reads hits the 250 ms timeout. Observing zero
+/// retries only bounds the retry rate at 1 − 0.05^(1/1000) = 0.3% (the rule of three).
 #[test]
 fn zero_observed_retries_yield_upper_bound() {
     let text = exponential_responses("0s", "50s")
@@ -87,9 +90,8 @@ fn zero_observed_retries_yield_upper_bound() {
     assert_eq!(Status::Inconclusive, checks[1].status);
 }
 
-/// The quota allows one write per key and second. For Poisson writes with rate μ = 2, each accepted
-/// write causes the rejection of those in the next second, and the next one arrives 1/μ later. One
-/// in 1 + μ writes is accepted.
+/// Each accepted write blocks its key for one second. With Poisson writes at rate μ = 2, the next
+/// write arrives 1/μ after that on average, so the quota admits one in 1 + μ writes.
 #[test]
 #[ignore = "slow"]
 fn quota_admits_one_write_per_key_per_second() {
@@ -108,8 +110,8 @@ fn quota_admits_one_write_per_key_per_second() {
     );
 }
 
-/// A rate limit is no minimum gap: all Poisson writes below 100/s are accepted, and 100 of 150
-/// above it.
+/// A 100/s quota caps the rate without enforcing a minimum gap between writes. It admits all
+/// Poisson writes at 80/s, and two thirds of them at 150/s.
 #[test]
 #[ignore = "slow"]
 fn quota_limits_per_key_write_rate() {
@@ -131,9 +133,9 @@ fn quota_limits_per_key_write_rate() {
     }
 }
 
-/// Two partitions accept 40 reads and 15 writes per second each. The first one has two of the three
-/// keys, and receives 60 reads and 20 writes per second. The second one receives 30 and 10, and
-/// accepts all.
+/// Each of two partitions admits 40 reads/s and 15 writes/s. The first owns two of the three keys,
+/// so it receives 60 reads/s and 20 writes/s and throttles the excess. The second receives 30 and
+/// 10, which fit the quota.
 #[test]
 fn quota_applies_per_partition() {
     let text = scenario()
@@ -148,9 +150,9 @@ fn quota_applies_per_partition() {
     agrees("writes", result.availability("write"), 25.0 / 30.0);
 }
 
-/// Responses take an exponential time X with mean 10 ms. After d = 10 ms the client sends a hedged
-/// read, which takes Y. The mean of min(X, d + Y) is 1 − exp(−1) + exp(−1)/2 in units of d, and
-/// exp(−1) of the reads are hedged. Both times are independent, as their messages are.
+/// The client hedges after d = 10 ms, so the latency is min(X, d + Y). The response times X and Y
+/// come from separate messages and are independent exponentials with mean 10 ms. A read is hedged
+/// with probability exp(−1), and the mean latency is d · (1 − exp(−1) + exp(−1)/2).
 #[test]
 #[ignore = "slow"]
 fn fixed_delay_hedging_reduces_latency() {
@@ -167,12 +169,13 @@ fn fixed_delay_hedging_reduces_latency() {
     );
 }
 
-/// Hedging after a measured quantile: d is the 0.95-quantile of min(X, d + Y). Up to d this equals
-/// X, so d = 10 ln 20 ms, and one read in twenty is hedged. Beyond d, min(X, d + Y) exceeds t with
-/// probability exp(−(2t − d)/10), so the 0.99-quantile is (d + 10 ln 100)/2 = 38.0 ms instead of 10
-/// ln 100 = 46.1 ms. A quantile q estimated from n responses has a standard deviation of √(q(1 −
-/// q)/n) and is slightly low, because hedging removes longer times. At the end of the warm-up n is
-/// 25,000.
+/// The hedge delay d tracks the observed p95 of min(X, d + Y), where X and Y are the two response
+/// times. Hedging has no effect below d, so d = 10 ln 20 ms and 5% of reads are hedged. For t > d,
+/// P(latency > t) = exp(−(2t − d)/10), which cuts the p99 from 10 ln 100 = 46.1 ms to (d + 10 ln
+/// 100)/2 = 38.0 ms.
+///
+/// Estimating a q-quantile from n responses gives its level a standard error of √(q(1 − q)/n), with
+/// n = 25,000 after warm-up. The estimate also runs slightly low because hedging trims the tail.
 #[test]
 #[ignore = "slow"]
 fn p95_hedging_duplicates_five_percent_of_reads() {

@@ -1,4 +1,4 @@
-//! The effects of faults, compared with exact results.
+//! Checks availability, latency, and recovery time under faults against closed-form results.
 
 use edgelag_base::{RngStream, Time};
 use edgelag_experiment::{self as experiment, Status};
@@ -8,9 +8,9 @@ use edgelag_sim::Execution;
 use edgelag_test_support::lab::{self, FindByName, agrees, load, millis, run, run_with_execution};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// Five replicas fail independently; each is down with probability q = MTTR / (MTTF + MTTR) = 0.1.
-/// A read needs three of them: Σ C(5, i) (1 − q)^i q^(5 − i) over i ≥ 3. Operations take no time,
-/// and Poisson arrivals see time averages.
+/// A read needs three of five replicas, each independently down with probability q = MTTR / (MTTF +
+/// MTTR) = 0.1. Reads are instantaneous and Poisson arrivals see time averages (PASTA), so
+/// availability is the binomial tail Σ C(5, i) (1 − q)^i q^(5 − i) over i ≥ 3.
 #[test]
 #[ignore = "slow"]
 fn quorum_availability_matches_binomial_tail() {
@@ -35,7 +35,8 @@ fn quorum_availability_matches_binomial_tail() {
     result.assert_reads("error_rate", "timed_out", 1.0 - 0.991_44);
 }
 
-/// The first time in a trial at which two faults are in progress, or else the duration.
+/// Returns the first time two faults are active at once in `trial`, or the trial's end time if none
+/// overlap.
 fn first_overlap(case: &Case, trial: u32) -> Time {
     let rng_stream = RngStream::for_trial(1, trial);
     let mut changes = Vec::new();
@@ -58,8 +59,8 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
     case.duration
 }
 
-/// Three replicas fail at the rate λ = 0.001/s and return at the rate μ = 0.1/s. By the Markov
-/// chain, the mean time until two of them are down is (5λ + μ) / (6λ²) = 17,500 s.
+/// Three replicas each fail at rate λ = 0.001/s and recover at rate μ = 0.1/s. The birth-death
+/// Markov chain first reaches two failed replicas after (5λ + μ) / (6λ²) = 17,500 s on average.
 #[test]
 #[ignore = "slow"]
 fn mean_time_to_quorum_loss_matches_markov_chain() {
@@ -92,7 +93,7 @@ fn mean_time_to_quorum_loss_matches_markov_chain() {
     );
 }
 
-/// Clients at `here` read from `there`, with a round trip of 20 ms.
+/// Builds a scenario where clients at `here` read from a replica at `there` over a 20 ms RTT.
 fn remote_reads(seed: u32, duration: &str) -> ScenarioText {
     scenario()
         .seed(seed)
@@ -104,8 +105,8 @@ fn remote_reads(seed: u32, duration: &str) -> ScenarioText {
         .clients("users", "here", "arrivals.poisson = '20/s'")
 }
 
-/// Requests and responses are each lost with probability p = 0.1, so 1 − 0.9² = 0.19 of the reads
-/// fail: they would be resent after 200 ms, but time out after 100 ms.
+/// The 100 ms timeout fires before the 200 ms retransmission, so losing either the request or the
+/// response fails the read. At 10% loss, the error rate is 1 − 0.9² = 0.19.
 #[test]
 fn lossy_link_drops_requests_and_responses() {
     let lossy =
@@ -114,9 +115,8 @@ fn lossy_link_drops_requests_and_responses() {
     result.assert_reads("error_rate", "timed_out", 0.19);
 }
 
-/// Connections resend lost messages after 200 ms, and wait twice as long after each further loss.
-/// With p = 0.1 this takes Σ 200 · 2^k · p^(k+1) = 200 p / (1 − 2 p) = 25 ms in each direction, in
-/// addition to the round trip of 20 ms.
+/// Retransmission uses exponential backoff, starting at 200 ms. With loss probability p = 0.1, each
+/// direction adds a mean of Σ 200 · 2^k · p^(k+1) = 200p / (1 − 2p) = 25 ms to the 20 ms RTT.
 #[test]
 #[ignore = "slow"]
 fn connections_retransmit_lost_messages() {
@@ -128,8 +128,8 @@ fn connections_retransmit_lost_messages() {
     agrees("latency", millis(result.read("latency", "mean")), 70.0);
 }
 
-/// Only responses are lost, and requests take three times as long plus 5 ms: 10 · 3 + 5 + 10 = 45
-/// ms.
+/// One fault drops responses. The other triples the request delay and adds 5 ms, so every
+/// successful read takes 10 · 3 + 5 + 10 = 45 ms.
 #[test]
 #[ignore = "slow"]
 fn one_way_link_faults_affect_one_direction() {
@@ -160,7 +160,7 @@ fn one_way_link_faults_affect_one_direction() {
     assert_eq!(slowest, Some(45_000_000));
 }
 
-/// Reads of ten thousand keys through a cache, which is down from 147 s to 150 s and then empty.
+/// Builds a 10,000-key scenario whose edge cache goes down at 147 s and restarts empty at 150 s.
 fn cold_restart(duration: &str) -> ScenarioText {
     scenario()
         .seed(10)
@@ -176,9 +176,9 @@ fn cold_restart(duration: &str) -> ScenarioText {
         )
 }
 
-/// Ten thousand keys with a TTL of 10 s are read once in 10 s each. The cache fetches each key
-/// every 20 s, 500 keys per second. After a cold restart it fetches every key that is read.
-/// Operations fail while the cache is down, and none fails afterward.
+/// With a 10 s TTL and one read per key every 10 s, a warm cache refetches each of the 10,000 keys
+/// every 20 s, or 500 fetches/s. Right after a cold restart, every read misses. Reads fail only
+/// during the outage itself.
 #[test]
 #[ignore = "slow"]
 fn cold_cache_causes_origin_surge() {
@@ -189,13 +189,13 @@ fn cold_cache_causes_origin_surge() {
         "{error_rate:?}"
     );
 
-    // The fetches, 1,000 e^(−t / 10 s) a second, are 1.5 times the usual 500 after 2.9 s, and equal
-    // to them after 6.9 s.
+    // The fetch rate decays as 1,000 e^(−t / 10 s) per second. It falls to 1.5 times the 500/s
+    // baseline at 2.9 s and reaches the baseline at 6.9 s.
     let recovery = result.metric("*", "recovery", "per_incident").value;
     assert!((2.9..=6.9).contains(&recovery), "{recovery}");
 }
 
-/// The same cold restart, and a harmless fault later. The restart decides.
+/// A harmless fault after the cold restart must not lower the reported recovery time.
 #[test]
 #[ignore = "slow"]
 fn recovery_reports_slowest_incident() {
@@ -207,7 +207,8 @@ fn recovery_reports_slowest_incident() {
     assert!((2.9..=6.9).contains(&recovery.value), "{recovery:?}");
 }
 
-/// A fault that only delays responses. Random bursts after it are not a recovery.
+/// The fault adds latency but no load. Random traffic bursts afterward must not count toward
+/// recovery time.
 #[test]
 fn latency_only_fault_has_zero_recovery_time() {
     let text = scenario()
@@ -226,9 +227,9 @@ fn latency_only_fault_has_zero_recovery_time() {
     assert_eq!(result.metric("*", "recovery", "per_incident").value, 0.0);
 }
 
-/// All keys are written while a link is slow, and caches keep entries for an hour. Reads are fresh
-/// before the fault and stale ever after, in each trial. The trial watches for 35 s, which refutes
-/// a shorter limit but can't decide a longer one.
+/// Every key is overwritten during the fault and the TTL is one hour, so in every trial reads go
+/// stale and never recover. The recovery time is right-censored at 35 s: a shorter threshold fails,
+/// and a longer one is inconclusive.
 #[test]
 fn censored_recovery_fails_only_shorter_threshold() {
     let text = scenario()
@@ -265,11 +266,12 @@ fn censored_recovery_fails_only_shorter_threshold() {
     assert_eq!(verdicts, [Status::Fail, Status::Inconclusive]);
 }
 
-/// A client reads every second, and entries live for 10 s. The origin fails at 100 s, just before
-/// the entry is fetched again. Reads wait for this fetch and two further ones, for 5, 4, 3, 2 and
-/// 1 s each, and then get the expired entry. At 115 s the cache knows of the fault. From then on it
-/// serves the entry at once. So 300 reads wait for 45 s in all. An upper cache without the entry
-/// passes the failure on at once.
+/// A client reads once per second through a cache with a 10 s TTL. The origin fails at 100 s, just
+/// before a refetch. Three fetches time out in a row, each blocking five reads for 5, 4, 3, 2, and
+/// 1 s before they fall back to the expired entry. The cache detects the fault at 115 s and stops
+/// blocking, so the 300 reads wait 45 s in total.
+///
+/// An empty upper cache propagates the failure immediately and adds no delay.
 #[test]
 fn stale_if_error_skips_wait_after_outage_detection() {
     for fault in [
@@ -305,7 +307,7 @@ fn stale_if_error_skips_wait_after_outage_detection() {
     }
 }
 
-/// The stale share at an edge with these rules, whose links to two of three replicas fail.
+/// Measures the stale-read rate at an edge cache that loses its links to two of three replicas.
 fn stale_rate_with_links_down(cache_config: &str) -> f64 {
     let cut = "what.link-down = { from = 'edge', to = ['b', 'c'] }, start = '10s', for = '40s'";
     let text = scenario()
@@ -321,8 +323,8 @@ fn stale_rate_with_links_down(cache_config: &str) -> f64 {
     run(&text.text()).read("stale_rate", "rate").value
 }
 
-/// The edge loses two of three replicas, but the coordinator in `a` reaches them. So reads succeed,
-/// and hardly any is answered from an expired entry.
+/// The edge is cut off from two of three replicas, but its coordinator at `a` can still reach them.
+/// Fetches succeed, so `stale_if_error` should almost never serve an expired entry.
 #[test]
 fn stale_if_error_ignores_links_unused_by_coordinator() {
     let baseline = stale_rate_with_links_down("ttl = '1s'");

@@ -1,11 +1,11 @@
-//! Reads of several keys with one request, whose latency is that of the slowest key.
+//! Tests multi-key reads, where one request fans out and waits for its slowest key.
 
 use edgelag_test_support::lab::{CaseResult, agrees, run};
 use edgelag_test_support::scenario_text::scenario;
 
-/// Each of 2,000 keys is read at λ = 0.2/s through a cache with T = 10 s, k = 5 keys at a time. A
-/// key misses with probability 1 − h = 1/(1 + λT), and a fetch takes D = 10 ms. So the mean latency
-/// is D(1 − h^k), where h = 2/3, apart from reads that join a fetch: less than λD = 0.2%.
+/// Each request reads k = 5 of 2,000 keys, for a per-key rate of λ = 0.2/s. With TTL T = 10 s, the
+/// hit ratio is h = λT/(1 + λT) = 2/3. Any miss costs a D = 10 ms fetch, so the mean latency is D(1
+/// − h^k). The formula ignores coalesced reads, which are under λD = 0.2% of the total.
 #[test]
 fn slowest_key_determines_latency() {
     let text = scenario()
@@ -30,8 +30,8 @@ fn slowest_key_determines_latency() {
     result.assert_reads("throughput", "rate", 400.0);
 }
 
-/// Requests for four keys, each of which the replica answers after an exponential time of mean
-/// m = 20 ms. The clients have these further fields.
+/// Simulates four-key reads whose per-key latency is exponential with mean m = 20 ms. Appends
+/// `client_fields` to the client group's TOML table.
 fn run_four_key_reads(client_fields: &str) -> CaseResult {
     let text = scenario()
         .seed(20)
@@ -48,8 +48,8 @@ fn run_four_key_reads(client_fields: &str) -> CaseResult {
     run(&text.text())
 }
 
-/// The latest of four keys takes m(1 + 1/2 + 1/3 + 1/4). The request itself has one delay of 3 ms
-/// in each direction.
+/// The maximum of four exponentials with mean m averages m(1 + 1/2 + 1/3 + 1/4). The access delay
+/// of 3 ms each way applies once per request.
 #[test]
 #[ignore = "slow"]
 fn request_waits_for_last_response() {
@@ -57,7 +57,8 @@ fn request_waits_for_last_response() {
     agrees("latency", latency, 0.006 + 0.02 * (25.0 / 12.0));
 }
 
-/// A client that gives up after 2m needs all keys in time: (1 − e^(−2))^4.
+/// All four keys must beat a timeout of twice the mean per-key latency, so availability is (1 −
+/// e^(−2))^4.
 #[test]
 #[ignore = "slow"]
 fn request_times_out_if_any_key_is_late() {

@@ -1,4 +1,5 @@
-//! Writes that are lost when a primary with asynchronous backups loses its disk.
+//! Tests data loss under asynchronous replication, where a primary can fail before its committed
+//! writes reach a backup.
 
 use edgelag_base::{Duration, Time};
 use edgelag_sim::Record;
@@ -6,7 +7,7 @@ use edgelag_sim::oracle::Cause;
 use edgelag_test_support::lab::{CaseResult, agrees, agrees_within, first_history, load, run};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// A primary that sends each write to its backup after `lag`.
+/// Builds a scenario where primary `a` replicates each write to backup `b` after `lag`.
 fn primary_and_backup(lag: &str) -> ScenarioText {
     let policy = format!("primary-backup = {{ primary = 'a', lag = '{lag}' }}");
     scenario()
@@ -15,7 +16,7 @@ fn primary_and_backup(lag: &str) -> ScenarioText {
         .with("timeout = '100ms'")
 }
 
-/// The primary's disk is destroyed at 2 s.
+/// A fault that takes down the primary's location at 2 s and destroys its disk.
 const SITE_DOWN: &str = "what.site-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
 const REPLICA_DOWN: &str =
     "what.replica-down = { at = 'a', disk = 'lost' }, start = '2s', for = '500ms'";
@@ -24,7 +25,7 @@ fn at_millis(millis: u64) -> Time {
     Time::ZERO + Duration::from_millis(millis)
 }
 
-/// The operations of the first trial.
+/// Runs the first trial and returns its operation records.
 fn first_trial_records(text: &ScenarioText) -> Vec<Record> {
     let history = first_history(&load(&text.text()).cases[0]);
     history.records
@@ -36,8 +37,9 @@ fn assert_mean_lost_writes(result: &CaseResult, expected: f64) {
     agrees_within(0.02, "lost writes", lost, expected, 0.0);
 }
 
-/// With a constant lag L and Poisson writes of rate λ, λL writes have committed but not left the
-/// primary. Here these are 2000, although later writes overwrite all ten keys.
+/// With Poisson writes at rate λ and a constant replication lag L, an average of λL = 2,000
+/// committed writes exist only on the primary (Little's law). They all count as lost, even though
+/// all ten keys are later overwritten.
 #[test]
 #[ignore = "slow"]
 fn disk_loss_drops_unreplicated_writes() {
@@ -48,7 +50,7 @@ fn disk_loss_drops_unreplicated_writes() {
     let site_down = run(&text.clone().table("fault.disk", SITE_DOWN).text());
     assert_mean_lost_writes(&site_down, 2000.0);
 
-    // The server alone may fail, too.
+    // Failing just the replica loses as many writes as failing its whole location.
     let replica_down = run(&text.table("fault.outage", REPLICA_DOWN).text());
     let site_down_losses: Vec<_> = site_down
         .per_trial(|counters| counters.lost_writes)
@@ -59,9 +61,9 @@ fn disk_loss_drops_unreplicated_writes() {
     assert_eq!(site_down_losses, replica_down_losses);
 }
 
-/// The primary is down from 2 s on, and its backup is promoted after 500 ms. The writes of the lag
-/// of 1 s are lost, as above. Writes fail until 100 ms before the promotion, their timeout, and
-/// then succeed at the new primary.
+/// The primary fails at 2 s, and promoting the backup 500 ms later loses 1 s of unreplicated
+/// writes. New writes fail for only 400 ms, because those within one 100 ms timeout of the
+/// promotion succeed on the new primary.
 #[test]
 fn failover_drops_unreplicated_writes() {
     let policy = "primary-backup = { primary = 'a', lag = '1s', promote_after = '500ms' }";
@@ -83,8 +85,8 @@ fn failover_drops_unreplicated_writes() {
     agrees("answered", availability, 1.0 - 0.4 / 4.0);
 }
 
-/// A primary that is down sends nothing. So its backup has the same version from 2 s on, until the
-/// primary is up again at 5 s and sends the writes of the last second, which it has kept.
+/// Replication stalls while the primary is down from 2 s to 5 s, so the backup stays on one
+/// version. The primary keeps its last second of unsent writes and ships them on restart.
 #[test]
 fn unsent_writes_replicate_after_primary_restarts() {
     let outage = "what.replica-down.at = 'a', start = '2s', for = '3s'";
@@ -121,8 +123,8 @@ fn unsent_writes_replicate_after_primary_restarts() {
     );
 }
 
-/// No write reaches the backup within the trial. So its reads are stale because it is behind, until
-/// the disk with the writes is destroyed.
+/// The lag outlasts the trial, so the backup never receives a write. The oracle blames stale reads
+/// on replication lag until the primary loses its disk, and on lost writes afterward.
 #[test]
 fn stale_reads_after_disk_loss_are_attributed_to_lost_writes() {
     let text = primary_and_backup("1h")

@@ -1,5 +1,7 @@
-//! Replicas that merge writes, compared with exact results. Two replicas accept λ = 1 writes per
-//! second each and exchange them with a delay of δ = 0.5 s.
+//! Checks conflict merging (counters, siblings, and add-wins sets) against closed-form results.
+//!
+//! In the base setup, two primaries each accept λ = 1 write/s and replicate to each other with a
+//! delay of δ = 0.5 s.
 
 use edgelag_sim::{Status, record_trial};
 use edgelag_stats as stats;
@@ -27,12 +29,11 @@ fn two_primaries(conflict_rule: &str, left_mix: &str, right_mix: &str) -> Scenar
         )
 }
 
-/// 1 − exp(−λδ): the probability that the other replica accepted a write in the last δ, which has
-/// not arrived here.
+/// The probability that at least one write from the other replica is still in flight: 1 − exp(−λδ).
 const IN_FLIGHT_PROBABILITY: f64 = 0.393_469_340_287_366_6;
 
-/// A read misses the writes of the other replica in the last δ: λδ on average, and none with
-/// probability exp(−λδ). So does an update, but none is lost.
+/// Asserts that reads and updates miss the other replica's in-flight writes, but that no update is
+/// lost. The in-flight count is Poisson with mean λδ, so it is zero with probability exp(−λδ).
 #[track_caller]
 fn assert_stale_but_lossless(result: &CaseResult) {
     result.assert_reads("stale_rate", "rate", IN_FLIGHT_PROBABILITY);
@@ -55,11 +56,10 @@ fn counters_preserve_all_increments() {
     assert_stale_but_lossless(&run(&two_primaries("counter", mix, mix).text()));
 }
 
-/// An update replaces all versions that it has read, so only the last update of each replica can
-/// remain. At time t, one replica has its own last update from t − X and the other's from t − δ −
-/// Y, with X and Y exponential with rate λ. They are siblings if less than δ apart: 0 < X − Y < 2δ,
-/// and X − Y has a Laplace distribution. A read returns two versions with probability (1 −
-/// exp(−2λδ))/2, and never three.
+/// An update supersedes every version it read, so at most one version per replica survives. At time
+/// t, a replica holds a local update from t − X and a remote one from t − δ − Y, where X and Y are
+/// exponential with rate λ. The two are siblings if they are less than δ apart, meaning 0 < X − Y <
+/// 2δ. Since X − Y is Laplace distributed, a read returns both with probability (1 − exp(−2λδ))/2.
 #[test]
 #[ignore = "slow"]
 fn updates_leave_at_most_two_siblings() {
@@ -88,8 +88,8 @@ fn updates_leave_at_most_two_siblings() {
     }
 }
 
-/// A put without a preceding get replaces nothing. A read returns the initial value and all puts
-/// that its replica has.
+/// A blind put has no causal context, so it supersedes nothing. Reads return the initial value plus
+/// every put the replica has received (sibling explosion).
 #[test]
 fn blind_puts_accumulate_siblings() {
     let scenario =
@@ -107,17 +107,19 @@ fn blind_puts_accumulate_siblings() {
     );
 }
 
-/// The right replica adds elements and the left one removes all, each with rate λ. A read at the
-/// left finds an element if the last addition arrived after the last removal: 1/2. A read at the
-/// right finds one unless a removal was made at least δ after the last addition and at least δ ago:
-/// 1 − exp(−2λδ) + exp(−2λδ)/2, because additions win.
+/// The right replica adds elements and the left replica clears the set, each at rate λ.
+///
+/// On the left, the set is nonempty if the last add arrived after the last clear, which has
+/// probability 1/2. On the right, add-wins semantics keep it nonempty unless a clear was issued at
+/// least δ after the last add and at least δ before the read. That gives 1 − exp(−2λδ) +
+/// exp(−2λδ)/2.
 #[test]
 #[ignore = "slow"]
 fn additions_win_over_concurrent_removals() {
     let scenario =
         load(&two_primaries("set", "{ read = 3, delete = 1 }", "{ read = 3, write = 1 }").text());
 
-    // For each location and trial, the reads that found an element, and all reads.
+    // `(nonempty reads, total reads)`, indexed by location and then by trial.
     let mut counts = [Vec::new(), Vec::new()];
     for trial in 0..scenario.cases[0].rounds.first() {
         let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
@@ -143,9 +145,9 @@ fn additions_win_over_concurrent_removals() {
     agrees("right", right, 0.816_060_279_414_278_8);
 }
 
-/// A user writes at the left replica and reads at the right after an exponential time with mean
-/// 1 s. It misses its write with probability 1 − exp(−δ/1 s). Guarantees about the order of writes
-/// are not checked.
+/// A user writes to the left replica, then reads from the right after an exponential think time
+/// with mean 1 s. The read violates read-your-writes with probability 1 − exp(−δ/1 s).
+/// Write-ordering guarantees aren't checked for merged writes, so their metrics must be absent.
 #[test]
 #[ignore = "slow"]
 fn switching_replicas_violates_read_your_writes() {

@@ -1,4 +1,5 @@
-//! Settings with an exact answer. Each test names its formula; rates are per second unless stated.
+//! Validates the simulator against closed-form results. Each test gives its formula, with rates per
+//! second unless noted.
 
 mod capacity;
 mod change_streams;
@@ -27,8 +28,8 @@ use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::CaseResult;
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// Clients read at `edge` through a cache. Writes are visible at `origin` immediately. Without
-/// delays a fetch is instant.
+/// Builds a zero-latency scenario with an edge cache in front of one replica at `origin`. Fetches
+/// are instantaneous, and writes are visible at the origin immediately.
 fn edge_and_origin(duration: &str, cache: &str) -> ScenarioText {
     scenario()
         .seed(20)
@@ -40,8 +41,8 @@ fn edge_and_origin(duration: &str, cache: &str) -> ScenarioText {
         .with(&format!("cache.edge = {{ {cache} }}"))
 }
 
-/// Clients at `hub` coordinate their operations. Reads and writes each use random replicas, and
-/// other replicas never receive the write.
+/// Builds a scenario with `n` replicas and client-coordinated probabilistic quorums. Each read or
+/// write picks its replicas at random, and writes never propagate to the rest.
 fn random_quorums(n: usize, r: usize, w: usize) -> ScenarioText {
     let sizes = format!("n = {n}, r = {r}, w = {w}");
     let policy = format!(
@@ -52,7 +53,7 @@ fn random_quorums(n: usize, r: usize, w: usize) -> ScenarioText {
         .replicas(&location_names("r", n), &policy)
 }
 
-/// The names of this number of locations, such as `r1 r2 r3`.
+/// Returns `count` space-separated location names, such as `r1 r2 r3`.
 fn location_names(prefix: &str, count: usize) -> String {
     (1..=count)
         .map(|number| format!("{prefix}{number}"))
@@ -60,7 +61,7 @@ fn location_names(prefix: &str, count: usize) -> String {
         .join(" ")
 }
 
-/// The share of committed updates that had not read the update before them.
+/// Returns the fraction of committed updates that didn't see the preceding update.
 fn blind_updates(result: &CaseResult) -> IntervalEstimate {
     result.fraction(|counters| (counters.all.updates.blind, counters.all.updates.committed))
 }

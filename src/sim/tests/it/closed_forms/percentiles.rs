@@ -1,9 +1,10 @@
-//! Times that are known by few percentiles, as dashboards show them.
+//! Checks that the simulator reproduces measured latencies, which are often just a few percentiles
+//! from a dashboard.
 
 use edgelag_test_support::lab::{CaseResult, RESOLUTION, agrees_within, millis, run};
 use edgelag_test_support::scenario_text::scenario;
 
-/// Reads that take only the time of a replica, and never wait for it.
+/// Simulates reads with no network or queueing delay, so their latency follows `service_time`.
 fn run_with_service_time(service_time: &str) -> CaseResult {
     let text = scenario()
         .seed(3)
@@ -17,7 +18,8 @@ fn run_with_service_time(service_time: &str) -> CaseResult {
     run(&text.text())
 }
 
-/// Compares statistics of the latency of reads with values in ms, within a relative tolerance.
+/// Checks read latency against each `(statistic, milliseconds)` pair in `expected`, using a
+/// relative `tolerance`.
 #[track_caller]
 fn assert_latencies(result: &CaseResult, tolerance: f64, expected: &[(&str, f64)]) {
     for &(stat, value) in expected {
@@ -26,8 +28,8 @@ fn assert_latencies(result: &CaseResult, tolerance: f64, expected: &[(&str, f64)
     }
 }
 
-/// The log-normal distribution through both has sigma = ln(80 / 12) / 2.326348 and the mean 12
-/// exp(sigma² / 2).
+/// A log-normal fit to p50 = 12 ms and p99 = 80 ms has σ = ln(80 / 12) / 2.326348 and mean 12
+/// exp(σ² / 2) ms.
 #[test]
 #[ignore = "slow"]
 fn two_percentiles_define_log_normal() {
@@ -42,8 +44,8 @@ fn two_percentiles_define_log_normal() {
     assert_latencies(&result, 0.01, &expected);
 }
 
-/// Two humps with the same percentiles as above have another mean. It leaves the percentiles as
-/// they are.
+/// Percentiles don't determine the mean: a bimodal distribution can share its p50 and p99 with a
+/// log-normal. The fit must match an explicit mean without moving the percentiles.
 #[test]
 #[ignore = "slow"]
 fn fit_matches_mean_and_percentiles() {
@@ -59,9 +61,9 @@ fn fit_matches_mean_and_percentiles() {
     }
 }
 
-/// Messages with delays of their own are independent, also if the round trips of another pair were
-/// measured. The sum of two exponential delays with mean 40 ms has a gamma distribution of shape 2:
-/// p50 1.678347 · 40 ms and p99 6.638352 · 40 ms.
+/// Per-leg delays stay independent even when another location pair has a measured RTT. Two
+/// exponential legs with mean 40 ms sum to a gamma distribution with shape 2, so p50 = 1.678347 ·
+/// 40 ms and p99 = 6.638352 · 40 ms.
 #[test]
 fn measured_rtt_does_not_affect_other_pairs() {
     let network = "rtt.between = { far = { here = { uniform = { min = '1ms', max = '2ms' } }, \
@@ -80,9 +82,9 @@ fn measured_rtt_does_not_affect_other_pairs() {
     assert_latencies(&result, 0.005, &[("p50", 67.133_9), ("p99", 265.534_1)]);
 }
 
-/// A round trip is uniform between 100 and 200 ms, so 10% of the reads take more than 190 ms.
-/// Between users and an upper cache, between the coordinator and a replica, and between a cache and
-/// its store, the distribution is the same.
+/// The RTT is uniform from 100 to 200 ms, so its p90 is 190 ms. Read latency must follow that
+/// distribution whichever hop crosses the link: client to store, coordinator to replica, or edge
+/// cache to upper cache.
 #[test]
 #[ignore = "slow"]
 fn request_and_response_sum_to_measured_rtt() {

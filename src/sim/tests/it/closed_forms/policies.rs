@@ -1,4 +1,4 @@
-//! Propagation of writes under the replication policies, compared with exact results.
+//! Checks each replication policy's write propagation and latency against closed-form results.
 
 use edgelag_model::case::{MetricName, Stat};
 use edgelag_sim::Execution;
@@ -8,9 +8,9 @@ use edgelag_test_support::lab::{
 };
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// A backup that pulls changes every T = 30 has a copy with uniform age in [0, T). With μ = 0.05 it
-/// is stale with probability 1 − (1 − exp(−μT))/(μT), and μT/2 versions behind on average (entry
-/// B8).
+/// The backup polls every T = 30 s, so the age of its data is uniform on [0, T). At write rate μ =
+/// 0.05, a read is stale with probability 1 − (1 − exp(−μT))/(μT) and averages μT/2 versions
+/// behind.
 #[test]
 #[ignore = "slow"]
 fn polling_backup_lags_by_half_period() {
@@ -29,7 +29,7 @@ fn polling_backup_lags_by_half_period() {
     result.assert_reads("behind", "mean", 0.75);
 }
 
-/// The names of `n` nodes.
+/// Returns `n` space-separated node names.
 fn node_names(n: u16) -> String {
     (0..n)
         .map(|node| format!("node-{node}"))
@@ -37,14 +37,16 @@ fn node_names(n: u16) -> String {
         .join(" ")
 }
 
-/// Messages take 1 ns, and rounds are one second apart. A write waits half a second for the first
-/// round on average, so the mean propagation time in seconds is the number of rounds minus a half.
+/// Simulates gossip among `n` nodes with negligible message delays.
+///
+/// With synchronous 1 s rounds, a write waits 0.5 s on average for its first round, so the mean
+/// propagation time in seconds is the round count minus 0.5.
 fn run_gossip(n: u16, gossip_config: &str) -> CaseResult {
     let nodes = node_names(n);
     let text = scenario()
         .seed(5)
         .times("100s", "2600s")
-        // Requests arrive before anything that was pushed in the same round.
+        // Deliver each round's pull requests ahead of its pushes.
         .network("legs = { read_request.constant = '1ns', write_request.constant = '3ns' }")
         .keys("count = 1_000_000")
         .replicas(&nodes, &format!("gossip = {gossip_config}"))
@@ -66,8 +68,9 @@ fn shift(estimate: IntervalEstimate, offset: f64) -> IntervalEstimate {
     }
 }
 
-/// Rounds until all n nodes have a write, by the exact Markov chain. Each informed node
-/// pushes to one other node, or each node exchanges with one other.
+/// The expected values are the mean number of rounds to reach all n nodes, solved exactly from the
+/// Markov chain. Each round, every informed node pushes to one peer (`push`), or every node syncs
+/// with one peer (`both`).
 #[test]
 #[ignore = "slow"]
 fn synchronous_gossip_matches_markov_chain() {
@@ -85,7 +88,8 @@ fn synchronous_gossip_matches_markov_chain() {
     }
 }
 
-/// Nodes push independently, each once a second on average: 2(n − 1)H(n − 1)/n seconds.
+/// When each node pushes on an independent 1/s Poisson clock, a write reaches all n nodes in 2(n −
+/// 1)H(n − 1)/n seconds on average, where H is the harmonic number.
 #[test]
 #[ignore = "slow"]
 fn poisson_gossip_matches_harmonic_formula() {
@@ -102,8 +106,8 @@ fn poisson_gossip_matches_harmonic_formula() {
     }
 }
 
-/// A broadcast reaches all nodes after the longest of n = 10 exponential delays with rate 0.05. The
-/// mean is H(10)/rate, the 99th percentile −ln(1 − 0.99^(1/10))/rate.
+/// Broadcast time is the maximum of 10 exponential delays with rate λ = 0.05. That maximum has mean
+/// H(10)/λ, where H is the harmonic number, and p99 −ln(1 − 0.99^(1/10))/λ.
 #[test]
 #[ignore = "slow"]
 fn broadcast_takes_longest_delay() {
@@ -121,12 +125,13 @@ fn broadcast_takes_longest_delay() {
     let result = run(&text.text());
     result.assert_reads("staleness", "mean", 58.579_365_079_365_076);
 
-    // The 99th percentile of a trial's 20,000 writes is known to about 1%.
+    // Allow about 1% sampling error in each trial's p99.
     let p99 = result.read("staleness", "p99");
     agrees_with_slack("p99", p99, 138.064_735_889_521_96, 0.01 * 138.0);
 }
 
-/// Ten keys in these replicas, with round trips from `r1` of 0, 11, 69, 78 and 139 ms.
+/// Builds a ten-key scenario on locations `r1` through `r5`, whose RTTs from `r1` are 0, 11, 69,
+/// 78, and 139 ms.
 fn five_locations(replicas: &str, policy: &str) -> ScenarioText {
     scenario()
         .times("0s", "10s")
@@ -136,9 +141,8 @@ fn five_locations(replicas: &str, policy: &str) -> ScenarioText {
         .visibility("")
 }
 
-/// Round trips from the leader are 0, 11, 69, 78 and 139 ms. A write commits with the third of
-/// five, to the nanosecond. The client is at the leader, so it gets its response at the
-/// same time.
+/// The leader's RTTs are 0, 11, 69, 78, and 139 ms, so a three-of-five majority commits in exactly
+/// 69 ms. The client is colocated with the leader, so write latency equals commit latency.
 #[test]
 fn leader_waits_for_required_acks() {
     for (policy, millis) in [
@@ -178,8 +182,8 @@ fn leader_waits_for_required_acks() {
     }
 }
 
-/// A read at the leader of the same five replicas is immediate under a lease. It takes a majority's
-/// round trip if the leader must confirm its leadership or append the read to the log.
+/// A leader with a lease serves reads immediately. Confirming leadership (`read-index`) or
+/// appending the read to the log costs one round trip to a majority.
 #[test]
 fn read_index_and_log_reads_wait_for_majority() {
     for (reads, millis) in [
@@ -190,7 +194,7 @@ fn read_index_and_log_reads_wait_for_majority() {
         ("local", 0.0),
     ] {
         let policy = format!("consensus = {{ leader = 'r1', reads = '{reads}' }}");
-        // Reads are 100 ms apart, so that none waits for another.
+        // Space reads 100 ms apart so they never queue behind each other.
         let text = five_locations("r1 r2 r3 r4 r5", &policy).clients(
             "users",
             "r1",
@@ -204,10 +208,12 @@ fn read_index_and_log_reads_wait_for_majority() {
     }
 }
 
-/// Members request one confirmation at a time. It takes D, and with many reads per D the next one
-/// begins at once. So a read waits between 0 and D, uniformly, and then takes D. A majority of r1,
-/// r2 and r3 confirms the leader r1 in 11 ms; r3 is 69 ms from r1. Reads from r5 have no replica
-/// there: they travel for 139 ms, and wait at the leader.
+/// Read-index requests are batched: each member has one leadership confirmation in flight at a
+/// time. Under heavy load, confirmations of duration D run back to back, so a read waits a uniform
+/// 0 to D for the current one, plus D for its own.
+///
+/// D is 11 ms at the leader `r1` and 69 ms more at `r3`. Location `r5` has no replica, so its reads
+/// pay a 139 ms RTT and join the leader's batch.
 #[test]
 #[ignore = "slow"]
 fn read_index_batches_confirmations() {
@@ -231,8 +237,8 @@ fn read_index_batches_confirmations() {
     }
 }
 
-/// Rare reads at the leader r1 wait for the confirmations that frequent reads from r5 request
-/// there.
+/// Heavy traffic from `r5` keeps a confirmation in flight at the leader, so even infrequent local
+/// reads have to wait for the next batch.
 #[test]
 fn local_and_remote_reads_share_confirmations() {
     let text = five_locations(
@@ -252,9 +258,8 @@ fn local_and_remote_reads_share_confirmations() {
     agrees_within_resolution("mean", at_leader.unwrap().estimate, 0.011 * 1.5);
 }
 
-/// After half a second without a response, the next read repeats the request. The response to the
-/// first request still ends the confirmation, so no read takes longer than two confirmations of
-/// 600 ms.
+/// Once a confirmation has been pending for 500 ms, the next read resends the request. The original
+/// response must still complete it, which caps read latency at two 600 ms confirmations.
 #[test]
 fn slow_confirmation_completes_despite_resend() {
     let text = five_locations(
@@ -272,7 +277,7 @@ fn slow_confirmation_completes_despite_resend() {
     assert!(result.read("latency", "mean").value >= 0.6);
 }
 
-/// With a single replica, reads and writes take its round trip of 69 ms.
+/// The only replica, `r3`, is a 69 ms RTT from the client at `r1`.
 #[test]
 fn single_replica_latency_equals_rtt() {
     let text = five_locations("r3", "single = {}")
@@ -288,7 +293,7 @@ fn single_replica_latency_equals_rtt() {
     assert_eq!(result.write("latency", "max").value, 0.069);
 }
 
-/// A write passes four replicas, each 10 ms apart, in 30 ms.
+/// A write propagates down a four-replica chain in three 10 ms hops.
 #[test]
 fn chain_propagation_sums_hop_delays() {
     let text = scenario()

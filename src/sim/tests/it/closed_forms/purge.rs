@@ -1,13 +1,15 @@
-//! Caches purged by writes. Fetches are instant and nothing expires. Reads have rate λ, writes rate
-//! μ. A purge arrives δ after its commit unless it is lost, with probability p. Purges arrive with
+//! Checks stale reads caused by delayed or lost cache purges against closed-form results.
+//!
+//! The model has read rate λ, write rate μ, instantaneous fetches, and no expiry. Each write's
+//! purge is lost with probability p and otherwise arrives δ after the commit, so purges arrive at
 //! rate μ' = μ(1 − p).
 //!
-//! At a read, let P be the last arrival of a purge and A the time since then, which is exponential
-//! with rate μ'. The first read after P fills the cache, an exponential time G with rate λ later.
-//! The read is a hit if G < A, and P(hit, age X of the entry > x) = P(A > G + x) = exp(−μ'x) λ/(λ +
-//! μ'). The entry is stale if since the fill a write committed whose purge was lost, or one within
-//! δ whose purge has not yet arrived. It is fresh with probability exp(−μ' min(X, δ) − μpX).
-//! Integrating over X,
+//! For a given read, let A ~ Exp(μ') be the time since the last purge arrived, and let G ~ Exp(λ)
+//! be the gap from that purge to the read that refills the cache. The read hits if G < A, so the
+//! entry's age X satisfies P(hit, X > x) = P(A > G + x) = exp(−μ'x) λ/(λ + μ').
+//!
+//! The entry is stale if any write since the fill has a lost or in-flight purge, so it is fresh
+//! with probability exp(−μ' min(X, δ) − μpX). Integrating over X gives:
 //!
 //! stale = λ/(λ + μ') · ((1 − a)/(2 − p) + pa), with a = exp(−μ(2 − p)δ).
 
@@ -20,7 +22,7 @@ use edgelag_test_support::scenario_text::ScenarioText;
 
 use super::edge_and_origin;
 
-/// A purge takes 250 ms of network delay from the origin. Requests and responses take no time.
+/// A network that delays purges from the origin by 250 ms but leaves fetches instantaneous.
 const NETWORK: &str = "rtt.constant = '0s', link = [{ from = ['origin'], to = ['edge'], legs = { \
                        request = '250ms' } }]";
 
@@ -34,13 +36,15 @@ fn purge_scenario(duration: &str, purge: &str, read_rate: &str, write_rate: &str
     .writers("origin", write_rate)
 }
 
-/// λ = 2, μ = 0.2 and δ = 1, of which 0.75 is the delay of the purge itself.
+/// Simulates per-key purges with λ = 2, μ = 0.2, and δ = 1 s (750 ms of purge delay plus 250 ms in
+/// transit).
 fn run_purge_by_key(extra_fields: &str) -> CaseResult {
     let purge = format!("by = 'key', delay.constant = '750ms'{extra_fields}");
     run(&purge_scenario("200000s", &purge, "2/s", "0.2/s").text())
 }
 
-/// p = 0. Each write sends one message, to the only location with readers.
+/// Covers the lossless case, p = 0. Only one location has readers, so each write sends exactly one
+/// purge.
 #[test]
 #[ignore = "slow"]
 fn reads_are_stale_until_purge_arrives() {
@@ -50,7 +54,7 @@ fn reads_are_stale_until_purge_arrives() {
         result.assert_reads("hit_ratio", "rate", 0.909_090_909_090_909_1);
         agrees("purges", result.write("edge_purges", "rate"), 0.2);
 
-        // No read is overdue by more than the time of a purge.
+        // The 1 s purge delay bounds how stale a read can be.
         assert!(
             result
                 .per_trial(|counters| counters.overdue.max())
@@ -59,8 +63,8 @@ fn reads_are_stale_until_purge_arrives() {
     }
 }
 
-/// p = 0.1 and p = 1. With p = 1 all reads after the first write are stale, except in trials with a
-/// late first write.
+/// Covers loss probabilities of 0.1 and 1. When every purge is lost, all reads after the first
+/// write are stale. The slack allows for trials whose first write comes late.
 #[test]
 #[ignore = "slow"]
 fn lost_purges_leave_stale_entries() {
@@ -68,16 +72,16 @@ fn lost_purges_leave_stale_entries() {
     result.assert_reads("stale_rate", "rate", 0.215_389_791_664_892_22);
     result.assert_reads("hit_ratio", "rate", 0.917_431_192_660_550_4);
 
-    // With no purge arriving, a warm start would simulate a whole TTL first.
+    // Start cold: when no purge ever arrives, warming up would simulate an entire TTL.
     let text = purge_scenario("200000s", "loss = 1", "2/s", "0.2/s").text();
     let result = run(&format!("start = 'cold'\n{text}"));
     agrees_with_slack("stale", result.read("stale_rate", "rate"), 1.0, 1e-4);
     agrees("purges", result.write("edge_purges", "rate"), 0.2);
 }
 
-/// Six keys on three tags, each read twice and written μ = 0.2 times per second. Purges drop an
-/// entry with rate τ = 2μ; its own writes make it stale: λ/(λ + τ) · μ/(μ + τ) · (1 − exp(−(μ +
-/// τ)δ)).
+/// Six keys share three tags, with per-key read rate λ = 2 and write rate μ = 0.2. An entry is
+/// purged at rate τ = 2μ, but only writes to its own key make it stale. The stale rate is λ/(λ + τ)
+/// · μ/(μ + τ) · (1 − exp(−(μ + τ)δ)).
 #[test]
 #[ignore = "slow"]
 fn tag_purge_evicts_unwritten_keys() {
@@ -92,9 +96,9 @@ fn tag_purge_evicts_unwritten_keys() {
     result.assert_reads("hit_ratio", "rate", 0.833_333_333_333_333_4);
 }
 
-/// The edge serves a write immediately if it has no entry, with probability μ/(λ + μ). Otherwise it
-/// does so when the next purge arrives: its own after δ, or that of a write shortly before. The
-/// mean time is λ/(λ + μ) · (1 − exp(−μδ))/μ after the commit.
+/// A write is visible immediately if the key is uncached, which has probability μ/(λ + μ).
+/// Otherwise it waits for the next purge: its own after δ, or an earlier one still in flight. The
+/// mean time from commit to visibility is λ/(λ + μ) · (1 − exp(−μδ))/μ.
 #[test]
 #[ignore = "slow"]
 fn write_becomes_visible_at_next_purge() {
@@ -103,20 +107,23 @@ fn write_becomes_visible_at_next_purge() {
     result.assert_reads("staleness", "mean", 0.823_951_122_372_809_9);
 }
 
-/// The rules of a cache whose entries end only by purges.
+/// Returns the TOML settings for a cache tier whose TTL is so long that only purges invalidate
+/// entries.
 fn purge_only_tier(soft: bool, revalidation: &str) -> String {
     format!("ttl = '1000d', stale_while_revalidate = '{revalidation}', purge = {{ soft = {soft} }}")
 }
 
-/// Soft purges at n = 4 edges and their upper cache, with λ = 1 and μ = 0.1 for each edge and key.
-/// Nothing expires, and purges and fetches are instant. After a write, the first read at each edge
-/// gets the old value and refreshes the entry. An edge is read before the next write with
-/// probability λ/(λ + μ).
+/// Writes soft-purge n = 4 edges and their shared upper cache. Each edge sees read rate λ = 1 and
+/// write rate μ = 0.1, for nλ/μ reads per write in total. Purges and fetches are instantaneous, and
+/// nothing expires.
 ///
-/// If only edges revalidate, all other reads are fresh. If the upper cache does too, it also passes
-/// its old value on to the first edge that asks. This edge keeps it until the next write, for λ/μ
-/// further reads. So nλ/μ reads between two writes include nλ/(λ + μ) or nλ/(nλ + μ) · (1 + λ/μ +
-/// (n − 1)λ/(λ + μ)) stale ones.
+/// The first read at each edge after a write is stale and triggers revalidation. That read precedes
+/// the next write with probability λ/(λ + μ), so edge-only revalidation costs nλ/(λ + μ) stale
+/// reads per write.
+///
+/// If the upper cache also serves stale while revalidating, the first edge recaches the old value
+/// and serves it λ/μ more times before the next write. The cost rises to nλ/(nλ + μ) · (1 + λ/μ +
+/// (n − 1)λ/(λ + μ)).
 #[test]
 fn soft_purged_upper_cache_refills_edge_with_stale_value() {
     const N: f64 = 4.0;
@@ -150,10 +157,13 @@ fn soft_purged_upper_cache_refills_edge_with_stale_value() {
     }
 }
 
-/// Every 100 s a write purges the edge cache at once, and the upper cache δ = 0.7 s later. Reads
-/// have rate 1. If none comes within δ, with probability q = exp(−δ), the upper cache is filled
-/// after its purge and has a value when the next write commits. Only then are reads stale: those
-/// within δ, and if there is one, all others until the next write, which the edge cache answers.
+/// A write every 100 s purges the edge immediately and the upper cache δ = 0.7 s later. Reads
+/// arrive at 1/s.
+///
+/// Stale reads require a populated upper cache at commit time. The upper cache is only refilled
+/// after its purge if no read fell in the previous δ window, which has probability q = exp(−δ).
+/// Reads in the current window are then blamed on the upper cache. Any such read also refills the
+/// edge, which takes the blame until the next write.
 #[test]
 #[ignore = "slow"]
 fn stale_read_is_attributed_to_tier_holding_old_value() {
@@ -183,9 +193,9 @@ fn stale_read_is_attributed_to_tier_holding_old_value() {
             agrees_within(0.06, cause.name(), point.read_fraction, reads / 100.0, 0.0);
         }
 
-        // A second purge of the edge cache 1 s after the write ends that. Stale are the reads
-        // within δ, and if there is one, those until the second purge. The upper cache always has a
-        // value when the next write commits.
+        // Purging the edge again after 1 s (delayed double delete) clears the stale refill. The
+        // upper cache is now populated at every commit, so reads within δ are always stale. If one
+        // occurs, reads stay stale until the second purge.
         let result = run_with_execution(
             execution,
             &text.replace("purge = {}", "purge = { repeat_after = '1s' }"),

@@ -1,11 +1,14 @@
-//! Queueing results for one replica with all clients nearby, so only its servers take time. The
-//! mean service time is 1 ms; times are in milliseconds.
+//! Checks stations against textbook queueing theory.
+//!
+//! Clients are colocated with a single replica, so latency is just queueing delay plus service
+//! time. Times are in milliseconds, and the mean service time is 1 ms unless a test overrides it.
 
 use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{CaseResult, RESOLUTION, agrees_within, millis, run};
 use edgelag_test_support::scenario_text::scenario;
 
-/// Poisson reads with `rate` per second, served by the namespace's `concurrency`.
+/// Simulates `rate` Poisson reads per second against one station. `station_config` holds namespace
+/// settings such as `concurrency`.
 fn run_station(rate: f64, duration_secs: u32, station_config: &str) -> CaseResult {
     let text = scenario()
         .seed(11)
@@ -19,7 +22,8 @@ fn run_station(rate: f64, duration_secs: u32, station_config: &str) -> CaseResul
 
 const EXPONENTIAL_SERVICE: &str = "service.read.exponential.mean = '1ms'";
 
-/// Queues correlate successive requests, so trials vary more.
+/// Checks `estimate` against `expected` with a looser tolerance than usual, because queueing delays
+/// are autocorrelated and vary more between trials.
 #[track_caller]
 fn agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
     agrees_within(0.02, label, estimate, expected, 0.0);
@@ -30,12 +34,12 @@ fn agrees_in_resolution(label: &str, estimate: IntervalEstimate, expected: f64) 
     agrees_within(0.02, label, estimate, expected, RESOLUTION * expected);
 }
 
-/// A statistic of the time in the queue.
+/// Returns statistic `stat` of the queueing delay, in milliseconds.
 fn queue_wait(result: &CaseResult, stat: &str) -> IntervalEstimate {
     millis(result.site("here", "queue_wait", stat))
 }
 
-/// A statistic of the time in the queue and in service.
+/// Returns statistic `stat` of the sojourn time (queueing plus service), in milliseconds.
 fn latency(result: &CaseResult, stat: &str) -> IntervalEstimate {
     millis(result.read("latency", stat))
 }
@@ -48,8 +52,8 @@ fn utilization(result: &CaseResult) -> IntervalEstimate {
     result.site("here", "utilization", "rate")
 }
 
-/// M/M/1 with load ρ = 0.8. The time in the system is exponential with the mean 1 / (1 − ρ). The
-/// share ρ of requests waits, for a time of the same distribution.
+/// In an M/M/1 queue at utilization ρ = 0.8, the sojourn time is exponential with mean 1 / (1 − ρ).
+/// A request queues with probability ρ, and if it does, its wait has that same distribution.
 #[test]
 #[ignore = "slow"]
 fn one_server_matches_m_m_1() {
@@ -75,7 +79,7 @@ fn one_server_matches_m_m_1() {
     agrees_in_resolution("p99", latency(&result, "p99"), 23.025_850_929_940_464);
 }
 
-/// M/M/5 with load 0.8. Erlang's C formula gives the share of requests that wait.
+/// The Erlang C formula gives the queueing probability for an M/M/5 queue at 80% utilization.
 #[test]
 #[ignore = "slow"]
 fn five_servers_match_erlang_c() {
@@ -92,7 +96,7 @@ fn five_servers_match_erlang_c() {
         queue_length(&result),
         2.216_450_216_450_216_4,
     );
-    // The servers can do one request per millisecond more than arrive.
+    // The mean wait is Erlang C divided by the spare capacity, which is 1 request/ms.
     agrees("mean wait", queue_wait(&result, "mean"), erlang_c);
     agrees_in_resolution(
         "p99 of the wait",
@@ -105,7 +109,8 @@ fn five_servers_match_erlang_c() {
     agrees_in_resolution("p99", latency(&result, "p99"), 6.079_662_524_508_263);
 }
 
-/// M/M/5/5: requests never wait, and are rejected if all five servers are busy (Erlang B).
+/// An M/M/5/5 loss system rejects a request when all five servers are busy. The Erlang B formula
+/// gives the blocking probability.
 #[test]
 fn loss_system_matches_erlang_b() {
     let servers = format!("concurrency = 5, queue = 0, {EXPONENTIAL_SERVICE}");
@@ -118,11 +123,13 @@ fn loss_system_matches_erlang_b() {
     agrees("mean time", latency(&result, "mean"), 1.0);
 }
 
-/// M/G/1 with load 0.7: the mean wait follows the Pollaczek-Khinchine formula for any distribution.
+/// The Pollaczek-Khinchine formula gives the mean M/G/1 wait for any service time distribution.
+/// Utilization is 70% here.
 #[test]
 #[ignore = "slow"]
 fn mean_waits_match_pollaczek_khinchine() {
-    // Two exponentials, each with half of the load; the squared coefficient of variation is 4.
+    // Build a two-phase hyperexponential with balanced means and a squared coefficient of variation
+    // of 4.
     let weight = 0.5 * (1.0 + 0.6f64.sqrt());
     let [short, long] = [weight, 1.0 - weight].map(|weight| {
         let mean = (0.5e6 / weight).round();
@@ -156,8 +163,8 @@ fn mean_waits_match_pollaczek_khinchine() {
     }
 }
 
-/// M/M/1/5, the one in service included: with ρ = 0.9, the share (1 − ρ) ρ⁵ / (1 − ρ⁶) of
-/// requests finds it full.
+/// An M/M/1/5 queue holds four waiting requests plus one in service. At ρ = 0.9, the blocking
+/// probability is (1 − ρ) ρ⁵ / (1 − ρ⁶).
 #[test]
 #[ignore = "slow"]
 fn full_queue_rejects_requests() {
@@ -174,8 +181,8 @@ fn full_queue_rejects_requests() {
     agrees("mean time", latency(&result, "mean"), 2.790_285_951_503_016);
 }
 
-/// M/G/∞: the mean number in service is the arrival rate times the mean service time, for any
-/// distribution. Requests never wait.
+/// Requests never wait in an M/G/∞ queue. By Little's law, the mean number of busy servers is the
+/// arrival rate times the mean service time, regardless of distribution.
 #[test]
 #[ignore = "slow"]
 fn ample_servers_match_m_g_infinity() {

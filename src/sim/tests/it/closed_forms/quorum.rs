@@ -1,4 +1,5 @@
-//! Latencies of quorums: the k-th fastest of n round trips. Times are milliseconds.
+//! Checks quorum latency against order statistics: a k-of-n quorum waits for the k-th fastest round
+//! trip. Times are in milliseconds.
 
 use edgelag_model::workload::OpKind;
 use edgelag_test_support::lab::{
@@ -8,15 +9,15 @@ use edgelag_test_support::scenario_text::scenario;
 
 use super::location_names;
 
-/// Clients at their coordinator `hub` begin one operation per second. Each waits for `k` of the
-/// replicas `r1` to `rn`.
+/// A workload of one operation per second, each waiting for `k` of `n` replicas. Clients are
+/// colocated with the coordinator at `hub`.
 struct Quorum<'a> {
-    /// `read` or `write`.
+    /// Either `"read"` or `"write"`.
     operation: &'a str,
     k: usize,
     n: usize,
     network: &'a str,
-    /// The number of operations in all trials together.
+    /// Total operation count across all trials.
     operations: u32,
 }
 
@@ -52,9 +53,9 @@ impl Quorum<'_> {
     }
 }
 
-/// The 2nd of 3 exponential round trips of rate 0.1: mean Σ 1/(0.1 i) over i = 2..3; the q-quantile
-/// is −ln(1 − B)/0.1 with B that of Beta(2, 2), an order statistic of uniforms (David and Nagaraja,
-/// §2.1).
+/// The second fastest of three exponential RTTs with rate 0.1 has mean Σ 1/(0.1 i) over i = 2..3.
+/// The matching uniform order statistic is Beta(2, 2), so each Beta quantile B maps to a latency
+/// quantile of −ln(1 − B)/0.1 (David and Nagaraja, §2.1).
 #[test]
 #[ignore = "slow"]
 fn two_of_three_with_exponential_rtts() {
@@ -74,10 +75,9 @@ fn two_of_three_with_exponential_rtts() {
     quorum.assert_latency(8.333_333_333_333_332, &percentiles);
 }
 
-/// Cassandra's `speculative_retry = 95p`. Each read asks one random replica, and another one after
-/// d, the 0.95-quantile of earlier reads. So d = 10 ln 20 ms, and the 0.99-quantile is (d + 10 ln
-/// 100)/2 = 38.0 ms instead of 46.1 ms, as derived for the hedged reads of clients in
-/// `failures.rs`.
+/// Models Cassandra's `speculative_retry = 95p`. A read queries one random replica and hedges to a
+/// second after the observed p95, d = 10 ln 20 ms. Hedging cuts the p99 from 46.1 ms to (d + 10 ln
+/// 100)/2 = 38.0 ms. See the client-side hedging test in `failures.rs` for the derivation.
 #[test]
 fn speculative_retry_reduces_tail_latency() {
     let text = scenario()
@@ -95,13 +95,13 @@ fn speculative_retry_reduces_tail_latency() {
     let unhedged_p99 = 10.0 * f64::ln(100.0);
     let expected = f64::midpoint(hedge_delay, unhedged_p99);
 
-    // The standard deviation of the quantile after 2,000 reads.
+    // Allow for the standard error of a p95 estimated from 2,000 reads.
     let slack = RESOLUTION * expected + 10.0 * (0.05f64 * 0.95 / 2_000.0).sqrt() / 0.05 / 2.0;
     let p99 = millis(run(&text.text()).read("latency", "p99"));
     agrees_within(0.01, "p99", p99, expected, slack);
 }
 
-/// The 3rd of 5 by the same formulas, for writes.
+/// Applies the formulas from `two_of_three_with_exponential_rtts` to a three-of-five write quorum.
 #[test]
 #[ignore = "slow"]
 fn three_of_five_with_exponential_rtts() {
@@ -121,7 +121,8 @@ fn three_of_five_with_exponential_rtts() {
     quorum.assert_latency(7.833_333_333_333_333, &percentiles);
 }
 
-/// Each replica has its own log-normal delay.
+/// Returns network settings that give each replica a different log-normal delay on `leg`. Medians
+/// are in milliseconds.
 fn lognormal_responses(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
     let mut links = Vec::new();
     for (replica, (median, sigma)) in (1..).zip(medians_and_sigmas) {
@@ -131,8 +132,9 @@ fn lognormal_responses(leg: &str, medians_and_sigmas: &[(f64, f64)]) -> String {
     format!("rtt.constant = '0s', link = [{}]", links.join(", "))
 }
 
-/// The 3rd of 5 log-normal round trips with different parameters: the tail of a Poisson-binomial
-/// count of their distribution functions, integrated numerically.
+/// With a different log-normal RTT per replica, the number of responses by time t is Poisson
+/// binomial. The expected values come from numerically integrating its tail for three of five
+/// responses.
 #[test]
 #[ignore = "slow"]
 fn three_of_five_with_heterogeneous_rtts() {
@@ -158,7 +160,8 @@ fn three_of_five_with_heterogeneous_rtts() {
     quorum.assert_latency(78.320_640_964_716_96, &percentiles);
 }
 
-/// The 2nd of 3 acknowledgments with different parameters, by the same integral.
+/// The expected values come from numerically integrating the Poisson binomial tail for two of three
+/// acks.
 #[test]
 #[ignore = "slow"]
 fn two_of_three_with_heterogeneous_rtts() {
@@ -178,8 +181,9 @@ fn two_of_three_with_heterogeneous_rtts() {
     quorum.assert_latency(13.152_141_577_726_477, &percentiles);
 }
 
-/// The 2nd of 3 round trips of two exponential legs of rates 0.2 and 0.1: each is hypoexponential
-/// with 1 − (0.1 exp(−0.2t) − 0.2 exp(−0.1t))/(0.1 − 0.2), and a binomial tail counts them.
+/// Exponential legs with rates 0.2 and 0.1 sum to a hypoexponential RTT with CDF 1 − (0.1
+/// exp(−0.2t) − 0.2 exp(−0.1t))/(0.1 − 0.2). A binomial tail then gives the probability of at least
+/// two of three responses by time t.
 #[test]
 #[ignore = "slow"]
 fn rtt_sums_both_legs() {
@@ -199,8 +203,8 @@ fn rtt_sums_both_legs() {
     quorum.assert_latency(13.499_999_999_999_996, &percentiles);
 }
 
-/// A write that all of 10 replicas acknowledge, each after an exponential time of rate 0.05: the
-/// mean is the 10th harmonic number over 0.05, the 99th percentile −ln(1 − 0.99^(1/10))/0.05.
+/// Write latency is the maximum of 10 exponential delays with rate 0.05. That maximum has mean
+/// H(10)/0.05, where H is the harmonic number, and p99 −ln(1 − 0.99^(1/10))/0.05.
 #[test]
 #[ignore = "slow"]
 fn write_to_all_waits_for_slowest_replica() {
@@ -214,8 +218,8 @@ fn write_to_all_waits_for_slowest_replica() {
     quorum.assert_latency(58.579_365_079_365_076, &[("p99", 138.064_735_889_521_96)]);
 }
 
-/// A leader with round trips of 0, 11, 69, 78 and 139 ms commits with a majority at the third
-/// smallest, to the nanosecond, and with all of them at the greatest.
+/// With constant RTTs of 0, 11, 69, 78, and 139 ms, a majority write takes 69 ms and a write to all
+/// replicas takes 139 ms, exact to the nanosecond.
 #[test]
 fn constant_rtts_yield_exact_latency() {
     let quorum = |w: u32| format!("quorum = {{ r = 1, w = {w}, coordinator.at = 'r1' }}");

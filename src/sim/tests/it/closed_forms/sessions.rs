@@ -1,4 +1,4 @@
-//! Session guarantees of users who read at another location than they write, or continue reading.
+//! Checks read-your-writes and monotonic-reads violation rates against closed-form results.
 
 use edgelag_scenario::Scenario;
 use edgelag_sim::oracle::Guarantee;
@@ -9,14 +9,17 @@ use edgelag_test_support::scenario_text::scenario;
 
 use super::{edge_and_origin, random_quorums};
 
-/// A user writes at the origin and reads at an edge d later, through a cache with TTL T and λ reads
-/// per second in total. It misses its own write if the cache was filled more than d ago and still
-/// serves the entry: λ(T − d)/(1 + λT). For an exponential d with rate θ this is λ(T − (1 −
-/// e^(−θT))/θ)/(1 + λT). Here λ = 0.5, T = 60, d = 10, θ = 0.1. A fifth of the reads at the edge
-/// are of such users, also in a Poisson process. Hardly any user writes twice within T.
+/// A user writes at the origin and reads back d later through an edge cache with TTL T = 60 s and
+/// total read rate λ = 0.5. The read misses the write if a live entry is older than d. The
+/// probability is:
 ///
-/// The time E from the write until the entry expires is uniform up to T. The edge returns the write
-/// from then on. An entry exists in 30 of 31 cases, so the old value lasts 30/31 · T/2 on average.
+/// - λ(T − d)/(1 + λT) for a constant d = 10 s.
+/// - λ(T − (1 − e^(−θT))/θ)/(1 + λT) for an exponential d with rate θ = 0.1.
+///
+/// Read-backs are also Poisson and make up a fifth of λ. Users almost never write twice within T.
+///
+/// A write becomes visible when the entry expires. The key is cached with probability 30/31 and its
+/// remaining TTL is uniform on [0, T], so the mean staleness window is 30/31 · T/2.
 #[test]
 #[ignore = "slow"]
 fn ttl_cache_violates_read_your_writes() {
@@ -46,9 +49,9 @@ fn ttl_cache_violates_read_your_writes() {
     }
 }
 
-/// A user reads after its own write and g further writes. It misses all of them with probability
-/// (C(N−W, R)/C(N, R))^(1+g) (PBS, k-staleness of non-expanding quorums, k = 1 + g). Other clients
-/// write once a second, the user every 4 s.
+/// If g writes land between a user's write and read, the read misses all 1 + g with probability
+/// (C(N−W, R)/C(N, R))^(1+g). This is k-staleness for non-expanding quorums from the PBS paper,
+/// with k = 1 + g. The user writes every 4 s, and other clients write every second.
 #[test]
 #[ignore = "slow"]
 fn random_quorums_violate_read_your_writes() {
@@ -106,9 +109,9 @@ fn random_quorums_violate_read_your_writes() {
     }
 }
 
-/// A user reads the newest version, and g = 2 writes follow before its next read. It returns an
-/// older version with probability (C(N−W, R)/C(N, R))^(1+g) (PBS, monotonic reads, where g is the
-/// ratio of write and read rates).
+/// After a user reads the latest version, the next read regresses with probability (C(N−W, R)/C(N,
+/// R))^(1+g). This is the monotonic-reads formula from the PBS paper, where g = 2 is the number of
+/// writes per read.
 #[test]
 #[ignore = "slow"]
 fn random_quorums_violate_monotonic_reads() {
@@ -132,7 +135,8 @@ fn random_quorums_violate_monotonic_reads() {
     );
 }
 
-/// Among reads that follow a read of the newest version: those that return an older one, and all.
+/// Runs `trial` and returns `(monotonic-reads violations, reads)`, counting only reads whose
+/// preceding read saw the latest version.
 fn count_regressions(scenario: &Scenario, trial: u32) -> (u64, u64) {
     let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
     let violations = history.violations();
@@ -160,8 +164,8 @@ fn count_regressions(scenario: &Scenario, trial: u32) -> (u64, u64) {
     (regressions, reads)
 }
 
-/// Without writes no entry is older than a session token, so the cache hits as without tokens:
-/// λT/(1 + λT), here for λ = 0.5/s and T = 10 s.
+/// In a read-only workload, every entry satisfies every session token. The hit ratio stays at the
+/// usual λT/(1 + λT), with λ = 0.5/s and T = 10 s.
 #[test]
 fn session_tokens_do_not_bypass_cache() {
     let text = scenario()

@@ -1,7 +1,9 @@
-//! Stale reads from a cache with a TTL of T, or from a follower. Writes with rate μ are visible at
-//! the origin immediately, so an entry of age x is stale with probability 1 − exp(−μx). Let I(x) =
-//! x − (1 − exp(−μx))/μ be the expected stale part of the time x after a fetch. All values follow
-//! by integration over the cycle in `ttl`.
+//! Checks stale reads from TTL caches and lagging backups against closed-form results.
+//!
+//! Let T be the TTL, λ the read rate, and μ the write rate. The origin applies writes immediately,
+//! so an entry of age x is stale with probability 1 − exp(−μx). During its first x seconds, the
+//! entry is stale for an expected I(x) = x − (1 − exp(−μx))/μ. The cache formulas integrate this
+//! over the renewal cycle described in `ttl.rs`.
 
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::NamespaceCounters;
@@ -11,7 +13,8 @@ use edgelag_test_support::scenario_text::scenario;
 
 use super::edge_and_origin;
 
-/// A setting with instant fetches, and its expected values. Times are in seconds, rates per second.
+/// Inputs and expected metrics for a TTL cache with instantaneous fetches. Times are in seconds,
+/// and rates are per second.
 struct TtlExample {
     duration: u32,
     ttl: f64,
@@ -23,9 +26,9 @@ struct TtlExample {
     mean_lag: f64,
     mean_stale_by_given_hit: f64,
     mean_stale_by_given_stale: f64,
-    /// P(lag = 0), P(lag = 1), …
+    /// Element k is the probability that a read is exactly k versions behind.
     lag_pmf: [f64; 6],
-    /// Pairs of s and P(overdue > s) over all reads.
+    /// `(s, fraction of all reads that are stale by more than s seconds)` pairs.
     stale_by_tail: [(f64, f64); 3],
 }
 
@@ -74,8 +77,8 @@ fn assert_matches_example(example: &TtlExample) {
 
     assert_lag_distribution(&result, &example.lag_pmf);
     for &(seconds, fraction) in &example.stale_by_tail {
-        // The point lies in a bucket 0.1% wide, and the density is below 1.2/T times the share of
-        // hits.
+        // Allow for histogram quantization. Buckets are 0.1% wide, and the density is below 1.2/T
+        // times the hit ratio.
         let density = 1.2 * example.hit_ratio / example.ttl;
         let slack = 0.001 * seconds * density;
         agrees_with_slack("overdue", result.stale_by(seconds), fraction, slack);
@@ -96,7 +99,8 @@ fn assert_matches_example(example: &TtlExample) {
     );
 }
 
-/// Compares the distribution of missed versions with P(lag = 0), P(lag = 1), …
+/// Asserts that reads are exactly k versions behind with probability `pmf[k]`, and checks the
+/// matching tail probabilities.
 fn assert_lag_distribution(result: &CaseResult, pmf: &[f64]) {
     let mut tail = 1.0;
     for (versions, fraction) in pmf.iter().enumerate() {
@@ -116,8 +120,11 @@ fn assert_lag_distribution(result: &CaseResult, pmf: &[f64]) {
     }
 }
 
-/// λI(T)/(1 + λT); P(lag = k | hit) = P(Gamma(k + 1) ≤ μT)/(μT); P(overdue > s | hit) = I(T − s)/T;
-/// with λ = 0.5, μ = 0.05, T = 60.
+/// The expected values use λ = 0.5, μ = 0.05, and T = 60 in these formulas:
+///
+/// - P(stale) = λI(T)/(1 + λT)
+/// - P(lag = k | hit) = P(Gamma(k + 1) ≤ μT)/(μT)
+/// - P(stale by more than s | hit) = I(T − s)/T
 #[test]
 #[ignore = "slow"]
 fn long_ttl_staleness_matches_closed_form() {
@@ -148,7 +155,7 @@ fn long_ttl_staleness_matches_closed_form() {
     });
 }
 
-/// λ = 10, μ = 1, T = 1.
+/// Uses the formulas from the long-TTL test with λ = 10, μ = 1, and T = 1.
 #[test]
 #[ignore = "slow"]
 fn short_ttl_staleness_matches_closed_form() {
@@ -179,7 +186,8 @@ fn short_ttl_staleness_matches_closed_form() {
     });
 }
 
-/// λ = 2 and μ = 0.2.
+/// Simulates an edge cache with the one-way delays in `legs`, read rate λ = 2, and write rate μ =
+/// 0.2.
 fn run_with_legs(cache: &str, legs: &str) -> CaseResult {
     let text = edge_and_origin("400000s", cache)
         .network(&format!("legs = {{ {legs} }}"))
@@ -188,9 +196,9 @@ fn run_with_legs(cache: &str, legs: &str) -> CaseResult {
     run(&text.text())
 }
 
-/// Legs of d1 = 0.05 to the origin and d2 = 0.08 back, coalesced fetches, λ = 2, μ = 0.2, T = 5.
-/// Staleness is relative to the commits at the start of the read: λI(T + d2)/(1 + λ(d1 + d2 + T))
-/// of the reads are stale.
+/// Coalesced fetches take d1 = 0.05 s to reach the origin and d2 = 0.08 s to return. Only writes
+/// committed before a read starts can make it stale, so the stale rate is λI(T + d2)/(1 + λ(d1 +
+/// d2 + T)), with λ = 2, μ = 0.2, and T = 5.
 #[test]
 #[ignore = "slow"]
 fn stale_rate_with_constant_fetch_delay() {
@@ -203,7 +211,8 @@ fn stale_rate_with_constant_fetch_delay() {
     );
 }
 
-/// The same with the TTL counted from the time the origin was read: λI(T)/(1 + λ(d1 + T)).
+/// Starting the TTL at the origin read removes the response delay from the formula. The stale rate
+/// drops to λI(T)/(1 + λ(d1 + T)), where d1 is the request delay.
 #[test]
 #[ignore = "slow"]
 fn ttl_from_origin_lowers_stale_rate() {
@@ -214,8 +223,8 @@ fn ttl_from_origin_lowers_stale_rate() {
     result.assert_reads("stale_rate", "rate", 0.331_422_919_974_272_37);
 }
 
-/// Exponential legs with means m1 = 0.1 and m2 = 0.2: λ(T + m2 − (1 − exp(−μT)/(1 + μ m2))/μ)/(1 +
-/// λ(m1 + m2 + T)).
+/// Request and response delays are exponential with means m1 = 0.1 s and m2 = 0.2 s. The stale rate
+/// is λ(T + m2 − (1 − exp(−μT)/(1 + μ m2))/μ)/(1 + λ(m1 + m2 + T)).
 #[test]
 #[ignore = "slow"]
 fn stale_rate_with_exponential_fetch_delay() {
@@ -229,8 +238,9 @@ fn stale_rate_with_exponential_fetch_delay() {
     );
 }
 
-/// Zipf reads and writes alike, p ~ i^-0.9 of 1,000 keys, λ = 50, μ = 5, T = 30: Σ p · λpI(T)/(1 +
-/// λpT) with I at the rate μp of each key.
+/// Reads and writes share a Zipf popularity p ∝ i^-0.9 over 1,000 keys. The stale rate is the
+/// weighted sum Σ p · λpI(T)/(1 + λpT), where I uses the per-key write rate μp. Here λ = 50, μ = 5,
+/// and T = 30.
 #[test]
 #[ignore = "slow"]
 fn zipf_stale_rate_matches_per_key_sum() {
@@ -243,8 +253,8 @@ fn zipf_stale_rate_matches_per_key_sum() {
     result.assert_reads("hit_ratio", "rate", 0.727_238_448_550_415_6);
 }
 
-/// A backup receives each write δ = 2 after its commit at the primary, μ = 0.1. Reads there miss a
-/// Poisson number of versions with mean μδ and are stale with probability 1 − exp(−μδ).
+/// With replication lag δ = 2 s and write rate μ = 0.1, the number of versions missing from the
+/// backup is Poisson with mean μδ. A backup read is therefore stale with probability 1 − exp(−μδ).
 #[test]
 #[ignore = "slow"]
 fn backup_misses_in_flight_writes() {
@@ -269,7 +279,7 @@ fn backup_misses_in_flight_writes() {
         ],
     );
 
-    // Stale reads have missed a commit of the last 2 s.
+    // No read can be stale by more than the 2 s lag.
     let stale_rate = result.fraction(|counters| (counters.overdue.count(), reads(counters)));
     assert!(stale_rate.value > 0.0);
     let within_lag = result.fraction(|counters| {

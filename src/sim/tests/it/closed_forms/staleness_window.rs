@@ -1,4 +1,7 @@
-//! How long old values can be read: `staleness`.
+//! Tests the `staleness` metric, which measures how long an old value stays readable after a write.
+//!
+//! A window still open when the trial ends is right-censored. For example, a 70 s trial can't
+//! observe a true median of 145 s, so it must report a lower bound.
 
 use indoc::{formatdoc, indoc};
 
@@ -7,7 +10,7 @@ use edgelag_model::case::{MetricName, Stat};
 use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{rows, run};
 
-/// The rows of `staleness` in one run.
+/// The `staleness` summary rows from one simulation run.
 struct StalenessWindow(Vec<SummaryRow>);
 
 impl StalenessWindow {
@@ -18,7 +21,7 @@ impl StalenessWindow {
         StalenessWindow(rows)
     }
 
-    /// In the namespace `kv`.
+    /// Returns `stat` for namespace `kv` at `location`, or across all locations for `None`.
     #[track_caller]
     fn at(&self, location: Option<&str>, stat: Stat) -> IntervalEstimate {
         let row = self.0.iter().find(|row| {
@@ -33,8 +36,8 @@ impl StalenessWindow {
     }
 }
 
-/// Asserts that the true value lies in the interval, widened to twice its size, and that the
-/// interval is narrow enough to tell.
+/// Asserts that the confidence interval, doubled in width, covers `true_value`. Also rejects an
+/// interval too wide to be informative.
 #[track_caller]
 fn assert_covers(estimate: IntervalEstimate, true_value: f64) {
     let (low, high) = estimate.interval.expect("there are enough writes");
@@ -47,14 +50,14 @@ fn assert_covers(estimate: IntervalEstimate, true_value: f64) {
     );
 }
 
-/// Asserts a maximum that the trials were long enough to show.
+/// Asserts that an uncensored maximum lies in `min..=max` and equals its interval's lower limit.
 #[track_caller]
 fn assert_max_between(estimate: IntervalEstimate, min: f64, max: f64) {
     assert!((min..=max).contains(&estimate.value), "{estimate:?}");
     assert_eq!(estimate.interval.unwrap().0, estimate.value);
 }
 
-/// Asserts a time that may actually be longer, and whose interval says so.
+/// Asserts that `estimate` lies in `min..=max` and that its interval marks it as a lower bound.
 #[track_caller]
 fn assert_lower_bound_between(estimate: IntervalEstimate, min: f64, max: f64) {
     assert!((min..=max).contains(&estimate.value), "{estimate:?}");
@@ -62,8 +65,8 @@ fn assert_lower_bound_between(estimate: IntervalEstimate, min: f64, max: f64) {
     assert!(low == estimate.value && high > 1.01 * low, "{estimate:?}");
 }
 
-/// One store in Washington, and readers behind an edge cache in Frankfurt. Each of 50 keys is read
-/// 0.1 times a second.
+/// Builds a scenario with a store in IAD and an edge cache in FRA. Clients read each of 50 keys
+/// through the cache at 0.1/s.
 fn cached_scenario(duration: &str, edge: &str, writers: &str) -> String {
     format!(
         r#"
@@ -87,18 +90,18 @@ fn cached_scenario(duration: &str, edge: &str, writers: &str) -> String {
 const SOFT_PURGE: &str = "ttl = '1h', stale_while_revalidate = '1d', purge.soft = true";
 const WRITES: &str = "arrivals.poisson = '1/s', mix.write = 1";
 
-/// The results of trials of 3 min, and of trials that are ten times as long.
+/// Runs the same edge cache settings with 3-minute and 30-minute trials.
 #[track_caller]
 fn run_short_and_long(edge: &str) -> [StalenessWindow; 2] {
-    // Short trials have few writes beyond the 99th percentile, so it takes more of them.
+    // Run more of the short trials, since each has few samples above the p99.
     let short = cached_scenario("3min", edge, WRITES).replace("trials = 10", "trials = 40");
     let long = cached_scenario("30min", edge, WRITES);
     [StalenessWindow::new(&short), StalenessWindow::new(&long)]
 }
 
-/// The first read after a soft purge renews the entry, so the time is exponential with a mean of
-/// 10 s: the median is 10 ln 2 and the 99th percentile 10 ln 100. No read comes after the end of
-/// the trial, but that must not make the last writes take a day.
+/// A soft-purged entry survives until the next read, so the window is exponential with mean 10 s:
+/// p50 = 10 ln 2 and p99 = 10 ln 100. Reads stop when the trial ends, which must not stretch the
+/// final windows to the one-day revalidation limit.
 #[test]
 fn soft_purge_window_ends_at_next_read() {
     for staleness in run_short_and_long(SOFT_PURGE) {
@@ -109,8 +112,8 @@ fn soft_purge_window_ends_at_next_read() {
     }
 }
 
-/// Property: the intervals of both durations overlap, whatever ends the old values. No percentile
-/// is only a lower bound, whose interval would overlap with too much.
+/// Short and long trials must give overlapping confidence intervals under each invalidation
+/// mechanism. The intervals must also be finite, because an open-ended one would overlap trivially.
 #[test]
 #[ignore = "slow"]
 fn percentiles_are_independent_of_trial_duration() {
@@ -133,8 +136,8 @@ fn percentiles_are_independent_of_trial_duration() {
     }
 }
 
-/// These purges are soft, and many of the keys are not read again in a trial of a few
-/// minutes. That says nothing about the 25 h for which their entries could be served.
+/// Many soft-purged keys are never read again in a four-minute trial. Their windows are
+/// right-censored, and are no evidence for the full 25 h that the cache could serve them.
 #[test]
 #[ignore = "slow"]
 fn unread_soft_purged_entries_yield_lower_bound() {
@@ -172,9 +175,9 @@ fn unread_soft_purged_entries_yield_lower_bound() {
     assert_lower_bound_between(staleness.overall(Stat::Max), 60.0, 3600.0);
 }
 
-/// A fifth of the purges is lost, and the next write of the key, once an hour, sends another one.
-/// So P(longer than t) = 0.2 · 0.989 · exp(−0.8 t / 1 h), where 0.989 is the chance of an entry.
-/// That is 1% at 3.73 h.
+/// Each key is written once an hour on average and 20% of purges are lost, so a stale entry
+/// survives until a later purge gets through. The key is cached with probability 0.989, giving
+/// P(window > t) = 0.2 · 0.989 · exp(−0.8 t / 1 h) and a p99 of 3.73 h.
 #[test]
 fn lost_purge_window_ends_at_next_purge() {
     let staleness = StalenessWindow::new(
@@ -197,8 +200,8 @@ fn lost_purge_window_ends_at_next_purge() {
     assert_lower_bound_between(staleness.overall(Stat::Max), 3.73 * 3600.0, 12.0 * 3600.0);
 }
 
-/// An entry is served for at most its TTL after a fetch of 1 ms, also if the key was deleted. The
-/// last writes outlive each trial, but like all others they would end within the TTL.
+/// The window can't exceed the TTL plus the 1 ms fetch response, for writes and deletes alike. The
+/// same bound applies to windows still open when the trial ends.
 #[test]
 fn ttl_bounds_max_for_writes_and_deletes() {
     for operation in ["write", "delete"] {
@@ -214,13 +217,14 @@ fn ttl_bounds_max_for_writes_and_deletes() {
     }
 }
 
-/// An entry with a TTL of 300 s exists in 30 of 31 cases, with a remaining time that is uniform.
-/// So after 70 s three quarters of the old values are still there, and the median is 145 s.
+/// The key is cached with probability 30/31 and its remaining TTL is uniform up to 300 s, so the
+/// true median is 145 s. Three quarters of the windows are longer than the entire 70 s trial.
 #[test]
 fn censored_windows_yield_lower_bounds() {
     let staleness = StalenessWindow::new(&cached_scenario("70s", "ttl = '300s'", WRITES));
 
-    // Reads also miss writes from before the measured time.
+    // The maximum can exceed 70 s because reads also miss writes from before the measurement
+    // period.
     assert_lower_bound_between(staleness.overall(Stat::Max), 60.0, 300.001);
     for stat in [Stat::P50, Stat::P99] {
         assert_lower_bound_between(staleness.overall(stat), 60.0, 70.0);
@@ -235,7 +239,7 @@ fn censored_windows_yield_lower_bounds() {
     assert!(last.estimate.value < 0.35, "{last:?}");
 }
 
-/// Without followed writes, only stale reads tell how long it takes.
+/// With no tracked writes, the maximum comes entirely from observed stale reads.
 #[test]
 fn stale_reads_alone_yield_max() {
     let run_untracked = |edge: &str| {
@@ -251,7 +255,8 @@ fn stale_reads_alone_yield_max() {
     );
 }
 
-/// Only read-backs read at `r`, which has each write after the lag of 3 s and half a round trip.
+/// Location `r` must count even though its only reads come from a flow's read-back step. Writes
+/// reach it after the 3 s lag plus half an RTT.
 #[test]
 fn window_includes_read_back_location() {
     let text = r#"
@@ -278,7 +283,8 @@ fn window_includes_read_back_location() {
     assert!((staleness.overall(Stat::P50).value - 3.0005).abs() < 0.003);
 }
 
-/// Workers KV caches for 60 s, which a trial of 70 s can show. A late store adds some seconds.
+/// A 70 s trial is long enough to observe the 60 s TTL in Workers KV. A lagging store can add a few
+/// seconds.
 #[test]
 fn trial_barely_longer_than_ttl_yields_estimate() {
     let staleness = StalenessWindow::new(
@@ -299,8 +305,8 @@ fn trial_barely_longer_than_ttl_yields_estimate() {
     }
 }
 
-/// Only some of the logouts are followed. Among the others, one reaches a store late and is then
-/// cached for a whole TTL of 60 s.
+/// Only 1% of writes are tracked. The worst case is an untracked write that reaches a store late,
+/// leaving the old value cached for another full 60 s TTL.
 #[test]
 #[ignore = "slow"]
 fn max_includes_untracked_writes() {
@@ -327,8 +333,8 @@ fn max_includes_untracked_writes() {
     assert!(Some(result.read("staleness", "max").value) >= max_from_reads.map(seconds));
 }
 
-/// Three timers of 30 s with independent phases: the sum of three uniform times has a mean of 45 s,
-/// and exceeds 90 − 30 · 0.06^(1/3) = 78.3 s in 1% of the cases.
+/// A write passes through three 30 s batch timers with independent phases. The total delay is a sum
+/// of three uniforms (Irwin-Hall), with mean 45 s and p99 = 90 − 30 · 0.06^(1/3) = 78.3 s.
 #[test]
 fn delays_accumulate_across_change_streams() {
     let store = "keys.count = 10, replicas = ['IAD'], replication.single = {}";
@@ -354,7 +360,7 @@ fn delays_accumulate_across_change_streams() {
     assert_max_between(staleness.overall(Stat::Max), 78.0, 90.01);
 }
 
-/// Three replicas with clients at each, and one fault.
+/// Simulates `fault` against three replicas, each with local clients.
 fn run_with_fault(replication: &str, fault: &str) -> StalenessWindow {
     StalenessWindow::new(&format!(
         r#"
@@ -380,8 +386,8 @@ fn run_with_fault(replication: &str, fault: &str) -> StalenessWindow {
 
 const TOKYO_PARTITION: &str = "what.partition.at = 'NRT', start = '20s'";
 
-/// Tokyo lacks all writes for 20 s. Behind a majority quorum it rejects reads; as a backup it
-/// answers them.
+/// Tokyo is partitioned for 20 s. Under majority quorums its reads fail, so they are never stale.
+/// Under primary-backup it keeps serving old data.
 #[test]
 fn unavailable_location_is_not_stale() {
     let fault = format!("{TOKYO_PARTITION}, for = '20s'");
@@ -394,7 +400,7 @@ fn unavailable_location_is_not_stale() {
     assert_max_between(backups.at(Some("FRA"), Stat::Max), 0.02, 0.02);
 }
 
-/// The trial ends the fault, so it cannot tell how long the backup would have stayed behind.
+/// The partition lasts until the trial ends, so the backup's staleness window is right-censored.
 #[test]
 fn fault_active_at_trial_end_yields_lower_bound() {
     let fault = format!("{TOKYO_PARTITION}, for = '40s'");
@@ -404,7 +410,8 @@ fn fault_active_at_trial_end_yields_lower_bound() {
     assert_max_between(staleness.at(Some("FRA"), Stat::Max), 0.02, 0.02);
 }
 
-/// The partition lasts for an hour. Its first 3 s show less than the TTL does.
+/// The trial covers only the first 3 s of a one-hour partition. The TTL dominates the observed
+/// maximum, which must still be marked as a lower bound.
 #[test]
 fn late_fault_yields_lower_bound() {
     let text = cached_scenario("100s", "ttl = '30s'", WRITES);
@@ -419,8 +426,8 @@ fn late_fault_yields_lower_bound() {
     assert_lower_bound_between(staleness.at(Some("FRA"), Stat::Max), 28.0, 34.0);
 }
 
-/// In both cases an old value can last for the whole TTL, but less than one write in a million
-/// leaves one behind.
+/// Both scenarios allow a window as long as the TTL, but fewer than one write in a million triggers
+/// it, so the trials never observe the true maximum.
 #[test]
 fn unobserved_worst_case_yields_lower_bound() {
     let lossy = "ttl = '30s', purge = { lease = true, loss = 1e-7 }";
@@ -437,7 +444,8 @@ fn unobserved_worst_case_yields_lower_bound() {
     }
 }
 
-/// No entry outlasts a write, so the TTL does not matter.
+/// Leased purges and write-through both remove the old value on every write, which makes the TTL
+/// irrelevant.
 #[test]
 fn ttl_is_ignored_when_writes_replace_entries() {
     let purged = cached_scenario("40s", "ttl = '30s', purge.lease = true", WRITES);
@@ -449,8 +457,8 @@ fn ttl_is_ignored_when_writes_replace_entries() {
     }
 }
 
-/// The only replica loses its disk at 20 s, with writes from the start on. Most keys are never
-/// written again.
+/// The only replica loses its disk at 20 s, along with every write so far. Most keys are never
+/// rewritten, so their windows never close.
 #[test]
 fn lost_write_stays_stale_forever() {
     let staleness = StalenessWindow::new(
@@ -479,10 +487,12 @@ fn lost_write_stays_stale_forever() {
     assert_lower_bound_between(staleness.overall(Stat::Max), 55.0, 120.0);
 }
 
-/// Each write purges the entry, and the next read starts a fetch of 200 ms whose value is read at
-/// its start. A write during a fetch revokes the lease, but reads still join it until it ends. If
-/// fetches cover a share p of the time, the window is uniform up to 200 ms with probability p, and
-/// otherwise 0.
+/// After each purge, the next read starts a fetch that reads the value immediately and returns 200
+/// ms later. A write during the fetch revokes the lease, but new reads still coalesce onto the
+/// fetch and get the old value.
+///
+/// If a fetch is in flight a fraction p of the time, the window is uniform up to 200 ms with
+/// probability p, and zero otherwise.
 #[test]
 fn coalesced_reads_keep_window_open() {
     let staleness = StalenessWindow::new(indoc! {r#"
@@ -511,7 +521,8 @@ fn coalesced_reads_keep_window_open() {
         mix = { write = 1 }
     "#});
 
-    // A cycle is a fetch, the wait for a write if none came meanwhile, and the wait for a read.
+    // Each renewal cycle has three phases: fetch, wait for a write (unless one arrived during the
+    // fetch), and wait for a read.
     let fetch_fraction = 0.2 / (0.2 + f64::exp(-2.0 * 0.2) / 2.0 + 1.0 / 200.0);
     assert_covers(staleness.overall(Stat::Mean), fetch_fraction * 0.1);
     assert_covers(
@@ -520,8 +531,9 @@ fn coalesced_reads_keep_window_open() {
     );
 }
 
-/// At the commit, two of three replicas lack the write, and any of the three may serve a read. So
-/// the window is the greater of two exponential times: P(T < t) = (1 − exp(−t / 100 ms))².
+/// A write commits on one of three replicas, but any replica may serve a read. The window T is
+/// therefore the maximum of the two remaining exponential delays: P(T < t) = (1 − exp(−t / 100
+/// ms))².
 #[test]
 fn window_ends_at_last_eligible_replica() {
     let scenario = indoc! {r#"
@@ -553,7 +565,7 @@ fn window_ends_at_last_eligible_replica() {
         mix = { write = 1 }
     "#};
 
-    // The nearest replicas are tied.
+    // All three replicas tie for `nearest`.
     for reads_to in ["all", "random", "nearest"] {
         let staleness = StalenessWindow::new(&scenario.replace("ASKED", reads_to));
         assert_covers(staleness.overall(Stat::Mean), 0.15);
@@ -564,8 +576,8 @@ fn window_ends_at_last_eligible_replica() {
     }
 }
 
-/// Sydney gets each write about 100 ms late. Its response beats the local one only if a server, a
-/// queue or a fault can hold that up for a round trip.
+/// Sydney lags by about 100 ms, but only matters if its response can beat the local replica's. That
+/// takes a full RTT of local delay from service time, queueing, or a fault.
 #[test]
 fn window_ignores_replicas_that_cannot_respond_first() {
     let scenario = indoc! {r#"
@@ -602,7 +614,7 @@ fn window_ignores_replicas_that_cannot_respond_first() {
     }
 }
 
-/// A writer in Washington, and a reader with a token in Frankfurt. Messages take 1 ms.
+/// Simulates a writer in IAD and a session-token reader in FRA, with a 1 ms one-way delay.
 fn run_with_token(namespace: &str, when_behind: &str) -> StalenessWindow {
     StalenessWindow::new(&formatdoc! {"
         trials = 3
@@ -625,8 +637,8 @@ fn run_with_token(namespace: &str, when_behind: &str) -> StalenessWindow {
     "})
 }
 
-/// The upper cache is next to the primary and stores nothing, so the usual path is never stale. But
-/// a read with a token goes straight to the backup.
+/// The normal read path is never stale, because it goes through a zero-TTL upper cache next to the
+/// primary. Reads with a session token bypass that tier and hit the lagging backup.
 #[test]
 fn window_covers_reads_bypassing_upper_tier() {
     let namespace = indoc! {"
@@ -639,8 +651,9 @@ fn window_covers_reads_bypassing_upper_tier() {
     assert!((median - 5.001).abs() < 0.01, "{median}");
 }
 
-/// Only London lags. Frankfurt sends a read there if it lacks an earlier write, and has this one
-/// only if writes can overtake each other.
+/// Only LHR lags, and FRA redirects a read there when it is missing a write the token requires. For
+/// FRA to have the tracked write but lack an earlier one, replication must be able to reorder
+/// writes.
 #[test]
 fn window_covers_token_redirects() {
     for (fan_out, when_behind, expected) in [

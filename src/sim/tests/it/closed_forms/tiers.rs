@@ -1,10 +1,9 @@
-//! Three tiers of caches: local, edge and upper. All fetches are instant.
+//! Checks how staleness and hit ratios compound across local, edge, and upper caches.
 //!
-//! In the regular setting a client reads every second, and the TTLs are 2.5 s, 7 s and 20 s. The
-//! local cache stores a value at 0, serves it at 1 and 2, and asks the edge cache at 3. So it asks
-//! at every multiple of 3 s, the edge cache asks at every multiple of 9 s, and the upper cache asks
-//! the replica at every multiple of 27 s. All 27 reads of such a cycle return the value that the
-//! replica held at its start.
+//! Most tests use a periodic scenario with one read per second, instantaneous fetches, and TTLs of
+//! 2.5 s, 7 s, and 20 s. The local cache fills at 0 s, hits at 1 s and 2 s, and misses at 3 s. The
+//! edge cache in turn misses every 9 s, and the upper cache every 27 s. All 27 reads in a cycle
+//! therefore return the value fetched from the replica when the cycle started.
 
 use edgelag_sim::Execution;
 use edgelag_sim::oracle::Cause;
@@ -13,7 +12,6 @@ use edgelag_test_support::scenario_text::ScenarioText;
 
 use super::edge_and_origin;
 
-/// Writes per second.
 const WRITES_PER_SEC: f64 = 0.05;
 
 fn periodic_scenario(duration: &str) -> ScenarioText {
@@ -22,7 +20,8 @@ fn periodic_scenario(duration: &str) -> ScenarioText {
         .clients("readers", "edge", "arrivals.every = '1s'")
 }
 
-/// Of each three requests, every tier answers two.
+/// Each tier hits on two of every three requests it receives, so only one read in 27 reaches the
+/// origin.
 #[test]
 fn per_tier_hit_ratios_compound() {
     let text = periodic_scenario("6400s").text();
@@ -56,8 +55,8 @@ fn per_tier_hit_ratios_compound() {
     }
 }
 
-/// The share of reads whose first missed write falls between two seconds of their cycle. Both are
-/// functions of the second of the read.
+/// Returns the fraction of reads whose first missed write commits between `from(t)` and `until(t)`,
+/// where t is the read time. All times are seconds into the 27 s cycle.
 fn first_write_between(from: fn(u32) -> u32, until: fn(u32) -> u32) -> f64 {
     let no_write_probability = |seconds: u32| (-WRITES_PER_SEC * f64::from(seconds)).exp();
     let sum: f64 = (0..27)
@@ -66,17 +65,20 @@ fn first_write_between(from: fn(u32) -> u32, until: fn(u32) -> u32) -> f64 {
     sum / 27.0
 }
 
-/// For a read at a second of the cycle, writes before this second are blamed on the upper cache.
+/// Returns the cutoff before which a missed write is attributed to the upper cache. Both the cutoff
+/// and `read_at` are seconds into the cycle.
 fn upper_cutoff(read_at: u32) -> u32 {
     match read_at {
         20.. => 0,
         _ if read_at % 9 < 7 => read_at / 9 * 9,
-        // The entry of the edge has expired, but the upper cache still has the value.
+        // The edge entry has expired, so blame shifts to the upper cache, which still holds the
+        // value.
         _ => read_at / 3 * 3,
     }
 }
 
-/// The same for the upper cache or the edge cache.
+/// Returns the cutoff, in seconds into the cycle, before which a missed write is attributed to the
+/// upper or edge cache.
 fn edge_cutoff(read_at: u32) -> u32 {
     if read_at < 20 || read_at % 9 < 7 {
         read_at / 3 * 3
@@ -85,11 +87,13 @@ fn edge_cutoff(read_at: u32) -> u32 {
     }
 }
 
-/// The read at second a = 9i + 3j + k of a cycle is stale if a write committed since its start: in
-/// the first 9i seconds, when only the upper cache held the value; in the next 3j, when the edge
-/// cache held it; or in the last k. The first write comes between x and y with probability exp(−μx)
-/// − exp(−μy). A tier passes the blame on when its entry expires: the upper cache at second 20, and
-/// the edge cache 7 s after it has fetched.
+/// A read 9i + 3j + k seconds into a cycle is stale if any write has committed during the cycle.
+/// The first such write determines the cause: the upper cache for the first 9i seconds, the edge
+/// cache for the next 3j, and the local cache for the last k. That write falls between x and y with
+/// probability exp(−μx) − exp(−μy).
+///
+/// Blame shifts to another tier once an entry expires, which happens at second 20 for the upper
+/// cache and 7 s after each fetch for the edge.
 #[test]
 fn stale_read_is_attributed_to_tier_holding_old_value() {
     let result = run(&periodic_scenario("28000s")
@@ -118,7 +122,7 @@ fn stale_read_is_attributed_to_tier_holding_old_value() {
         agrees_within(0.05, cause.name(), point.read_fraction, fraction, 0.0);
     }
 
-    // The last read of a cycle returns a value of 26 s, less than the sum of the TTLs, 29.5 s.
+    // A cycle's last read returns a 26 s old value, short of the combined TTL of 29.5 s.
     let longest = result
         .per_trial(|counters| counters.overdue.max())
         .max()
@@ -127,9 +131,9 @@ fn stale_read_is_attributed_to_tier_holding_old_value() {
     assert!((25.0..=26.03).contains(&longest), "{longest}");
 }
 
-/// Until the local entry of second 24 expires at 26.5, some cache holds the old value. A write at
-/// second u of a cycle is visible after 26.5 − u, or at once in the last half second: 26.5²/54 on
-/// average.
+/// The old value stays cached until 26.5 s into the cycle, when the local entry filled at 24 s
+/// expires. A write at second u becomes visible after max(26.5 − u, 0) seconds, which averages
+/// 26.5²/54.
 #[test]
 #[ignore = "slow"]
 fn write_becomes_visible_when_last_tier_expires() {
@@ -143,8 +147,8 @@ fn write_becomes_visible_when_last_tier_expires() {
     }
 }
 
-/// Four processes share λ = 8 reads per second, so each has 2. With T = 3 each hits in λT/(1 + λT)
-/// = 6/7 of its reads.
+/// Splitting 8 reads/s across four per-process caches gives each λ = 2. With TTL T = 3 s, the hit
+/// ratio is λT/(1 + λT) = 6/7.
 #[test]
 fn local_cache_is_per_process() {
     let text =
@@ -153,8 +157,8 @@ fn local_cache_is_per_process() {
     result.assert_reads("hit_ratio", "rate", 6.0 / 7.0);
 }
 
-/// A cache of one entry hits if the previous read was for the same key: Σp² for independent reads,
-/// here 4 · (1/4)².
+/// A single-entry cache hits only when consecutive reads pick the same key. For independent reads
+/// over four uniform keys, the hit ratio is Σp² = 4 · (1/4)².
 #[test]
 #[ignore = "slow"]
 fn full_local_cache_evicts() {
@@ -166,11 +170,13 @@ fn full_local_cache_evicts() {
     agrees_within(0.01, "local hits", hits, 0.25, 0.0);
 }
 
-/// A background refresh of an edge cache is an ordinary request: the upper cache answers it from a
-/// fresh entry. An edge entry of 2.5 s is renewed by every third read, at 3 s, or with
-/// refresh-ahead by every second one. So the upper entry of 20 s is replaced at 21 s, or at 20 s.
-/// Each read returns the value before the renewal that it starts. So it is 1 to 21 s old, or 1 to
-/// 20 s. If the upper cache refreshes with the edge, each renewal reaches the replica.
+/// By default, the upper cache serves an edge's background refresh from its unexpired entry, like
+/// any other request. With `refresh_with_edge`, every refresh reaches the replica instead.
+///
+/// The 2.5 s edge entry refreshes every 3 s with stale-while-revalidate and every 2 s with
+/// refresh-ahead, so the 20 s upper entry is replaced after 21 s and 20 s, respectively. The read
+/// that triggers a refresh still gets the old value, so value ages range from 1 to `period`
+/// seconds.
 #[test]
 #[ignore = "slow"]
 fn background_refresh_hits_upper_cache() {

@@ -1,7 +1,9 @@
-//! Hits of a cache with a TTL from the fill. The time between two fetches of a key consists of the
-//! fetch (D), the TTL (T) and, for Poisson reads with rate λ, 1/λ on average until the next read.
-//! This is a renewal process with 1 + λ(D + T) reads per cycle (J. Jung, A. Berger, H.
-//! Balakrishnan, Modeling TTL-based Internet caches, INFOCOM 2003).
+//! Checks TTL cache hit ratios, latency, and origin load against renewal theory.
+//!
+//! The TTL starts when an entry is filled. With Poisson reads at rate λ, each key cycles through a
+//! fetch (D), the TTL (T), and a wait for the next read (mean 1/λ). A cycle therefore averages 1 +
+//! λ(D + T) reads (J. Jung, A. Berger, and H. Balakrishnan, "Modeling TTL-based Internet caches,"
+//! INFOCOM 2003).
 
 use indoc::formatdoc;
 
@@ -13,7 +15,8 @@ use edgelag_test_support::lab::{
 
 use super::edge_and_origin;
 
-/// λT/(1 + λT) for λ = 0.5, T = 60; fetches per second λ/(1 + λT).
+/// With read rate λ = 0.5 and TTL T = 60 s, the hit ratio is λT/(1 + λT) and the fetch rate is
+/// λ/(1 + λT).
 #[test]
 fn hit_ratio_matches_renewal_formula() {
     let text = edge_and_origin("201000s", "ttl = '60s'")
@@ -24,8 +27,8 @@ fn hit_ratio_matches_renewal_formula() {
     result.assert_reads("origin_requests", "rate", 0.016_129_032_258_064_516);
 }
 
-/// Coalesced fetches of D = 0.4, λ = 2, T = 5. Of the 1 + λ(D + T) reads per cycle, λT hit, λD are
-/// coalesced and wait D/2 on average, and one fetches and waits D.
+/// Each cycle averages λT hits, one miss that waits the full fetch time D, and λD coalesced reads
+/// with a mean wait of D/2. Here D = 0.4 s, λ = 2, and T = 5 s.
 #[test]
 #[ignore = "slow"]
 fn coalesced_reads_wait_for_slow_fetch() {
@@ -39,14 +42,14 @@ fn coalesced_reads_wait_for_slow_fetch() {
     agrees("misses", result.origin_fraction(), 0.084_745_762_711_864_4);
     result.assert_reads("latency", "mean", 0.047_457_627_118_644_07);
 
-    // A share of 0.0847 waits 0.4 s, and 0.0678 wait uniformly less, so the 95th percentile is
-    // 0.4 s.
+    // The p95 falls among the 8.47% of reads that wait the full 0.4 s. The 6.78% that coalesce wait
+    // a uniform 0 to 0.4 s.
     agrees_within_resolution("p95", result.read("latency", "p95"), 0.4);
 }
 
-/// Fetches take an exponential time D with mean m. Per cycle, one read waits for D, and λE(D − x)+
-/// of the coalesced reads wait longer than x. Latency exceeds x with probability exp(−x/m)(1 +
-/// λm)/(1 + λ(m + T)); λ = 2, m = 0.1, T = 5.
+/// The fetch time D is exponential with mean m = 0.1 s. In each cycle, one miss waits D, and λE(D −
+/// x)⁺ coalesced reads wait longer than x. That gives P(latency > x) = exp(−x/m)(1 + λm)/(1 + λ(m +
+/// T)), with λ = 2 and T = 5 s.
 #[test]
 #[ignore = "slow"]
 fn latency_with_exponential_fetch_times() {
@@ -64,7 +67,8 @@ fn latency_with_exponential_fetch_times() {
     }
 }
 
-/// Σ p λ T/(1 + pλT) · p over Zipf popularities p ~ i^-0.9 of 1,000 keys, λ = 100, T = 10.
+/// The overall hit ratio is the weighted sum Σ p · pλT/(1 + pλT) over 1,000 keys with Zipf
+/// popularity p ∝ i^-0.9. Here λ = 100 and T = 10 s.
 #[test]
 #[ignore = "slow"]
 fn zipf_hit_ratio_matches_per_key_sum() {
@@ -79,7 +83,7 @@ fn zipf_hit_ratio_matches_per_key_sum() {
     result.assert_reads("origin_requests", "rate", 32.832_199_055_806_726);
 }
 
-/// One read per second and T = 2.5: every third read fetches, and ⌊T⌋/(1 + ⌊T⌋) hit.
+/// With exactly one read per second and TTL T = 2.5 s, the hit ratio is ⌊T⌋/(1 + ⌊T⌋) = 2/3.
 #[test]
 fn every_third_periodic_read_misses() {
     let text = edge_and_origin("4000s", "ttl = '2500ms'")
@@ -93,9 +97,9 @@ fn every_third_periodic_read_misses() {
     assert!((result.read("hit_ratio", "rate").value - 2.0 / 3.0).abs() < 1e-12);
 }
 
-/// With a TTL of 0, coalesced reads of a key cannot share a response. Each fetch takes D = 0.1 s,
-/// and the next one begins when it ends: an M/D/1 queue with λ = 5, in which a read takes D +
-/// λD²/(2(1 − λD)) = 0.15 s. Each fetch begins after its read, so no read is stale.
+/// A zero-TTL response can't be shared, so coalescing serializes a key's fetches. The result is an
+/// M/D/1 queue with λ = 5 and fetch time D = 0.1 s, whose mean latency is D + λD²/(2(1 − λD)) =
+/// 0.15 s. No read is stale, because its fetch never starts before the read does.
 #[test]
 #[ignore = "slow"]
 fn zero_ttl_serializes_coalesced_reads() {
@@ -115,11 +119,12 @@ fn zero_ttl_serializes_coalesced_reads() {
     }
 }
 
-/// A thousand keys are first read after an exponential time with mean 0.5 s, live between 10 s and
-/// 15 s, and are fetched at the next read, again after 0.5 s on average. Both waits G together
-/// exceed g with probability e^−2g (1 + 2g). So the share of the keys that are fetched between 13 s
-/// and 14 s is (1 − ∫ P(G > g) dg from 3 to 4) / 5 = 0.19835. If all lived for 10 s, 0.594 would be
-/// fetched between 10 s and 11 s.
+/// After a cold start, each of 1,000 keys is refetched at time TTL + G. The TTL is uniform from 10
+/// s to 15 s. G sums the waits for the first read and the first read after expiry, each exponential
+/// with mean 0.5 s, so P(G > g) = e^(−2g) (1 + 2g).
+///
+/// The fraction refetched between 13 s and 14 s is (1 − ∫ P(G > g) dg from 3 to 4) / 5 = 0.19835. A
+/// fixed 10 s TTL would concentrate 59.4% of refetches between 10 s and 11 s.
 #[test]
 fn ttl_jitter_spreads_origin_load() {
     let ttl = "ttl.uniform = { min = '10s', max = '15s' }";
@@ -132,11 +137,12 @@ fn ttl_jitter_spreads_origin_load() {
         let cached = counters.all.timeline[13].cached;
         (cached.of - cached.hits, 1_000)
     });
-    // 20,000 keys have a relative standard error of 1.4%.
+    // The 20,000 samples across all trials give a relative standard error of 1.4%.
     agrees_within(0.05, "fetched keys", refetch_fraction, 0.19835, 0.0);
 }
 
-/// The highest rate of requests to the origin after a cold start.
+/// Estimates the peak origin load after a cold start, in requests per second, excluding the 1 s
+/// warm-up.
 fn origin_peak(ttl: &str) -> IntervalEstimate {
     let text = formatdoc! {"
         trials = 20
@@ -173,11 +179,10 @@ fn origin_peak(ttl: &str) -> IntervalEstimate {
     edgelag_stats::ratio_with_interval(&peaks).unwrap()
 }
 
-/// 1,000 keys, each read twice a second, in empty caches with a TTL of 10 s. A key is fetched at
-/// its first read, and again at the first read after 10 s. Both waits are exponential with mean
-/// 1/2 s, and their sum is below 1 s with probability 1 − 3e⁻². So many keys are fetched between 10
-/// and 11 s, the busiest second after the first one. With random times to live, their fetches are
-/// spread over the next seconds.
+/// A cold start synchronizes expiry across 1,000 keys with a 10 s TTL, causing a thundering herd.
+/// The waits for a key's first read and its first read after expiry are each exponential with mean
+/// 0.5 s, and total under 1 s with probability 1 − 3e⁻². That fraction of keys is refetched between
+/// 10 s and 11 s, the busiest second after the initial fill. TTL jitter flattens the spike.
 #[test]
 fn synchronized_expiry_spikes_origin_load() {
     let expected = 1_000.0 * (1.0 - 3.0 * (-2.0_f64).exp());

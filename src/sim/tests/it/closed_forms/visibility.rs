@@ -1,5 +1,5 @@
-//! Partial quorums: number of missed versions, and the time after a commit until a write is
-//! visible.
+//! Checks partial quorums against closed-form results for k-staleness (how many versions a read
+//! misses) and t-visibility (how long a committed write takes to become visible).
 
 use edgelag_test_support::lab::{
     CaseResult, RESOLUTION, agrees, agrees_with_slack, agrees_within_resolution, complement,
@@ -9,7 +9,7 @@ use edgelag_test_support::scenario_text::scenario;
 
 use super::{edge_and_origin, location_names, random_quorums};
 
-/// One read and two writes per 1 s on average.
+/// Simulates random quorums under Poisson traffic of 1 read/s and 2 writes/s.
 fn run_random_quorums(n: usize, r: usize, w: usize) -> CaseResult {
     let clients = "arrivals.poisson = '3/s', mix = { read = 1, write = 2 }";
     run(&random_quorums(n, r, w)
@@ -18,8 +18,8 @@ fn run_random_quorums(n: usize, r: usize, w: usize) -> CaseResult {
         .text())
 }
 
-/// A read misses the last k writes with (C(N − W, R)/C(N, R))^k (Bailis et al., Probabilistically
-/// Bounded Staleness, PVLDB 5(8), 2012, §3.1): N = 3, R = W = 1.
+/// With N = 3 and R = W = 1, a read misses the last k writes with probability (C(N − W, R)/C(N,
+/// R))^k = (2/3)^k (Bailis et al., "Probabilistically Bounded Staleness," PVLDB 5(8), 2012, §3.1).
 #[test]
 #[ignore = "slow"]
 fn k_staleness_with_one_of_three_quorums() {
@@ -39,7 +39,7 @@ fn k_staleness_with_one_of_three_quorums() {
     }
 }
 
-/// N = 5, R = W = 2.
+/// With N = 5 and R = W = 2, a read misses the last k writes with probability 0.3^k.
 #[test]
 #[ignore = "slow"]
 fn k_staleness_with_two_of_five_quorums() {
@@ -57,8 +57,9 @@ fn k_staleness_with_two_of_five_quorums() {
     }
 }
 
-/// One write per second, so writes do not overlap, with legs W ~ Exp(w), A, R, S ~ Exp(1) per
-/// millisecond.
+/// Simulates the WARS model (write, ack, read, response) on three replicas. All four legs are
+/// exponential, with mean `mean_write_delay` for W and 1 ms for the rest. Writes are 1 s apart so
+/// they don't overlap.
 fn run_wars(r: u32, w: u32, mean_write_delay: &str, writes: u32, visibility: &str) -> CaseResult {
     let legs = format!(
         "legs = {{ write_request.exponential.mean = '{mean_write_delay}', \
@@ -78,7 +79,8 @@ fn run_wars(r: u32, w: u32, mean_write_delay: &str, writes: u32, visibility: &st
     run(&text.text())
 }
 
-/// Compares sampled writes of the traffic and isolated writes.
+/// Runs the WARS model twice, measuring visibility first on workload writes and then on isolated
+/// writes.
 fn run_wars_tracked_and_isolated(r: u32, w: u32, mean_write_delay: &str) -> [CaseResult; 2] {
     let isolated = "delays = [], isolated_writes = 500_000";
     [
@@ -87,7 +89,7 @@ fn run_wars_tracked_and_isolated(r: u32, w: u32, mean_write_delay: &str) -> [Cas
     ]
 }
 
-/// The probability that a read is stale some time after the commit.
+/// The expected stale-read probability `millis` milliseconds after a commit.
 struct StalePoint {
     millis: f64,
     probability: f64,
@@ -100,10 +102,14 @@ fn stale_after(millis: f64, probability: f64) -> StalePoint {
     }
 }
 
-/// WARS (Bailis et al., PVLDB 5(8), 2012, §5.1) with exponential legs in closed form: exp(−R w t) ·
-/// E exp(−R w c) · E exp(−w Σ of the read legs out of the R fastest), where c is the commit time.
+/// Checks `result` against the closed form for WARS with exponential legs (Bailis et al., PVLDB
+/// 5(8), 2012, §5.1).
 ///
-/// `known` begins with the points for 0 ms and 1 ms.
+/// A read at time t after the commit is stale with probability exp(−Rwt) · E exp(−Rwc) · E
+/// exp(−ws). Here w is the write leg's rate, c is the commit time, and s sums the read request
+/// delays to the R fastest responders.
+///
+/// `expected` must start with the points for 0 ms and 1 ms.
 fn assert_matches_wars(
     result: &CaseResult,
     decay_per_milli: f64,
@@ -115,7 +121,7 @@ fn assert_matches_wars(
         probability,
     } in expected
     {
-        // The point lies in a bucket 0.1% wide, over which the share decays.
+        // Allow for the probability decaying across one histogram bucket, which is 0.1% wide.
         let slack = RESOLUTION * t * decay_per_milli * probability;
         agrees_with_slack(
             &format!("stale after {t} ms"),
@@ -125,7 +131,7 @@ fn assert_matches_wars(
         );
     }
 
-    // These values are points of the plotted curve and a row of the summary.
+    // The plotted curve and the summary must report the same values.
     let in_curve = complement(result.fresh_at("threshold", "*", 0.0));
     agrees("at once", in_curve, expected[0].probability);
     let in_summary = complement(result.read("fresh_at_commit", "rate"));
@@ -202,7 +208,8 @@ fn t_visibility_with_majority_writes() {
     }
 }
 
-/// The first setting with probes, which send real reads.
+/// Probes issue real reads, and must reproduce the probabilities in
+/// `t_visibility_with_slow_writes`.
 #[test]
 #[ignore = "slow"]
 fn probes_match_time_to_visibility() {
@@ -217,9 +224,9 @@ fn probes_match_time_to_visibility() {
     }
 }
 
-/// A client reads through a cache 10 s after a write elsewhere. With λ = 0.5 and T = 60, the entry
-/// is older than the write with probability λ(T − 10)/(1 + λT). Probes represent that client,
-/// because they do not change the cache.
+/// A cached read 10 s after a remote write finds an entry that predates the write with probability
+/// λ(T − 10)/(1 + λT), where λ = 0.5 and T = 60 s. The test uses probes for these reads because
+/// probes don't modify the cache.
 #[test]
 fn remote_cache_hides_new_write() {
     let text = edge_and_origin("300000s", "ttl = '60s'")
@@ -234,9 +241,9 @@ fn remote_cache_hides_new_write() {
     );
 }
 
-/// With R = 1 the stale share decays from 0.58044 as exp(−0.1 t) and reaches one half at 10 ln
-/// 1.160882 ms. The median of 2,000,000 random reads has a standard error of √(1/4/2e6) divided by
-/// the density of 0.05 per ms, 0.00707.
+/// With R = 1, the stale-read probability is 0.58044 exp(−0.1 t), so the median time to visibility
+/// is 10 ln 1.160882 ms. The density there is 0.05 per ms, so a median over 2,000,000 samples has a
+/// standard error of √(1/4/2e6) / 0.05 = 0.00707 ms.
 #[test]
 #[ignore = "slow"]
 fn t_visibility_interval_has_expected_width() {
@@ -244,17 +251,16 @@ fn t_visibility_interval_has_expected_width() {
     let median = millis(result.read("t_visibility", "p50"));
     agrees_within_resolution("t at 50%", median, 1.491_801);
     let error = standard_error(&median);
-    // With 20 trials the standard error is known within a factor of 2 (χ² with 19 degrees of
-    // freedom, beyond 0.9999).
+    // Twenty trials estimate the standard error to within a factor of 2 with over 99.9% confidence
+    // (χ², 19 degrees of freedom).
     assert!(
         (0.00707 / 2.0..0.00707 * 2.0).contains(&error),
         "{error} for 0.00707"
     );
 }
 
-/// A primary sends a write to ten backups, each with an exponential delay of mean 20 ms. All of
-/// them have it after Σ 20/i over i = 1..10 on average. The 99th percentile is −20 ln(1 −
-/// 0.99^(1/10)).
+/// A write reaches all ten backups after the maximum of ten exponential delays with mean 20 ms.
+/// That maximum has mean Σ 20/i over i = 1..10 and p99 −20 ln(1 − 0.99^(1/10)).
 #[test]
 #[ignore = "slow"]
 fn broadcast_ends_at_slowest_backup() {
@@ -289,8 +295,8 @@ fn broadcast_ends_at_slowest_backup() {
         .find(|point| point.at >= 0.01)
         .expect("some take longer");
 
-    // A single backup has it within t with probability 1 - exp(-t / 20 ms). The points lie near
-    // round values, where counts are exact.
+    // Each backup receives the write by time t with probability 1 − exp(−t / 20 ms). Curve points
+    // sit slightly off round values, where the histogram counts are exact.
     assert!(near_10_ms.at < 0.0101, "{}", near_10_ms.at);
     agrees_within_resolution(
         "within 10 ms",

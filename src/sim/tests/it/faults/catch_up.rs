@@ -1,4 +1,4 @@
-//! Central stores that return after a fault receive the writes that they missed.
+//! Tests how replicas catch up on the writes they missed during a fault.
 
 use indoc::formatdoc;
 
@@ -7,8 +7,8 @@ use edgelag_test_support::cards;
 use edgelag_test_support::lab::{first_history, load, load_with_file};
 use edgelag_test_support::scenario_text::scenario;
 
-/// A write at `a` at 10 s, and a read at `b` at 20 s. A fault separates the two stores from 5 s to
-/// 15 s.
+/// A scenario template in which `FAULT` separates stores `a` and `b` from 5 s to 15 s. The trace
+/// writes to `a` at 10 s and reads from `b` at 20 s.
 const TEMPLATE: &str = r#"
     trials = 1
     duration = "30s"
@@ -38,14 +38,15 @@ fn load_with_fault(fault: &str) -> Scenario {
     load_with_file(&TEMPLATE.replace("FAULT", fault), TRACE)
 }
 
-/// The number of versions that the read misses.
+/// Runs the first trial and returns how many versions behind its first read is.
 fn versions_behind(scenario: &Scenario) -> u32 {
     let history = first_history(&scenario.cases[0]);
     let read = history.records.iter().find(|record| !record.is_write());
     read.expect("there is a read").versions_behind()
 }
 
-/// By hand: the store requests what it missed at 15 s, and has it at most 50 ms later.
+/// The store requests its missed writes at 15 s. By hand calculation, they arrive within 50 ms,
+/// well before the read at 20 s.
 #[test]
 fn recovered_store_catches_up() {
     for fault in FAULTS {
@@ -56,7 +57,8 @@ fn recovered_store_catches_up() {
     }
 }
 
-/// Whether a warning says that reads stay stale after a site was down.
+/// Returns whether a scenario with these `quorum` and `site-down` settings warns that reads stay
+/// stale after the fault.
 fn warns_about_gap(quorum: &str, fault: &str) -> bool {
     let text = formatdoc! {"
         trials = 2
@@ -81,8 +83,9 @@ fn warns_about_gap(quorum: &str, fault: &str) -> bool {
         .any(|warning| warning.contains("reads stay stale after it"))
 }
 
-/// Quorums without any repair have the same gap, unless each read asks a replica that has the
-/// write. Faults of caches and clocks make no replica miss a write.
+/// Without a repair mechanism, missed writes cause lasting stale reads unless read and write
+/// quorums overlap. Cache and clock faults need no warning, because replicas still receive every
+/// write.
 #[test]
 fn partial_quorum_without_repair_warns() {
     assert!(warns_about_gap("r = 1, w = 2", "at = 'FRA'"));
@@ -94,8 +97,8 @@ fn partial_quorum_without_repair_warns() {
     ));
 }
 
-/// The milliseconds at which reads begin that miss the whole outage of their follower. Asserts that
-/// all other reads miss only the writes that are on their way.
+/// Returns the start times, in milliseconds, of reads that miss every write from the follower's
+/// outage. Asserts that all other reads miss only in-flight writes.
 fn outdated_read_times(policy: &str, serves: bool) -> Vec<u64> {
     let text = scenario()
         .trials(1)
@@ -132,12 +135,13 @@ fn outdated_read_times(policy: &str, serves: bool) -> Vec<u64> {
     times
 }
 
-/// A follower 100 ms away is down from 10 s to 20 s, while the leader commits 100 writes per second
-/// of one key. By hand: at 20.1 s the leader learns that it misses 10.2 s of writes, so 1,020. At
-/// 1,000 per second, the last arrives 1.12 s later. Until then the follower answers from what it
-/// had at 10 s, as Redis replicas, hot standbys of PostgreSQL and members of etcd do; with
-/// `serves = false`, others answer. Afterward it lags by 100 ms, 10 writes, as before. A backup
-/// needs 0.8 s more to open its connection, and then 80 ms more for the writes of that time.
+/// A follower 100 ms from the leader is down from 10 s to 20 s, while one key takes 100 writes/s.
+/// At 20.1 s, the leader learns of a 10.2 s backlog, or 1,020 writes. Replay at 1,000/s delivers
+/// the last one 1.12 s later, and the lag returns to 100 ms (10 writes). A backup needs another 0.8
+/// s to open its connection, plus 80 ms for the extra backlog.
+///
+/// While catching up, the follower serves its pre-outage data, like a Redis replica, PostgreSQL hot
+/// standby, or etcd member. With `serves = false`, other replicas take its reads.
 #[test]
 fn recovered_follower_serves_stale_data_until_caught_up() {
     for (policy, caught_up) in [
@@ -156,7 +160,7 @@ fn recovered_follower_serves_stale_data_until_caught_up() {
     }
 }
 
-/// Real systems repair what replicas miss; no preset may stay stale after an outage.
+/// Presets model real systems, which repair missed writes, so none may stay stale after an outage.
 #[test]
 fn every_preset_heals() {
     for preset in scenarios::presets() {

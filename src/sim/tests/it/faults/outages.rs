@@ -1,4 +1,5 @@
-//! Outages of replicas: missed writes, and requests that avoid failed replicas.
+//! Tests how replicas recover writes missed during an outage, and how requests route around failed
+//! replicas.
 
 use indoc::{formatdoc, indoc};
 
@@ -10,8 +11,8 @@ use edgelag_test_support::lab::{
 };
 use edgelag_test_support::scenario_text::scenario;
 
-/// Writes to two keys while `n3` is down from 5 s to 45 s, noticed by others from 6 s on, and reads
-/// of both keys there at 60 s.
+/// A hinted handoff scenario in which `n3` is down from 5 s to 45 s. Its peers detect the failure
+/// at 6 s.
 const HINTS: &str = r#"
     trials = 1
     duration = "70s"
@@ -31,7 +32,8 @@ const HINTS: &str = r#"
     trace = { file = "trace.csv", start = "0" }
 "#;
 
-/// The number of versions that the reads at `n3` miss.
+/// Writes one key at 10 s and another at 35 s, reads both from `n3` at 60 s, and returns how many
+/// versions behind each read is.
 fn versions_behind(limit: &str) -> Vec<u32> {
     let trace = indoc! {"
         time,key,op,location
@@ -51,9 +53,9 @@ fn versions_behind(limit: &str) -> Vec<u32> {
     reads.collect()
 }
 
-/// Cassandra stores no hint for a node that has been known to be down for longer than
-/// `max_hint_window` (`StorageProxy.shouldHint`): 4 s at the first write, 29 s at the second.
-/// Stored hints are delivered whatever their age.
+/// Cassandra stops storing hints once a node has been marked down for longer than `max_hint_window`
+/// (`StorageProxy.shouldHint`). Here, `n3` has been marked down for 4 s at the first write and 29 s
+/// at the second. Hints that are already stored don't expire.
 #[test]
 fn hints_stop_after_hint_window() {
     assert_eq!(versions_behind(r#"window = "20s""#), [0, 1]);
@@ -62,9 +64,10 @@ fn hints_stop_after_hint_window() {
     assert_eq!(versions_behind(""), [0, 0]);
 }
 
-/// By hand. The reader's replica is down from 1 s to 6 s, which it notices at 1.5 s. Until then its
-/// reads fail, which is not stale; then it reads from the primary. Back up, the replica has caught
-/// up after five round trips of 40 ms. If it serves until then, the reader loses the write again.
+/// The reader's replica is down from 1 s to 6 s. Reads fail, which doesn't count as stale, until
+/// the reader fails over to the primary at 1.5 s. After restarting, the replica needs five 40 ms
+/// round trips to catch up. If it serves reads in the meantime, the write disappears again until
+/// 6.2 s.
 #[test]
 fn staleness_tracks_serving_replica() {
     for (written, serves, seconds) in [
@@ -102,8 +105,9 @@ fn staleness_tracks_serving_replica() {
     }
 }
 
-/// By hand. The reader's replica has the write at 2 s after 20 ms. The write still spreads to Tokyo
-/// when that replica loses it with its disk at 5 s. But it answers no reads until it has a copy.
+/// The write at 2 s reaches the reader's replica in 20 ms. That replica loses its disk at 5 s,
+/// while the write is still propagating to Tokyo. It serves no reads until it has resynced, so
+/// staleness stays at 20 ms.
 #[test]
 fn disk_loss_adds_no_staleness() {
     let text = indoc! {r#"
@@ -133,9 +137,9 @@ fn disk_loss_adds_no_staleness() {
     assert!((result.read("staleness", "mean").value - 0.02).abs() < 1e-4);
 }
 
-/// One of three replicas is down for 100 of 150 s. Coordinators notice it after 20 s. Until then, a
-/// third of the reads fail, because each read asks one random replica. Afterward no read asks the
-/// failed one.
+/// Each read queries one of three replicas at random. One replica is down for 100 s of the 150 s
+/// trial, but coordinators avoid it once they detect the failure. A third of the reads fail during
+/// the 20 s detection time.
 #[test]
 fn random_reads_skip_replicas_marked_down() {
     let text = scenario()
@@ -168,10 +172,10 @@ fn random_reads_skip_replicas_marked_down() {
     }
 }
 
-/// Each key has three copies, and an operation needs two. Two nodes are down, and keys fail that
-/// both of them store. On a ring of four nodes, two of the four sets of three successive nodes
-/// contain a given pair. On a ring of five nodes, two of five sets contain adjacent nodes, and one
-/// contains two others.
+/// With three copies per key and a quorum of two, a key is unavailable if both failed nodes store
+/// it. Each replica set is three consecutive nodes on the ring. With four nodes, any pair appears
+/// in 2 of 4 sets. With five nodes, an adjacent pair appears in 2 of 5 sets, and any other pair in
+/// 1 of 5.
 #[test]
 #[ignore = "slow"]
 fn only_keys_on_both_failed_nodes_are_unavailable() {
@@ -206,10 +210,11 @@ fn only_keys_on_both_failed_nodes_are_unavailable() {
     }
 }
 
-/// `n1` is down, and no coordinator notices it. Reads that ask it have no response after 50 ms and
-/// ask another replica, as with `speculative_retry` in Cassandra. A third of the reads at one
-/// random replica take 60 ms instead of 10 ms. Half of the reads with LOCAL_QUORUM at `n2` ask
-/// `n1`, too, and then `n3`: 50 ms, and 10 ms between nodes. The others ask `n3` at once.
+/// The failure of `n1` goes undetected, so reads that query it hedge to another replica after 50
+/// ms, like Cassandra's `speculative_retry`. These reads take 60 ms instead of 10 ms.
+///
+/// With one random replica per read, a third of the reads hedge. With `LOCAL_QUORUM` at `n2`, half
+/// of them do, because the second replica is either `n1` or `n3`.
 #[test]
 fn hedged_quorum_reads_bypass_failed_replica() {
     let random = "r = 1, w = 1, coordinator = 'local', reads_to = 'random'";
@@ -220,7 +225,7 @@ fn hedged_quorum_reads_bypass_failed_replica() {
     assert_hedged_read_latency("n1 n2 n3 m1 m2 m3", "n2", &nearest, 10.0 + 50.0 / 2.0);
 }
 
-/// Asserts that all reads succeed while `n1` is down, in `expected` milliseconds on average.
+/// Asserts that every read succeeds while `n1` is down, with a mean latency of `expected_ms`.
 #[track_caller]
 fn assert_hedged_read_latency(replicas: &str, client: &str, settings: &str, expected_ms: f64) {
     let undetected_outage =
@@ -246,10 +251,10 @@ fn assert_hedged_read_latency(replicas: &str, client: &str, settings: &str, expe
     );
 }
 
-/// One of three nodes of a remote region is down for 100 of 150 s, which the others notice after
-/// 20 s. Cassandra sends each write to one random node there, which forwards it
-/// (`StorageProxy.pickReplica`). So a third of the writes reach no quorum in that region for 20 s,
-/// although two of its nodes are up.
+/// Cassandra forwards each write to a remote region through one random node in that region
+/// (`StorageProxy.pickReplica`). Here, one of the three remote nodes is down for 100 s of the 150 s
+/// trial. During the 20 s detection time, a third of the writes miss the remote quorum even though
+/// two nodes are healthy.
 #[test]
 #[ignore = "slow"]
 fn writes_via_failed_forwarder_fail_until_detection() {
@@ -271,8 +276,8 @@ fn writes_via_failed_forwarder_fail_until_detection() {
     agrees("answered", availability, 1.0 - 20.0 / 3.0 / 150.0);
 }
 
-/// `max-age=0, stale-if-error=60` (RFC 5861): each read asks the store, and gets the last value
-/// while the store is down.
+/// Models `max-age=0, stale-if-error=60` (RFC 5861). Every read goes to the store and falls back to
+/// the last cached value during the outage.
 #[test]
 fn stale_if_error_serves_zero_ttl_entries() {
     let text = scenario()
@@ -292,9 +297,8 @@ fn stale_if_error_serves_zero_ttl_entries() {
     assert_eq!(result.availability("read").value, 1.0);
 }
 
-/// Two of three voters are down from 10 s to 30 s. The leader answers until its lease of 1 s
-/// expires, and again after the outage. Requests that begin less than the timeout of 500 ms before
-/// that also get a response.
+/// The leader loses both followers from 10 s to 30 s, but its 1 s lease lets it serve reads until
+/// 11 s. Reads that start after 29.5 s succeed because the outage ends within their 500 ms timeout.
 #[test]
 fn leader_without_majority_serves_until_lease_expires() {
     let text = scenario()
@@ -325,11 +329,11 @@ fn leader_without_majority_serves_until_lease_expires() {
     }
 }
 
-/// One of three replicas is down from 10 s to 30 s, and others notice it after 2 s. Until then,
-/// writes that need all replicas are stored by two of them and time out. Afterward Cassandra
-/// (`UnavailableException`) and Kafka (`NotEnoughReplicasException`) reject them at once and store
-/// nothing, so reads return the same version until 30 s. Reads that need all replicas are rejected,
-/// too.
+/// One of three replicas is down from 10 s to 30 s, and detection takes 2 s. Before detection, a
+/// write that needs all three replicas lands on two and times out. After detection, it fails fast
+/// and stores nothing, as in Cassandra (`UnavailableException`) and Kafka
+/// (`NotEnoughReplicasException`), so reads see a single version until 30 s. Reads that need all
+/// three replicas also fail fast.
 #[test]
 fn operations_fail_fast_without_enough_live_replicas() {
     let policies = [

@@ -1,5 +1,6 @@
-//! Results before, during and after faults and peaks; the peak load; the longest time without a
-//! response. `thresholds::incidents` checks the metrics that thresholds select from these results.
+//! Tests the metrics that keep an incident from being averaged away: per-phase results (before,
+//! during, and after), peak load, and longest outage. See `thresholds::incidents` for thresholds on
+//! these metrics.
 
 use indoc::{formatdoc, indoc};
 
@@ -17,7 +18,7 @@ use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::incidents::{BURST, OUTAGE, TWO_SITES, site_down};
 use edgelag_test_support::lab::{self, complement, load, load_with};
 
-/// The leader of five members is killed.
+/// A five-node consensus group whose leader crashes at 2 s.
 const ELECTION: &str = r#"
 trials = 40
 warmup = "2s"
@@ -78,8 +79,8 @@ fn assert_near(estimate: IntervalEstimate, expected: f64, tolerance: f64) {
     assert!(is_near, "{estimate:?} instead of {expected}");
 }
 
-/// The burst offers a load of 400/s × 5 ms = 2, so the server is always busy, and serves 200 of 400
-/// reads per second. Before and after it, the load is 0.25.
+/// The offered load during the burst is 400/s × 5 ms = 2, so the server saturates and completes
+/// only 200 of the 400 reads per second. The baseline load is 0.25.
 #[test]
 fn phase_metrics_show_burst_overload() {
     let summary = summary(BURST, &[]);
@@ -108,7 +109,7 @@ fn phase_metrics_show_burst_overload() {
             MetricKey::rate(Read, metric),
         )
     };
-    // The 100 reads in the queue at the end began during the burst.
+    // The 100 reads still queued when the burst ends count toward it, since they started during it.
     assert_near(during(MetricName::Throughput), 200.0 + 100.0 / 60.0, 0.2);
     assert_near(during(MetricName::OriginRequests), 400.0, 6.0);
     assert_near(
@@ -117,13 +118,13 @@ fn phase_metrics_show_burst_overload() {
         0.0,
     );
 
-    // A read waits for the 100 reads in the queue.
+    // Each read queues behind 100 others, which adds 0.5 s.
     let median = estimate(&summary, &kv_in(Stage::During), MetricKey::READ_P50);
     let baseline = estimate(&summary, &kv_in(Stage::Before), MetricKey::READ_P50);
     assert_near(median, baseline.value + 0.5, 0.01);
 }
 
-/// Three times the 50 reads per second are a load of 0.75.
+/// Tripling the baseline of 50 reads/s raises the load to 0.75.
 #[test]
 fn traffic_peak_counts_as_incident() {
     let steady = BURST.split("[client.sale]").next().unwrap();
@@ -154,8 +155,8 @@ fn warns_about_overload_during_peak() {
     assert!(load(&BURST.replace("350/s", "140/s")).warnings().is_empty());
 }
 
-/// Each replica has a load of 10/s × 60 ms = 0.6, and twice as much if it takes over the other's
-/// clients.
+/// Each replica runs at a load of 10/s × 60 ms = 0.6, which doubles when the other replica's
+/// clients fail over to it.
 #[test]
 fn warns_about_overload_after_failover() {
     let servers = indoc! {"
@@ -183,8 +184,9 @@ fn warns_about_overload_after_failover() {
     );
 }
 
-/// The maximum over the slices would be 0.25 + 2.3 × 0.012 here. A steady load has its mean as its
-/// peak, and the interval must cover that.
+/// Guards against selection bias. Under a steady load, the true peak equals the mean of 0.25, and
+/// the confidence interval must cover it. Simply taking the busiest time slice would report 0.25 +
+/// 2.3 × 0.012.
 #[test]
 #[ignore = "slow"]
 fn steady_load_has_no_spurious_peak() {
@@ -205,7 +207,7 @@ fn steady_load_has_no_spurious_peak() {
     assert!((sum / f64::from(RUNS) - 0.25).abs() < 0.003, "{sum}");
 }
 
-/// The burst offers 50/s + 110/s, a load of 0.8, for a sixth of a slice.
+/// The burst lasts only a sixth of a time slice. Its load is (50/s + 110/s) × 5 ms = 0.8.
 #[test]
 fn sub_slice_peak_is_not_diluted() {
     let text = BURST.replace(
@@ -218,8 +220,8 @@ fn sub_slice_peak_is_not_diluted() {
     assert_near(peak, 0.8, 0.06);
 }
 
-/// By hand: a peak of 20 s rises for 10 s to three times the usual load of 0.25, and falls again.
-/// It's shorter than a minute, so its mean of 0.5 counts. A slice is 4 s or 30 s wide.
+/// The load ramps from 0.25 to 0.75 in 10 s, then back down in another 10 s. Peaks shorter than a
+/// minute report their mean load, here 0.5, whether time slices are 4 s or 30 s wide.
 #[test]
 #[ignore = "slow"]
 fn short_peak_reports_mean_load_at_any_duration() {
@@ -238,8 +240,8 @@ fn short_peak_reports_mean_load_at_any_duration() {
     }
 }
 
-/// The usual load is 20/s × 35 ms = 0.7. The peak offers twice as much, but only for 48 reads of a
-/// trial, which is too few to stand out among all slices.
+/// The peak doubles the baseline load of 20/s × 35 ms = 0.7. It spans only 48 reads per trial, so
+/// searching all time slices couldn't distinguish it from noise.
 #[test]
 fn measures_peak_load_from_few_requests() {
     let steady = BURST.split("[client.sale]").next().unwrap();
@@ -259,8 +261,9 @@ fn measures_peak_load_from_few_requests() {
     lab::agrees_within(1.0, "demand", peak, 1.4, 0.0);
 }
 
-/// By hand. `a` is down from 20 s to 40 s, and `b` from 30 s to 60 s. Both send 10 reads per
-/// second.
+/// Locations `a` and `b` each send 10 reads/s. `a` is down from 20 s to 40 s, and `b` from 30 s to
+/// 60 s. The expected availability is their combined uptime in a phase, divided by twice the phase
+/// length.
 #[test]
 fn each_incident_has_separate_phases() {
     let faults = site_down("one", "a", 20, 20) + &site_down("two", "b", 30, 30);
@@ -291,7 +294,7 @@ fn each_incident_has_separate_phases() {
         1e-9,
     );
 
-    // The worst location is `b`. Its requests time the outage to within one gap.
+    // `b` has the longer outage. The measurement is accurate to one interarrival time.
     assert_near(longest_outage(&summary, Read), 30.0, 0.1);
     assert!(matches!(
         case.phase(Stage::During, "three"),
@@ -316,7 +319,7 @@ fn single_incident_uses_combined_phases() {
     assert!(case.separate_incidents().is_empty());
 }
 
-/// 300 faults of 100 ms each fail one read, half of those that begin during them.
+/// Two reads start during each of the 300 faults (100 ms each), and one of the two fails.
 #[test]
 fn many_incidents_have_only_combined_phases() {
     let faults: Vec<String> = (0..300)
@@ -346,8 +349,9 @@ fn many_incidents_have_only_combined_phases() {
     assert_near(during, 0.5, 0.01);
 }
 
-/// The burst leaves a queue of a minute. Each later read times out and is sent five times, which is
-/// a load of 1.25. So the queue never shrinks, and all reads fail.
+/// Reproduces a metastable failure. The burst leaves a one-minute backlog, so every later read
+/// times out and makes five attempts. This retry storm holds the load at 1.25, the queue never
+/// drains, and all reads fail.
 #[test]
 fn recovery_phase_shows_retry_storm() {
     let storm = [
@@ -367,8 +371,9 @@ fn recovery_phase_shows_retry_storm() {
     );
 }
 
-/// An election takes one to two times `election_timeout`. Writes wait for it, and none fails.
-/// The shortest elections stall no write for a full second, so this holds only on average.
+/// Writes stall rather than fail during an election, which takes one to two election timeouts. Only
+/// the mean outage is sure to fall in that range, since the fastest elections stall writes for less
+/// than a second.
 #[test]
 #[ignore = "slow"]
 fn election_counts_as_outage_without_errors() {
@@ -381,7 +386,8 @@ fn election_counts_as_outage_without_errors() {
     }
 }
 
-/// Reads arrive every 20 s, so at most one per trial meets the 15-second fault.
+/// With one read every 20 s, a trial samples the 15 s outage at most once, so the estimate must
+/// pool trials.
 #[test]
 fn measures_outage_from_sparse_arrivals_across_trials() {
     let text = format!("{TWO_SITES}{}", site_down("short", "a", 30, 15));
@@ -399,7 +405,8 @@ fn censored_outage_gives_lower_bound() {
     assert!(summary.get(&kv(), MetricKey::RECOVERY).is_none());
 }
 
-/// The second outage lasts for an hour, of which the trials see less than of the first one.
+/// The hour-long second outage is right-censored, and its observed part is shorter than the 10 s
+/// first outage.
 #[test]
 fn short_censored_outage_still_gives_lower_bound() {
     let early = site_down("early", "a", 20, 10);
@@ -411,8 +418,8 @@ fn short_censored_outage_still_gives_lower_bound() {
     assert!(longest.is_lower_bound(), "{longest:?}");
 }
 
-/// Asserts that each measured request and nanosecond lies in exactly one segment. Returns the
-/// number of requests during incidents.
+/// Asserts that the segments partition the trial's measured requests and time. Returns how many
+/// requests started during incidents.
 #[track_caller]
 fn assert_phases_add_up(trial: &TrialResult, grid: &TimeGrid) -> u64 {
     let mut segments: Vec<usize> = (0..grid.segments().len()).collect();
@@ -450,7 +457,8 @@ fn assert_phases_add_up(trial: &TrialResult, grid: &TimeGrid) -> u64 {
         .sum()
 }
 
-/// The general execution counts in order of time, and the direct one in another order and in parts.
+/// Sequential execution records operations chronologically, while partitioned execution records
+/// them out of order and per partition. Both must produce the same counters.
 #[test]
 #[ignore = "slow"]
 fn phases_add_up_in_both_execution_modes() {
@@ -458,7 +466,8 @@ fn phases_add_up_in_both_execution_modes() {
     let scenarios = Scenarios::all_settings().sometimes(Feature::Faults, 50);
     scenarios.check(100, |sample| {
         let case = sample.case();
-        // Scenarios of nanoseconds may send hints every few nanoseconds, for seconds.
+        // Skip nanosecond-scale scenarios, which can spend seconds resending hints every few
+        // nanoseconds.
         if case.duration.as_nanos() < 1_000 {
             return;
         }

@@ -1,4 +1,4 @@
-//! Worked examples of slow sites, and of requests lost with a failed site.
+//! Checks slowdowns and requests lost in site failures against hand-computed results.
 
 use snapbox::str;
 
@@ -10,7 +10,7 @@ use edgelag_test_support::lab::{load, trial};
 use edgelag_test_support::scenario_text::scenario;
 use edgelag_test_support::snapshot::assert_text;
 
-/// A server with simultaneous faults, each with a name and the factor by which it slows the server.
+/// Builds a single-server scenario with one concurrent slowdown per `(name, factor)` pair.
 fn slow_server(faults: &[(&str, f64)]) -> String {
     let mut text = scenario()
         .trials(1)
@@ -29,10 +29,10 @@ fn slow_server(faults: &[(&str, f64)]) -> String {
     text.text()
 }
 
-/// One server gets a request every 10 ms and needs 4 ms for each, or 16 ms during a fault of
-/// 1,004 ms with factor 4. It then starts 63 requests, whatever the phase. Request k, counted from
-/// 0, waits 6k ms. The first one afterward waits 63 * 16 ms less 63 * 10 ms, and each later one
-/// 6 ms less than the one before. Factors of simultaneous faults multiply.
+/// Requests arrive every 10 ms and take 4 ms, or 16 ms under the 4× slowdown. The server starts 63
+/// requests during the 1,004 ms fault, regardless of arrival offset, and request k (zero-based)
+/// waits 6k ms. The next request waits 63 × (16 − 10) = 378 ms, and the backlog then drains by 6 ms
+/// per request. Concurrent slowdowns multiply, so two 2× faults give the same result.
 #[test]
 fn slowdown_delays_requests_started_during_fault() {
     let waited_during: u128 = (0..63).map(|k| 6 * k).sum();
@@ -47,12 +47,12 @@ fn slowdown_delays_requests_started_during_fault() {
             station.waits.sum() / 1_000_000,
             waited_during + waited_after
         );
-        // The last service can end after the end of the trial, which cuts off less than 4 ms.
+        // Round up, because the trial may end partway through the last 4 ms request.
         assert_eq!(station.busy.next_multiple_of(4_000_000), busy_nanos);
     }
 }
 
-/// The load is 16 ms of service in every 10 ms.
+/// A 16 ms request every 10 ms is a load of 1.6.
 #[test]
 fn warns_about_overload_from_slowdown() {
     let warnings = load(&slow_server(&[("one", 4.0)])).warnings().concat();
@@ -70,11 +70,12 @@ fn warns_about_overload_from_slowdown() {
     );
 }
 
-/// The link gets a value every 50 ms and needs 100 ms for each. When the site fails after 10 s, 99
-/// of 200 values have left. The others are lost, and so are the 40 requested during the outage.
-/// Afterward the link is free: of the 160 values until the end of the trial, value k takes 100 ms
-/// plus 50k ms, as before the fault. Lost values do not count as egress. The site's own clients can
-/// use it as soon as the fault ends, although others had noticed the fault.
+/// A response joins the link's queue every 50 ms and takes 100 ms to transmit, so response k has a
+/// latency of 100 + 50k ms. When the site fails at 10 s, the link has sent 99 of 200 responses. The
+/// other 101 are dropped and don't count as egress. Another 40 reads fail during the outage.
+///
+/// The remaining 160 reads start over with an empty queue. Local clients can use the site as soon
+/// as it recovers, even though other locations had marked it down.
 #[test]
 fn site_failure_drops_queued_responses() {
     let text = scenario()
@@ -98,8 +99,8 @@ fn site_failure_drops_queued_responses() {
     assert_eq!(trial.egress[0].total, (99 + 160) * 1_000);
 }
 
-/// The same for responses to clients elsewhere, which time out. In the second before the failure
-/// nine values leave, and part of a tenth.
+/// Remote clients see dropped responses as timeouts. The link completes nine responses in the
+/// second before the failure, and the tenth is cut off.
 #[test]
 fn dropped_responses_time_out_at_remote_clients() {
     let text = scenario()
@@ -129,8 +130,8 @@ fn dropped_responses_time_out_at_remote_clients() {
     assert!(reads.failed.iter().sum::<u64>() > 50, "about 100 began");
 }
 
-/// A sweep may start with an additional delay of zero, which equals a link without the fault: 80 ms
-/// round trip, and 180 ms with 50 ms more each way.
+/// A zero added delay is valid, so a sweep can include the healthy baseline. The RTT is 80 ms at
+/// zero and 180 ms with 50 ms added in each direction.
 #[test]
 fn slow_link_accepts_zero_added_delay() {
     let text = scenario()

@@ -1,10 +1,10 @@
-//! When faults happen if their tables do not say so.
+//! Tests the default timing of incidents that omit `start` or `for`.
 
 use edgelag_base::{Duration, Time};
 use edgelag_test_support::lab::{load, run};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// Three replicas, and clients next to the first one. The time from 100 s to 200 s is measured.
+/// Builds a three-replica scenario with clients at replica `a`, measured from 100 s to 200 s.
 fn cluster(policy: &str) -> ScenarioText {
     scenario()
         .trials(2)
@@ -27,8 +27,9 @@ fn incident_without_start_is_centered_in_measurement_window() {
     assert_eq!(case.peaks[0].from, second(125));
 }
 
-/// A fault that starts 99 s before the measurement has been detected by then, and a new leader has
-/// taken over. The steady state is the same from the first instant, so it needs no warm-up.
+/// An untimed fault must behave like one that started 99 s before measurement, long enough for
+/// detection and failover to finish. That steady state applies from time zero, even without a
+/// warm-up.
 #[test]
 fn untimed_fault_is_steady_state() {
     for policy in [
@@ -60,7 +61,7 @@ fn untimed_fault_is_steady_state() {
     }
 }
 
-/// A fault that ended with the trial would let the writes of its last seconds through.
+/// If the partition healed when the trial ended, writes still in flight would succeed.
 #[test]
 fn untimed_fault_outlasts_trial() {
     for retries in ["", ", retries = { retries = 2, backoff = '1s' }"] {

@@ -1,24 +1,24 @@
-//! Reads the raw counts of flows, and compares them with expected values.
+//! Helpers for reading and asserting on raw flow counters.
 
 use edgelag_model::case::FlowFailure;
 use edgelag_sim::counters::{FlowCounters, Merge, StepCounters, TrialResult};
 use edgelag_stats::{self as stats};
 use edgelag_test_support::lab::agrees_within;
 
-/// Nanoseconds of a millisecond.
+/// One millisecond, in nanoseconds.
 pub(super) const MS: u64 = 1_000_000;
 
-/// The tally of the flow that the scenario names last.
+/// Returns the counters for the last flow defined in the scenario.
 pub(super) fn last_flow(trial: &TrialResult) -> &FlowCounters {
     trial.flows.last().expect("the scenario has a flow")
 }
 
-/// The last step of that flow.
+/// Returns the counters for the last flow's final step.
 pub(super) fn last_step(trial: &TrialResult) -> &StepCounters {
     last_flow(trial).steps.last().expect("a flow has a step")
 }
 
-/// The last step of the last flow, over all trials.
+/// Merges the `last_step` counters from all trials.
 pub(super) fn pooled_last_step(trials: &[TrialResult]) -> StepCounters {
     let mut pooled = StepCounters::default();
     for trial in trials {
@@ -27,23 +27,25 @@ pub(super) fn pooled_last_step(trials: &[TrialResult]) -> StepCounters {
     pooled
 }
 
-/// How many of the last flow there were.
+/// Returns how many times the last flow started.
 pub(super) fn started_count(trial: &TrialResult) -> u64 {
     last_flow(trial).outcomes().count()
 }
 
-/// How many of the last flow failed for this cause.
+/// Returns how many times the last flow failed with `cause`.
 pub(super) fn failure_count(trial: &TrialResult, cause: FlowFailure) -> u64 {
     last_flow(trial).outcomes().failed[cause as usize]
 }
 
-/// How many of the last flow failed for any cause.
+/// Returns how many times the last flow failed, regardless of cause.
 pub(super) fn total_failures(trial: &TrialResult) -> u64 {
     last_flow(trial).outcomes().total_failed()
 }
 
-/// Asserts that the ratio of two counts agrees with a value within four standard errors of the 20
-/// trials. It must also lie within 10%, so that too few flows cannot pass for agreement.
+/// Asserts that a ratio estimated from 20 trials is within four standard errors of `expected`.
+/// `counts` returns each trial's numerator and denominator.
+///
+/// The estimate must also be within 10%, so a small, noisy sample can't pass by accident.
 #[track_caller]
 pub(super) fn assert_ratio(
     label: &str,

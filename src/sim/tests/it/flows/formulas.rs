@@ -1,4 +1,4 @@
-//! Flows whose failure rate is known from a formula.
+//! Checks flow failure rates against closed-form results.
 
 use indoc::{formatdoc, indoc};
 
@@ -13,7 +13,7 @@ use super::counts::{
     MS, assert_ratio, failure_count, last_flow, pooled_last_step, started_count, total_failures,
 };
 
-/// A namespace with one replica in IAD, which answers its neighbors at once.
+/// Returns TOML for a single-replica namespace in IAD. Local clients see zero latency.
 fn store(name: &str, keys: u32, more: &str) -> String {
     formatdoc! {"
         [namespace.{name}]
@@ -25,7 +25,8 @@ fn store(name: &str, keys: u32, more: &str) -> String {
     "}
 }
 
-/// A namespace whose writes reach NRT 5 ms after their lag.
+/// Returns TOML for a namespace that replicates from IAD to NRT in 5 ms, plus any lag set in
+/// `options`.
 fn lagging_store(name: &str, keys: u32, options: &str) -> String {
     formatdoc! {"
         [namespace.{name}]
@@ -45,7 +46,7 @@ fn clients(name: &str, at: &str, arrivals: &str, steps: &str) -> String {
     "}
 }
 
-/// 20 trials. The times are in seconds.
+/// Assembles `tables` into a 20-trial scenario. `warmup` and `duration` are in seconds.
 fn scenario(warmup: u32, duration: u32, tables: &[String]) -> String {
     let tables = tables.concat();
     formatdoc! {"
@@ -56,19 +57,23 @@ fn scenario(warmup: u32, duration: u32, tables: &[String]) -> String {
         {tables}"}
 }
 
-/// The number of changes, if they are the first flow.
+/// Counts the changes deployed in a trial. The `deploy` flow must be the scenario's first.
 fn change_count(trial: &TrialResult) -> u64 {
     trial.flows[0].outcomes().count()
 }
 
-/// A cache holds an entry for T, and is then empty for 1/λ on average. So a change finds an entry
-/// with probability λT / (1 + λT), and the rest of its life is uniform up to T. This is the mean
-/// number of reads that get the old value more than R after the change.
+/// Returns the expected number of reads that still see the old value more than `grace_period`
+/// seconds after a change.
+///
+/// With read rate λ and TTL T, the cache alternates between holding the entry for T and sitting
+/// empty for a mean of 1/λ. The entry is therefore cached at the time of a change with probability
+/// λT / (1 + λT), and its residual lifetime is uniform between 0 and T.
 fn expected_stale_reads(rate: f64, ttl: f64, grace_period: f64) -> f64 {
     (rate * (ttl - grace_period)).powi(2) / (2.0 * (1.0 + rate * ttl))
 }
 
-/// 200 changes of `first` and `second` in each trial. Visitors read them in the other order.
+/// Runs trials of 200 changes each. A change writes `first` and then `second`, and visitors read
+/// them in reverse order.
 fn run_two_keys(first: &str, second: &str, rate: f64, read: &str) -> Vec<TrialResult> {
     let change = "{ write = 'first' }, { write = 'second' }";
     let visit = format!("{{ read = 'second' }}, {{ read = 'first', {read} }}");
@@ -81,7 +86,7 @@ fn run_two_keys(first: &str, second: &str, rate: f64, read: &str) -> Vec<TrialRe
     trials(&scenario(100, 4_700, &tables))
 }
 
-/// An old page from a cache names a file that is kept for R.
+/// Models a stale cached page that references an asset deleted `keep` seconds after a deploy.
 #[test]
 #[ignore = "slow"]
 fn deleted_asset_breaks_stale_pages() {
@@ -104,8 +109,8 @@ fn deleted_asset_breaks_stale_pages() {
     }
 }
 
-/// A new token meets an old set of keys in a cache. Nothing
-/// fails if the verifier fetches the set for an unknown id.
+/// Models signing key rotation, where a new token is verified against a stale cached key set.
+/// Refetching the set on an unknown key ID (`by_version`) eliminates the failures.
 #[test]
 #[ignore = "slow"]
 fn key_rotation_fails_unless_read_by_version() {
@@ -121,8 +126,8 @@ fn key_rotation_fails_unless_read_by_version() {
     }
 }
 
-/// 100 pages of two keys, which are cached for 1 s. Each page changes m times a second, and is
-/// viewed `views` times a second. `others` are further clients.
+/// Builds a scenario with 100 pages, each made of two keys with a 1 s TTL. Both rates are per page
+/// per second.
 fn pages(change_rate: f64, view_rate: u32, extra_clients: &[String]) -> String {
     let change = "{ write = 'data' }, { write = 'page' }";
     let view = "{ read = 'page' }, { read = 'data' }";
@@ -139,7 +144,7 @@ fn pages(change_rate: f64, view_rate: u32, extra_clients: &[String]) -> String {
     scenario(2, 8, &tables)
 }
 
-/// Clients who read only this namespace.
+/// Returns TOML for a client group that reads only namespace `name`.
 fn readers_for(name: &str) -> String {
     formatdoc! {"
         [client.{name}]
@@ -149,10 +154,11 @@ fn readers_for(name: &str) -> String {
     "}
 }
 
-/// A page is mixed if it changed between the fills of its keys. If their ages are independent and
-/// uniform up to T, that has the probability 1 - 2 (m - 1 + e^-m) / m². With λT = 21, a view finds
-/// each key missing with q = 1/22. Its age is then 0, and the other key differs with probability
-/// 1 - (1 - e^-m) / m.
+/// A view mixes versions if the page changed between the two cache fills. With m changes per TTL
+/// and independent, uniform entry ages, the probability is 1 - 2 (m - 1 + e^-m) / m².
+///
+/// At 21 reads per TTL, each key also misses with probability q = 1/22. A miss has age 0, so it
+/// disagrees with the other, cached key with probability 1 - (1 - e^-m) / m.
 #[test]
 #[ignore = "slow"]
 fn independently_cached_keys_mix_versions() {
@@ -169,8 +175,8 @@ fn independently_cached_keys_mix_versions() {
     }
 }
 
-/// Keys that are only read together are filled together, and expire together. That must also hold
-/// for the entries with which a trial begins.
+/// Keys that are always read together fill and expire in lockstep. Prewarmed entries must preserve
+/// that correlation.
 #[test]
 fn keys_read_together_never_mix_versions() {
     for (start, m, views) in [("start = 'cold'", 0.3, 2), ("", 2.0, 1), ("", 0.5, 10)] {
@@ -181,7 +187,7 @@ fn keys_read_together_never_mix_versions() {
         assert_eq!(total_failures(&trial), 0, "{text}");
     }
 
-    // The same within one namespace, whose keys differ in popularity.
+    // Repeat with both keys in one namespace and skewed popularity.
     let write = "{ write = 'kv', key = 'a' }, { write = 'kv', key = 'b' }";
     let read = "{ read = 'kv', key = 'a' }, { read = 'kv', key = 'b' }";
     let settings = indoc! {"
@@ -196,16 +202,16 @@ fn keys_read_together_never_mix_versions() {
     assert_eq!(pooled_last_step(&trials).failed, [0; 4]);
 }
 
-/// So many keys that a flow hardly ever meets another.
+/// A key count large enough that flows almost never collide.
 const MANY_KEYS: u32 = 500_000;
 
-/// The probability that a write has not reached NRT after this time, if the lag is
-/// exponential with a mean of 1 s.
+/// Returns the probability that a write still hasn't reached NRT after `millis`, given an
+/// exponential lag with a 1 s mean.
 fn miss_probability(millis: u32) -> f64 {
     (-f64::from(millis - 5) / 1_000.0).exp()
 }
 
-/// 1,000 users in each trial write in IAD, and read in NRT.
+/// Runs trials in which about 1,000 users each write in IAD and then read in NRT.
 fn run_jobs(db: &str, write: &str, read: &str) -> Vec<TrialResult> {
     let steps = format!(
         "{{ write = 'db', session = 'user'{write} }}, {{ read = 'db', at = 'NRT', session = 'user', {read} }}"
@@ -228,8 +234,8 @@ fn assert_missed_writes(trials: &[TrialResult], expected: f64) {
     });
 }
 
-/// A flow fails if the lag outlasts its last attempt, and needs j retries if the write arrives
-/// between two attempts.
+/// A flow needs j retries if the write arrives between attempts j - 1 and j (zero-based). It fails
+/// if the write arrives after the last attempt.
 #[test]
 fn retries_wait_out_replication_lag() {
     for (growth, attempts) in [
@@ -254,8 +260,8 @@ fn retries_wait_out_replication_lag() {
     }
 }
 
-/// Attempts begin after 200, 700 and 1,200 ms. Only those that find no "not found" in the cache
-/// can succeed.
+/// Attempts start at 200, 700, and 1,200 ms. An attempt that hits a negative cache entry always
+/// fails, so the last actual fetch determines the failure rate.
 #[test]
 #[ignore = "slow"]
 fn retries_within_negative_ttl_do_not_help() {
@@ -273,7 +279,7 @@ fn retries_within_negative_ttl_do_not_help() {
     }
 }
 
-/// All keys must have arrived, and each has its own lag.
+/// Keys replicate with independent lags, and the step fails if any one of them is late.
 #[test]
 #[ignore = "slow"]
 fn parallel_read_requires_every_key() {
@@ -284,7 +290,8 @@ fn parallel_read_requires_every_key() {
     }
 }
 
-/// A change writes two keys, `gap` seconds apart. Visitors in NRT read them in the other order.
+/// Runs trials in which each change writes `first` and, `gap` seconds later, `second`. Visitors in
+/// NRT read the keys in reverse order.
 fn run_visits(stores: String, first: &str, second: &str, gap: f64) -> Vec<TrialResult> {
     let change = format!("{{ write = {first} }}, {{ write = {second}, after = '{gap}s' }}");
     let visit = format!("{{ read = {second} }}, {{ read = {first}, requires = 'at-least' }}");
@@ -306,9 +313,10 @@ fn assert_too_old_per_change(trials: &[TrialResult], expected: f64) {
     });
 }
 
-/// Two writes g apart have independent exponential lags with mean L. The second overtakes the first
-/// by L/2 e^(-g/L) on average, and λ times as many visitors see it alone. Only one log prevents
-/// that, which needs one namespace.
+/// Take two writes g apart, with independent exponential lags of mean L. The second is visible
+/// without the first for an expected (L/2) e^(-g/L). Multiplying by the visit rate gives the
+/// failures per change. Only a shared log prevents this reordering, and a log can't span
+/// namespaces.
 #[test]
 #[ignore = "slow"]
 fn writes_reorder_without_shared_log() {
@@ -319,7 +327,7 @@ fn writes_reorder_without_shared_log() {
     let one_item = run_visits(lagging_store("db", 2, lag), archive, index, 0.0);
     assert_too_old_per_change(&one_item, 0.5);
 
-    // A visitor draws one of three items, each of which has two keys.
+    // Six keys form three items, so only a third of the visitors read the item that changed.
     let gap = 0.5;
     let three_items = run_visits(lagging_store("db", 6, lag), archive, index, gap);
     assert_too_old_per_change(&three_items, 0.5 * f64::exp(-gap) / 3.0);
@@ -333,7 +341,7 @@ fn writes_reorder_without_shared_log() {
     assert_eq!(pooled_last_step(&one_log).failed, [0; 4]);
 }
 
-/// A search index receives the changes of a database after an exponential lag with a mean of 1 s.
+/// Models a search index fed by a database's change stream, with an exponential lag averaging 1 s.
 #[test]
 fn derived_namespace_violates_read_your_writes() {
     for (after, unordered) in [(0.3_f64, true), (1.5, false)] {
@@ -352,8 +360,8 @@ fn derived_namespace_violates_read_your_writes() {
     }
 }
 
-/// Each request fails with probability p, so a step with k retries and n keys with
-/// f = (1 - (1 - p)^n)^(k + 1). A flow reaches step i with probability (1 - f)^i.
+/// If requests fail with probability p, a step with n keys and k retries fails with probability f =
+/// (1 - (1 - p)^n)^(k + 1). Step i (zero-based) then runs with probability (1 - f)^i.
 #[test]
 fn flow_stops_at_first_failed_step() {
     for (p, keys, retries) in [(0.2_f64, 1, 0), (0.3, 2, 1)] {
@@ -385,8 +393,8 @@ fn flow_stops_at_first_failed_step() {
     }
 }
 
-/// Flows last 12 s, so those of the last 12 s end after the end of the trial. Each measured write
-/// is the begin of a measured flow.
+/// Flows take 12 s, so any that start in the last 12 s outlive the trial. They must still be
+/// counted: every flow starts with one write, so the measured flow and write counts must match.
 #[test]
 fn flows_complete_after_trial_ends() {
     let steps = "{ write = 'db' }, { read = 'db', after = '6s' }, { update = 'db', after = '6s' }";
@@ -429,8 +437,8 @@ fn flows_complete_after_trial_ends() {
     }
 }
 
-/// Ten flows a second for 100 s. A month has 2,592,000 s, so 25.92 million writes for $2 a million
-/// and, with n keys, n times as many reads for $1.
+/// Ten flows per second give 1,000 writes in 100 s, or 25.92 million per month (2,592,000 s), at $2
+/// per million. Reading n keys per flow gives n times as many reads, at $1 per million.
 #[test]
 fn later_step_operations_count_once() {
     for (keys, at) in [(1_u32, "'IAD'"), (3, "['NRT', 'CDG']")] {

@@ -1,4 +1,5 @@
-//! Flows: steps that follow one another, the versions that they require, and the times to choose.
+//! Tests flows (scripted user journeys): step sequencing, version requirements, and timing
+//! settings.
 
 mod counts;
 mod formulas;

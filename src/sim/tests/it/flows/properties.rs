@@ -1,4 +1,4 @@
-//! Properties of flows, over random scenarios.
+//! Property tests for flows.
 
 use edgelag_model::case::FlowFailure;
 use edgelag_sim::counters::{FlowCounters, TrialResult};
@@ -9,19 +9,19 @@ use edgelag_test_support::generator::{Context, Feature, GeneratedScenario, Scena
 
 use super::counts::{failure_count, last_flow, started_count, total_failures};
 
-/// Adds the clients `name`, after all others.
+/// Appends a client group called `name` to the scenario.
 fn with_clients(sample: &GeneratedScenario, name: &str, settings: &str) -> GeneratedScenario {
     sample.with(&format!("client.{name} = {{ {settings} }}"))
 }
 
-/// Adds clients at all edges who begin ten flows a second.
+/// Adds a client group that starts ten flows per second at each edge.
 fn with_flow(sample: &GeneratedScenario, steps: &str) -> GeneratedScenario {
     let settings =
         format!("at = 'edges', per_location = true, arrivals.every = '100ms', steps = [{steps}]");
     with_clients(sample, "visitors", &settings)
 }
 
-/// Caches, faults and clients who do not wait for long.
+/// Generates scenarios with caches, faults, and impatient clients.
 fn faulty_scenarios() -> Scenarios {
     Scenarios::any_policy()
         .allow(&[
@@ -33,7 +33,7 @@ fn faulty_scenarios() -> Scenarios {
         .with_impatient_clients()
 }
 
-/// A trial without the counts that depend on how its operations are grouped into flows.
+/// Runs a trial and clears the counters that depend on how operations are grouped into flows.
 fn trial_without_flow_counters(sample: &GeneratedScenario) -> TrialResult {
     TrialResult {
         flows: Vec::new(),
@@ -42,7 +42,7 @@ fn trial_without_flow_counters(sample: &GeneratedScenario) -> TrialResult {
     }
 }
 
-/// Asserts that the same operations got the same responses at the same times.
+/// Asserts that both scenarios produce identical operations, responses, and timings.
 #[track_caller]
 fn assert_same_operations(left: &GeneratedScenario, right: &GeneratedScenario) {
     let left = trial_without_flow_counters(left);
@@ -65,9 +65,9 @@ fn consensus_with_follower_reads(context: &Context) -> SettingsStrategy {
         .without("replication.consensus.arbiters")
 }
 
-/// A replica applies a log in order, so whoever finds the second write of a change there also finds
-/// the first. One writer makes the changes one after the other. Without the log, the property
-/// fails.
+/// Checks consistent prefix reads. A single writer makes changes serially and replicas apply the
+/// log in order, so a reader that sees a change's second write also sees its first. As a control,
+/// removing the log must cause violations.
 #[test]
 #[ignore = "slow"]
 fn shared_log_gives_consistent_prefix() {
@@ -98,7 +98,7 @@ fn shared_log_gives_consistent_prefix() {
     assert!(failed_without_log > 100, "only {failed_without_log} failed");
 }
 
-/// The times of flows that read this number of keys at once.
+/// Returns the latency histogram for a flow that reads `keys` keys in parallel.
 fn parallel_read_latency(sample: &GeneratedScenario, keys: i32) -> Histogram {
     let steps = format!("steps = [{{ read = 'kv', keys = {keys} }}]");
     let settings = format!("at = 'FRA', arrivals.every = '5ms', {steps}");
@@ -106,9 +106,9 @@ fn parallel_read_latency(sample: &GeneratedScenario, keys: i32) -> Histogram {
     last_flow(&trial).time.clone()
 }
 
-/// Reads that do not affect one another take independent times, and a step takes the longest. So if
-/// one read ends by t with probability p, then n do with p^n. Both shares are estimated from 2,000
-/// flows, and may differ by five standard errors.
+/// A step's latency is the maximum over its independent reads. If one read finishes by time t with
+/// probability p, all n finish with probability p^n. The test estimates each probability from 2,000
+/// flows and allows five standard errors.
 #[test]
 #[ignore = "slow"]
 fn parallel_read_cdf_is_product_of_cdfs() {
@@ -130,7 +130,7 @@ fn parallel_read_cdf_is_product_of_cdfs() {
         let slope = f64::from(keys) * p.powi(keys - 1);
         let variance = (expected * (1.0 - expected) + slope * slope * p * (1.0 - p)) / 2_000.0;
 
-        // The last term allows for times that are too rare to occur among the single reads.
+        // The second term covers tail latencies too rare to show up in the single-read sample.
         let tolerance = 5.0 * variance.sqrt() + 10.0 * f64::from(keys) / 2_000.0;
         assert!(
             (actual - expected).abs() <= tolerance,
@@ -141,7 +141,7 @@ fn parallel_read_cdf_is_product_of_cdfs() {
     assert!(with_random_times >= 8, "only {with_random_times}");
 }
 
-/// Asserts that each flow appears once in each of the counts that concern it.
+/// Asserts that the latency, retry, and per-step failure counters sum to the flow's outcome totals.
 fn assert_counts_add_up(counters: &FlowCounters) {
     let outcomes = counters.outcomes();
     assert_eq!(counters.time.count(), outcomes.succeeded);
@@ -205,22 +205,23 @@ fn single_step_flow_matches_plain_operation() {
             .without("client.users.namespace")
             .with(&format!("client.users.steps = [{{ {op} = 'kv' }}]"));
 
-        // Clients who only write cannot hedge.
+        // The scenario is invalid if it enables hedging for write-only clients.
         if single.is_valid() {
             assert_same_operations(&single, &flow);
         }
     });
 }
 
-/// A trial with flows that read a key again after 1 s.
+/// Runs a trial with a flow that reads the same key twice, 1 s apart.
 fn read_twice(sample: &GeneratedScenario, keep_millis: u64) -> TrialResult {
     let second = format!("{{ read = 'kv', after = '1s', keep = '{keep_millis}ms' }}");
-    // Otherwise a longer `keep` can make the trial start earlier.
+    // Start cold so that a longer `keep` can't move the trial's start time earlier.
     let sample = sample.with("start = 'cold'");
     with_flow(&sample, &format!("{{ read = 'kv' }}, {second}")).trial()
 }
 
-/// `keep` of the last step changes no operation.
+/// On the last step, `keep` affects only the flow's outcome, so both trials run identical
+/// operations.
 #[test]
 #[ignore = "slow"]
 fn longer_keep_never_adds_failures() {
@@ -241,7 +242,8 @@ fn consensus_with_confirmed_reads(context: &Context) -> SettingsStrategy {
     policy::consensus_with(context, &[Reads::ReadIndex, Reads::Log])
 }
 
-/// A read that begins after a write has ended finds it, or fails.
+/// Under these policies, a read that starts after a write completes either sees the write or
+/// returns an error.
 #[test]
 fn strong_reads_guarantee_read_your_writes() {
     let mut succeeded = 0;

@@ -1,4 +1,4 @@
-//! Checks which steps share a session, and when an update overwrites an earlier step.
+//! Tests session boundaries and lost updates between the steps of a flow.
 
 use edgelag_model::case::Stat;
 use edgelag_test_support::lab;
@@ -16,7 +16,8 @@ enum Failures {
     Always,
 }
 
-/// Runs flows that start in FRA, where the replica lags by 10 s, as does the one in SIN.
+/// Runs a flow from FRA and classifies how often it fails. The FRA and SIN replicas both lag the
+/// primary by 10 s.
 fn classify_failures(steps: &str, settings: &str) -> Failures {
     let text = format!(
         "duration = '30s'
@@ -138,7 +139,8 @@ fn overwriting_earlier_step_fails_flow() {
     }
 }
 
-/// The put needs a round trip to IAD, so it often times out, but is stored anyway.
+/// The last update's write makes a round trip to IAD, so it often times out even though it takes
+/// effect.
 #[test]
 fn retry_does_not_mask_overwrite() {
     let steps = "{ read = 'kv' }, { update = 'kv', at = 'IAD' }, { update = 'kv' }";

@@ -1,9 +1,10 @@
-//! Checks flows whose namespaces differ in size.
+//! Tests flows that span namespaces with different key counts.
 
 use edgelag_test_support::lab::{self, CaseResult, agrees};
 use edgelag_test_support::sample_comparison::SamplingComparison;
 
-/// Only `flags` has a cache, and it comes first, so the lab reports that namespace.
+/// Builds a scenario with a small, cached `flags` namespace and a large, uncached `users`
+/// namespace. `lab` reports metrics for `flags` because it comes first.
 fn pages(flags: u32, steps: &str) -> String {
     format!(
         "trials = 20
@@ -15,7 +16,7 @@ fn pages(flags: u32, steps: &str) -> String {
     )
 }
 
-/// A key that is read at rate λ has the hit ratio λT / (1 + λT).
+/// Each key gets λ = 4 reads/s with a TTL of T = 1 s, so the hit ratio is λT / (1 + λT) = 0.8.
 #[test]
 fn smaller_namespace_draws_keys_independently() {
     for steps in [

@@ -1,10 +1,12 @@
-//! Which version a read requires when changes overlap, keys vanish, or steps have several keys.
+//! Tests a read's version requirement under overlapping changes, deleted or expired keys, and
+//! multi-key steps.
 
 use edgelag_model::case::FlowFailure;
 use edgelag_test_support::fixtures::flows::client;
 use edgelag_test_support::lab;
 
-/// The share of the last client's flows that fail for a cause. `more` has further tables.
+/// Runs a trial with namespaces `a` and `b` plus `tables`, and returns the fraction of the last
+/// client group's flows that fail with `cause`.
 fn failure_rate(cause: FlowFailure, keys: u32, tables: &str) -> f64 {
     let store = format!("keys.count = {keys}, replicas = ['IAD'], replication.single = {{}}");
     let text = format!(
@@ -24,7 +26,8 @@ fn visitors(second: &str) -> String {
     client("visitors", "poisson = '10/s'", &steps)
 }
 
-/// Each change writes `b` first, and no read is stale, in whichever order the changes began.
+/// Every change writes `b` before `a` and reads are always fresh, so `b` is never too old, even if
+/// changes finish out of order.
 #[test]
 fn reordered_changes_cause_no_too_old_failures() {
     let steps = "{ read = 'a' }, { write = 'b', after.exponential.mean = '5s' }, { write = 'a' }";
@@ -33,8 +36,8 @@ fn reordered_changes_cause_no_too_old_failures() {
     assert!(failure_rate(FlowFailure::TooOld, 1, &tables) <= 0.0);
 }
 
-/// `b` is gone for 45 of every 60 s, of which `keep` covers a part. The first change comes within
-/// a minute, which is a tenth of the trial.
+/// `b` is absent for 45 s of every minute, so the failure rate is (45 − `keep`) / 60. The tolerance
+/// allows for the wait until the first change, which can take a minute of the 10-minute trial.
 #[test]
 #[ignore = "slow"]
 fn deleted_key_fails_reads_after_keep_expires() {
@@ -57,7 +60,8 @@ fn expired_value_satisfies_at_least_but_not_same() {
     }
 }
 
-/// Without caches or delays, the keys that a change writes together always agree.
+/// With no caching or network delay, readers always see matching versions of keys written by the
+/// same change.
 #[test]
 #[ignore = "slow"]
 fn change_links_only_items_written_by_both_steps() {
@@ -67,7 +71,8 @@ fn change_links_only_items_written_by_both_steps() {
     assert!(failure_rate(FlowFailure::TooNew, 1_000, &tables) <= 0.0);
 }
 
-/// Every third poll of each key comes after its TTL, but only if each batch has every key.
+/// With 1 s polls and a 2.5 s TTL, every third poll misses. The hit ratio is exactly 2/3 only if
+/// each batch covers every key.
 #[test]
 fn batch_keys_are_distinct() {
     for (keys, skew) in [(2, 0.0), (20, 0.0), (20, 4.0)] {
@@ -94,7 +99,7 @@ fn batch_keys_are_distinct() {
     }
 }
 
-/// FRA has no write for a minute, so every last read misses it.
+/// FRA lags by a minute, so the final read always misses the flow's write.
 #[test]
 fn intermediate_read_keeps_read_your_writes_requirement() {
     let lagging = "[namespace.db]

@@ -1,10 +1,12 @@
-//! Caches start as a long run would have left them, also for keys that are only read together.
+//! Tests that a warm start reproduces steady-state cache contents, including the correlated ages of
+//! keys that are always read together.
 
 use indoc::{formatdoc, indoc};
 
 use edgelag_test_support::lab;
 
-/// The share of failed visits over short trials, in which the start decides.
+/// Returns the fraction of visits that fail in a trial short enough for the initial cache state to
+/// dominate.
 fn visit_failure_rate(start: &str, namespaces: &str, first: &str, second: &str, more: &str) -> f64 {
     let text = formatdoc! {"
         duration = '3min'
@@ -31,8 +33,8 @@ fn namespace(name: &str, keys: u32) -> String {
     )
 }
 
-/// All messages take no time, so the visitor who fills one entry fills the other in the same
-/// instant, and no change can come between. With independent ages, 30% would fail.
+/// With zero network delay, a visitor fills both entries at the same instant, so no change can land
+/// between the fills. Independent entry ages would make 30% of visits fail.
 #[test]
 #[ignore = "slow"]
 fn keys_read_together_never_mix_versions() {
@@ -53,8 +55,9 @@ fn keys_read_together_never_mix_versions() {
     }
 }
 
-/// Independent ages mix 1 − 2(m − 1 + e^−m)/m² = 30% of the pages, at m = 1.2 changes in a TTL.
-/// 50 keys with three TTLs each give a standard error of about 0.03.
+/// With independent entry ages and m = 1.2 changes per TTL, 1 − 2(m − 1 + e^−m)/m² = 30% of visits
+/// see mixed versions. The trial covers 50 keys for three TTLs, so the standard error is about
+/// 0.03.
 #[test]
 fn separately_read_keys_have_independent_ages() {
     let two_namespaces = namespace("a", 50) + &namespace("b", 50);

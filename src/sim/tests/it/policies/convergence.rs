@@ -1,4 +1,4 @@
-//! All replicas converge when clients stop and faults end.
+//! Tests eventual consistency: replicas must converge once traffic stops and faults heal.
 
 use edgelag_sim::inspect::final_versions;
 use edgelag_test_support::generator::policy::{self, ALL_MODES, ReadSource, Reads};
@@ -6,9 +6,8 @@ use edgelag_test_support::generator::{Feature, Scenarios};
 
 use super::fault_scenarios;
 
-/// These policies deliver each write to every replica, and deliver it again to replicas that were
-/// down. So at the end of a trial all replicas store the same version, and no newer version has
-/// committed.
+/// These policies send every write to every replica and redeliver after an outage, so all replicas
+/// must end the trial on the same version, with no newer one committed.
 #[test]
 #[ignore = "slow"]
 fn replicas_converge_to_newest_version() {
@@ -21,8 +20,8 @@ fn replicas_converge_to_newest_version() {
     ]));
 }
 
-/// Central stores receive what they missed when they are back, also writes that were still on their
-/// way at that time.
+/// A recovered central store catches up on every write it missed, including writes still in flight
+/// when it came back.
 #[test]
 fn stores_converge_after_faults() {
     let stores = fault_scenarios().policies(&[policy::stores]);

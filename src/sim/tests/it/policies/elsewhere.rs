@@ -1,11 +1,12 @@
-//! Clients of a failed site that use other locations over faulty links.
+//! Tests client failover to other locations over faulty links.
 
 use edgelag_test_support::generator::{Feature, Scenarios, fault};
 
 use super::assert_each_operation_ends;
 
-/// Arrivals every 100 ms with a random phase: exactly 100 in 10 s at each of three locations. Each
-/// operation completes or fails exactly once, wherever it goes and whatever messages are lost.
+/// Operations arrive every 100 ms at a random offset, so each of the three locations starts exactly
+/// 100 in 10 s. Each operation must complete or fail exactly once, despite redirects and message
+/// loss.
 #[test]
 #[ignore = "slow"]
 fn redirected_operations_end_exactly_once() {

@@ -1,4 +1,4 @@
-//! Worked examples of replicas that are cut off or lose their disks.
+//! Checks replica behavior under network partitions and disk loss against hand-derived results.
 
 use edgelag_base::Time;
 use edgelag_scenario::Scenario;
@@ -7,12 +7,12 @@ use edgelag_test_support::generator::{Context, Feature, Scenarios, policy};
 use edgelag_test_support::lab::{count_stale, first_history, load};
 use edgelag_test_support::scenario_text::scenario;
 
-/// Seconds since the start of the trial.
+/// Converts `time` to seconds since the trial started.
 fn seconds(time: Time) -> f64 {
     time.since(Time::ZERO).as_secs_f64()
 }
 
-/// The leader of three replicas is cut off from 10 s to 20 s.
+/// Builds a three-replica consensus group whose leader is partitioned from 10 s to 20 s.
 fn partitioned_leader() -> Scenario {
     let text = scenario()
         .seed(3)
@@ -35,9 +35,9 @@ fn partitioned_leader() -> Scenario {
     load(&text.text())
 }
 
-/// Under its lease the leader answers reads until 10.5 s. One to two seconds after the cut, another
-/// replica becomes a candidate and needs a round trip of 0.1 s to be elected. From then on all
-/// requests outside are answered, and those at the old leader after the cut ends.
+/// The old leader serves reads until its lease expires at 10.5 s. Another replica calls an election
+/// 1 to 2 s into the partition and wins it in one 0.1 s round trip, which restores service on the
+/// majority side. Clients at the old leader recover only when the partition heals.
 #[test]
 fn partitioned_leader_serves_reads_until_lease_expires() {
     let case = &partitioned_leader().cases[0];
@@ -55,7 +55,8 @@ fn partitioned_leader_serves_reads_until_lease_expires() {
         let started_at = seconds(read.started_at);
         let has_failed = read.failure().is_some();
         if case.locations[read.location].name == "a" {
-            // Requests waiting at the old leader are forwarded to the new one when the cut ends.
+            // When the partition heals, the old leader forwards its pending requests to the new
+            // leader.
             let may_wait = (19.5..20.0).contains(&started_at);
             let has_no_lease = (10.5..20.0).contains(&started_at);
             assert!(
@@ -73,16 +74,19 @@ fn partitioned_leader_serves_reads_until_lease_expires() {
     );
 }
 
-/// One replica is cut off from 4 s to 7 s and loses its disk at 6 s. All others are up. With W ≥ 2,
-/// another of the W replicas with a committed write remains, and a read asks R of the other
-/// replicas, all but W − 2 of them. So reads stay fresh if R + W > N. The replica is up again at
-/// 8.5 s. By then earlier writes have committed or timed out after 2 s, and it has copied them
-/// before it answers. With W = 1, the replica alone acknowledges its own clients' writes during the
-/// cut, unless the coordinator is elsewhere. No other replica has these writes at 6 s, so reads
-/// miss them until the keys are written again.
+/// One replica is partitioned from 4 s to 7 s, loses its disk at 6 s, and restarts at 8.5 s. The
+/// others stay up.
 ///
-/// Hints change nothing: those on the lost disk are gone, so no write commits later with the
-/// acknowledgment of that disk among its W.
+/// With W ≥ 2 and R + W > N, reads stay fresh. A committed write survives on at least W − 1 other
+/// replicas, and a read skips at most W − 2 of them. By the restart, earlier writes have committed
+/// or hit the 2 s timeout, and the replica resyncs before serving reads.
+///
+/// With W = 1, the partitioned replica acknowledges local writes by itself, unless the coordinator
+/// is remote. The disk failure destroys the only copy, so reads are stale until those keys are
+/// rewritten.
+///
+/// Hinted handoff doesn't affect this argument. The replica's hints are lost with its disk, so no
+/// write can commit later by counting that disk's ack toward W.
 #[test]
 #[ignore = "slow"]
 fn single_disk_loss_causes_stale_reads_only_with_w1() {
@@ -118,7 +122,8 @@ fn single_disk_loss_causes_stale_reads_only_with_w1() {
     assert!(total_stale > 0, "no read is stale with W = 1");
 }
 
-/// A replica with writers of its own is cut off, and then loses its disk.
+/// Returns settings that give the first replica local writers, partition it, and then wipe its
+/// disk.
 fn lost_disk(context: &Context) -> SettingsStrategy {
     let replica = context.replicas[0];
     fields(&format!(
@@ -131,12 +136,13 @@ fn lost_disk(context: &Context) -> SettingsStrategy {
     ))
 }
 
-/// A follower 1 ms from the readers is cut off from the leader at 10 s. From about 15 s on, it
-/// lacks what the leader had 5 s ago, so the leader answers after 78 ms more. Consul, YugabyteDB,
-/// MongoDB and CockroachDB keep their bounds this way.
+/// A follower 1 ms from the readers loses contact with the leader at 10 s. At about 15 s, it
+/// exceeds the 5 s staleness bound and reads fall back to the leader, which adds 78 ms. Consul,
+/// YugabyteDB, MongoDB, and CockroachDB enforce bounded staleness the same way.
 #[test]
 fn reads_fall_back_to_leader_past_staleness_bound() {
-    // `r3` is a little farther from the readers, or it would get half of their reads.
+    // Keep `r3` slightly farther from the readers than `r2`, since a tie would split the reads
+    // evenly.
     for policy in [
         "primary-backup = { primary = 'r1', ",
         "consensus = { leader = 'r1', reads = 'local', ",

@@ -1,11 +1,11 @@
-//! Updates that cannot be lost.
+//! Tests that atomic updates are never lost.
 
 use edgelag_model::workload::OpKind;
 use edgelag_test_support::generator::part::{SettingsStrategy, one_of};
 use edgelag_test_support::generator::policy::{self, ALL_MODES, ALL_READS, ReadSource};
 use edgelag_test_support::generator::{Context, Feature, READS_AND_UPDATES, Scenarios};
 
-/// A policy under which one replica orders all writes.
+/// Generates a policy that serializes all writes through one replica.
 fn ordering_policy(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
         return policy::quorum(context);
@@ -15,9 +15,9 @@ fn ordering_policy(context: &Context) -> SettingsStrategy {
     one_of([backups, log.clone(), log])
 }
 
-/// A successful update builds on the newest version at the replica that orders writes:
-/// compare-and-set rejects all others, and an owner performs the change itself. So no update has an
-/// outdated base, and without other writes the final value includes all updates, whatever fails.
+/// A successful update always applies to the newest version at the serializing replica, because
+/// either compare-and-set rejects a stale base or the owner runs the update itself. With no plain
+/// writes in the mix, the final value must reflect every update, regardless of faults.
 #[test]
 fn cas_and_owner_updates_are_never_lost() {
     let scenarios = Scenarios::any_policy()

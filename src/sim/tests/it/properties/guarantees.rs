@@ -1,5 +1,7 @@
-//! What a case derives from its configuration holds in its trials. Thresholds on maxima and zeros
-//! pass by these claims alone.
+//! Checks the guarantees derived from a case's configuration against simulated trials.
+//!
+//! A threshold that limits a maximum or requires a zero passes on these guarantees alone, so an
+//! unsound guarantee means a false pass.
 
 use edgelag_base::Duration;
 use edgelag_experiment::{self as experiment, CaseTrials, Scope, SummaryRow};
@@ -8,12 +10,12 @@ use edgelag_model::workload::OpKind;
 use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab;
 
-/// How often the claims were put to the test.
+/// Counts of the guarantees exercised, so that a test can't pass vacuously.
 #[derive(Default, Debug)]
 struct Coverage {
-    /// Finite bounds of namespaces that had stale reads.
+    /// Finite staleness bounds checked in namespaces with stale reads.
     bounds: u32,
-    /// Rows that must be zero.
+    /// Summary rows checked against a guaranteed zero.
     zeros: u32,
 }
 
@@ -27,8 +29,9 @@ fn assert_guarantees_hold(sample: &GeneratedScenario, coverage: &mut Coverage) {
     let summary = experiment::summarize(&trials);
     for row in summary.rows().filter(|row| row.is_overall()) {
         if row.metric() == MetricName::StaleRate && is_ruled_out(sample.case(), row) {
-            // If an update takes no time, it can commit at the instant of a read that it follows.
-            // The oracle has only times, and takes the commit for the earlier one.
+            // A zero-latency update can commit just after a read, with the same timestamp. The
+            // oracle breaks the tie by ordering the commit first, so allow reads that are stale by
+            // 0 ns.
             assert_eq!(max_stale_by(&trials[0], row), 0, "{:?}", row.key);
             coverage.zeros += 1;
         } else if is_ruled_out(sample.case(), row) {
@@ -58,7 +61,8 @@ fn is_ruled_out(case: &Case, row: &SummaryRow) -> bool {
     namespace.is_some_and(|index| case.rules_out(index, row.metric_key()))
 }
 
-/// The most nanoseconds between a commit and the start of a read that has missed it.
+/// Returns the longest time from a commit to the start of a read that missed it, in nanoseconds,
+/// for `row`'s namespace.
 fn max_stale_by(trials: &CaseTrials, row: &SummaryRow) -> u64 {
     let mut names = trials
         .case
@@ -74,7 +78,8 @@ fn max_stale_by(trials: &CaseTrials, row: &SummaryRow) -> u64 {
     maxima.into_iter().max().unwrap()
 }
 
-/// The finite bound of a row of the longest staleness.
+/// Returns the guaranteed staleness bound if `row` reports maximum staleness and the bound is
+/// finite.
 fn finite_staleness_bound(trials: &CaseTrials, row: &SummaryRow) -> Option<Duration> {
     let case = trials.case;
     let mut namespaces = case.namespace_indices();
@@ -120,8 +125,8 @@ fn guarantees_hold_with_any_settings() {
     }
 }
 
-/// Retries follow after 0.2, 0.6, … 25.4 and 51 s, so a link that fails for 30 s stays silent for
-/// 51.
+/// Exponential backoff schedules retries at 0.2, 0.6, …, 25.4, and 51 s, so a 30 s link failure
+/// stalls replication for 51 s.
 #[test]
 fn bound_includes_backoff_after_link_failure() {
     let result = lab::run(
@@ -136,8 +141,8 @@ fn bound_includes_backoff_after_link_failure() {
     assert!(longest > 45.0 && bound < 60.0, "{longest} to {bound}");
 }
 
-/// Jitter lets an acknowledgment arrive after the purge of a newer write. Its value then stays
-/// cached until the next write, which takes seconds although purges take milliseconds.
+/// With jitter, a write's ack can arrive after a newer write's purge. Write-through then caches the
+/// old value until the next write, so staleness lasts seconds even though purges take milliseconds.
 #[test]
 fn lease_does_not_bound_write_through_staleness() {
     let result = lab::run(
@@ -155,8 +160,8 @@ fn lease_does_not_bound_write_through_staleness() {
     assert!((600.0..700.0).contains(&bound), "{bound}");
 }
 
-/// The longest of n exponential lags is about ln(n) times their mean. With four backups, a month
-/// has 1e7 lags at one write per second, and 5e10 at 5,000.
+/// The maximum of n exponential lags is roughly ln(n) times the mean. Over a month with four
+/// backups, n is 1e7 at 1 write/s and 5e10 at 5,000 writes/s.
 #[test]
 fn bound_covers_monthly_maximum() {
     for (writes, monthly_maximum) in [(1, 16.2), (5_000, 24.7)] {
@@ -179,7 +184,8 @@ fn bound_covers_monthly_maximum() {
     }
 }
 
-/// The upper tier polls every second, but the edge keeps its copy for 8 s, which its cap allows.
+/// The upper tier refreshes every second, but its TTL is 60 s, so `ttl_capped` still lets the edge
+/// cache an entry for the full 8 s.
 #[test]
 fn upstream_polling_does_not_shorten_capped_tier_bound() {
     let result = lab::run(
@@ -196,7 +202,8 @@ fn upstream_polling_does_not_shorten_capped_tier_bound() {
     );
 }
 
-/// A write reaches one of two replicas, and the other at their next contact.
+/// Each write lands on one of two replicas and reaches the other only through anti-entropy. A 5 s
+/// trial must already show the steady-state stale rate.
 #[test]
 fn anti_entropy_staleness_is_stationary_and_unbounded() {
     let stale_rate = |duration: &str| {

@@ -1,5 +1,5 @@
-//! Measurement does not affect the simulation: all results of clients are identical with every
-//! observer and without any.
+//! Guards against the observer effect: clients must get identical results with all observers
+//! enabled and with none.
 
 use indoc::indoc;
 
@@ -11,7 +11,7 @@ use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab::load;
 
-/// Scenarios with all features that can couple reads and writes.
+/// Generates scenarios that draw on every feature through which reads and writes can interact.
 pub(super) fn coupled() -> Scenarios {
     Scenarios::any_policy()
         .sometimes(Feature::Caches, 70)
@@ -31,7 +31,8 @@ pub(super) fn coupled() -> Scenarios {
         .with_impatient_clients()
 }
 
-/// The scenario with these settings of observers.
+/// Returns a copy of `sample` that observes from four locations with the given `visibility`
+/// settings.
 fn with_visibility(sample: &GeneratedScenario, visibility: &str) -> GeneratedScenario {
     let from = "from = ['SYD', 'FRA', 'SIN', 'IAD']";
     sample.without("namespace.kv.visibility").with(&format!(
@@ -39,8 +40,8 @@ fn with_visibility(sample: &GeneratedScenario, visibility: &str) -> GeneratedSce
     ))
 }
 
-/// Copies the counts of observers from `other`, along with the segments, which only split the
-/// totals.
+/// Formats `trial` for comparison with `baseline`, masking the observer counters by copying them
+/// from `baseline`. Segments are masked too, since they only break down the totals.
 fn format_masked(mut trial: TrialResult, baseline: &TrialResult) -> String {
     trial.events = baseline.events;
     for (target, source) in trial.namespaces.iter_mut().zip(&baseline.namespaces) {
@@ -67,9 +68,9 @@ fn copy_observer_counters(to: &mut LocationCounters, from: &LocationCounters) {
     to.stale_times.clone_from(&from.stale_times);
 }
 
-/// Compares a trial without observers with one in which every write is probed and sampled, every
-/// operation is recorded and a key is traced. Returns `None` if the scenario is invalid or has too
-/// many waiting requests.
+/// Returns whether an unobserved trial matches one that probes and tracks every write, records
+/// every operation, and traces a key. Returns `None` if the scenario is invalid or exceeds the
+/// pending request limit.
 fn is_undisturbed(sample: &GeneratedScenario) -> Option<bool> {
     let delays = "delays = ['0s', '4ns', '60ns', '1ms', '70ms', '500ms', '2s']";
     let unobserved = with_visibility(sample, "delays = [], writes = 0.0");
@@ -87,7 +88,8 @@ fn is_undisturbed(sample: &GeneratedScenario) -> Option<bool> {
     Some(format_masked(traced.result, &baseline) == format!("{baseline:?}"))
 }
 
-/// Returns the number of compared scenarios.
+/// Asserts that observers don't affect client results, and returns how many scenarios could be
+/// compared.
 #[track_caller]
 fn assert_undisturbed(scenarios: &Scenarios, cases: usize) -> usize {
     let mut compared = 0;
@@ -100,7 +102,7 @@ fn assert_undisturbed(scenarios: &Scenarios, cases: usize) -> usize {
     compared
 }
 
-/// Covers all policies with caches, quotas, queues, sessions, faults, hedged reads and retries.
+/// Exercises every policy with caches, quotas, queues, sessions, faults, hedged reads, and retries.
 #[test]
 #[ignore = "slow"]
 fn observers_change_nothing() {
@@ -108,13 +110,12 @@ fn observers_change_nothing() {
     assert!(compared >= 300, "{compared} are too few");
 }
 
-/// Probes use the same code as clients, so the quick tests need some of these scenarios, too.
+/// Keeps some coverage in the fast suite, because probes share code paths with clients.
 #[test]
 fn observers_change_nothing_smoke() {
     assert!(assert_undisturbed(&coupled().replace("duration", "4s"), 30) >= 20);
 }
 
-/// Covers scenarios in which many events coincide.
 #[test]
 #[ignore = "slow"]
 fn observers_change_nothing_with_simultaneous_events() {
@@ -122,7 +123,7 @@ fn observers_change_nothing_with_simultaneous_events() {
     assert!(compared >= 100, "{compared} are too few");
 }
 
-/// All trials of a scenario, simulated message by message.
+/// Runs the scenario's first round of trials with sequential execution.
 fn run_sequential(text: &str) -> Vec<TrialResult> {
     let case = &load(text).cases[0];
     (0..case.rounds.first())
@@ -137,8 +138,8 @@ fn probe_response_count(trial: &TrialResult) -> u64 {
     probes.iter().flatten().map(|probes| probes.of).sum()
 }
 
-/// One key, read every 10 s and written every 50 s. Writes take 20 s on average to reach each
-/// replica.
+/// A single-key scenario with a read every 10 s, a write every 50 s, and a mean write delay of 20 s
+/// to each replica.
 const REPAIR_SCENARIO: &str = r#"
 trials = 60
 duration = "2000s"
@@ -170,9 +171,9 @@ mix = { write = 1 }
 const READ_REPAIR: &str =
     "quorum = { r = 1, w = 1, coordinator = 'local', read_repair = 'asynchronous' }";
 
-/// Only clients' reads trigger read repair. An independent Monte Carlo simulation gives 15.1%
-/// stale reads; with 12,000 reads the standard error is below 0.5%. With repair by probes it would
-/// be 2.1%.
+/// An independent Monte Carlo simulation gives a 15.1% stale rate when only client reads trigger
+/// repair. The rate would drop to 2.1% if probes did too. The standard error over 12,000 reads is
+/// under 0.5%.
 #[test]
 fn probes_do_not_trigger_read_repair() {
     let mut reads = 0;
@@ -210,8 +211,8 @@ fn probes_change_no_response_under_any_repair_mode() {
     }
 }
 
-/// Two writes a second under a quota of four. An independent simulation answers 99.2% of them. If
-/// probes counted toward the quota, it would be 66%.
+/// At 2 writes/s against a 4/s quota, an independent simulation accepts 99.2% of writes. Charging
+/// probes to the quota would lower that to 66%.
 #[test]
 fn probes_do_not_use_quotas() {
     let text = indoc! {r#"
@@ -244,9 +245,8 @@ fn probes_do_not_use_quotas() {
     assert!((success_rate - 0.992).abs() < 0.003, "{success_rate}");
 }
 
-/// By hand: a write every 10 s, and a probe 10 s after each commit. The store is down from 10 s to
-/// 30 s. The first probe finds the store down and needs its own fetch. It gets a response only if
-/// the cache may serve stale entries after errors.
+/// Writes arrive every 10 s, and a probe follows each commit by 10 s. The first probe has to fetch
+/// during the store outage (10 s to 30 s), so it gets a response only with `stale_if_error`.
 #[test]
 fn probes_honor_stale_if_error() {
     let text = indoc! {r#"
@@ -282,8 +282,8 @@ fn probes_honor_stale_if_error() {
     assert_eq!(responses(r#", stale_if_error = "1h""#), responses("") + 1);
 }
 
-/// A cache that stores nothing gives each request a fetch of its own, which starts after the
-/// request does. So a single copy is never stale behind it, at any tier.
+/// A tier that caches nothing starts a new fetch for every request, and that includes probes. With
+/// a single replica behind it, no probe can be stale.
 #[test]
 fn probes_coalesce_only_when_reads_can() {
     let scenario = indoc! {r#"

@@ -1,4 +1,4 @@
-//! Invariants of caches that are purged by writes.
+//! Property tests for purge-on-write cache invalidation.
 
 use edgelag_test_support::generator::part::{
     SettingsStrategy, all, fields, maybe, millis, one_of, set,
@@ -14,7 +14,8 @@ fn by_key_or_tag() -> SettingsStrategy {
     one_of([set("by", "key"), set("by.tags", 2)])
 }
 
-/// The scenario with these settings of purges in each of its tiers.
+/// Returns a copy of `sample` with the purge `settings` applied to the edge tier and any upper
+/// tier.
 fn with_purges(sample: &GeneratedScenario, settings: &str) -> GeneratedScenario {
     let purged = sample.with(&format!("namespace.kv.cache.edge.purge = {{ {settings} }}"));
     if !sample.has("namespace.kv.cache.upper") {
@@ -25,11 +26,12 @@ fn with_purges(sample: &GeneratedScenario, settings: &str) -> GeneratedScenario 
     ))
 }
 
-/// With leases, a cache holds no value that was read before the arrival of a purge, and the only
-/// store has a write when it commits. A hit therefore misses a write for at most the time of a
-/// purge: half the round trip, one jitter and the purge delay. A coalesced read also misses commits
-/// during the way of the response: half the round trip and two jitters, within the origin and to
-/// the edge.
+/// Leases stop a cache from keeping a value read before a purge arrived, and the single store has
+/// every committed write. A hit is therefore stale by at most the purge latency: RTT/2 + jitter +
+/// purge delay.
+///
+/// A coalesced read can also miss writes that commit while the response is in flight. That takes
+/// RTT/2 plus two jitter terms, one inside the origin and one on the hop to the edge.
 #[test]
 #[ignore = "slow"]
 fn leases_bound_staleness_by_purge_latency() {
@@ -72,7 +74,7 @@ fn leases_bound_staleness_by_purge_latency() {
     );
 }
 
-/// Purges that never arrive change only the number of sent messages.
+/// At 100% purge loss, every metric except the purge counts must match a run without purges.
 #[test]
 #[ignore = "slow"]
 fn lost_purges_change_nothing() {
@@ -101,10 +103,11 @@ fn lost_purges_change_nothing() {
     );
 }
 
-/// Without expiry a cache keeps its first value forever. A purge can only replace it by a later
-/// value from the only store, so no read returns an older version. (With several replicas a later
-/// read may return an older version. With a TTL, the purged value might have been refreshed at a
-/// better time.)
+/// Without expiry, a cache serves its first value forever, and a purge can only replace that value
+/// with a more recent read from the single store.
+///
+/// Both conditions matter. With multiple replicas, a refetch could return an older version. With a
+/// TTL, the unpurged entry could happen to refresh at a better time.
 #[test]
 #[ignore = "slow"]
 fn purges_never_increase_staleness_without_expiry() {
@@ -122,7 +125,8 @@ fn purges_never_increase_staleness_without_expiry() {
     one_store()
         .replace("namespace.kv.cache", caches)
         .check(60, |purged| {
-            // In a steady state, entries would be up to an hour old, and some would expire.
+            // Start cold, because prewarmed entries can be up to an hour old and some would expire
+            // mid-trial.
             let purged = purged.with("start = 'cold'");
             let unpurged = purged
                 .without("namespace.kv.cache.edge.purge")
@@ -140,15 +144,15 @@ fn purges_never_increase_staleness_without_expiry() {
     );
 }
 
-/// With one tag per key, the messages are the same as for purges by key, although the simulation
-/// groups keys by tag.
+/// Purging by tag makes the simulator group keys, but with one tag per key it must send the same
+/// messages as purging by key.
 #[test]
 #[ignore = "slow"]
 fn one_tag_per_key_equals_purges_by_key() {
     cache_scenarios()
         .mixes(&[READS_AND_WRITES])
         .check(30, |sample| {
-            // No namespace has more than 30 keys.
+            // Generated namespaces have at most 30 keys, so every key gets a unique tag.
             let by_tag = with_purges(sample, "by.tags = 30, loss = 0.1");
             let by_key = with_purges(sample, "by = 'key', loss = 0.1");
             assert_eq!(by_key.rows(), by_tag.rows());

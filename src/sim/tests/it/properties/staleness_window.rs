@@ -1,4 +1,5 @@
-//! `staleness` agrees with the reads of clients, whatever the system does.
+//! Checks the `staleness` metric against the stale reads that clients actually see, across random
+//! scenarios.
 
 use edgelag_experiment::{self as experiment, SummaryRow};
 use edgelag_model::case::{MetricName, Stat};
@@ -9,7 +10,8 @@ use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
 use super::observers::coupled;
 
-/// A stale read shows that an old value lasted that long, and no statistic exceeds the maximum.
+/// Each stale read proves that an old value survived at least that long, so the reported maximum
+/// must cover it. The maximum must also bound every other statistic.
 #[test]
 #[ignore = "slow"]
 fn max_staleness_bounds_all_reads_and_percentiles() {
@@ -49,14 +51,14 @@ fn max_staleness_bounds_all_reads_and_percentiles() {
     assert!(with_stale_reads > 20, "{with_stale_reads}");
 }
 
-/// Asserts that no read misses a followed write once its staleness window has ended. Returns the
-/// number of reads that missed one before.
+/// Asserts that no read misses a tracked write after the write's staleness window closes. Returns
+/// the number of misses inside the windows.
 fn check_windows(sample: &GeneratedScenario) -> usize {
     let case = sample.case();
     let Ok((trial, history)) = record_trial(case, 0) else {
         return 0;
     };
-    // Hedged and redirected reads are served elsewhere, so only the last location's window applies.
+    // Another location may serve a hedged or redirected read, so use the window that closes last.
     let may_reroute = !case.faults.is_empty()
         || case
             .client_groups
@@ -71,7 +73,8 @@ fn check_windows(sample: &GeneratedScenario) -> usize {
 
         for write in trial.namespaces[namespace].spread.by_propagation_time() {
             for read in &history.records {
-                // Windows are censored at the end of the trial, and only a lost write reopens one later.
+                // Windows are right-censored when the trial ends. After that, only a lost write can
+                // reopen one.
                 let is_loss = read.cause().is_some_and(Cause::is_loss);
                 if read.started_at >= case.duration
                     || (read.ended_at() >= case.duration && !is_loss)

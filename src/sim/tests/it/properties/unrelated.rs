@@ -1,5 +1,5 @@
-//! A namespace with its own location and clients changes no metric of another namespace: random
-//! draws follow from names, not from positions.
+//! Tests that adding an isolated namespace, with a separate location and clients, leaves existing
+//! metrics unchanged. This holds because random streams are keyed by name rather than by index.
 
 use edgelag_experiment::{self as experiment, SummaryRow};
 use edgelag_sim::Execution;
@@ -8,7 +8,7 @@ use edgelag_test_support::lab::all_rows;
 
 use super::observers::coupled;
 
-/// Its name and its location come before all others.
+/// Adds an isolated namespace and location, both ordered first so that existing indices shift.
 fn with_unrelated(sample: &GeneratedScenario) -> GeneratedScenario {
     let namespace = "namespace.aaa = { keys.count = 3, replicas = ['aaa'], \
                      replication.quorum = { r = 1, w = 1 }, cache.edge.ttl = '1s' }, \
@@ -19,7 +19,8 @@ fn with_unrelated(sample: &GeneratedScenario) -> GeneratedScenario {
         .with(namespace)
 }
 
-/// All rows of the namespace `kv`, unless the scenario is invalid or has too many waiting requests.
+/// Runs the scenario and returns the summary rows for `kv`, or `None` if the scenario is invalid or
+/// exceeds the pending request limit.
 fn kv_rows(sample: &GeneratedScenario) -> Option<Vec<SummaryRow>> {
     if !sample.is_valid() {
         return None;
@@ -53,7 +54,8 @@ fn unrelated_namespace_changes_nothing() {
     assert!(compared > 300, "only {compared} scenarios were compared");
 }
 
-/// The values of `staleness`, without their intervals, which depend on the number of faults.
+/// Returns the `staleness` point estimates. Intervals are omitted because they depend on the fault
+/// count.
 fn staleness_values(sample: &GeneratedScenario) -> Option<Vec<(&'static str, &'static str, f64)>> {
     let values = kv_rows(sample)?
         .into_iter()
@@ -62,13 +64,13 @@ fn staleness_values(sample: &GeneratedScenario) -> Option<Vec<(&'static str, &'s
     Some(values.collect())
 }
 
-/// Each fault makes the observers check all followed writes again. If they notice every change
-/// themselves, the further checks after outages of an unrelated location find nothing new.
+/// Every fault forces the observers to recheck all tracked writes. If outages at an unrelated
+/// location change `staleness`, the observers must have been missing a state change.
 #[test]
 #[ignore = "slow"]
 fn redundant_rechecks_leave_staleness_unchanged() {
     let outages = "fault.aaa = { what.site-down.at = 'aaa', rate = '10/s', for = '20ms' }";
-    // With such a fault, requests have a timeout already.
+    // Include a site failure in the baseline so that requests have a timeout in both runs.
     let scenarios = coupled().with_in_context(fault::site_failure);
 
     let mut compared = 0;

@@ -1,11 +1,12 @@
-//! Whose servers and caches a request uses: those of its namespace or tier, or those of a site.
+//! Tests how server pools and cache capacity are scoped: per namespace, per tier, or shared across
+//! a site.
 
 use indoc::formatdoc;
 
 use edgelag_experiment::Scope;
 use edgelag_test_support::lab::{CaseResult, agrees_within, assert_near, run, trial};
 
-/// The namespace `kv` has a replica and clients in Frankfurt, who read every 10 ms.
+/// Builds a scenario with one `kv` replica in Frankfurt and local clients that read every 10 ms.
 fn in_frankfurt(kv: &str, rest: &str) -> String {
     formatdoc! {"
         trials = 2
@@ -17,7 +18,7 @@ fn in_frankfurt(kv: &str, rest: &str) -> String {
         {rest}"}
 }
 
-/// A second namespace like that of [`in_frankfurt`].
+/// Returns TOML for a second namespace with the same layout and traffic as [`in_frankfurt`].
 fn other_namespace(settings: &str) -> String {
     formatdoc! {"
         namespace.other = {{ keys = 50, replicas = ['FRA'], {settings} }}
@@ -25,7 +26,8 @@ fn other_namespace(settings: &str) -> String {
     "}
 }
 
-/// Only the request that is in service at the end of a trial is counted in part.
+/// Asserts that utilization for `scope` in Frankfurt is within 0.2% of `expected`. The only error
+/// comes from a request still in service when the trial ends.
 #[track_caller]
 fn assert_utilization(result: &CaseResult, scope: Scope, expected: f64) {
     let measured = result.station_metric(&scope.at("FRA"), "utilization", "rate");
@@ -54,8 +56,8 @@ fn colocated_namespaces_are_isolated() {
     );
 }
 
-/// Each of 100 reads a second misses, so it takes 4 ms at one of two servers of the replica, and
-/// 1 ms at the only server of the cache.
+/// All 100 reads/s miss the cache. Each one occupies one of the replica's two servers for 4 ms and
+/// the cache's single server for 1 ms.
 #[test]
 fn replicas_and_caches_report_separate_utilization() {
     let kv = "concurrency = 2, service = '4ms', \
@@ -70,7 +72,7 @@ fn replicas_and_caches_report_separate_utilization() {
     assert_utilization(&result, Scope::for_namespace("other"), 0.7);
 }
 
-/// Ten requests are in service at any time, and none waits.
+/// At 100 reads/s and 100 ms each, ten requests run concurrently with no queueing delay.
 #[test]
 fn unlimited_concurrency_never_queues() {
     let result = run(&in_frankfurt("service = '100ms'", ""));
@@ -94,7 +96,7 @@ fn site_overrides_individual_settings() {
     assert_utilization(&slower, Scope::for_namespace("kv"), 0.4);
 }
 
-/// 200 reads a second take 3 ms each.
+/// The shared server's utilization is 200 reads/s × 3 ms = 0.6.
 #[test]
 fn site_with_concurrency_and_service_is_shared() {
     let rest = other_namespace("service = '1s'")
@@ -103,7 +105,7 @@ fn site_with_concurrency_and_service_is_shared() {
     assert_utilization(&result, Scope::ALL, 0.6);
 }
 
-/// Clients read from the replica at their own location.
+/// Clients read from the local FRA replica, which takes 9 ms as a primary and 2 ms as a backup.
 #[test]
 fn primary_can_override_service_time() {
     for (policy, seconds) in [
@@ -118,7 +120,7 @@ fn primary_can_override_service_time() {
     }
 }
 
-/// With uniform popularity, a full cache of 10 entries has a fifth of the 50 keys.
+/// The cache holds 10 of 50 equally popular keys, so the hit ratio is 0.2.
 #[test]
 fn tier_capacity_limits_hit_ratio() {
     let kv = "cache.edge = { ttl = '1h', capacity.entries = 10 }";

@@ -1,4 +1,4 @@
-//! Writes that a replica rejects because its queue is full.
+//! Tests redelivery of writes rejected by a replica with a full queue.
 
 use indoc::indoc;
 
@@ -21,10 +21,13 @@ users = { at = ["here", "there"], namespace = "kv", trace = { file = "t.csv", st
 backup = { at = "there", concurrency = 1, queue = 0, service.write = "250ms" }
 "#;
 
-/// By hand: the first write reaches the backup at 1.05 s and is stored at 1.3 s. The second arrives
-/// at 1.15 s, is rejected, is resent at 1.35 s and stored at 1.6 s. The third arrives at 1.4 s and
-/// is rejected. It is resent at 1.6 s, just when the server becomes free. If it is too early, it is
-/// resent again at 1.85 s, after a delay equal to its age. So it is stored at 1.85 or 2.1 s.
+/// The backup takes 250 ms per write and has no queue:
+///
+/// - Write 1 arrives at 1.05 s and is stored at 1.3 s.
+/// - Write 2 is rejected at 1.15 s, resent at 1.35 s, and stored at 1.6 s.
+/// - Write 3 is rejected at 1.4 s and resent at 1.6 s, racing with write 2's completion. If it's
+///   rejected again, it backs off by its age and is resent at 1.85 s. It's stored at either 1.85 s
+///   or 2.1 s.
 #[test]
 fn writes_rejected_by_full_backup_are_resent() {
     let trace = indoc! {"

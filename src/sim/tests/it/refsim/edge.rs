@@ -1,23 +1,24 @@
-//! Edge caches in front of a quorum store: the reference model `edge` with `"read": "quorum"`.
+//! Checks edge caches backed by a quorum store against the reference simulator's `edge` model
+//! (`"read": "quorum"`).
 
 use edgelag_test_support::lab::{CaseResult, run};
 
 use super::{Quorum, Reference, TrialSeconds, assert_matches_reference, quorum_store};
 
-/// Edges read through caches from a quorum store. Its coordinator is at the origin, where writes
-/// begin.
+/// A quorum store behind read-through edge caches. The coordinator and the writers are at the
+/// origin.
 struct EdgeStore {
     edges: u32,
-    /// Per second.
+    /// Reads per second at each edge.
     read_rate: u32,
     write_rate: &'static str,
     keys: &'static str,
     cache: &'static str,
     quorum: Quorum,
-    /// The delays between an edge and the origin.
+    /// The edge-to-origin delay. `down` is the return leg.
     up: &'static str,
     down: &'static str,
-    /// The delays between the origin and a replica.
+    /// The origin-to-replica delay. `back` is the return leg.
     out: &'static str,
     back: &'static str,
     seconds: TrialSeconds,
@@ -46,7 +47,7 @@ impl EdgeStore {
     }
 }
 
-/// TTL 0 without coalescing and a strict quorum: never stale.
+/// With a zero TTL and no coalescing, every read goes to a strict quorum, so none is stale.
 ///
 /// ```json
 /// {"model": "edge", "coalesce": false, "edges": 2, "read_rate": 20, "write_rate": 2, "keys": 20,
@@ -86,9 +87,9 @@ fn ttl0_strict_uncoalesced() {
     assert_matches_reference("ttl0-strict-own-fetches", &result, &reference);
 }
 
-/// The same with coalescing. Reads can be stale despite the strict quorum, because they may share a
-/// fetch that had already been answered. In the reference model reads share a fetch even if the TTL
-/// is 0. Here it must be longer.
+/// Coalescing allows stale reads even with a strict quorum, because a read can join a fetch whose
+/// response is already in flight. The TTL is 1 ns because edgelag, unlike the reference, doesn't
+/// coalesce at a zero TTL.
 ///
 /// ```json
 /// {"model": "edge", "edges": 2, "read_rate": 20, "write_rate": 2, "keys": 20, "zipf": 0.8,
@@ -135,7 +136,7 @@ fn ttl0_strict_coalesced() {
     assert_matches_reference("ttl0-strict-coalesced", &result, &reference);
 }
 
-/// One key, one edge and a partial quorum, so that a fetched value may already be stale.
+/// Uses a single key and edge with a partial quorum, so even a cache miss can return a stale value.
 ///
 /// ```json
 /// {"model": "edge", "edges": 1, "read_rate": 5, "write_rate": 0.5, "ttl_ms": 5000, "d_up":
@@ -185,7 +186,7 @@ fn ttl5s_partial_one_key() {
     assert_matches_reference("ttl5s-partial-one-key", &result, &reference);
 }
 
-/// Many keys of Zipf popularity at three edges.
+/// Serves 200 Zipf-distributed keys from three edges.
 ///
 /// ```json
 /// {"model": "edge", "edges": 3, "read_rate": 50, "write_rate": 5, "keys": 200, "zipf": 0.9,
@@ -235,7 +236,8 @@ fn ttl30s_zipf_three_edges() {
     assert_matches_reference("ttl30s-zipf-three-edges", &result, &reference);
 }
 
-/// Slow fetches without coalescing: an older response may overwrite a newer one.
+/// Slow, uncoalesced fetches can complete out of order, letting an older response overwrite a newer
+/// one.
 ///
 /// ```json
 /// {"model": "edge", "coalesce": false, "edges": 2, "read_rate": 10, "write_rate": 1, "keys": 10,
@@ -284,7 +286,7 @@ fn ttl2s_slow_origin_uncoalesced() {
     assert_matches_reference("ttl2s-slow-origin-own-fetches", &result, &reference);
 }
 
-/// Five replicas, uniformly distributed delays, and coalesced fetches.
+/// Combines request coalescing with five replicas and mostly uniform delay distributions.
 ///
 /// ```json
 /// {"model": "edge", "edges": 2, "read_rate": 20, "write_rate": 4, "keys": 8, "zipf": 1.1,

@@ -1,17 +1,16 @@
-//! Replicas without caches: the reference model `leaderless`.
+//! Checks uncached quorum replication against the `leaderless` reference model.
 
 use edgelag_test_support::lab::{CaseResult, run};
 
 use super::{Quorum, Reference, TrialSeconds, assert_matches_reference, quorum_store};
 
-/// Clients at their coordinator read and write replicas.
+/// A quorum scenario whose clients are colocated with their coordinator.
 struct Leaderless {
-    /// Per second.
     reads_per_second: u32,
     writes_per_second: u32,
     keys: &'static str,
     quorum: Quorum,
-    /// The delays W, A, R and S of the specification.
+    /// This field and the next three are the W, A, R, and S delays in the model's specification.
     write_request: &'static str,
     write_ack: &'static str,
     read_request: &'static str,
@@ -33,7 +32,7 @@ impl Leaderless {
     }
 }
 
-/// Busy keys without caches: reads and writes overlap all the time.
+/// Checks hot, uncached keys, where reads and writes constantly overlap.
 ///
 /// ```json
 /// {"model": "leaderless", "n": 5, "r": 2, "w": 2, "read_rate": 200, "write_rate": 40, "keys": 50, "zipf":
@@ -75,7 +74,7 @@ fn leaderless_n5r2w2_busy_lognormal() {
     assert_matches_reference("leaderless-n5r2w2-busy-lognormal", &result, &recorded);
 }
 
-/// A strict quorum with a similar load: never stale.
+/// Checks that a strict quorum (R + W > N) serves no stale reads, even on hot keys.
 ///
 /// ```json
 /// {"model": "leaderless", "n": 3, "r": 2, "w": 2, "read_rate": 200, "write_rate": 50, "keys": 5, "W":
@@ -112,7 +111,7 @@ fn leaderless_n3r2w2_strict() {
     assert_matches_reference("leaderless-n3r2w2-strict", &result, &recorded);
 }
 
-/// One key that is written faster than its replicas can apply writes.
+/// Checks a single key whose writes come in faster than they propagate to all replicas.
 ///
 /// ```json
 /// {"model": "leaderless", "n": 3, "r": 1, "w": 1, "read_rate": 50, "write_rate": 20, "W": {"exp": 40},
@@ -155,7 +154,7 @@ fn leaderless_n3r1w1_one_busy_key() {
     assert_matches_reference("leaderless-n3r1w1-one-busy-key", &result, &recorded);
 }
 
-/// Highly variable delays: writes commit and arrive out of order.
+/// Checks high-variance delays, which reorder write commits and deliveries.
 ///
 /// ```json
 /// {"model": "leaderless", "n": 3, "r": 2, "w": 1, "read_rate": 100, "write_rate": 50, "keys": 20, "zipf":

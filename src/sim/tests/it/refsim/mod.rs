@@ -1,13 +1,16 @@
-//! Comparison with an independent simulator: a small Python program (standard library only, no
-//! shared code) with the same definitions. Each setting was run there once, with 20 replications
-//! and seed 1. Its specification is next to the recorded results: mean and 95% half-width over
-//! replications. In specifications, delays are `exp` by mean, `lognormal` by median and sigma, and
-//! `uniform` by bounds, in milliseconds. Rates are per second: `read_rate` per edge, and
-//! `write_rate` at the origin.
+//! Differential tests against an independent reference simulator.
 //!
-//! Omits `lat_max`, which is not a stable statistic, and `lat_p95`, which adds nothing to `p50` and
-//! `p99`. The Python percentiles are means over replications, while this program merges all trials.
-//! With thousands of reads in each, the bias is far below the intervals.
+//! The reference is a small, stdlib-only Python program that shares edgelag's definitions but none
+//! of its code. Each test lists its reference spec and the results from one run (20 replications,
+//! seed 1) as means and 95% half-widths.
+//!
+//! Spec delays are in milliseconds: `exp` takes a mean, `lognormal` a median and sigma, and
+//! `uniform` its bounds. Rates are per second, with `read_rate` per edge and `write_rate` at the
+//! origin.
+//!
+//! The tests skip `lat_max` (too noisy) and `lat_p95` (redundant with `p50` and `p99`). The
+//! reference averages percentiles across replications, whereas edgelag pools its trials. At
+//! thousands of reads per trial, the resulting bias is much smaller than the confidence intervals.
 
 mod edge;
 mod leaderless;
@@ -17,16 +20,18 @@ use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{CaseResult, RESOLUTION, millis, reads, standard_error};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
-/// A result of the Python simulator: mean and 95% half-width of 20 replications.
+/// A reference result: the metric name, then its mean and 95% half-width over 20 replications.
 struct Reference(&'static str, f64, f64);
 
-/// The 97.5% quantile of Student's t with 19 degrees of freedom, as in that simulator.
+/// The critical value behind the reference half-widths: Student's t at 97.5% with 19 degrees of
+/// freedom.
 const T_975: f64 = 2.093;
-/// The 99.995% quantile of Student's t with 38 degrees of freedom, for two sets of 20 trials.
+/// The critical value for comparing two 20-trial samples: Student's t at 99.995% with 38 degrees of
+/// freedom.
 const T_99995: f64 = 4.346;
 
-/// Asserts that the difference from the recorded result lies within its 99.99% interval. There are
-/// more than a hundred comparisons, so one in ten random seeds would fail at 99.9%.
+/// Asserts that each metric matches its reference value, using a two-sample t-test at 99.99%
+/// confidence. The suite makes over 100 comparisons, so 99.9% would fail for one seed in ten.
 fn assert_matches_reference(setting: &str, result: &CaseResult, reference: &[Reference]) {
     for &Reference(metric, mean, half_width) in reference {
         let estimate = estimate(result, metric);
@@ -59,7 +64,8 @@ fn estimate(result: &CaseResult, metric: &str) -> IntervalEstimate {
     let behind =
         |k: usize| result.fraction(|counters| (counters.all.behind_by(k), reads(counters)));
     match metric {
-        // Events that never occurred have the value 0 and a bound in both programs.
+        // With no stale reads, both simulators report 0 and an upper bound, which gives no standard
+        // error.
         "stale_rate" if result.read("stale_rate", "rate").value == 0.0 => IntervalEstimate {
             interval: None,
             ..result.read("stale_rate", "rate")
@@ -89,7 +95,7 @@ fn estimate(result: &CaseResult, metric: &str) -> IntervalEstimate {
     }
 }
 
-/// The number of replicas, and how many of them a read and a write wait for.
+/// Quorum sizes: out of `n` replicas, a read waits for `r` and a write waits for `w`.
 #[derive(Clone, Copy)]
 struct Quorum {
     n: usize,
@@ -97,14 +103,14 @@ struct Quorum {
     w: u32,
 }
 
-/// The parts of a trial.
+/// A trial's warm-up and measurement durations.
 #[derive(Clone, Copy)]
 struct TrialSeconds {
     warmup: u32,
     measured: u32,
 }
 
-/// A quorum store whose messages have these delays.
+/// Builds a quorum store scenario with the per-message delays in `legs`.
 fn quorum_store(
     legs: &str,
     coordinator: &str,

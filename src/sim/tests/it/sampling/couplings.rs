@@ -1,5 +1,5 @@
-//! Features that couple keys: a sample makes up for the absent ones, or is rejected with the
-//! reason.
+//! Tests features that make keys interact. Sampling must either compensate for the omitted keys or
+//! reject the scenario and explain why.
 
 use indoc::formatdoc;
 
@@ -8,14 +8,16 @@ use edgelag_base::{Duration, RngStream};
 use edgelag_test_support::lab::{load, try_load};
 use edgelag_test_support::sample_comparison::SamplingComparison;
 
-/// The shift of a percentile by one bucket of its histogram, and the share of a cache that wide
+/// Allows for a percentile shifting by one histogram bucket, and for the cache capacity that wide
 /// strata leave unused.
 const TOLERANCE: f64 = 0.01;
 
-/// Delays are exponential with the mean m. Of messages that leave at the rate λ during w,
-/// λ m (1 − e^(−w/m)) e^(−x/m) are expected later than x after the end. The median of the last
-/// arrival is where that equals ln 2. The median of 20,000 draws has an error of 0.01 m, and so has
-/// the table at the highest rate.
+/// Checks the median time of the last arrival against its closed form.
+///
+/// Suppose messages are sent at rate λ during a window w, with exponential delays of mean m. At
+/// time x after the window, λ m (1 − e^(−w/m)) e^(−x/m) are still in flight on average. Setting
+/// that to ln 2 gives the median. Using 20,000 draws adds an error of 0.01 m, as does the lookup
+/// table at the highest rate.
 #[test]
 fn last_arrival_matches_closed_form() {
     let mean = Duration::from_millis_f64(1.0);
@@ -59,9 +61,11 @@ writes = "8000/s"
     )
 }
 
-/// With 8,000 writes a second, each message waits for the slowest of about 8 before it: 2.7 ms
-/// instead of the 1 ms of its own jitter. The sample alone has too few writes for that.
-/// Two legs make that 3% of a write to a majority.
+/// Checks that sampling preserves head-of-line blocking in the log.
+///
+/// At 8,000 writes/s, a message waits for the slowest of about 8 predecessors, which turns 1 ms of
+/// jitter into 2.7 ms. Over a round trip, that's 3% of majority-write latency. The sampled writes
+/// alone are too sparse to cause this.
 #[test]
 #[ignore = "slow: three logs in full"]
 fn writes_block_behind_background_traffic() {
@@ -78,7 +82,8 @@ fn writes_block_behind_background_traffic() {
     }
 }
 
-/// Beside a full run, 0.36% of such reads waited, and none in the sample.
+/// Sampling can't model follower reads: 0.36% of them blocked in a full run, but none did in a
+/// sampled run.
 #[test]
 fn rejects_follower_reads() {
     let follower = log_scenario(r#"consensus = { leader = "FRA", reads = "follower" }"#);
@@ -108,7 +113,8 @@ capacity = {{ {cache} }}
     )
 }
 
-/// A sample whose entries took only their own room would hit as often as a cache without a limit.
+/// Asserts that sampling preserves the hit ratio. If entry sizes weren't scaled by weight, a
+/// sampled cache would behave as if it were unbounded.
 #[track_caller]
 fn assert_same_hit_ratio(label: &str, text: &str) {
     let runs = SamplingComparison::run(text, 100_000);
@@ -130,7 +136,8 @@ fn lru_and_fifo_scale_with_sample() {
 #[test]
 #[ignore = "slow: a cache in full"]
 fn s3_fifo_scales_with_sample() {
-    // Its small queue needs narrow strata, so a sample pays only at a higher rate.
+    // S3-FIFO's small queue requires narrow strata, so sampling only pays off at a higher read
+    // rate.
     let text = bounded_cache_scenario(r#"entries = 10_000, eviction = "s3-fifo""#);
     assert_same_hit_ratio("s3-fifo", &text.replace("8000/s", "24000/s"));
 }
@@ -147,7 +154,7 @@ fn rejects_lfu_and_sieve_eviction() {
     }
 }
 
-/// Between near replicas, the groups in which acknowledgments leave add 2% to a write.
+/// When replicas are close together, bunched acknowledgments add 2% to write latency.
 #[test]
 fn rejects_consensus_with_high_relative_jitter() {
     let far = log_scenario(r#"consensus.leader = "FRA""#);
@@ -156,7 +163,8 @@ fn rejects_consensus_with_high_relative_jitter() {
     assert_contains_all(&error, &["high jitter relative to their delay"]);
 }
 
-/// A million operations a second, with further lines for the namespace and the clients.
+/// Builds a scenario with a million ops/s. The arguments add TOML at the top level and to the
+/// namespace and client tables.
 fn large_scenario(top: &str, namespace: &str, clients: &str) -> String {
     format!(
         r#"{top}
@@ -209,7 +217,8 @@ fn blocker_error_shows_cause_and_fix() {
     );
 }
 
-/// Asserts that the scenario with the value `allowed` is sampled, and that with `refused` is not.
+/// Asserts that `scenario(allowed)` is sampled and that `scenario(rejected)` fails to load, citing
+/// `reason`.
 #[track_caller]
 fn assert_blocks_sampling(
     scenario: fn(&str) -> String,
@@ -258,7 +267,7 @@ fn moving_users(sticky: &str) -> String {
     large_scenario(SAMPLED_MINUTE, LEADER, &clients)
 }
 
-/// Each pair differs only in what makes the feature depend on other keys.
+/// Each pair of scenarios differs only in the setting that couples keys.
 #[test]
 fn features_block_sampling_only_when_coupling_keys() {
     assert_blocks_sampling(past_reads, "5s", "5ms", "how far a replica is behind");

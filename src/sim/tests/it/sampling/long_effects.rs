@@ -1,12 +1,15 @@
-//! What acts for longer than a short window: waits of clients, lags, purges, the age of values.
-//! Each scenario is compared with a full run, from which its sample once differed grossly.
+//! Regression tests for effects that outlast a short sampling window, such as client backoff,
+//! replication lag, delayed purges, and value age.
+//!
+//! In each scenario, sampled results used to be far from those of a full run.
 
 use indoc::formatdoc;
 
 use edgelag_test_support::lab::{complement, load, run};
 use edgelag_test_support::sample_comparison::SamplingComparison;
 
-/// A namespace with one replica. `rest` has its keys, its clients and all else.
+/// Builds a single-replica scenario. `rest` supplies the keys, the workload, and any other
+/// settings.
 fn scenario(duration: &str, rest: &str) -> String {
     formatdoc! {"
         trials = 20
@@ -65,7 +68,8 @@ fn window_margin_covers_purges_and_expired_entries() {
         .assert_agree("failed", 0.0, |result| result.read("error_rate", "rate"));
 }
 
-/// A key with m writes a second and a dead time of 60 s rejects the share 60 m / (1 + 60 m).
+/// A limit of one write per minute acts as a 60 s dead time, so a key with m writes/s has a
+/// rejection probability of 60 m / (1 + 60 m).
 #[test]
 #[ignore = "slow"]
 fn per_key_write_quota_matches_dead_time_model() {
@@ -75,7 +79,7 @@ fn per_key_write_quota_matches_dead_time_model() {
         client.users.writes = '30/s'";
     let accepted = complement(run(&scenario("24h", rest)).write("error_rate", "throttled"));
 
-    // 1% is the error that the margin allows, and 2% are three standard errors.
+    // Allow 1% for the finite window margin, plus 2% for three standard errors.
     assert!((accepted.value / 0.1 - 1.0).abs() < 0.03, "{accepted:?}");
 }
 
@@ -174,7 +178,8 @@ fn fault_recovery_is_fully_simulated() {
     }
 }
 
-/// One read in ten is slower than the 90th percentile. Each location needs 100 reads to know that.
+/// Hedging at p90 should hedge 10% of reads, provided each location gets the 100 reads it needs to
+/// estimate p90.
 #[test]
 #[ignore = "slow"]
 fn each_location_learns_hedge_delay() {
@@ -187,8 +192,8 @@ fn each_location_learns_hedge_delay() {
     assert!((hedges.value - 0.1).abs() < 0.005, "{hedges:?}");
 }
 
-/// The slice with the fault is six days long and takes most of the work. That must not leave the
-/// windows of the other days without operations.
+/// The six-day slice containing the fault uses most of the sample budget. The windows for the rest
+/// of the year must still get some operations.
 #[test]
 #[ignore = "slow"]
 fn fault_does_not_starve_other_windows() {
@@ -199,7 +204,7 @@ fn fault_does_not_starve_other_windows() {
         fault.down = { what.replica-down.namespaces = ['kv'], start = '200d', for = '10s' }";
     let reads = run(&scenario("365d", rest)).read("throughput", "rate");
 
-    // There are about 10,000 simulated reads, so 5% are five standard errors.
+    // With about 10,000 simulated reads, 5% is five standard errors.
     assert!((reads.value / 10_000.0 - 1.0).abs() < 0.05, "{reads:?}");
 }
 

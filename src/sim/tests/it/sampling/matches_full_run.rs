@@ -1,5 +1,7 @@
-//! Samples beside full runs: every metric of the summary agrees, in 30 scenarios that are sampled
-//! with a tenth of their work. The scenarios are in `beside_full.toml`.
+//! Detects sampling bias by running 30 scenarios both in full and sampled at 10%, then comparing
+//! their summary metrics.
+//!
+//! The scenarios are in `beside_full.toml`.
 
 use std::fmt;
 use std::ops::RangeInclusive;
@@ -16,20 +18,24 @@ use edgelag_test_support::lab::{RESOLUTION, load_with};
 use edgelag_test_support::repository;
 
 const FULL_TRIALS: u32 = 6;
-/// Sampled trials are cheap, and a bias shows only against a narrow interval.
+/// Detecting bias takes a narrow confidence interval, and sampled trials are cheap, so we run more
+/// of them.
 const SAMPLED_TRIALS: u32 = 20;
-/// The size of a sample, as a share of all operations, unless the scenario sets it.
+/// Fraction of operations to sample when the scenario doesn't set a sample size.
 const SAMPLE_FRACTION: f64 = 0.1;
-/// A plan adds up to half of its size to the coarsest sample, for the rarely used keys.
+/// Maximum ratio of planned to requested sample size. To cover cold keys, the planner adds up to
+/// half the requested size to the coarsest sample.
 const MAX_SIZE_RATIO: f64 = 1.5;
-/// A difference of this many joint margins is no chance: it has over five standard errors.
+/// Largest difference we attribute to noise, in combined margins of error (just over five standard
+/// errors).
 const MAX_DISTANCE: f64 = 2.5;
-/// About this many metrics miss together, such as the hits of a run, of a phase and of a location.
+/// Approximate number of metrics that miss their intervals together, such as the overall,
+/// per-phase, and per-location hit ratios.
 const CORRELATED_METRICS: f64 = 3.0;
-/// A maximum that is not shown as "at least" may be too low by this share.
+/// Relative underestimate allowed for a maximum that isn't reported as a lower bound.
 const MAXIMUM_TOLERANCE: f64 = 0.2;
 
-/// One metric of one scenario.
+/// One metric's values from a full run and a sampled run of the same scenario.
 struct MetricPair {
     name: String,
     full: MetricValue,
@@ -37,9 +43,12 @@ struct MetricPair {
 }
 
 impl MetricPair {
-    /// The difference, in units of the margin of its joint 95% interval. Intervals need not be
-    /// symmetric, so each contributes the side that faces the other (G. Y. Zou, A. Donner,
-    /// Construction of confidence limits about effect measures, Statistics in Medicine 27, 2008).
+    /// Returns the difference between the two values, divided by their combined 95% margin of
+    /// error.
+    ///
+    /// The intervals can be asymmetric, so this uses the MOVER method, which combines the two sides
+    /// that face each other (G. Y. Zou, A. Donner, "Construction of confidence limits about effect
+    /// measures," Statistics in Medicine 27, 2008).
     fn distance(&self) -> f64 {
         let mut values = [&self.full, &self.sampled];
         values.sort_by(|a, b| a.value().total_cmp(&b.value()));
@@ -66,7 +75,8 @@ impl fmt::Display for MetricPair {
     }
 }
 
-/// What the summary claims about the true value: an interval, or for a maximum what it leaves open.
+/// Returns the metric's confidence interval, or a one-sided tolerance band for a maximum that has
+/// no interval.
 fn plausible_range(value: &MetricValue) -> RangeInclusive<f64> {
     match value.estimate.interval {
         Some((low, high)) => low..=high,
@@ -74,7 +84,8 @@ fn plausible_range(value: &MetricValue) -> RangeInclusive<f64> {
     }
 }
 
-/// Each metric for the whole run, for each phase, and for the last location of the first clients.
+/// Returns labeled selectors for each metric: overall, per incident phase, and at the first client
+/// group's last location.
 fn selectors(case: &Case) -> Vec<(String, MetricSelector)> {
     let last = case.client_groups[0]
         .at
@@ -125,7 +136,8 @@ fn selectors(case: &Case) -> Vec<(String, MetricSelector)> {
     all
 }
 
-/// What a sample does not reduce, of `"keys"`, `"time"` and `"reads"`.
+/// Returns the dimensions (`"keys"`, `"time"`, or `"reads"`) that the plan reduces by less than
+/// half.
 fn unsampled_dimensions(plan: &SamplingPlan, case: &Case) -> Vec<&'static str> {
     let samples_keys = plan
         .items
@@ -165,11 +177,11 @@ fn run_and_summarize(case: &Case) -> Summary {
     }
 }
 
-/// The comparisons of a group of scenarios.
+/// Accumulated comparison results for one scenario group.
 #[derive(Default)]
 struct Findings {
     pairs: Vec<MetricPair>,
-    /// What no chance explains.
+    /// Discrepancies that sampling noise can't explain.
     failures: Vec<String>,
 }
 
@@ -228,7 +240,8 @@ impl Findings {
         sampled: Result<MetricValue, MissingReason>,
     ) {
         match (full, sampled) {
-            // Equal constants, such as no failures, would only make the misses look fewer.
+            // Skip identical values, such as a zero error rate, since they would dilute the miss
+            // rate.
             (Ok(full), Ok(sampled)) if full.value() == sampled.value() => {}
             (Ok(full), Ok(sampled)) => self.pairs.push(MetricPair {
                 name,
@@ -246,8 +259,11 @@ impl Findings {
     }
 }
 
-/// Of n joint 95% intervals, 0.05 n miss by chance, with the binomial variance 0.0475 n times the
-/// number that miss together. Three standard deviations more are allowed, and no gross miss.
+/// Asserts that sampled and full runs agree across the scenarios in `group`.
+///
+/// With n comparisons at 95% confidence, we expect 0.05 n misses. The variance is the binomial
+/// 0.0475 n, inflated by `CORRELATED_METRICS`. The miss count may exceed its mean by three standard
+/// deviations, but no pair may exceed `MAX_DISTANCE`.
 fn assert_group_agrees(group: &str) {
     let path = repository::root().join("src/sim/tests/it/sampling/beside_full.toml");
     let text = std::fs::read_to_string(path).expect("it is there");

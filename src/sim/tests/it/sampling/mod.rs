@@ -1,4 +1,5 @@
-//! Weighted samples of large traffic: beside full runs, beside formulas, and what they reject.
+//! Checks weighted sampling against full runs and closed-form results, and tests which scenarios it
+//! rejects.
 
 mod couplings;
 mod long_effects;

@@ -1,4 +1,5 @@
-//! The plans of samples: when there is one, what it costs, and that it leaves nothing out.
+//! Tests the sampling planner: which cases it samples, how much work a plan takes, and whether the
+//! plan covers all keys and times.
 
 use indoc::indoc;
 
@@ -6,7 +7,7 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Band, Case, SamplingPlan};
 use edgelag_test_support::lab::{load, load_with, run, try_load};
 
-/// A million operations a second over 300 locations and 100 million keys, for a day.
+/// A planet-scale scenario: one day at a million ops/s, with 300 locations and 100 million keys.
 const PLANET: &str = r#"
 trials = 5
 duration = "24h"
@@ -38,8 +39,9 @@ fn sampling_plan(case: &Case) -> &SamplingPlan {
     case.sample.as_deref().expect("the case is sampled")
 }
 
-/// The renewal formulas of a TTL cache (Jung, Berger, Balakrishnan, INFOCOM 2003), summed over all
-/// ranks by an independent script, give 49.5% hits and 28.6% stale reads.
+/// The expected values (49.5% hits, 28.6% stale reads) come from an independent script that sums
+/// the TTL cache renewal formulas over all key ranks (Jung, Berger, and Balakrishnan, INFOCOM
+/// 2003).
 #[test]
 #[ignore = "slow: five trials of a million operations"]
 fn planet_scale_matches_renewal_formulas() {
@@ -79,7 +81,8 @@ fn samples_only_long_trials_by_default() {
     assert!(!is_sampled(&[uncached, "duration=11s", "sample=20000000"]));
 }
 
-/// Otherwise `limits.operations` would let endless runs pass.
+/// The work estimate must include operations that can't be sampled, or `limits.operations` would
+/// admit runs that never finish.
 #[test]
 fn work_estimate_includes_unsampled_operations() {
     let ticks = indoc! {r#"
@@ -115,8 +118,8 @@ fn rejects_tiny_sample() {
     );
 }
 
-/// Each rank and each instant must belong to exactly one stratum or period, or the weights would
-/// not add up to the whole.
+/// Weights only sum to the correct total if the strata partition the key ranks and the periods
+/// partition the trial.
 #[test]
 fn strata_and_periods_have_no_gaps_or_overlaps() {
     for setting in [

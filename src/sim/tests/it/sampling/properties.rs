@@ -1,4 +1,4 @@
-//! Properties of samples, over random scenarios.
+//! Property tests for sampling, run on randomly generated scenarios.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{NamespaceCounters, TrialResult};
 use edgelag_test_support::generator::Scenarios;
 
-/// The counts from which the summary's metrics are derived.
+/// Returns the labeled totals that the summary metrics are computed from.
 fn totals(counters: &NamespaceCounters) -> [(&'static str, f64); 10] {
     let reads = counters.all.op(OpKind::Read);
     let failed: u64 = reads.failed.iter().sum();
@@ -24,7 +24,7 @@ fn totals(counters: &NamespaceCounters) -> [(&'static str, f64); 10] {
     ]
 }
 
-/// The values of each count in all trials.
+/// Collects each total's per-trial values for the first namespace.
 fn totals_by_name(trials: &[TrialResult]) -> BTreeMap<&'static str, Vec<f64>> {
     let mut values: BTreeMap<_, Vec<f64>> = BTreeMap::new();
     for trial in trials {
@@ -35,7 +35,7 @@ fn totals_by_name(trials: &[TrialResult]) -> BTreeMap<&'static str, Vec<f64>> {
     values
 }
 
-/// The mean of some values, with its variance.
+/// A sample mean and its variance (the squared standard error).
 struct Mean {
     value: f64,
     variance: f64,
@@ -55,8 +55,10 @@ impl Mean {
     }
 }
 
-/// Weighted counts have the expectation of full counts. About 100 means are compared; with 15
-/// degrees of freedom, chance exceeds 5.5 standard errors in one of 16,000.
+/// Checks that weighted counts are unbiased estimators of full counts.
+///
+/// The test compares about 100 means. At 15 degrees of freedom, a tolerance of 5.5 standard errors
+/// gives each a false positive rate of 1 in 16,000.
 #[test]
 #[ignore = "slow: full runs of many scenarios"]
 fn before_release_weighted_counts_are_unbiased() {
@@ -76,7 +78,7 @@ fn before_release_weighted_counts_are_unbiased() {
             let expected = Mean::new(&full_totals);
             let actual = Mean::new(&sampled_totals[name]);
 
-            // The mean of a rare event is far from normal.
+            // The normal approximation doesn't hold for rare events.
             if expected.nonzero_fraction < 0.75 || expected.value < 200.0 {
                 continue;
             }

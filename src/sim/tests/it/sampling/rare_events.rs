@@ -1,4 +1,5 @@
-//! A sample has enough of the rare events that decide a result, and gives them their true weights.
+//! Tests importance sampling. When rare events drive a result, a sample must include enough of them
+//! and weight them correctly.
 
 use edgelag_experiment::Scope;
 use edgelag_model::case::{MetricName, Stat};
@@ -9,7 +10,7 @@ const DAY: f64 = 86_400.0;
 const TTL: f64 = 60.0;
 const READS: f64 = 5_000.0;
 
-/// Equally popular keys in one cache, without network delays.
+/// Builds a scenario with one cache, uniform key popularity, and no network delay.
 fn cached_scenario(keys: u32, writes_per_day: f64, rest: &str) -> String {
     format!(
         "trials = 40
@@ -24,14 +25,17 @@ fn cached_scenario(keys: u32, writes_per_day: f64, rest: &str) -> String {
     )
 }
 
-/// The mean of the lesser of `time` and an exponential time with the rate `hazard`.
+/// Returns the restricted mean survival time, E[min(X, `time`)], where X is exponential with rate
+/// `hazard`.
 fn mean_survival(hazard: f64, time: f64) -> f64 {
     -(-hazard * time).exp_m1() / hazard
 }
 
-/// An entry lives until its TTL or the first purge that arrives, and is stale after the first
-/// write. The share of stale reads follows by renewal-reward, from fill to fill. The rates are of
-/// one key.
+/// Returns the expected stale read fraction, given per-key read and write rates and the purge loss
+/// probability.
+///
+/// This applies the renewal-reward theorem, with one cycle per cache fill. An entry goes stale at
+/// the first write and stays cached until it expires or a purge arrives.
 fn stale_rate(reads: f64, writes: f64, loss: f64) -> f64 {
     let lifetime = if loss == 1.0 {
         TTL
@@ -41,7 +45,8 @@ fn stale_rate(reads: f64, writes: f64, loss: f64) -> f64 {
     reads * (lifetime - mean_survival(writes, TTL)) / (1.0 + reads * lifetime)
 }
 
-/// Asserts agreement within twice the margin, which must itself be at most this share of the value.
+/// Asserts that `estimate` is within two margins of error of `expected`, and that the margin is at
+/// most `precision * expected`.
 #[track_caller]
 fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64, precision: f64) {
     let (low, high) = estimate.interval.expect("several trials have an interval");
@@ -59,7 +64,7 @@ fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64, precisi
     assert!(margin <= precision * expected, "{comparison}");
 }
 
-/// If windows were left to chance, a trial would have a write in about one of three.
+/// With randomly placed windows, only about one trial in three would contain a write.
 #[test]
 #[ignore = "slow"]
 fn rare_writes_cause_stale_reads_without_bias() {
@@ -90,7 +95,7 @@ fn rare_writes_cause_stale_reads_without_bias() {
     }
 }
 
-/// After each write, the entry is stale for the rest of its TTL, which is half of it on average.
+/// Each write leaves the cache entry stale until it expires, on average half a TTL later.
 #[test]
 #[ignore = "slow"]
 fn rare_periodic_writes_cause_stale_reads_without_bias() {
@@ -110,8 +115,8 @@ fn rare_periodic_writes_cause_stale_reads_without_bias() {
     }
 }
 
-/// Reads and writes both follow 1 + a sin t, so they meet 1 + a² / 2 times as often as at their
-/// means.
+/// Read and write rates both vary as 1 + a sin t. That correlation raises the stale read rate by a
+/// factor of 1 + a² / 2 over constant traffic.
 #[test]
 #[ignore = "slow"]
 fn rare_writes_follow_daily_cycle() {
@@ -147,8 +152,8 @@ fn rare_purge_loss_causes_stale_reads() {
     }
 }
 
-/// A visit fails if its page was replaced more than 6 s ago, which happens in the last 54 s of an
-/// entry.
+/// A visit fails if it gets a page that was replaced over 6 s ago. That's only possible during the
+/// last 54 s of the 60 s TTL.
 #[test]
 #[ignore = "slow"]
 fn rare_deployments_break_some_visits() {
@@ -174,8 +179,8 @@ fn rare_deployments_break_some_visits() {
     }
 }
 
-/// A failover loses the writes of the last 100 ms, which are 10 on average. Reads change nothing
-/// about that, although the sample has ever fewer of the keys.
+/// The failover loses the last 100 ms of writes, or 10 on average. Higher read rates shrink the key
+/// sample but must not change that count.
 #[test]
 #[ignore = "slow"]
 fn read_traffic_does_not_hide_lost_writes() {

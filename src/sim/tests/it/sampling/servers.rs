@@ -1,4 +1,5 @@
-//! Servers, links and quotas get the full load of a sampled trial.
+//! Checks that servers, links, and quotas see the full load even when a trial simulates only a
+//! sample of it.
 
 use indoc::{formatdoc, indoc};
 
@@ -7,8 +8,8 @@ use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab::{CaseResult, load, load_with, run};
 
-/// A million reads a second for ten minutes, at one replica without a cache. `rest` continues the
-/// table of the namespace.
+/// Builds a ten-minute scenario that sends a million reads/s to one uncached replica. `rest` is
+/// appended to the namespace table.
 fn million_reads(rest: &str) -> String {
     format!(
         r#"
@@ -34,7 +35,7 @@ fn million_reads(rest: &str) -> String {
     )
 }
 
-/// The same with servers whose exponential service times have this mean.
+/// Extends `million_reads` with a pool of servers that have exponential service times.
 fn with_servers(servers: u32, mean: &str, rest: &str) -> String {
     million_reads(&formatdoc! {"
         [site.store]
@@ -44,13 +45,14 @@ fn with_servers(servers: u32, mean: &str, rest: &str) -> String {
         {rest}"})
 }
 
-/// Half the length of the 95% interval.
+/// Returns the margin of error: the wider side of the 95% confidence interval.
 fn margin(estimate: IntervalEstimate) -> f64 {
     let (low, high) = estimate.interval.expect("several trials have an interval");
     (high - estimate.value).max(estimate.value - low)
 }
 
-/// Asserts agreement within twice the margin, which must itself be at most this share of the value.
+/// Asserts that `estimate` is within two margins of error of `expected`, and that the margin is at
+/// most `precision * expected`.
 #[track_caller]
 fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64, precision: f64) {
     let margin = margin(estimate);
@@ -66,7 +68,8 @@ fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64, precisi
     assert!(margin <= precision * expected, "{comparison}");
 }
 
-/// Erlang B: the share of requests that find all servers busy, without a queue.
+/// Returns the Erlang B blocking probability: the fraction of requests that find every server busy
+/// in a system with no queue.
 fn erlang_b(servers: u32, offered_load: f64) -> f64 {
     let mut blocked = 1.0;
     for server in 1..=servers {
@@ -75,10 +78,12 @@ fn erlang_b(servers: u32, offered_load: f64) -> f64 {
     blocked
 }
 
-/// In M/M/c with the load ρ, the share C = B / (1 − ρ (1 − B)) waits, for C S / (c (1 − ρ)) on
-/// average. By Little's law a million times as many requests wait.
+/// In an M/M/c queue with utilization ρ, Erlang B value B, and mean service time S, a request waits
+/// with probability C = B / (1 − ρ (1 − B)). The mean wait is C S / (c (1 − ρ)). By Little's law,
+/// the mean queue length is that wait times a million reads/s.
 ///
-/// Intervals include the error of the estimated load, so 95% load needs a sample of the default size.
+/// Confidence intervals include the error in the load estimate, so 95% utilization needs a larger
+/// sample.
 #[test]
 #[ignore = "slow"]
 fn waits_follow_erlang_c() {
@@ -94,7 +99,7 @@ fn waits_follow_erlang_c() {
         let site = |metric, stat| result.site("FRA", metric, stat);
         assert_agrees("utilization", site("utilization", "rate"), load, 0.01);
 
-        // Histograms count less than 512 ns as no wait. Those who wait do so exponentially.
+        // Histograms round waits under 512 ns to zero. Nonzero waits are exponentially distributed.
         let beyond_512ns = wait_probability * (-512e-9 * wait_probability / wait).exp();
         assert_agrees("waiting", result.queued_fraction("FRA"), beyond_512ns, 0.2);
         assert_agrees("wait", site("queue_wait", "mean"), wait, 0.3);
@@ -102,7 +107,7 @@ fn waits_follow_erlang_c() {
     }
 }
 
-/// A million servers never queue. A million reads of 1 ms keep 1,000 busy.
+/// A million reads/s at 1 ms each occupy 1,000 of the million servers, so no request queues.
 #[test]
 fn ample_servers_count_all_work() {
     let result = run(&with_servers(1_000_000, "1ms", ""));
@@ -116,8 +121,8 @@ fn ample_servers_count_all_work() {
     assert!(result.site("FRA", "queue_wait", "mean").value == 0.0);
 }
 
-/// A permanent fault is a steady state. It doubles the load to 0.8, at which a request to M/M/1
-/// waits for four service times.
+/// A permanent fault counts as steady state. This one doubles utilization to 0.8, where the mean
+/// M/M/1 wait is four service times.
 #[test]
 #[ignore = "slow"]
 fn permanent_slowdown_is_steady_state() {
@@ -131,8 +136,8 @@ fn permanent_slowdown_is_steady_state() {
     );
 }
 
-/// A value of 1,000 bytes takes 0.8 µs at 10 Gbit/s. In M/D/1 at the load 0.8 it waits for twice
-/// that time (Pollaczek and Khinchine).
+/// Sending 1,000 bytes at 10 Gbit/s takes 0.8 µs. By the Pollaczek-Khinchine formula, M/D/1
+/// queueing at 80% utilization adds twice that.
 #[test]
 #[ignore = "slow"]
 fn link_is_single_server_queue() {
@@ -161,7 +166,8 @@ fn waits_match_across_execution_modes_and_recording() {
     assert!(recorded.to_bytes() == sequential.to_bytes());
 }
 
-/// 3,000 reads and 200 writes a second at one replica, sampled with these further settings.
+/// Runs a sampled trial and returns the queue that sampling couldn't model, if any. `settings`
+/// override a baseline of 3,000 reads/s and 200 writes/s on one replica.
 fn unmodeled_queue(settings: &[&str]) -> Option<UnmodeledQueue> {
     let text = indoc! {"
         trials = 2
@@ -224,7 +230,7 @@ fn busy_queues_need_independent_arrivals() {
     }
 }
 
-/// With 0.35 ms per request, the replicas are 77% busy, or 112% if every read is hedged.
+/// At 0.35 ms per request, replica utilization is 77%. Hedging every read would push it to 112%.
 #[test]
 #[ignore = "slow"]
 fn hedges_must_fit_spare_capacity() {
@@ -240,7 +246,8 @@ fn hedges_must_fit_spare_capacity() {
     }
 }
 
-/// Each of these once passed a threshold on latency that a full run fails, or the reverse.
+/// Regression test: in each bursty case, sampled and full runs used to reach opposite verdicts on a
+/// latency threshold.
 #[test]
 #[ignore = "slow"]
 fn detects_cache_and_link_bursts() {
@@ -275,7 +282,7 @@ fn detects_cache_and_link_bursts() {
     assert_eq!(link.reason, "with writes that go to several replicas");
 }
 
-/// A quota rejects all that exceeds its limit, but only after its first burst.
+/// A quota only starts rejecting excess traffic once its initial burst allowance runs out.
 #[test]
 #[ignore = "slow"]
 fn run_outlasts_quota_burst_allowance() {
@@ -286,7 +293,7 @@ fn run_outlasts_quota_burst_allowance() {
     assert_agrees("failed", run(text).read("error_rate", "rate"), 0.2, 0.05);
 }
 
-/// Each pull brings 1,000 writes at once.
+/// Pulling every 5 s at 200 writes/s delivers bursts of 1,000 writes.
 #[test]
 #[ignore = "slow"]
 fn quiet_queues_need_burst_headroom() {
@@ -299,7 +306,8 @@ fn quiet_queues_need_burst_headroom() {
     );
 }
 
-/// The hottest of 100,000 keys has 1 / H = 8% of the reads, which is 250 a second.
+/// With 100,000 Zipf-distributed keys, the hottest gets 1 / H = 8% of reads, or 250/s (H is the
+/// harmonic number).
 #[test]
 #[ignore = "slow"]
 fn quota_needs_headroom_for_hottest_partition() {
@@ -315,8 +323,8 @@ fn quota_needs_headroom_for_hottest_partition() {
     );
 }
 
-/// Retries at once meet the same full queue, and M/M/1/10 at a load of 0.8 rejects
-/// 0.2 × 0.8¹⁰ / (1 − 0.8¹¹) of the requests. A sample once let all retries succeed.
+/// An immediate retry finds the queue still full, so the error rate is the M/M/1/10 blocking
+/// probability at load 0.8: 0.2 × 0.8¹⁰ / (1 − 0.8¹¹). Sampling used to let every retry succeed.
 #[test]
 #[ignore = "slow"]
 fn unmodeled_queue_disables_sampling() {
@@ -336,7 +344,8 @@ fn unmodeled_queue_disables_sampling() {
     );
 }
 
-/// 4,000 reads a second through two caches with a TTL of 5 s, whose misses keep the origin busy.
+/// Runs 4,000 reads/s through two caches with a 5 s TTL. Cache misses keep the origin heavily
+/// loaded.
 fn run_busy_origin(sample: &str) -> CaseResult {
     run(&format!(
         r#"
@@ -368,7 +377,7 @@ fn run_busy_origin(sample: &str) -> CaseResult {
     ))
 }
 
-/// Asserts that a metric of a sample lies within twice the joint margin of that of a full run.
+/// Asserts that the two estimates differ by at most twice their combined margin of error.
 #[track_caller]
 fn assert_alike(label: &str, sampled: IntervalEstimate, full: IntervalEstimate) {
     let joint = margin(sampled).hypot(margin(full));
@@ -406,7 +415,8 @@ fn busy_origin_matches_full_run() {
     }
 }
 
-/// Caches that share an expiry time fetch in small bursts, which the sample's interval must cover.
+/// Synchronized cache expiry causes small fetch bursts. The sampled confidence interval must
+/// account for them.
 #[test]
 #[ignore = "slow"]
 fn synchronized_expiry_matches_full_run() {

@@ -1,5 +1,5 @@
-//! Every count takes the weight of what it counts, and timelines show a window as its whole
-//! period.
+//! Checks that every counter applies sampling weights, and that timelines spread a sampled window
+//! over the period it represents.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -18,18 +18,18 @@ use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::lab::{load, rows, trial, try_load};
 
-/// The first trial, if all its keys have this weight; `None` if it takes too long.
+/// Runs the first trial with `weight` on every key and clears the fields that don't scale with it.
+/// Returns `None` if the trial runs too long or exceeds a limit.
 fn weighted_trial(case: &Case, weight: u64) -> Option<TrialResult> {
     let reports = AtomicU32::new(0);
     let within_budget = |_| reports.fetch_add(1, Ordering::Relaxed) < 20;
     let mut result = run_with_weight(case, 0, weight, &within_budget).ok()?;
 
-    // These describe the simulation, not the traffic.
+    // The event count and fingerprint measure the simulator itself, so they aren't weighted.
     result.events = 0;
     result.fingerprint = 0;
 
-    // Observers choose what they look at, and have properties of their own. So do servers and
-    // links.
+    // Observers do their own sampling. They're tested separately, as are stations and links.
     result.stations.clear();
     result.egress.clear();
 
@@ -73,7 +73,8 @@ fn weighted_trial(case: &Case, weight: u64) -> Option<TrialResult> {
     Some(result)
 }
 
-/// Removes the tallies that only observers had filled. An empty tally equals its double.
+/// Drops counters left empty after clearing observer data. Counters are empty if merging them with
+/// themselves changes nothing.
 fn remove_empty<T: Merge + Clone + std::fmt::Debug>(slots: &mut [Option<Box<T>>]) {
     for slot in slots {
         slot.take_if(|counters| {
@@ -101,7 +102,8 @@ fn assert_same(actual: &TrialResult, expected: &TrialResult, label: &str) {
     panic!("{label}: {diffs:#?}");
 }
 
-/// Compares the weights 3 and 0 with the weight 1. Adds the rare counts that it finds to `seen`.
+/// Asserts that weight 3 triples every count and weight 0 contributes nothing. Records the names of
+/// nonzero rare counters in `seen`. Skips cases that run too long.
 fn assert_counts_scale_with_weight(case: &Case, seen: &mut BTreeSet<&'static str>) {
     let runs = [1, 3, 0].map(|weight| weighted_trial(case, weight));
     let [Some(once), Some(thrice), Some(never)] = runs else {
@@ -126,7 +128,8 @@ fn assert_counts_scale_with_weight(case: &Case, seen: &mut BTreeSet<&'static str
     }
 }
 
-/// A sum does not show these.
+/// Asserts that no maxima or disruptions were recorded. Comparing merged totals wouldn't catch
+/// them.
 fn assert_no_maxima(counters: &NamespaceCounters) {
     for kind in OpKind::ALL {
         assert_eq!(counters.all.op(kind).latency.max(), None);
@@ -146,7 +149,7 @@ fn assert_no_maxima(counters: &NamespaceCounters) {
     }
 }
 
-/// Counts that few scenarios have, and whether this trial has them.
+/// Lists the counters that few scenarios exercise, each with whether `trial` exercised it.
 fn rare_counts(trial: &TrialResult) -> [(&'static str, bool); 15] {
     let kv = &trial.namespaces[0];
     let reads = kv.all.op(OpKind::Read);
@@ -180,7 +183,8 @@ fn rare_counts(trial: &TrialResult) -> [(&'static str, bool); 15] {
 
 const ALL_METRICS: &str = include_str!("all_metrics.toml");
 
-/// Isolated writes can't be combined with the faults in [`ALL_METRICS`]. They have no weights.
+/// Covers isolated writes, which are unweighted and incompatible with the faults in
+/// [`ALL_METRICS`].
 const ISOLATED_WRITES: &str = r#"
     trials = 1
     duration = "10s"
@@ -216,7 +220,7 @@ fn every_metric_has_nonzero_row() {
     );
 }
 
-/// The quick version of [`weight_scales_every_count`].
+/// Runs the check in [`weight_scales_every_count`] on one fixed scenario, for speed.
 #[test]
 fn weight_scales_all_metrics() {
     let mut seen = BTreeSet::new();
@@ -228,8 +232,8 @@ fn all_settings() -> Scenarios {
     Scenarios::all_settings().sometimes(Feature::Flows, 30)
 }
 
-/// By the definition of a weight, a trial whose keys all have the weight 3 has the counts of three
-/// equal trials, and one with the weight 0 has none. Any count that ignores its weight breaks this.
+/// Catches counters that ignore weights. By definition, giving every key weight 3 must match three
+/// identical trials, and weight 0 must count nothing.
 #[test]
 #[ignore = "slow"]
 fn weight_scales_every_count() {
@@ -239,7 +243,7 @@ fn weight_scales_every_count() {
     });
 }
 
-/// As [`weight_scales_every_count`], with enough scenarios for all that is rare.
+/// Repeats [`weight_scales_every_count`] with enough scenarios to exercise every rare counter.
 #[test]
 #[ignore = "slow"]
 fn before_release_weight_scales_rare_counts() {
@@ -256,7 +260,7 @@ fn before_release_weight_scales_rare_counts() {
     assert!(names.is_empty(), "no scenario has {names:?}");
 }
 
-/// One key of 100 bytes without a cache, read 100,000 times a second for a minute.
+/// One minute of 100,000 reads/s on a single uncached 100-byte key.
 const HOT_KEY: &str = r#"
     trials = 1
     duration = "60s"
@@ -276,8 +280,8 @@ const HOT_KEY: &str = r#"
     mix = { read = 1 }
 "#;
 
-/// Within four standard errors of a Poisson count from which 2,000 arrivals were simulated. The
-/// samples here have more.
+/// Asserts that `actual` is within four standard errors of `expected`, assuming 2,000 simulated
+/// Poisson arrivals. Every caller simulates more than that.
 #[track_caller]
 fn assert_near(label: &str, actual: u64, expected: f64) {
     let relative_error = actual as f64 / expected - 1.0;
@@ -287,7 +291,7 @@ fn assert_near(label: &str, actual: u64, expected: f64) {
     );
 }
 
-/// Without a cache, each of the 6 million reads is one request to the replicas, and one value.
+/// With no cache, each of the 6 million reads sends one origin request and transfers one value.
 #[test]
 fn thinned_read_weights_origin_requests() {
     let scenario = load(HOT_KEY);
@@ -305,8 +309,7 @@ fn thinned_read_weights_origin_requests() {
     }
 }
 
-/// If the store always fails, each of the 6 million reads is retried twice, and sends three
-/// requests.
+/// The store fails every request, so each of the 6 million reads makes one attempt and two retries.
 #[test]
 fn retries_inherit_thinned_read_weight() {
     let result = trial(&formatdoc! {"
@@ -319,14 +322,14 @@ fn retries_inherit_thinned_read_weight() {
     let all = &result.namespaces[0].all;
     let reads = all.op(OpKind::Read);
 
-    // The fault ends with the trial, and so do the failures of the last 0.1 s.
+    // The fault ends when the trial does, so reads from the last 0.1 s can succeed.
     let failed = reads.failed[Failure::StoreError as usize];
     assert_near("failures", failed, 6e6);
     assert_near("retries", reads.retries, 12e6);
     assert_eq!(all.origin_requests, reads.started() + reads.retries);
 }
 
-/// Ten hours of steady traffic, of which a trial measures a short window.
+/// Ten hours of steady traffic, sampled as one short window.
 const STEADY: &str = r#"
     trials = 1
     duration = "10h"
@@ -356,8 +359,8 @@ fn assert_evenly_spread(label: &str, slices: &[u64], total: u64) {
     }
 }
 
-/// Each slice of steady traffic has a sixtieth of all counts, and the shares and percentiles of the
-/// whole. Without a warm-up, the slices add up to the totals.
+/// Under steady traffic, each timeline slice gets 1/60 of every count and matches the overall
+/// ratios and percentiles. There's no warmup, so the slices sum to the totals.
 #[test]
 fn window_spreads_evenly_over_period() {
     let scenario = load(STEADY);
@@ -392,7 +395,7 @@ fn window_spreads_evenly_over_period() {
         .collect();
     assert_evenly_spread("writes", &writes, kv.all.op(OpKind::Write).started());
 
-    // The histograms of slices resolve 1%.
+    // Slice histograms have 1% resolution.
     let p99 = reads.latency.quantile(0.99).expect("there are reads");
     let mut total_latency = 0;
     for (slice, reads) in kv.timeline.iter().zip(&kv.all.timeline) {
@@ -406,14 +409,15 @@ fn window_spreads_evenly_over_period() {
     assert_eq!(total_latency, reads.latency.sum());
 }
 
-/// [`HOT_KEY`] with 10,000 million reads a second.
+/// Scales [`HOT_KEY`] up to 10 billion reads/s for `duration`.
 fn huge_traffic(duration: &str) -> String {
     HOT_KEY
         .replace("100000/s", "10000000000/s")
         .replace("60s", duration)
 }
 
-/// 10,000 million reads a second for a day are 8.64e14. A journal accepts such counts.
+/// A day at 10 billion reads/s is 8.64e14 reads. The result must still pass the journal's
+/// compatibility check.
 #[test]
 fn counters_hold_quadrillion_operations() {
     let text = huge_traffic("24h");
@@ -427,8 +431,8 @@ fn counters_hold_quadrillion_operations() {
     assert!(result.is_compatible_with(&result, 0));
 }
 
-/// A peak leaves no time out, so the plan would let a read stand for 2e12, which exceeds 32 bits.
-/// Each read keeps a server busy for 1 ns.
+/// The peak rules out time sampling, so the planned weight per read would be 2e12, which overflows
+/// 32 bits. Each read takes 1 ns to serve, so busy nanoseconds should match the read count.
 #[test]
 fn server_load_survives_huge_weights() {
     let huge = huge_traffic("24h").replace("20_000", "1_000");

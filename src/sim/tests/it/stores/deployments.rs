@@ -1,10 +1,11 @@
-//! Setups from public reports about real deployments. Each test derives the value that it expects.
+//! Reproduces configurations from public reports on production deployments. Each test derives its
+//! own expected value.
 
 use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::lab;
 use edgelag_test_support::lab::{CaseResult, agrees_within, rows, run, try_load};
 
-/// Five locations 1 ms apart. `rest` continues the table of the namespace.
+/// Builds a scenario with five locations and a 1 ms RTT. `rest` is appended to the namespace table.
 fn scenario(duration: &str, rest: &str) -> String {
     format!(
         "trials = 20\nduration = '{duration}'\nnetwork.rtt.constant = '1ms'\n\
@@ -17,7 +18,7 @@ fn stale_rate(result: &CaseResult) -> IntervalEstimate {
     result.read("stale_rate", "rate")
 }
 
-/// The first overall value of a metric.
+/// Runs the scenario and returns the first estimate for `metric` that isn't specific to a location.
 #[track_caller]
 fn measure(text: &str, metric: &str) -> IntervalEstimate {
     let rows = rows(text);
@@ -32,7 +33,8 @@ fn assert_close(actual: IntervalEstimate, expected: f64) {
     agrees_within(0.1, "value", actual, expected, 0.01 * expected);
 }
 
-/// A key is written once a second, and `c` needs 0.5 s to store that: 1 − e^(−0.5) are stale.
+/// Each key gets one write per second, which `c` takes 0.5 s to persist. The stale read rate is
+/// therefore 1 − e^(−0.5).
 #[test]
 fn slow_follower_disk_causes_stale_reads() {
     for options in [
@@ -58,7 +60,8 @@ fn slow_follower_disk_causes_stale_reads() {
     }
 }
 
-/// Each of 50 writes a second takes 8 ms, exactly once: also by gossip, and after an outage.
+/// The replica must apply each write exactly once, even with gossip or after an outage. At 50
+/// writes/s and 8 ms each, utilization is 40%.
 #[test]
 fn replica_load_counts_each_write_once() {
     let outage = "[fault]\nf = { what.replica-down.at = 'd', start = '5s', for = '10s' }";
@@ -90,8 +93,8 @@ fn replica_load_counts_each_write_once() {
     }
 }
 
-/// A key is written every 100 s and lags by 30 s, so 1 − e^(−0.3) = 26% are stale while the link
-/// works. Each failure adds little more than a second.
+/// With one write per key every 100 s and a 30 s lag, 1 − e^(−0.3) = 26% of reads are stale on a
+/// healthy link. Each link failure adds just over a second of lag.
 #[test]
 fn flapping_link_does_not_reduce_staleness() {
     for policy in [
@@ -118,7 +121,7 @@ fn flapping_link_does_not_reduce_staleness() {
     }
 }
 
-/// A failover at 60 s loses the writes of the last 30 s, of 100 s in all.
+/// The failover at 60 s loses the preceding 30 s of writes, or 30% of the 100 s trial.
 #[test]
 fn catch_up_does_not_rescue_lagging_writes() {
     let text = scenario(
@@ -135,9 +138,9 @@ fn catch_up_does_not_rescue_lagging_writes() {
     assert_close(measure(&text, "lost_writes"), 0.3);
 }
 
-/// From 30 s on, `b` stores 12.5 writes a second and gets 10, so its backlog of 200 is down to 75
-/// when the primary fails at 80 s. It stores 25 more until its promotion. A restart costs no
-/// progress.
+/// `b` recovers at 30 s with a 200-write backlog. It persists 12.5 writes/s while receiving 10, so
+/// 75 remain when the primary fails at 80 s. It persists another 25 before promotion, so 50 are
+/// lost. Restarting `b` must not undo any progress.
 #[test]
 fn catch_up_progress_survives_restart() {
     let restart = "restart = { what.replica-down.at = 'b', start = '40s', for = '10ms' }";
@@ -162,8 +165,8 @@ fn catch_up_progress_survives_restart() {
     }
 }
 
-/// The empty stand-in responds first to a third of the reads. With R = 2, a home replica has the
-/// value, and with few keys, read repair soon fills the stand-in.
+/// A sloppy quorum's fallback replica starts empty and responds first to a third of reads. With R =
+/// 2, a home replica supplies the value. With few keys, read repair quickly fills the fallback.
 #[test]
 fn fallback_replica_starts_empty() {
     for conflicts in ["arrival", "siblings"] {
@@ -194,8 +197,8 @@ fn fallback_replica_starts_empty() {
     }
 }
 
-/// A new leader is ready within 5 s, but clients learn of it after 30 s. Only the requests of the
-/// last second can wait that long, and a partition loses even those.
+/// Failover finishes within 5 s, but clients take 30 s to detect it. Given the 1 s timeout, only
+/// requests from the last second survive until then. Under a partition, those fail too.
 #[test]
 fn clients_switch_after_detection_time() {
     for policy in ["primary-backup.promote_after = '5s'", "consensus = {}"] {
@@ -222,8 +225,8 @@ fn clients_switch_after_detection_time() {
     }
 }
 
-/// The old primary takes writes for the 20 s of the partition and 10 s more. If it is fenced after
-/// 5 s, it stays so, and only 75 s of writes commit.
+/// The old primary accepts writes during the 20 s partition and the 10 s detection time. If it's
+/// fenced after 5 s, it stays fenced, so only 75 s of writes commit.
 #[test]
 fn split_brain_outlasts_partition_by_detection_time() {
     for (fence, lost) in [("", 0.3), ("fence_after = '5s'", 5.0 / 75.0)] {
@@ -244,8 +247,8 @@ fn split_brain_outlasts_partition_by_detection_time() {
     }
 }
 
-/// Five idle minutes save 1,800 writes, which cover 8.053/s for five more. In the long run, a quota
-/// rejects the excess, 1 − 6/8.053, whatever its period.
+/// Five idle minutes fill the token bucket with 1,800 writes, enough for a five-minute burst at
+/// 8.053/s. Under sustained load, the quota rejects 1 − 6/8.053 of writes regardless of its period.
 #[test]
 fn quota_banks_one_period_of_capacity() {
     let errors = |limit: &str, arrivals: &str| {
@@ -269,7 +272,7 @@ fn quota_banks_one_period_of_capacity() {
     }
 }
 
-/// A full bucket would last for days or months.
+/// If the token bucket started full, it would hide the throttling for days or months.
 #[test]
 fn quota_just_below_load_throttles_excess() {
     for (quota, excess) in [("7150/h", 50.0 / 7200.0), ("4665600/month", 0.1)] {
@@ -287,8 +290,8 @@ fn quota_just_below_load_throttles_excess() {
     }
 }
 
-/// With `b` down, a witness completes the majority for a write, but an arbiter only that for a
-/// leader.
+/// With one data replica down, a majority needs `c`. A witness counts toward the write quorum, but
+/// an arbiter only votes in elections.
 #[test]
 fn arbiter_votes_but_does_not_ack_writes() {
     for (role, errors) in [("witnesses", 0.0), ("arbiters", 1.0)] {
@@ -326,8 +329,8 @@ fn jobs(policy: &str, read: &str) -> String {
     )
 }
 
-/// The lag exceeds 10 ms and a wait of 50 to 200 ms with a probability of
-/// e^(−1/6) × 60 × (e^(−50/60) − e^(−200/60)) / 150 = 13.5%.
+/// A read falls back if the lag exceeds the 10 ms delay plus a backoff of 50 to 200 ms. The
+/// probability is e^(−1/6) × 60 × (e^(−50/60) − e^(−200/60)) / 150 = 13.5%.
 #[test]
 fn read_falls_back_to_primary() {
     let text = jobs(
@@ -339,7 +342,7 @@ fn read_falls_back_to_primary() {
     assert_eq!(measure(&text, "flow_failures").value, 0.0);
 }
 
-/// A write goes to one of two replicas, and their majority is both.
+/// Each write reaches one of two replicas, so half the reads miss it. A quorum read queries both.
 #[test]
 fn read_falls_back_to_quorum() {
     let policy = "quorum = { r = 1, w = 1, writes_to = 'random', reads_to = 'nearest' }";
@@ -372,8 +375,9 @@ fn default_reads_can_be_stale_in_leader_region() {
     }
 }
 
-/// A file is requested 2 s before it arrives, and again after 1, 3 and 7 s. That helps only if no
-/// tier keeps the 404 for so long. Other versions of the file have other names, and change nothing.
+/// Checks negative caching. A client requests a file 2 s before it replicates, then retries 1, 3,
+/// and 7 s later. It succeeds only if every tier has dropped the 404 by then. Other versions have
+/// different file names, so they don't interfere.
 #[test]
 fn versioned_name_hits_negative_cache() {
     for keys in ["{ count = 1_000_000, existing = 0 }", "1"] {
@@ -412,7 +416,7 @@ fn versioned_name_hits_negative_cache() {
     }
 }
 
-/// A key that is read once an hour is cached for T / (T + 1 h) of the time.
+/// With TTL T and one read per hour, a key is cached with probability T / (T + 1 h).
 #[test]
 fn cache_memory_counts_live_entries() {
     for (rules, bytes) in [("ttl = '1h'", 1e6), ("ttl = '20min'", 0.5e6)] {
@@ -430,8 +434,8 @@ fn cache_memory_counts_live_entries() {
     }
 }
 
-/// A key with r reads per second is written once in 60 s + 1/r. Hot keys must not expire together,
-/// which a trial of half an expiry would show.
+/// With cache-aside and r reads/s per key, each key is rewritten every 60 s + 1/r. The 30 s trial
+/// covers half a TTL, so it would expose hot keys expiring in lockstep.
 #[test]
 fn cache_aside_writes_after_each_miss() {
     for (keys, reads, duration) in [(1_000.0, 10.0, "300s"), (200.0, 100.0, "30s")] {
@@ -455,8 +459,8 @@ fn cache_aside_writes_after_each_miss() {
     }
 }
 
-/// A key that is used every 50 s has a value for 60 of 110 s if misses write it, and with a
-/// probability of 1 − e^(−60/50) if each use does.
+/// Each key is accessed every 50 s on average. It holds a value with probability 60/110 if only
+/// misses write it, or 1 − e^(−60/50) if every access does.
 #[test]
 fn expiring_values_consume_storage() {
     let text = |client: &str| {
@@ -482,7 +486,8 @@ fn expiring_values_consume_storage() {
     assert!(error.contains("never expire"), "{error}");
 }
 
-/// The locations are alike, and so are their stale reads, although the writer favors some keys.
+/// Identical locations should see similar stale read rates, even though writes are skewed toward
+/// hot keys.
 #[test]
 fn hot_keys_spread_across_home_locations() {
     let rows = rows(&scenario(

@@ -1,7 +1,7 @@
-//! What a failover costs, and which writes it loses.
+//! Tests downtime and write loss during failover.
 //!
-//! Estimates agree within four standard errors of their 20 trials. Round trips of 1 ms move the
-//! values by less than `SLACK`.
+//! Estimates from 20 trials must be within four standard errors of the expected value. `SLACK`
+//! covers the effect of the 1 ms RTT.
 
 mod properties;
 
@@ -21,7 +21,8 @@ fn lost_write_rate(result: &CaseResult) -> IntervalEstimate {
     result.write("lost_writes", "rate")
 }
 
-/// The primary `a` and its backups, for 100 s. Each of the `writers` writes 20 times a second.
+/// Builds a 100 s primary-backup scenario with `a` as the primary. Each location in `writers` sends
+/// 20 writes/s.
 fn cluster(replicas: &str, policy: &str, writers: &str) -> ScenarioText {
     let policy = format!("primary-backup = {{ primary = 'a', fan_out = 'log', {policy} }}");
     scenario()
@@ -33,7 +34,8 @@ fn cluster(replicas: &str, policy: &str, writers: &str) -> ScenarioText {
         .writers(writers, "20/s")
 }
 
-/// Detected at once, so that a split brain ends with its partition.
+/// Adds a partition that isolates `locations`. Detection is instant, so any split brain ends as
+/// soon as the partition heals.
 fn partition(
     text: ScenarioText,
     locations: &str,
@@ -46,9 +48,9 @@ fn partition(
     text.table(&format!("fault.cut{start_secs}"), &fault)
 }
 
-/// `a` is cut off from 10 s to 70 s, and `b` is promoted at 20 s. `a` acknowledges writes for all
-/// 100 s and `b` for 90 s; those of `a` during the cut are lost: 60/190. How often keys are written
-/// again does not matter. Nor does the number of backups.
+/// `a` is partitioned from 10 s to 70 s, and `b` takes over at 20 s. Writes succeed for 100 s at
+/// `a` and 90 s at `b`. Everything `a` accepts while partitioned is lost, so the loss rate is
+/// 60/190, regardless of overwrites or backup count.
 #[test]
 fn partitioned_primary_loses_accepted_writes() {
     for (replicas, keys) in [("a b c", 1), ("a b c", 10_000), ("a b", 20)] {
@@ -61,8 +63,8 @@ fn partitioned_primary_loses_accepted_writes() {
     }
 }
 
-/// As above, but `a` rejects writes from 20 s to 70 s: 10/140 are lost. Without a promotion nothing
-/// is lost, and `b` gets no response for 60 s.
+/// `a` is partitioned from 10 s to 70 s and fenced from 20 s, which cuts the loss rate to 10/140.
+/// Without promotion, no writes are lost, but writers at `b` get no response for 60 s.
 #[test]
 fn fencing_limits_write_loss() {
     let text = cluster("a b c", "promote_after = '10s', fence_after = '10s'", "a b");
@@ -84,8 +86,8 @@ fn fencing_limits_write_loss() {
     );
 }
 
-/// A write leaves `a` only after its lag of 5 s. So the cut also catches what the writers at both
-/// locations wrote in the 5 s before it: (60 + 2 × 5)/190.
+/// The lag holds each write at `a` for 5 s, so the partition also strands the preceding 5 s of
+/// writes from both locations. The loss rate is (60 + 2 × 5)/190.
 #[test]
 fn partition_strands_lagging_writes() {
     let text = cluster("a b c", "promote_after = '10s', lag = '5s'", "a b");
@@ -93,7 +95,8 @@ fn partition_strands_lagging_writes() {
     assert_agrees("lost", lost_write_rate(&result), 70.0 / 190.0);
 }
 
-/// An election tests whether writes survive, so the metric exists. A majority has them all.
+/// An election puts durability to the test, so `lost_writes` is reported. It's zero because every
+/// committed write is on a majority.
 #[test]
 fn election_loses_no_writes() {
     let text = scenario()
@@ -107,7 +110,8 @@ fn election_loses_no_writes() {
     );
 }
 
-/// The cut outlasts the trial: 90 s of `a` are lost, of 100 s + 90 s.
+/// The partition is still active when the trial ends. `a` loses 90 s of writes, out of 100 s
+/// accepted at `a` and 90 s at `b`.
 #[test]
 fn unhealed_split_brain_counts_as_loss() {
     let text = cluster("a b c", "promote_after = '10s'", "a b");
@@ -115,9 +119,9 @@ fn unhealed_split_brain_counts_as_loss() {
     assert_agrees("lost", lost_write_rate(&result), 90.0 / 190.0);
 }
 
-/// `a` and its backup `b` are cut off from three others. The acknowledgments of `b` let `a` go on,
-/// and both drop these writes in the end: 60/190, as above. Without a backup on its side, `a`
-/// acknowledges nothing, and nothing is lost.
+/// A partition separates `a` and `b` from the other three replicas. `a` keeps committing with acks
+/// from `b`, and both later discard those writes, for a loss rate of 60/190. When `a` is isolated
+/// alone, it can't commit, so it loses nothing.
 #[test]
 fn minority_backups_also_lose_writes() {
     let policy = "promote_after = '10s', mode.semi-synchronous = 1";
@@ -138,9 +142,9 @@ fn minority_backups_also_lose_writes() {
     assert_eq!(lost_write_rate(&run(&alone.text())).value, 0.0);
 }
 
-/// `a` is cut off from 10 s to 40 s, and its successor `b` from 30 s to 60 s. While both are cut
-/// off, so is `c`, which is therefore promoted only at 40 s. `a` and `b` each lose the 30 s of
-/// their cut. Only the writers at `b` go without responses, from 10 s to 15 s: 60/195.
+/// `a` is partitioned from 10 s to 40 s, and its successor `b` from 30 s to 60 s. The overlap also
+/// isolates `c`, delaying its promotion until 40 s. `a` and `b` each lose 30 s of writes. The only
+/// downtime is at `b`, from 10 s to 15 s, so the loss rate is 60/195.
 #[test]
 fn failovers_can_overlap() {
     let text = cluster("a b c", "promote_after = '5s'", "a b");
@@ -148,8 +152,9 @@ fn failovers_can_overlap() {
     assert_agrees("lost", lost_write_rate(&run(&text.text())), 60.0 / 195.0);
 }
 
-/// Cuts that are shorter than `promote_after` do not add up. One failed link cuts nobody off, and
-/// of two locations only the one that the fault names is cut off.
+/// Checks three faults that must not trigger a failover: repeated partitions that are each shorter
+/// than `promote_after`, a single link failure, and a partition that names the backup in a
+/// two-replica cluster.
 #[test]
 fn failover_requires_sustained_primary_isolation() {
     let three = cluster("a b c", "promote_after = '10s'", "a");
@@ -164,8 +169,8 @@ fn failover_requires_sustained_primary_isolation() {
     }
 }
 
-/// The link to the backup fails at 20 s, which promotes nobody. The primary dies at 80 s, and
-/// nothing is written for 1 s: 60/99 are lost.
+/// The replication link fails at 20 s without triggering a failover. The primary crashes at 80 s,
+/// causing 1 s of downtime, so the loss rate is 60/99.
 #[test]
 fn promoting_disconnected_backup_loses_writes() {
     let link = "what.link-down = { from = 'a', to = 'b' }, start = '20s', for = '80s'";
@@ -178,9 +183,9 @@ fn promoting_disconnected_backup_loses_writes() {
     assert_agrees("lost", lost_write_rate(&run(&text.text())), 60.0 / 99.0);
 }
 
-/// The primary is back without its disk after 14 s, before anybody is promoted. With
-/// `wipes_backups`, all writes of the first 60 s are lost, of 86 s. If the backup has been promoted
-/// by then, or the primary copies it, only a write that is on its way could be.
+/// The primary crashes at 60 s and restarts with an empty disk 14 s later. If it hasn't been
+/// replaced, `wipes_backups` destroys 60 s of writes out of 86 s. If the backup was promoted first,
+/// or the primary restores from it, only in-flight writes are at risk.
 #[test]
 fn empty_primary_wipes_backups() {
     let outage = "what.replica-down = { at = 'a', disk = 'lost' }, start = '60s', for = '14s'";
@@ -197,10 +202,12 @@ fn empty_primary_wipes_backups() {
     }
 }
 
-/// `a` is cut off from 20 s to 80 s, and back without its disk at 24 s: empty, or with the data of
-/// `e`. The others never hear of that, and promote `b` at 30 s with all earlier writes. Its writers
-/// get responses for 90 s and lose nothing. Writers at `a` get responses for 98 s, and lose the 58
-/// s within the cut: 58/188.
+/// `a` is partitioned from 20 s to 80 s. It loses its disk and restarts at 24 s, either empty or
+/// restored from `e`. The majority never sees the restart and promotes `b` at 30 s with all earlier
+/// writes intact.
+///
+/// Writers at `b` succeed for 90 s and lose nothing. Writers at `a` succeed for 98 s but lose the
+/// 58 s inside the partition, so the combined loss rate is 58/188.
 #[test]
 #[ignore = "slow"]
 fn partitioned_primary_with_lost_disk_is_replaced() {
@@ -232,8 +239,8 @@ fn partitioned_primary_with_lost_disk_is_replaced() {
     }
 }
 
-/// The primary is down from 10 s on, so the promotion is due at 40 s. It happens then if the backup
-/// is back at 39 s, and at 50 s if that is when it returns.
+/// The primary fails at 10 s, so promotion is due at 40 s. A backup that recovers at 39 s is
+/// promoted on schedule, and one that recovers at 50 s is promoted immediately.
 #[test]
 fn promotion_timer_runs_while_backup_is_down() {
     for (seconds, availability) in [(30, 0.7), (41, 0.6)] {
@@ -249,8 +256,8 @@ fn promotion_timer_runs_while_backup_is_down() {
     }
 }
 
-/// The link fails at 18 s, the primary dies with its disk at 20 s, and the link returns at 20.2 s.
-/// Nobody can send the writes of these 2 s again: 2/20.
+/// The link is down from 18 s to 20.2 s, and the primary loses its disk at 20 s. No replica can
+/// retransmit the last 2 s of writes, so the loss rate is 2/20.
 #[test]
 fn dead_primary_does_not_retransmit() {
     let link = "what.link-down = { from = 'a', to = 'b' }, start = '18s', for = '2.2s'";
@@ -273,8 +280,8 @@ fn dead_primary_does_not_retransmit() {
     }
 }
 
-/// The leader dies with its disk before its followers hear of the last commits. They have these
-/// writes in their logs, so the next leader has them, even if that is the old one.
+/// The leader loses its disk before announcing its latest commits. Those writes are already in the
+/// followers' logs, so they survive even if the old leader is reelected.
 #[test]
 fn consensus_survives_single_disk_loss() {
     for seconds in ["500ms", "5s"] {
@@ -299,8 +306,9 @@ fn consensus_survives_single_disk_loss() {
     }
 }
 
-/// The least of n timers that are uniform from 1 s to 2 s takes 1 + 1/(n + 1) s on average. Writes
-/// fail for this time less their timeout of 50 ms, of 4 s. etcd with five members took 1.1 s.
+/// The minimum of n election timers drawn from U(1 s, 2 s) has mean 1 + 1/(n + 1) s. In the 4 s
+/// measurement window, writes fail for that long minus their 50 ms timeout. For comparison, a
+/// five-member etcd cluster took 1.1 s.
 #[test]
 fn earliest_timer_starts_election() {
     const TRIALS: u32 = 200;
@@ -330,8 +338,9 @@ fn earliest_timer_starts_election() {
     }
 }
 
-/// Nothing is lost in 20 trials. Without a lag, each of the 40,000 writes is a chance, and the
-/// bound is 3/40,000. With a lag of 2 s, a burst is taken to last 4 s, so there are 500 chances.
+/// With no lost writes in 20 trials, the rule of three gives an upper bound of 3/n for effective
+/// sample size n. Without lag, all 40,000 writes are independent. With a 2 s lag, losses are
+/// assumed to come in 4 s bursts, so n is 500.
 #[test]
 fn zero_loss_bound_uses_effective_sample_size() {
     for (lag, effective_sample_size) in [("", 40_000.0), (", lag = '2s'", 500.0)] {

@@ -1,4 +1,5 @@
-//! The lag of replicas, and the two steps of receiving and applying.
+//! Tests replication lag (the delay until a replica receives a write) and replay lag (the further
+//! delay until it applies the write).
 
 use rand::RngExt;
 
@@ -12,8 +13,8 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 const MEASURED: &str = "{ p50 = '800ms', p95 = '3400ms', p99 = '6100ms' }";
 
-/// Writers at `p` and readers at `r`, without network delays. A quarter of the writes is
-/// followed.
+/// Builds a scenario that tracks 25% of writes, with writers at `p`, readers at `r`, and no network
+/// delay.
 fn tracked_writes(policy: &str, write_rate: &str, duration: &str) -> ScenarioText {
     scenario()
         .times("0s", duration)
@@ -24,8 +25,8 @@ fn tracked_writes(policy: &str, write_rate: &str, duration: &str) -> ScenarioTex
         .readers("r", "0.01/s")
 }
 
-/// Asserts that `r` lacks this share of the writes `millis` after their commit. The tolerance is
-/// four standard errors of the trials, which must be less than a quarter of the share.
+/// Asserts that `fraction` of writes are still invisible at `r` `millis` ms after commit. The
+/// tolerance is four standard errors and must be under 25% of `fraction`.
 #[track_caller]
 fn assert_lag_tail(result: &CaseResult, label: &str, millis: f64, fraction: f64) {
     agrees_within(0.25, label, result.stale_after(millis), fraction, 0.0);
@@ -35,9 +36,9 @@ fn stale_rate(result: &CaseResult) -> f64 {
     result.read("stale_rate", "rate").value
 }
 
-/// A measured lag is the time from a commit until the backup has the write. So half of the writes
-/// take longer than p50, 5% longer than p95, and 1% longer than p99. A running maximum of
-/// independent lags had a median of 7.5 s at 50 writes per second.
+/// Configured lag percentiles describe the whole delay from commit to backup, so 50%, 5%, and 1% of
+/// writes must exceed p50, p95, and p99. Taking a running maximum of independent lags used to
+/// inflate the median to 7.5 s at 50 writes/s.
 #[test]
 #[ignore = "slow"]
 fn lag_percentiles_hold_at_any_write_rate() {
@@ -50,8 +51,8 @@ fn lag_percentiles_hold_at_any_write_rate() {
     }
 }
 
-/// All ways to give `r` the lag `LAG` in order. A learner gets the notice of a commit that needs
-/// nobody but the leader.
+/// Policy templates for every way to replicate to `r` in order, with `LAG` as a placeholder. Under
+/// consensus, `r` is a learner, so the leader commits alone and then notifies it.
 const ORDERED_POLICIES: [&str; 7] = [
     "primary-backup = { primary = 'p', fan_out = 'log', lag = LAG }",
     "primary-backup = { primary = 'p', fan_out.tree = 1, lag = LAG }",
@@ -62,7 +63,8 @@ const ORDERED_POLICIES: [&str; 7] = [
     "consensus = { leader = 'p', learners = ['r'], reads = 'local', replay_lag = LAG }",
 ];
 
-/// A random distribution with this median in milliseconds, and its p90 from the closed form.
+/// Picks a random lag distribution with the given median and returns its TOML and closed-form p90.
+/// Times are in milliseconds.
 fn random_lag(median: f64, rng: &mut impl RngExt) -> (String, f64) {
     const NORMAL_P90: f64 = 1.281_551_565_544_600_4;
 
@@ -87,7 +89,8 @@ fn random_lag(median: f64, rng: &mut impl RngExt) -> (String, f64) {
     }
 }
 
-/// The property behind the test above, with 0.3 to 30 writes within a median lag.
+/// Checks p50 and p90 for random lag distributions under each ordered policy, at 0.3 to 30 writes
+/// per median lag.
 #[test]
 #[ignore = "slow"]
 fn propagation_delay_matches_lag_distribution() {
@@ -115,9 +118,9 @@ fn propagation_delay_matches_lag_distribution() {
     assert!(busy >= 5, "only {busy} logs were busy");
 }
 
-/// One key gets a write every 20 ms. A read is fresh only if the last write has arrived, which
-/// takes an exponential time with a mean of 20 ms; the read comes uniformly 0 to 20 ms after it. So
-/// ∫₀¹ e^(−x) dx = 1 − 1/e of the reads are stale. Waiting for earlier changes would add to this.
+/// One key is written every 20 ms, with an exponential lag of mean 20 ms. A read comes U(0, 20 ms)
+/// after the latest write and is stale unless that write has arrived. The stale read rate is ∫₀¹
+/// e^(−x) dx = 1 − 1/e. Head-of-line blocking would raise it.
 #[test]
 fn ordered_change_stream_preserves_lag_distribution() {
     let text = scenario()
@@ -137,7 +140,8 @@ fn ordered_change_stream_preserves_lag_distribution() {
     agrees_within(0.02, "stale", stale, 1.0 - (-1.0_f64).exp(), 0.0);
 }
 
-/// A write to a standby with a replay lag of 20 ms, and a read-back there 2 ms after its response.
+/// Runs a flow that writes a key, waits 2 ms, and reads it back from a standby with a 20 ms replay
+/// lag.
 fn read_back_at_standby(settings: &str) -> CaseResult {
     let policy = format!(
         "primary-backup = {{ primary = 'p', mode.semi-synchronous = 1, replay_lag = '20ms', \
@@ -154,9 +158,11 @@ fn read_back_at_standby(settings: &str) -> CaseResult {
     run(&text.text())
 }
 
-/// With an acknowledgment on receipt, a write takes the round trip of 1 ms, and each read-back
-/// comes before the replay at 20.5 ms. Otherwise it takes 21 ms, and none does. PostgreSQL 15 was
-/// measured with `on` at 1.0 ms and 199 of 200, and with `remote_apply` at 23.9 ms and 0 of 200.
+/// If the standby acks on receipt, a write takes one 1 ms round trip, and every read-back beats the
+/// replay at 20.5 ms. If it acks after applying, a write takes 21 ms, and every read-back is fresh.
+///
+/// Measurements on PostgreSQL 15 gave 1.0 ms and 199/200 stale reads with `on`, and 23.9 ms and
+/// 0/200 with `remote_apply`.
 #[test]
 fn backup_acks_on_receipt_or_after_apply() {
     for (settings, seconds, stale) in [
@@ -171,8 +177,8 @@ fn backup_acks_on_receipt_or_after_apply() {
     }
 }
 
-/// The backup receives a write after 10 ms and applies it after 30 ms. An acknowledgment on
-/// receipt commits it at 10 ms, so reads are stale for exactly 20 ms.
+/// The backup receives each write at 10 ms and applies it at 30 ms. Acking on receipt commits the
+/// write at 10 ms, leaving a staleness window of exactly 20 ms.
 #[test]
 fn isolated_writes_are_received_and_then_applied() {
     for (acknowledge, stale_at_19_ms) in [("received", 1.0), ("applied", 0.0)] {
@@ -188,7 +194,8 @@ fn isolated_writes_are_received_and_then_applied() {
     }
 }
 
-/// One key that is written at `a` every 500 ms, and read at `reader`. All round trips take 80 ms.
+/// Builds a single-key scenario with an 80 ms RTT, where `a` writes every 500 ms and clients at
+/// `reader` read.
 fn periodic_writes(policy: &str, reader: &str) -> ScenarioText {
     scenario()
         .times("2s", "42s")
@@ -198,14 +205,14 @@ fn periodic_writes(policy: &str, reader: &str) -> ScenarioText {
         .readers(reader, "100/s")
 }
 
-/// The reads are stale from the commit of each write until `reader` serves it, for `millis`.
+/// Asserts that reads at `reader` are stale for `millis` ms after each commit.
 #[track_caller]
 fn assert_staleness_window(policy: &str, reader: &str, millis: f64) {
     let stale = run(&periodic_writes(policy, reader).text()).read("stale_rate", "rate");
     agrees_within(0.05, policy, stale, millis / 500.0, 0.0);
 }
 
-/// A message takes 40 ms. In a chain, `b` forwards a write to `c` without waiting for its replay.
+/// Each hop takes 40 ms. In the chain, `b` forwards writes to `c` before replaying them.
 #[test]
 fn lags_apply_per_replica() {
     let per_replica = "primary-backup = { primary = 'a', lag = '10ms', replay_lag = '50ms', \
@@ -219,13 +226,12 @@ fn lags_apply_per_replica() {
     assert_staleness_window(chain, "c", 40.0 + 40.0);
 }
 
-/// A write commits at 80 ms, by the vote of `b`.
+/// The vote from `b` commits each write at 80 ms.
 ///
-/// - With a lag of 120 ms, `c` receives it at 160 ms and the notice at 240 ms. MongoDB 8.3 was
-///   measured with these delays: 16% of the reads were stale with the read concern "local", and
-///   31% with "majority".
-/// - Replays end 40 ms + `replay_lag` after the start, and the notice arrives at 120 ms. Votes do
-///   not wait for them.
+/// - With a 120 ms lag, `c` receives the write at 160 ms and the commit notice at 240 ms. With the
+///   same delays, MongoDB 8.3 served 16% stale reads at read concern "local" and 31% at "majority".
+/// - With a replay lag, `c` applies the write at 40 ms + `replay_lag` and receives the commit
+///   notice at 120 ms. Replay doesn't delay votes.
 #[test]
 fn follower_visibility_depends_on_replay_and_commit() {
     for (settings, served_at) in [
@@ -245,7 +251,8 @@ fn follower_visibility_depends_on_replay_and_commit() {
     }
 }
 
-/// Writes at `a` until it fails with its disk at 2 s, and reads at `b` from `warmup` on.
+/// Builds a scenario where `a` takes writes until it crashes and loses its disk at 2 s. Reads at
+/// `b` are measured after `warmup`.
 fn early_writes(policy: &str, warmup: &str) -> ScenarioText {
     let failure = "what.site-down = { at = 'a', disk = 'lost' }, start = '2s', for = '1h'";
     scenario()
@@ -259,8 +266,8 @@ fn early_writes(policy: &str, warmup: &str) -> ScenarioText {
         .table("fault.primary", failure)
 }
 
-/// All writes are acknowledged on receipt in the first 2 s, and would be applied an hour later. The
-/// new primary `b` applies them at 3 s, so none is lost and no later read is stale.
+/// The backups ack the first 2 s of writes on receipt but aren't due to replay them for an hour.
+/// `b` replays them when it's promoted at 3 s, so no write is lost and no read is stale.
 #[test]
 fn promotion_replays_received_writes() {
     let policy = "primary-backup = { primary = 'a', mode = 'synchronous', fan_out = 'log', \
@@ -281,9 +288,9 @@ fn promotion_replays_received_writes() {
     assert!(stale_rate(&result) <= 0.0);
 }
 
-/// `b` has received all writes when the primary fails at 2 s. They are due from 3 s to 5 s, while
-/// it is down itself. At 6 s it applies them from its disk. If it has lost that, and `c` has too,
-/// it lacks them for good: all of the 50 keys but e⁻⁴ had been written.
+/// `b` has received every write when the primary fails at 2 s, but is down when replay is due (3 s
+/// to 5 s). It replays them from disk at 6 s. If `b` and `c` both lose their disks, every written
+/// key (1 − e⁻⁴ of the 50) stays stale forever.
 #[test]
 fn received_writes_survive_restart_but_not_disk_loss() {
     let policy = "primary-backup = { primary = 'a', fan_out = 'log', replay_lag = '3s' }";
@@ -302,7 +309,7 @@ fn received_writes_survive_restart_but_not_disk_loss() {
     }
 }
 
-/// `c` restarts at 3 s and catches up at once. It still must not apply any write before 20 s.
+/// `c` catches up immediately after restarting at 3 s, but must still wait out its 20 s replay lag.
 #[test]
 fn catch_up_respects_replay_lag() {
     let policy = "primary-backup = { primary = 'a', per_replica.c.replay_lag = '20s' }";
@@ -319,13 +326,15 @@ fn catch_up_respects_replay_lag() {
         .writers("a", "100/s")
         .readers("c", "200/s");
 
-    // At the time t, a key has been written with the probability 1 − e^(−t / 10 s).
+    // A key has been written by time t with probability 1 − e^(−t / 10 s). Average that over 4 s to
+    // 10 s.
     let written_fraction = 1.0 - ((-0.4_f64).exp() - (-1.0_f64).exp()) / 0.6;
     let stale = run(&text.text()).read("stale_rate", "rate");
     agrees_within(0.03, "stale", stale, written_fraction, 0.0);
 }
 
-/// Also asserts that no read is stale.
+/// Partitions the leader at 2 s and returns the fraction of reads that see uncommitted writes.
+/// Asserts that no read is stale.
 fn ahead_rate_with_partitioned_leader(warmup: &str, duration: &str) -> f64 {
     let policy = "consensus = { leader = 'a', reads = 'local', uncommitted_reads = true }";
     let text = scenario()
@@ -344,11 +353,11 @@ fn ahead_rate_with_partitioned_leader(warmup: &str, duration: &str) -> f64 {
     result.read("ahead_rate", "rate").value
 }
 
-/// The leader `a` is cut off at 2 s with the only writers. It serves their writes, which never
-/// commit, until another leader is elected by 4.1 s. Afterward no member returns one of them.
+/// A partition isolates leader `a` and all writers at 2 s. `a` serves their uncommitted writes
+/// until a new leader is elected, by 4.1 s. After that, no replica may return them.
 #[test]
 fn uncommitted_writes_roll_back() {
-    // Half of the reads are at `a`, where more than 1 − e⁻²·⁵ of the keys have been written.
+    // `a` serves half the reads, and over 1 − e^(−2.5) of its keys have an uncommitted write.
     assert!(ahead_rate_with_partitioned_leader("2500ms", "3s") > 0.4);
     assert!(ahead_rate_with_partitioned_leader("5s", "8s") <= 0.0);
 }
@@ -387,7 +396,8 @@ fn rejects_ineffective_settings() {
     }
 }
 
-/// Another distribution replaces the old one, and the lags of the other replicas stay.
+/// Overriding one replica's lag replaces its whole distribution and leaves the other replicas
+/// alone.
 #[test]
 fn setting_overrides_one_replica_lag() {
     let policy = "primary-backup = { primary = 'a', per_replica.b.lag = '1s', \
@@ -403,8 +413,8 @@ fn setting_overrides_one_replica_lag() {
     assert_eq!(seconds, [1, 2]);
 }
 
-/// The delayed replica is the third one. It moves to the third location, although the second
-/// location has its old name, and goes if there is no third location.
+/// Overriding the regions remaps per-replica lags by position. The third replica keeps its lag even
+/// though `SYD` is now second. With only two regions, the lag is dropped.
 #[test]
 fn region_override_remaps_lags_by_position() {
     let policy = "primary-backup = { primary = 'IAD', per_replica.SYD.replay_lag = '1h' }";
@@ -431,7 +441,8 @@ fn region_override_remaps_lags_by_position() {
     }
 }
 
-/// Only service times keep servers busy. A key is stale for the mean lag after each write.
+/// A warning about sparse percentiles must name the right consequence. Mean lag determines how long
+/// a key is stale after a write, while only service times affect concurrency.
 #[test]
 fn sparse_percentile_warning_names_consequence() {
     let percentiles = "{ p50 = '12ms', p99 = '800ms' }";
@@ -447,8 +458,8 @@ fn sparse_percentile_warning_names_consequence() {
     assert!(!(lag_warnings + &jitter_warnings).contains("concurrency"));
 }
 
-/// No write travels between `d` and `b`. However often that link fails, `b` has each write 200 ms
-/// after the 40 ms of its message.
+/// The flapping link between `d` and `b` carries no writes, so `b` still gets each write after 40
+/// ms in transit plus 200 ms of lag.
 #[test]
 fn unrelated_link_failure_preserves_lag() {
     let link = "what.link-down = { from = 'd', to = 'b' }, rate = '5/s', for = '10ms'";
@@ -465,8 +476,8 @@ fn unrelated_link_failure_preserves_lag() {
     }
 }
 
-/// `b` is down for 100 ms and misses 5 writes, whose transfer takes 50 ms. So at most the writes of
-/// 150 ms fail, of 20 s. To send the 500 that it has yet to replay would take 5 s.
+/// `b` misses 5 writes in a 100 ms outage and catches up in 50 ms, so writes fail for at most 150
+/// ms out of 20 s. Resending the 500 writes still awaiting replay would take 5 s.
 #[test]
 fn catch_up_skips_writes_awaiting_replay() {
     let policy = "primary-backup = { primary = 'a', fan_out = 'log', mode = 'synchronous', \

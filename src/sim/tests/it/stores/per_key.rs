@@ -1,10 +1,11 @@
-//! One copy of each key, at the replica near its users (`single.per_key`).
+//! Tests `single.per_key`, which stores each key only on the replica near its users.
 
 use indoc::{formatdoc, indoc};
 
 use edgelag_test_support::lab::{self, TRIALS, agrees_within};
 
-/// Replicas in `a` and `b`, which are 100 ms apart, and these clients.
+/// Builds a scenario with replicas at `a` and `b` and a 100 ms RTT. `namespace` is appended to the
+/// namespace table.
 fn two_locations(clients: &str, namespace: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
@@ -21,7 +22,7 @@ fn two_locations(clients: &str, namespace: &str) -> String {
     "}
 }
 
-/// Users in both locations, with further settings.
+/// Returns the TOML for a client group at both locations, with `settings` appended.
 fn users(settings: &str) -> String {
     formatdoc! {"
         [client.users]
@@ -32,8 +33,8 @@ fn users(settings: &str) -> String {
         {settings}"}
 }
 
-/// Operations that are not meant for a key at home choose among all keys, half of which are in the
-/// other location. Only these take a round trip.
+/// An operation that doesn't target a home key picks from all keys, half of which are remote. Only
+/// remote keys cost a round trip.
 #[test]
 #[ignore = "slow"]
 fn keys_are_stored_at_home_location() {
@@ -56,8 +57,8 @@ fn keys_are_stored_at_home_location() {
     }
 }
 
-/// `a` has 3/4 of the reads, and so 3/4 of the keys. A read leaves its location with probability
-/// 3/4 × 1/4 + 1/4 × 3/4. Two keys more or less in `a` change the mean by 0.1 ms.
+/// `a` issues 3/4 of the reads, so it owns 3/4 of the keys. A read is remote with probability 3/4 ×
+/// 1/4 + 1/4 × 3/4. The 0.1 ms tolerance lets the split be off by two keys.
 #[test]
 fn default_placement_is_proportional_to_traffic() {
     let clients = "client.many = { at = 'a', namespace = 'kv', reads = '150/s' }\n\
@@ -67,7 +68,7 @@ fn default_placement_is_proportional_to_traffic() {
     agrees_within(0.02, "reads", result.read("latency", "mean"), 0.0375, 1e-4);
 }
 
-/// Each replica applies the updates of its own keys to their newest values.
+/// With `at-owner`, the owning replica applies each update to the key's latest value.
 #[test]
 #[ignore = "slow"]
 fn at_owner_updates_are_never_lost() {
@@ -81,8 +82,8 @@ fn at_owner_updates_are_never_lost() {
     assert!(lost("read-then-write") > 0.0);
 }
 
-/// Half of the keys are in `b`, and no other replica answers for them. The outage ends with the
-/// trial, so the reads of the last 200 ms succeed: 0.2% of all.
+/// `b` holds the only copy of half the keys. The outage ends when the trial does, so reads of those
+/// keys in the last 200 ms succeed (0.2% of all reads).
 #[test]
 fn outage_affects_only_owned_keys() {
     let clients = users("keys.at_home = 0.5\nmix = { read = 1 }");
@@ -97,8 +98,8 @@ fn outage_affects_only_owned_keys() {
     agrees_within(0.02, "answered", result.availability("read"), 0.5, 0.002);
 }
 
-/// A write is followed although only one replica ever stores it. An old value stays in a cache for
-/// at most the TTL, and the half round trip of its fetch.
+/// Write tracking must work even though only one replica stores each write. Staleness is bounded by
+/// the TTL plus half an RTT for the fetch.
 #[test]
 fn writes_are_tracked_through_caches() {
     let clients = users("mix = { read = 0.95, write = 0.05 }");

@@ -1,4 +1,5 @@
-//! Tokens, bounds and reads of the past refer to a position in the log.
+//! Tests the features that wait on a log position: session tokens, staleness bounds, and historical
+//! reads.
 
 use std::ops::Range;
 
@@ -12,8 +13,8 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 const LAGGING: &str = "primary-backup = { primary = 'a', fan_out = 'log', lag = '1s'";
 
-/// Three replicas, 40 ms from one another. There are so many keys that hardly a read asks for one
-/// that was just written.
+/// Builds a three-replica scenario with a 40 ms one-way delay. The keyspace is large enough that
+/// reads rarely hit a recently written key.
 fn store(policy: &str) -> ScenarioText {
     scenario()
         .times("20s", "120s")
@@ -22,7 +23,7 @@ fn store(policy: &str) -> ScenarioText {
         .replicas("a b c", policy)
 }
 
-/// A write every 100 ms at the leader, and readers at a follower.
+/// Extends `store` with a write every 100 ms at the leader and readers at a follower.
 fn busy_store(policy: &str) -> ScenarioText {
     store(policy)
         .clients("writers", "a", "arrivals.every = '100ms', mix.write = 1")
@@ -31,27 +32,28 @@ fn busy_store(policy: &str) -> ScenarioText {
 
 const TOKEN: &str = "token.when_behind = 'wait'";
 
-/// Ten users at a follower, each of whom writes once a second and reads nine times.
+/// Enables session tokens and adds ten users at location `at`, each averaging one write and nine
+/// reads per second.
 fn with_tokens(text: ScenarioText, at: &str) -> ScenarioText {
     let users = "arrivals.poisson = '100/s', mix = { read = 0.9, write = 0.1 }, \
                  sessions.users = 10";
     text.with(TOKEN).clients("users", at, users)
 }
 
-/// The operations of the first trial.
+/// Runs the first trial and returns its operation records.
 fn operations(case: &Case) -> Vec<Record> {
     let history = first_history(case);
     history.records
 }
 
-/// The reads of the first trial.
+/// Runs the first trial and returns its read records.
 fn reads(text: &ScenarioText) -> Vec<Record> {
     let mut reads = operations(&load(&text.text()).cases[0]);
     reads.retain(|record| !record.is_write());
     reads
 }
 
-/// Those that begin in a period, given in seconds. There must be some.
+/// Returns the operations that started within `period`, in seconds. Panics if there are none.
 #[track_caller]
 fn started_in(records: &[Record], period: Range<f64>) -> Vec<&Record> {
     let is_in_period = |record: &&Record| period.contains(&seconds(record.started_at));
@@ -68,9 +70,9 @@ fn latency(record: &Record) -> Duration {
     record.ended_at().since(record.started_at)
 }
 
-/// A write commits every second, and its notice reaches the follower 12.04 s later. A read at t
-/// needs the last write before t − 10 s, which was U(0, 1 s) earlier. So it waits 2.04 s − U,
-/// whichever key it reads, and is stale if there is only one.
+/// A write commits every second, and the follower gets the commit notice 12.04 s later. A read at
+/// time t needs the last write before t − 10 s, which committed U(0, 1 s) before that cutoff. The
+/// read therefore waits 2.04 s − U for any key. With a single key, it's always stale.
 #[test]
 fn historical_read_waits_for_fixed_timestamp() {
     for keys in [1, 1000] {
@@ -86,8 +88,8 @@ fn historical_read_waits_for_fixed_timestamp() {
     }
 }
 
-/// The follower is cut off from 30 s to 40 s. From 33 s on, it cannot know the state of 3 s ago,
-/// although nothing is written. These reads end when it has contact again.
+/// The follower is partitioned from 30 s to 40 s. After 33 s, it can't confirm the state as of 3 s
+/// ago, even with no writes. Reads then block until the partition heals.
 #[test]
 fn historical_read_waits_for_leader_contact() {
     let text = store("consensus = { leader = 'a', reads.past = '3s' }")
@@ -109,10 +111,10 @@ fn historical_read_waits_for_leader_contact() {
     }
 }
 
-/// The replica has a user's write 0.5 s after the user has its response. The time x since that
-/// response is exponential with a mean of 1 s, and a read of any key waits max(0, 0.5 s − x). The
-/// mean is 0.5 − (1 − e^−0.5) = 106.5 ms, and a tenth waits longer than 0.5 + ln 0.9 = 394.6 ms.
-/// With 20,000 writes, both have a standard error below 1%.
+/// A write reaches the replica 0.5 s after the user gets the ack. The time x since the last ack is
+/// exponential with mean 1 s, and a read of any key waits max(0, 0.5 s − x). The mean wait is 0.5 −
+/// (1 − e^−0.5) = 106.5 ms, and p90 is 0.5 + ln 0.9 = 394.6 ms. With 20,000 writes, both standard
+/// errors are under 1%.
 #[test]
 #[ignore = "slow"]
 fn token_covers_all_keys() {
@@ -127,9 +129,9 @@ fn token_covers_all_keys() {
     }
 }
 
-/// A user who only reads moves between the primary and a backup that is 1.04 s behind, once a
-/// second. A read at the primary takes over its position, which is that of a write x
-/// before. The next read at the backup waits for this write for max(0, 40 ms − x), and no longer.
+/// A read-only user alternates every second between the primary and a backup that lags by 1.04 s.
+/// Reading at the primary advances the token to the latest write. If that write has age x, the next
+/// backup read waits exactly max(0, 40 ms − x).
 #[test]
 fn token_advances_to_serving_replica_position() {
     let user = "arrivals.every = '1s', sessions = { users = 1, route_change = 1, sticky = true }";
@@ -142,16 +144,16 @@ fn token_advances_to_serving_replica_position() {
     assert!((0.03..=0.04).contains(&longest.as_secs_f64()), "{longest}");
 }
 
-/// The request reaches the leader after 40 ms. The last commit was U(0, 100 ms) before, and its
-/// notice takes 1.04 s: 40 + 1040 − 50 ms.
+/// The follower's request takes 40 ms to reach the leader. The latest commit is then U(0, 100 ms)
+/// old, and commit notices take 1.04 s, so mean latency is 40 + 1040 − 50 ms.
 #[test]
 fn follower_read_waits_for_leader_position() {
     let text = busy_store("consensus = { leader = 'a', reads = 'follower', commit_notice = '1s' }");
     agrees("mean", run(&text.text()).read("latency", "mean"), 1.03);
 }
 
-/// The replica loses contact at 20 s. It answers for 10 s more, a sixth of the fault, whether or
-/// not anything is written. Then it sends clients to the leader, which they cannot reach.
+/// The replica is partitioned at 20 s and serves reads for the first 10 s of the 60 s fault, with
+/// or without writes. It then redirects clients to the unreachable leader.
 #[test]
 fn partitioned_replica_stops_serving_all_keys() {
     for policy in [
@@ -171,9 +173,9 @@ fn partitioned_replica_stops_serving_all_keys() {
     }
 }
 
-/// Each write reaches the backup after 1.04 s. A read needs the write that is five before the
-/// newest, or the newest one that is 300 ms old. These were applied 500 ms or 300 ms ago, plus
-/// U(0, 100 ms).
+/// The backup lags by 1.04 s. A read waits for the write five versions behind the latest, or for
+/// the latest write that is at least 300 ms old. The primary applied those 500 ms and 300 ms ago,
+/// respectively, plus U(0, 100 ms).
 #[test]
 fn bounded_read_waits_for_position_fixed_on_arrival() {
     for (bound, mean) in [("versions = 5", 0.49), ("age = '300ms'", 0.69)] {
@@ -183,8 +185,8 @@ fn bounded_read_waits_for_position_fixed_on_arrival() {
     }
 }
 
-/// A write waits at most for the writes that the primary had applied when it arrived. The backups
-/// have them 1.04 s later.
+/// A throttled write only waits on writes that the primary applied before it arrived, and those
+/// reach the backups within 1.04 s.
 #[test]
 fn throttled_writers_do_not_starve() {
     for bound in ["versions = 1", "age = '300ms'"] {
@@ -196,7 +198,7 @@ fn throttled_writers_do_not_starve() {
     }
 }
 
-/// The backup lacks each write for 1.04 s, but answers without it for only 300 ms.
+/// The backup lags by 1.04 s, but the age bound stops it from serving an old value after 300 ms.
 #[test]
 fn age_bound_caps_staleness() {
     let text = busy_store(&format!("{LAGGING}, bounds.age = '300ms' }}")).trials(1);
@@ -205,9 +207,8 @@ fn age_bound_caps_staleness() {
     assert!((longest - 0.3).abs() < 0.001, "{longest}");
 }
 
-/// The primary fails at 30 s, and loses writes. At 32 s there is a
-/// primary again. From then on no read waits longer than the lag, although tokens and bounds refer
-/// to lost writes.
+/// The primary fails at 30 s and loses writes that tokens and bounds still refer to. Once a primary
+/// is available again at 32 s, no read should wait longer than the lag.
 #[test]
 fn reads_do_not_wait_for_lost_writes() {
     let lost_disk = "what.site-down = { at = 'a', disk = 'lost' }, for = '2s'";
@@ -237,8 +238,9 @@ fn reads_do_not_wait_for_lost_writes() {
     }
 }
 
-/// A primary that is cut off does not know that it has been replaced. It answers its own users at
-/// once, whose tokens name writes that will be lost, and later follows the new log.
+/// A partitioned primary doesn't know it has been deposed, so it serves local users immediately,
+/// even though their tokens refer to writes that will be lost. It follows the new log after the
+/// partition heals.
 #[test]
 fn deposed_primary_satisfies_own_tokens_and_bounds() {
     let policy = format!("{LAGGING}, promote_after = '2s', bounds.age = '5s' }}");
@@ -256,10 +258,12 @@ fn deposed_primary_satisfies_own_tokens_and_bounds() {
     }
 }
 
-/// Replicas keep up with the writes, and all faults are over after 30 s. From then on nothing
-/// fails, and latencies have the same distribution at all times. Their means over hundreds of
-/// operations differ by far less than a factor of two. A wait that chases the writes, or a gap in
-/// the log that is never filled, would last until the end of the trial or the timeout.
+/// Checks that reads and writes never starve.
+///
+/// Replicas keep up with the write rate and all faults end by 30 s, so later operations succeed
+/// with stationary latency. Means over hundreds of operations should agree to well within 2x. An
+/// operation waiting on a moving log position or a permanent log gap would instead block until it
+/// times out or the trial ends.
 #[test]
 #[ignore = "slow"]
 fn latency_does_not_grow_with_duration() {
@@ -294,7 +298,7 @@ fn latency_does_not_grow_with_duration() {
             }
         }
 
-        // A read of the past waits only if its follower is further behind than it asks for.
+        // A historical read only blocks if the follower's lag exceeds the requested age.
         let consensus = "namespace.kv.replication.consensus";
         if sample.has(&format!("{consensus}.reads.past")) {
             sample = sample
@@ -313,7 +317,8 @@ fn latency_does_not_grow_with_duration() {
     assert!(with_faults > cases / 3, "{with_faults}");
 }
 
-/// In seconds, among the operations that begin after 30 s. None of them may fail.
+/// Returns the mean latency, in seconds, of operations that start after 30 s. Panics if any of them
+/// failed.
 fn mean_latency_after_faults(sample: &GeneratedScenario, duration: &str) -> f64 {
     let records = operations(sample.with(&format!("duration = '{duration}'")).case());
     let late = started_in(&records, 30.0..f64::INFINITY);

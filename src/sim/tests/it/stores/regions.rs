@@ -1,10 +1,12 @@
-//! Reads within a region: random replicas of a local quorum, and a replica that stands for zones.
+//! Tests region-local reads: random replica selection in a local quorum, and `replay_lag`, which
+//! lets one replica model several availability zones.
 
 use indoc::{formatdoc, indoc};
 
 use edgelag_test_support::lab::{self, TRIALS, agrees_within, try_load};
 
-/// An application at `a1`. Each of 100 keys is written 0.1 times per second.
+/// Builds a five-replica scenario with a client at `a1` and 100 keys, each written 0.1 times per
+/// second.
 fn scenario_with(settings: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
@@ -20,8 +22,8 @@ fn scenario_with(settings: &str) -> String {
     "}
 }
 
-/// A read asks one of the three replicas of its region, so two in three take a round trip. Among
-/// all five replicas, it would be four in five.
+/// Each read queries one of the three in-region replicas, so 2/3 of reads pay a round trip. Picking
+/// from all five replicas would make that 4/5.
 #[test]
 fn random_reads_stay_in_region() {
     for scope in ["local", "each"] {
@@ -38,8 +40,8 @@ fn random_reads_stay_in_region() {
     }
 }
 
-/// The replica of the application applies its own writes 1 s late. So a read is stale if its key
-/// was written in the last second, and a write does not wait.
+/// The client's local replica acknowledges writes immediately but applies them 1 s later, so a read
+/// is stale if its key was written in the last second.
 #[test]
 fn primary_with_replay_lag_misses_own_writes() {
     let result = lab::run(&scenario_with(
@@ -57,8 +59,8 @@ fn primary_with_replay_lag_misses_own_writes() {
     assert_eq!(result.write("latency", "p99").value, 0.0);
 }
 
-/// Two writes a second, each to a key of its own, are applied after 5 s. When the disk is lost at
-/// 10 s, 10 writes are applied and 10 only accepted; all 20 are lost, in each of two trials.
+/// The client writes two distinct keys per second, and the replay lag is 5 s. When the disk fails
+/// at 10 s, 10 writes are applied and 10 are pending. Each of the two trials loses all 20.
 #[test]
 fn disk_loss_drops_unapplied_writes() {
     let result = lab::run(indoc! {"
@@ -85,7 +87,7 @@ fn disk_loss_drops_unapplied_writes() {
     assert_eq!((lost.value * lost.n as f64).round(), 2.0 * 20.0);
 }
 
-/// Both would build on the applied value, which lacks the latest writes.
+/// Merges and atomic updates would start from the applied value and miss any pending writes.
 #[test]
 fn replay_lag_rejects_merging_and_atomic_updates() {
     for (setting, message) in [
@@ -108,7 +110,8 @@ fn replay_lag_rejects_merging_and_atomic_updates() {
     }
 }
 
-/// Reads and writes both need a round trip of 10 ms. The shorter timeout applies to writes.
+/// Every operation takes a 10 ms round trip. Writes use the shorter of `timeout` and
+/// `write_timeout`.
 #[test]
 #[ignore = "slow"]
 fn writes_can_time_out_before_reads() {

@@ -1,4 +1,4 @@
-//! Which replica answers a read.
+//! Tests how reads are routed to replicas.
 
 use indoc::{formatdoc, indoc};
 
@@ -7,14 +7,15 @@ use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab::{self, CaseResult, TRIALS, agrees_within};
 
-/// Four standard errors decide. This bound only keeps a wide interval from proving anything.
+/// Asserts that `estimate` is within four standard errors of `expected`. The extra 6% cap keeps a
+/// noisy estimate from passing trivially.
 #[track_caller]
 fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
     agrees_within(0.06, label, estimate, expected, 0.0);
 }
 
-/// An application without a replica of its own, 1 ms from each of three. Each of 100 keys is
-/// written 0.1 times per second.
+/// Builds a scenario with a client that is a 1 ms round trip from each of three replicas. Each of
+/// the 100 keys is written 0.1 times per second.
 fn equidistant_scenario(replicas: &str, replication: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
@@ -36,8 +37,8 @@ fn equidistant_scenario(replicas: &str, replication: &str) -> String {
 
 const REPLICA_ORDERS: [&str; 2] = ["['primary', 'r1', 'r2']", "['r1', 'r2', 'primary']"];
 
-/// A replica that is 1 s behind is stale if the key was written in the last second. The round trip
-/// changes this by 0.05% of its value.
+/// Returns the stale rate at a follower with 1 s of lag: the probability that a key was written in
+/// the last second. Ignoring the round trip causes a 0.05% relative error.
 fn follower_stale_rate() -> f64 {
     1.0 - (-0.1_f64).exp()
 }
@@ -46,7 +47,7 @@ fn primary_backup_policy(read_from: &str) -> String {
     format!("primary-backup = {{ primary = 'primary', lag = '1s', read_from = '{read_from}' }}")
 }
 
-/// Two of three reads go to a follower: 6.3% are stale, whichever replica is listed first.
+/// Followers serve 2/3 of reads, so the stale rate is 6.3% for either replica order.
 #[test]
 #[ignore = "slow"]
 fn equidistant_replicas_split_reads() {
@@ -64,8 +65,8 @@ fn equidistant_replicas_split_reads() {
     }
 }
 
-/// The last write of a key went to another replica than the read in two of three cases. An earlier
-/// write does not matter, because the last one has the newest version.
+/// With probability 2/3, a read lands on a different replica than the key's latest write did.
+/// Earlier writes don't matter, since the latest one supersedes them.
 #[test]
 fn equidistant_primaries_split_writes() {
     let result = lab::run(&equidistant_scenario(
@@ -79,8 +80,8 @@ fn equidistant_primaries_split_writes() {
     );
 }
 
-/// The application is at the primary, so the nearest replica is never stale. Random reads ignore
-/// the distance: two of three, or all, go to a backup.
+/// The client is colocated with the primary, so `nearest` reads are never stale. Backups still
+/// serve 2/3 of `random` reads and all `random-backup` reads.
 #[test]
 #[ignore = "slow"]
 fn random_reads_ignore_distance() {
@@ -105,7 +106,8 @@ fn random_reads_ignore_distance() {
     }
 }
 
-/// The replicas are known to be down during the whole measured time. The others share the reads.
+/// The outage is detected during warmup, so all measured reads are spread over the surviving
+/// replicas.
 #[test]
 #[ignore = "slow"]
 fn random_reads_skip_down_replicas() {
@@ -122,8 +124,9 @@ fn random_reads_skip_down_replicas() {
     }
 }
 
-/// A write commits at `primary` and `r2` after 1 ms, and reaches `r1` a second later. All responses
-/// to a read arrive at the same instant, so each replica decides a third of the reads.
+/// Writes commit at `primary` and `r2` after 1 ms but take another second to reach `r1`. Read
+/// responses all arrive simultaneously, so fair tie-breaking gives each replica a third of the
+/// reads.
 #[test]
 #[ignore = "slow"]
 fn response_ties_are_broken_evenly() {
@@ -145,8 +148,8 @@ fn response_ties_are_broken_evenly() {
     }
 }
 
-/// Users write at `p`, or at `r`, and read their writes back at `r`, which is `lag` behind. So
-/// many users and keys hardly ever meet again.
+/// Builds a scenario where users write from `write_at` and read back at backup `r`, which trails
+/// primary `p` by `lag`. There are enough users and keys that flows rarely collide.
 fn read_back_scenario(write_at: &str, lag: &str, after: &str, extra: &str) -> String {
     formatdoc! {"
         trials = {TRIALS}
@@ -168,7 +171,8 @@ fn read_back_scenario(write_at: &str, lag: &str, after: &str, extra: &str) -> St
 
 const WITHIN_TEN_SECONDS: &str = "{ uniform = { min = '0s', max = '10s' } }";
 
-/// Only read-backs enter at `r`. It has each write 3 s and half a round trip after the commit.
+/// `r` serves nothing but read-backs. Each write reaches it 3 s plus half a round trip after the
+/// commit.
 #[test]
 fn read_back_location_counts_toward_visibility() {
     let result = lab::run(&read_back_scenario("p", "3s", "'100ms'", ""));
@@ -177,8 +181,8 @@ fn read_back_location_counts_toward_visibility() {
     assert_agrees("stale", result.missed_own_writes(), 1.0);
 }
 
-/// Read-backs come evenly within 10 s. Those before the end of the window go to the primary, and
-/// those between it and the lag of 5 s are stale.
+/// Read-back delays are uniform over 10 s. Reads inside the `primary_after_write` window go to the
+/// primary. Later ones are stale until the 5 s lag has elapsed.
 #[test]
 fn reads_stick_to_primary_after_write() {
     for (window, primary_fraction, stale) in [("0s", 0.0, 0.5), ("2s", 0.2, 0.3), ("6s", 0.6, 0.0)]
@@ -195,8 +199,9 @@ fn reads_stick_to_primary_after_write() {
     }
 }
 
-/// Each of 20 users writes 0.5 times per second. A read, of any key, follows a write of its user
-/// within 2 s with the probability 1 − e⁻¹. It then passes the caches, which hold all other reads.
+/// Each of 20 users writes 0.5 times per second, so a read falls within 2 s of its user's last
+/// write with probability 1 − e⁻¹. Those reads bypass the caches regardless of key. The caches
+/// absorb the rest.
 #[test]
 #[ignore = "slow"]
 fn recent_writer_bypasses_caches() {
@@ -216,8 +221,8 @@ fn recent_writer_bypasses_caches() {
     assert_agrees("at the primary", primary_fraction, 1.0 - (-1.0_f64).exp());
 }
 
-/// `r1` replaces the primary before the measured time. One user writes all the time, so all reads
-/// go to the new primary, and none fails.
+/// `r1` is promoted during warmup. The only user writes constantly, so every read should go to the
+/// new primary and succeed.
 #[test]
 fn primary_after_write_follows_promotion() {
     let replication = "primary-backup = { primary = 'primary', lag = '1s', promote_after = '1s' }";
@@ -243,8 +248,8 @@ fn run_with_token(when_behind: &str) -> CaseResult {
     lab::run(&read_back_scenario("r", "5s", WITHIN_TEN_SECONDS, &token))
 }
 
-/// Only the second namespace of the flow has a token. Its read waits for the flow's write to that
-/// namespace, which takes 5 s to arrive, and the read of the other namespace misses the write.
+/// Only `safe`, the flow's second namespace, uses a token. The `safe` read waits 5 s for its write
+/// to replicate, while the `plain` read misses its write.
 #[test]
 fn flow_tokens_are_per_namespace() {
     let text = indoc! {"
@@ -273,8 +278,8 @@ fn flow_tokens_are_per_namespace() {
     assert_eq!(lab::run(text).missed_own_writes().value, 1.0);
 }
 
-/// The backup has a write 5 s after its user has the response. So half of the read-backs come too
-/// early, by 2.5 s on average.
+/// A write reaches the backup 5 s after the user's acknowledgment. Read-backs are uniform over 10
+/// s, so half arrive early, by 2.5 s on average.
 #[test]
 fn metrics_report_token_cost() {
     let waiting = run_with_token("wait");
@@ -291,8 +296,8 @@ fn metrics_report_token_cost() {
     );
 }
 
-/// The leader knows of a commit 1 s before the followers. So the reads that would be stale wait,
-/// for the latest write of their key at least.
+/// Followers learn about commits 1 s after the leader. Instead of returning stale data, they block
+/// a read at least until they have the key's latest write.
 #[test]
 fn follower_reads_wait() {
     let follower = "consensus = { leader = 'primary', reads = 'follower', commit_notice = '1s' }";
@@ -300,7 +305,7 @@ fn follower_reads_wait() {
         .replace("keys.count = 100", "keys.count = 1");
     let result = lab::run(&text);
 
-    // With 10 writes per second, a follower is hardly ever up to date. The last write is 0.1 s old.
+    // At 10 writes/s, followers are almost always behind. The latest write is 0.1 s old on average.
     assert_agrees("waiting", result.read("waiting_reads", "rate"), 2.0 / 3.0);
     agrees_within(0.01, "wait", result.read("read_wait", "mean"), 0.9, 0.002);
 }
@@ -339,8 +344,8 @@ fn primary_after_write_requires_writing_users_and_primary() {
     assert_rejects_primary_after_write(past, writers, "does not help with `reads.past`");
 }
 
-/// The same scenario with its replicas in the opposite order; `None` if the order has a meaning:
-/// with fewer copies than replicas, it defines the ring and the stand-ins of a quorum.
+/// Returns `sample` with its replica list reversed, or `None` if order matters. When a quorum has
+/// fewer copies than replicas, the order determines the ring and the fallback replicas.
 fn with_reversed_replicas(sample: &GeneratedScenario) -> Option<GeneratedScenario> {
     const COPIES: &str = "namespace.kv.replication.quorum.n";
 
@@ -352,8 +357,11 @@ fn with_reversed_replicas(sample: &GeneratedScenario) -> Option<GeneratedScenari
     Some(sample.with(&format!("namespace.kv.replicas = {replicas:?}")))
 }
 
-/// The interval at twice its width. Thousands of metrics are compared, so 95% would not do.
-/// `None` for a handful of observations, such as the few operations that beat their timeout.
+/// Doubles the confidence interval's width, since 95% intervals would produce false positives
+/// across thousands of comparisons.
+///
+/// Returns `None` if there is no interval or there are fewer than 30 observations, as when most
+/// operations time out.
 fn widened_interval(estimate: IntervalEstimate) -> Option<(f64, f64)> {
     if estimate.n < 30 {
         return None;

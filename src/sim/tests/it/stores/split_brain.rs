@@ -1,7 +1,7 @@
-//! Tokens, bounds and clocks while two primaries accept writes, and after a failover.
+//! Tests tokens, staleness bounds, and clock skew during split brain and after failover.
 //!
-//! Estimates agree within four standard errors of their 20 trials. Round trips of 1 ms and requests
-//! that are under way at a fault move the values by less than `SLACK`.
+//! Estimates come from 20 trials and must match within four standard errors. `SLACK` covers the
+//! bias from 1 ms round trips and from requests in flight when a fault starts.
 
 use indoc::{formatdoc, indoc};
 
@@ -15,7 +15,7 @@ fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
     agrees_within(0.05, label, estimate, expected, SLACK);
 }
 
-/// The primary `a` and four backups, for 100 s. A promotion takes 10 s. `rest` has further tables.
+/// Builds a 100 s scenario with primary `a`, four backups, and a 10 s promotion delay.
 fn cluster(policy: &str, extra_tables: &str) -> String {
     format!(
         "trials = 20
@@ -46,7 +46,8 @@ fn client(name: &str, at: &str, mix: &str) -> String {
     )
 }
 
-/// Cuts `a` and its backup `b` off from 10 s on.
+/// Returns a fault that isolates primary `a` and backup `b` from the other replicas, starting at 10
+/// s.
 fn partition(seconds: u32) -> String {
     formatdoc! {"
         [fault.split]
@@ -56,9 +57,9 @@ fn partition(seconds: u32) -> String {
     "}
 }
 
-/// `b` gets each write of `a` after 100 ms, whatever the other side does. So a read with a token
-/// waits for less than its timeout, and finds its user's write. Only the read-backs that still wait
-/// when the split ends with the trial lose theirs: those of the last 90 ms of 100 s.
+/// Writes keep replicating from `a` to `b` in 100 ms regardless of the other side, so token reads
+/// see their user's write before timing out. Only reads still waiting when the partition heals at
+/// the end of the trial miss their write. Those span the last 90 ms of 100 s.
 #[test]
 fn token_holds_on_old_primary_side() {
     let users = indoc! {"
@@ -81,8 +82,9 @@ fn token_holds_on_old_primary_side() {
     }
 }
 
-/// The primary fails at 30 s with 10 s of writes that no backup has. Reads go to the primary, which
-/// has all other writes, so none of them waits. Those of the lost writes are stale.
+/// The primary fails at 30 s and loses 10 s of unreplicated writes. Reads go to the current
+/// primary, which has every surviving write, so they never wait. Reads that miss a lost write count
+/// as stale.
 #[test]
 fn token_does_not_wait_for_lost_write() {
     for covers in ["log", "key"] {
@@ -107,8 +109,8 @@ fn token_does_not_wait_for_lost_write() {
     }
 }
 
-/// `b` hears from `a` all the time and has its writes after 0.5 ms, so no read waits. It knows
-/// nothing of the writes on the other side.
+/// `b` stays connected to `a` and receives its writes in 0.5 ms. It can't see writes across the
+/// partition, so it never blocks a read.
 #[test]
 #[ignore = "slow"]
 fn backup_on_old_primary_side_stays_within_bounds() {
@@ -123,7 +125,7 @@ fn backup_on_old_primary_side_stays_within_bounds() {
     }
 }
 
-/// The primary is down from 10 s on, and replaced at 20 s. Only the writes of these 10 s fail.
+/// The primary goes down at 10 s and is replaced at 20 s. Writes should fail only in that gap.
 #[test]
 #[ignore = "slow"]
 fn throttled_writers_do_not_wait_for_old_primary() {
@@ -142,9 +144,11 @@ fn throttled_writers_do_not_wait_for_old_primary() {
     }
 }
 
-/// The split lasts from 10 s to 70 s. Writers at `a` are answered for 100 s, those at `c` for 90 s,
-/// and the writes at `a` during the split are lost: 60/190. Each primary stamps its writes with one
-/// clock, so none is discarded, although the stamps of `a` are 5 s ahead of those of its successor.
+/// The partition lasts from 10 s to 70 s. Writes succeed for 100 s at `a` and 90 s at `c`, and `a`
+/// loses the 60 s it accepted while partitioned, so the loss rate is 60/190.
+///
+/// Each primary timestamps its writes with a single clock, so none is superseded, even though `a`
+/// runs 5 s ahead of its successor.
 #[test]
 #[ignore = "slow"]
 fn lost_writes_supersede_nothing() {

@@ -1,4 +1,4 @@
-//! Properties of the way of a write to a replica, for all policies, with and without faults.
+//! Property tests for the write path under every replication policy, with and without faults.
 
 use std::collections::BTreeMap;
 
@@ -11,17 +11,17 @@ use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios, pol
 
 const DELAY: Duration = Duration::from_millis(700);
 
-/// A replica begins to serve a write.
+/// The moment a write becomes readable at a replica.
 #[derive(Debug)]
 struct Arrival {
     replica: LocationIx,
     at: Time,
     coordinator: LocationIx,
-    /// The time since the coordinator accepted the write.
+    /// Time elapsed since the coordinator accepted the write.
     age: Duration,
 }
 
-/// One key, and nothing before time zero.
+/// Generates single-key scenarios with a cold start and no warmup.
 fn scenarios() -> Scenarios {
     Scenarios::any_policy()
         .allow(&[
@@ -35,7 +35,8 @@ fn scenarios() -> Scenarios {
         .with(fields("start = 'cold', warmup = '0s'"))
 }
 
-/// One replica needs [`DELAY`] to store a write, and all others no time.
+/// Generates scenarios where storing a write takes [`DELAY`] on one replica and is instant on the
+/// rest.
 fn with_slow_disk() -> Scenarios {
     scenarios()
         .with(fields(
@@ -44,7 +45,8 @@ fn with_slow_disk() -> Scenarios {
         .with_in_context(|context| set("site.slow.at", context.replica()))
 }
 
-/// Leaves out what a new leader takes over, which is part of the time of the failover.
+/// Traces one trial and collects its arrivals. Skips writes that a new leader inherits, since the
+/// failover time already covers them.
 fn arrivals(sample: &GeneratedScenario) -> Vec<Arrival> {
     let case = sample.case();
     let locations = &case.namespaces[0].placement.at;
@@ -92,7 +94,8 @@ fn replica_stores_version_before_serving_it() {
     let mut checked = 0;
     with_slow_disk().check(200, |sample| {
         let slow = sample.case().stations[0].at;
-        // Such a coordinator stores a write before it accepts it.
+        // A coordinator that stores locally does so before accepting the write, so `age` excludes
+        // the delay.
         let stores_first = sample.case().namespaces[0].policy.coordinator_stores();
 
         for arrival in arrivals(sample) {
@@ -139,7 +142,7 @@ fn writes_never_arrive_before_lag_elapses() {
                 .without(&format!("{table}.per_replica"))
                 .without(&format!("{table}.lag"))
                 .with(&format!("{table}.lag = '700ms'"));
-            // Followers that poll have no lag.
+            // Polling followers don't support `lag`.
             if !sample.is_valid() {
                 return;
             }
@@ -156,7 +159,7 @@ fn writes_never_arrive_before_lag_elapses() {
     }
 }
 
-/// At half of its limit, a bucket of 60 is empty with a probability of about e^(−1.26 × 60).
+/// At 50% load, a 60-token bucket is empty with probability roughly e^(−1.26 × 60).
 #[test]
 fn steady_load_at_half_quota_is_not_throttled() {
     let scenarios = Scenarios::any_policy()

@@ -1,5 +1,5 @@
-//! Questions about one key are answered without the reads of other keys. The answers are those of
-//! the whole trial.
+//! Tracing a single key skips reads of other keys. These tests check that the shortcut gives the
+//! same results as a full trial.
 
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::{Record, StepKind, TraceStep, trace_key};
@@ -8,7 +8,7 @@ use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
 use super::popular_key;
 
-/// Whether a read ends in this step, with or without success.
+/// Returns whether `step` completes a read, successfully or not.
 fn completes_read(step: &TraceStep) -> bool {
     matches!(
         step.kind,
@@ -16,7 +16,7 @@ fn completes_read(step: &TraceStep) -> bool {
     )
 }
 
-/// What an operation has done.
+/// Formats an operation's location, kind, start time, and state for comparison.
 fn format_record(record: &Record) -> String {
     let Record {
         location,
@@ -28,8 +28,8 @@ fn format_record(record: &Record) -> String {
     format!("{location:?} {kind:?} {begun:?} {state:?}")
 }
 
-/// Compares the trace of one of the most popular keys, and the results of its operations. Returns
-/// the number of compared reads if reads of other keys were left out.
+/// Asserts that a hot key has the same trace and operation results in isolation as in the full
+/// trial. Returns the number of reads compared, or 0 if no other key's reads could be skipped.
 fn assert_matches_full_trial(sample: &GeneratedScenario) -> usize {
     let case = sample.case();
     let (namespace, key) = popular_key(sample);
@@ -61,7 +61,7 @@ fn assert_matches_full_trial(sample: &GeneratedScenario) -> usize {
     }
 }
 
-/// Random caches with many simultaneous events, and without updates.
+/// Covers random cache configurations with many simultaneous events and no updates.
 #[test]
 #[ignore = "slow"]
 fn single_key_matches_full_trial_for_any_cache() {
@@ -71,7 +71,7 @@ fn single_key_matches_full_trial_for_any_cache() {
     assert!(compared > 1_000, "{compared}");
 }
 
-/// Random policies, with updates, whose writes depend on reads.
+/// Covers random policies with read-modify-write updates, which make writes depend on reads.
 #[test]
 fn single_key_matches_full_trial_for_any_policy() {
     let scenarios = with_outages_and_caches().sometimes(Feature::Outages, 25);

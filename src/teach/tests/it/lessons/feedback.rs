@@ -1,4 +1,4 @@
-//! The feedback on a prediction.
+//! Tests the feedback that students get on their predictions.
 
 use serde_json::{Value, json};
 
@@ -10,7 +10,8 @@ fn predict(lesson: &Lesson, prediction: f64) -> Value {
     send_request(&json!({ "request": "predict", "lesson": lesson.name, "prediction": prediction }))
 }
 
-/// By hand. The answers are 63 ms, 76%, 117 s, 80%, 63% and 6.6%.
+/// These examples were graded by hand. The correct values for lessons 1, 2, 7, 8, 9, and 6 are 63
+/// ms, 76%, 117 s, 80%, 63%, and 6.6%.
 #[test]
 fn grades_predictions_by_closeness() {
     let examples = [
@@ -22,12 +23,12 @@ fn grades_predictions_by_closeness() {
         (2, 66.0, "Too low"),
         (7, 120.0, "Right"),
         (7, 90.0, "Too low"),
-        // A tenth more misses, but half as many changes that she sees.
+        // 90% looks close to 80%, but it halves how often the user sees her change.
         (8, 90.0, "Too high"),
         (8, 100.0, "Too high"),
         (9, 62.5, "Right"),
         (9, 70.0, "Close"),
-        // For a small rate, a few points are a large error.
+        // A few percentage points are a large relative error when the rate is small.
         (6, 0.0, "Too low"),
         (6, 9.0, "Too high"),
         (6, 7.5, "Close"),
@@ -44,7 +45,8 @@ fn grades_predictions_by_closeness() {
     }
 }
 
-/// The result is right, and each common mistake gets its own explanation, in all its range.
+/// The exact result must be graded right, and each common mistake must trigger its explanation at
+/// both ends of its range.
 #[test]
 #[ignore = "slow"]
 fn numeric_predictions_get_matching_feedback() {

@@ -1,4 +1,5 @@
-//! The result of each lesson has one value, and the other numbers in its texts are true.
+//! Checks that each lesson states its result consistently and that the numbers it quotes match the
+//! simulation.
 
 use edgelag_api::Results;
 use edgelag_experiment::{Scope, SummaryRow};
@@ -10,11 +11,11 @@ use edgelag_teach::playground::{
 
 use super::{lesson, run};
 
-/// The row of the summary with the lesson's own result.
+/// Finds the summary row that holds the lesson's headline result.
 #[track_caller]
 fn result_row<'a>(results: &'a Results, lesson: &Lesson) -> &'a SummaryRow {
     let result = &lesson.result;
-    // Lesson 12 asks only about the time of its partition.
+    // Lesson 12 measures only during its partition.
     let partition = Scope::for_namespace("bookings").in_phase(Phase::for_all(Stage::During));
     let is_result_row = |row: &&SummaryRow| {
         let is_in_scope = if lesson.name == "12-majority" {
@@ -33,7 +34,7 @@ fn result_row<'a>(results: &'a Results, lesson: &Lesson) -> &'a SummaryRow {
     row.unwrap_or_else(|| panic!("{}: no row {:?}", lesson.name, result.row))
 }
 
-/// A result of a lesson with some settings, as the report writes it.
+/// Runs lesson `number` with `settings` and formats one metric as the report would.
 #[track_caller]
 fn reported_value(number: usize, settings: &[&str], names: [&str; 3]) -> String {
     let results = run(lesson(number), settings);
@@ -43,8 +44,8 @@ fn reported_value(number: usize, settings: &[&str], names: [&str; 3]) -> String 
     amount(row.metric_key(), row.estimate.value)
 }
 
-/// Expected: the digits of the report. Where a formula is known, the estimate is within four
-/// standard errors of it.
+/// Each lesson's result must match the report digit for digit. Estimates must also be within four
+/// standard errors of any known closed form.
 #[test]
 #[ignore = "slow"]
 fn results_match_report_and_formulas() {
@@ -74,7 +75,7 @@ fn results_match_report_and_formulas() {
     }
 }
 
-/// The numbers in a text that have a unit of the results of lessons.
+/// Extracts every number in `text` that is followed by the symbol for `unit`.
 fn numbers_with_unit(text: &str, unit: LessonUnit) -> Vec<f64> {
     let text = text.replace('%', " %");
     let words: Vec<&str> = text.split_whitespace().collect();
@@ -90,7 +91,7 @@ fn numbers_with_unit(text: &str, unit: LessonUnit) -> Vec<f64> {
     numbers
 }
 
-/// A number within a tenth of the result would read as a second value of it.
+/// Students could mistake a different number within 10% of the result for a conflicting value.
 #[test]
 fn explanations_avoid_numbers_close_to_result() {
     for lesson in lessons() {
@@ -112,7 +113,7 @@ fn explanations_avoid_numbers_close_to_result() {
     }
 }
 
-/// Expected: the texts of the lessons, which must contain these very digits.
+/// Lesson text must quote the report digit for digit.
 #[test]
 #[ignore = "slow"]
 fn quoted_numbers_match_report() {
@@ -134,24 +135,25 @@ fn quoted_numbers_match_report() {
         assert!(text.contains(&format!(" {value}")), "{value} in: {text}");
     }
 
-    // The story of lesson 2 repeats lesson 1, and lesson 4 has no stale read.
+    // Lesson 2's narrative quotes lesson 1, and lesson 4 has no stale reads.
     assert_eq!(reported_value(2, &["r=1"], FRESH), "42%");
     assert_eq!(reported_value(4, &[], STALE), "0%");
 
-    // Lesson 5: at 5 s, a quarter of the 96% hits and seven eighths of the 66% stale reads go.
+    // In lesson 5, a 5 s TTL cuts the 96% hit ratio by a quarter and the 66% stale rate by seven
+    // eighths.
     assert_eq!(reported_value(5, &["ttl=5s"], HITS), "70%");
     assert_eq!(reported_value(5, &["ttl=5s"], STALE), "8.3%");
 }
 
-/// Lesson 1 says that reads can go back in time even if each write waits for all copies.
+/// Lesson 1 claims that reads can go back in time even when writes wait for every replica.
 #[test]
 fn write_all_does_not_guarantee_monotonic_reads() {
     let regressed = ["read", "monotonic_reads_violations", "rate"];
     assert_ne!(reported_value(4, &["r=1", "w=3"], regressed), "0%");
 }
 
-/// By hand: bookings fail wherever no majority is reachable. The tolerance covers an election,
-/// which takes up to 2 of the partition's 120 seconds.
+/// Expected error rates are derived by hand: bookings fail wherever clients can't reach a majority.
+/// The tolerance allows for an election of up to 2 s in the 120 s partition.
 #[test]
 #[ignore = "slow"]
 fn lesson_12_only_majority_side_stays_available() {
@@ -172,7 +174,7 @@ fn lesson_12_only_majority_side_stays_available() {
     }
 }
 
-/// By hand: 100 orders per second times the lag, however long the failover takes.
+/// The expected loss is 100 orders/s × replication lag, regardless of failover time.
 #[test]
 #[ignore = "slow"]
 fn lesson_13_failover_loss_is_proportional_to_lag() {
@@ -189,8 +191,9 @@ fn lesson_13_failover_loss_is_proportional_to_lag() {
     assert_eq!(lost_orders(&["lag=20ms"]), 2.0);
 }
 
-/// By hand: λ²(T − R)² / (2(1 + λT)) of the 360 visits per hour fail, with λ = 0.1/s. For
-/// T = 600 s that is 23.9 with R = 60 s and 7.38 with R = 300 s; for T = 120 s and R = 60 s, 1.38.
+/// Of 360 visits per hour, λ²(T − R)² / (2(1 + λT)) fail, with λ = 0.1/s, TTL T, and retention R.
+/// Evaluating by hand gives 23.9 for (T, R) = (600 s, 60 s), 7.38 for (600 s, 300 s), and 1.38 for
+/// (120 s, 60 s).
 #[test]
 #[ignore = "slow"]
 fn lesson_6_blank_pages_match_closed_form() {
@@ -210,7 +213,7 @@ fn lesson_6_blank_pages_match_closed_form() {
     }
 }
 
-/// Lesson 11 says that Singapore is still behind three and a half minutes after the repair.
+/// Lesson 11 claims that Singapore still lags three and a half minutes after the partition heals.
 #[test]
 fn lesson_11_partition_heals_210_seconds_before_end() {
     let scenario = lesson(11).scenario;

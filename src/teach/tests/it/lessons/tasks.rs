@@ -1,4 +1,4 @@
-//! Each task is solved with its controls.
+//! Checks that students can solve each lesson's task with the controls provided.
 
 use serde_json::{Value, json};
 
@@ -7,7 +7,7 @@ use edgelag_teach::playground::{Control, Lesson, lessons};
 
 use super::{lesson, run, send_request};
 
-/// Presses one button of each control.
+/// Submits one choice per control and returns the engine's response.
 fn attempt(lesson: &Lesson, choices: &[&str]) -> Value {
     let response =
         send_request(&json!({ "request": "try", "lesson": lesson.name, "choices": choices }));
@@ -31,12 +31,12 @@ fn tasks_start_unsolved_and_are_solvable() {
         let solution = attempt(lesson, &labels(lesson, |control| &control.solution));
         assert_eq!(solution["is_solved"], true, "{}: {solution}", lesson.name);
 
-        // A chart that stays the same hides what the student did.
+        // The chart must show the effect of the student's change.
         if has_chart {
             assert_ne!(start["chart"], solution["chart"], "{}", lesson.name);
         }
 
-        // Each threshold is in the words of the story, and the first shows no second value of the
+        // Thresholds must use the lesson's labels, and the first must not contradict the lesson's
         // result.
         let thresholds = start["thresholds"].as_array().unwrap();
         assert_eq!(thresholds.len(), lesson.thresholds.len(), "{}", lesson.name);
@@ -59,7 +59,7 @@ fn tasks_start_unsolved_and_are_solvable() {
     }
 }
 
-/// Otherwise the texts would describe one run, and the task would begin with another.
+/// The task must start from the same run that the lesson text describes.
 #[test]
 #[ignore = "slow"]
 fn initial_controls_match_scenario() {
@@ -98,7 +98,7 @@ fn every_choice_yields_valid_scenario() {
     }
 }
 
-/// A student never sees a key of a scenario, let alone types one.
+/// Students should never have to read or type a scenario key.
 #[test]
 fn student_text_has_no_keys_or_code() {
     for lesson in lessons() {
@@ -117,7 +117,7 @@ fn student_text_has_no_keys_or_code() {
     }
 }
 
-/// Expected: what the hints and summaries say about these settings.
+/// Expected outcomes come from the lessons' hints and summaries.
 #[test]
 #[ignore = "slow"]
 fn shortcuts_fail_and_alternative_solutions_pass() {

@@ -1,4 +1,5 @@
-//! The builder's controls change the text of a scenario, and only what they say they change.
+//! Checks that each scenario builder control edits the intended setting and leaves the rest of the
+//! text alone.
 
 use serde_json::{Value, json};
 
@@ -44,7 +45,8 @@ fn is_selected(text: &str, control: &str, choice: &str) -> bool {
         .any(|candidate| candidate["label"] == choice && candidate["is_selected"] == true)
 }
 
-/// From each of these systems, each enabled choice gives a valid scenario that shows it.
+/// Tries every enabled choice from four starting configurations. Each must produce a valid scenario
+/// whose controls reflect the choice.
 #[test]
 #[ignore = "slow"]
 fn every_choice_takes_effect() {
@@ -207,7 +209,7 @@ fn adding_second_replica_makes_first_primary() {
     assert!(is_selected(&text, "Primary location", "Frankfurt"));
 }
 
-/// Otherwise, the preset would get the credit for the stale reads that vanish with the cache.
+/// Dropping the cache would eliminate its stale reads and make the preset look better than it is.
 #[test]
 fn preset_keeps_selected_cache() {
     let text = apply_clicks(

@@ -1,4 +1,4 @@
-//! The engine for browsers gives the same bytes as the native one.
+//! Checks that the WebAssembly and native engines produce identical output.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -9,7 +9,8 @@ use edgelag_test_support::repository::root;
 
 use super::{QUICKSTART, explain_request, send_request};
 
-/// Answers each line of the standard input with a line.
+/// A Node.js driver that reads one request per line from stdin and writes one response per line to
+/// stdout.
 const SCRIPT: &str = r#"
 const { readFileSync, writeSync } = require("node:fs");
 const engine = readFileSync("target/wasm/engine.wasm");
@@ -27,7 +28,7 @@ WebAssembly.instantiate(engine, {}).then(({ instance }) => {
 });
 "#;
 
-/// The responses of the browser engine, run by Node.js.
+/// Sends `requests` to the WebAssembly engine under Node.js and returns the responses.
 fn send_to_wasm(requests: &[Value]) -> Vec<Value> {
     let mut node = Command::new("node")
         .args(["-e", SCRIPT])
@@ -57,9 +58,12 @@ fn run_request(name: &str, trials: u32) -> Value {
     json!({ "request": "run", "name": name, "text": text, "trials": trials, "files": files })
 }
 
-/// Tables and charts of scenarios with quorums, caches, faults, variants and different clients. The
-/// last digits of `exp` may differ between the platforms, but draws are rounded to nanoseconds,
-/// which nearly always hides that. The engine gets no imports, so it fails if it needs any.
+/// Compares tables and charts across scenarios with quorums, caches, faults, variants, and mixed
+/// clients.
+///
+/// `exp` can differ between platforms in its last digits, but rounding random draws to nanoseconds
+/// almost always masks that. The driver supplies no imports, so the test also fails if the engine
+/// needs any.
 #[test]
 #[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
 fn before_release_wasm_engine_matches_native() {
@@ -91,7 +95,8 @@ fn before_release_wasm_engine_matches_native() {
     }
 }
 
-/// Names the file or the field that differs. Whole responses are too long to read.
+/// Asserts that `response` matches the native engine's. Reports only the first differing file or
+/// field, since full responses are too long to read.
 fn assert_same_as_native(request: &Value, response: &Value) {
     let context = format!("{} of {}", request["request"], request["name"]);
     assert!(

@@ -1,4 +1,4 @@
-//! Properties about failing replicas, over random scenarios.
+//! Property tests for replica failures and failover.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use edgelag_test_support::generator::{Context, Feature, Scenarios};
 
 const NAMESPACE: NamespaceIx = NamespaceIx(0);
 
-/// One key, which is written often while replicas, links and disks fail.
+/// Generates write-heavy, single-key scenarios with replica, link, and disk failures.
 fn failure_scenarios() -> Scenarios {
     Scenarios::any_policy()
         .mixes(&["read = 0.2, write = 0.8"])
@@ -28,7 +28,8 @@ fn failure_scenarios() -> Scenarios {
         .with_in_context(partition_and_crash)
 }
 
-/// A replica with writers of its own is cut off, and some replica goes down during or after that.
+/// Adds writers at the first replica and partitions it off. A random replica then crashes during or
+/// after the partition.
 fn partition_and_crash(context: &Context) -> SettingsStrategy {
     let replica = context.replicas[0];
     all([
@@ -55,8 +56,8 @@ fn trace(case: &Case) -> TracedTrial {
     trace_trial(case, 0, NAMESPACE, KeyId(0)).expect("it exceeds no limit")
 }
 
-/// With a constant delay, a message has left its sender that long before it arrives. The sender was
-/// up then, and had not lost its disk since it got the message.
+/// A constant network delay lets us infer each message's departure time from its arrival. The
+/// sender must be up at departure and must not have lost its disk since queuing the message.
 #[test]
 #[ignore = "slow"]
 fn down_replica_sends_no_messages() {
@@ -122,8 +123,9 @@ fn is_slowdown(effect: &FaultEffect) -> bool {
     )
 }
 
-/// Each write follows the version that its primary had. The surviving history is the chain of these
-/// versions that ends with the last one, and exactly the commits outside of it count as lost.
+/// Each write's parent is the version its primary held at the time. Following parents back from the
+/// final version gives the surviving history. A commit must count as lost if and only if it is off
+/// that chain.
 #[test]
 #[ignore = "slow"]
 fn lost_writes_match_commits_outside_surviving_history() {
@@ -180,11 +182,11 @@ fn lost_writes_match_commits_outside_surviving_history() {
     assert!(losses > 30 && promotions > 100, "{losses}, {promotions}");
 }
 
-/// In every policy, a commit that is newer than all that replicas have at the end is counted.
+/// Under any policy, a commit that is newer than every replica's final version must count as lost.
 #[test]
 #[ignore = "slow"]
 fn write_missing_from_all_replicas_is_lost() {
-    // Only the replica that fails last has writers, so no later write hides its loss.
+    // Write only at the last replica to fail, so that later writes can't mask the loss.
     let scenarios = failure_scenarios()
         .mixes(&["read = 1"])
         .with_in_context(|context| {
@@ -214,7 +216,8 @@ fn write_missing_from_all_replicas_is_lost() {
     assert!(total_lost > 50, "{total_lost}");
 }
 
-/// All faults end with the trial. Then the replicas agree, whoever has led and whatever was lost.
+/// Faults clear when the trial ends, so replicas must converge despite leader changes and lost
+/// writes.
 #[test]
 #[ignore = "slow"]
 fn replicas_converge_after_failovers() {
