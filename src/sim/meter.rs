@@ -142,7 +142,7 @@ impl<'a> Meter<'a> {
                 );
             } else if read.source == ResponseSource::Fetched {
                 self.counters.record(read.latency_start, |counters| {
-                    counters.local_fetches += read.weight
+                    counters.local_fetches += read.weight;
                 });
             }
         }
@@ -182,7 +182,7 @@ impl<'a> Meter<'a> {
         if self.counts_response_bytes && !read.read_response.is_not_found() {
             let bytes = weighted(self.sizes.get(key).as_u64(), read.weight);
             self.counters.record(read.latency_start, |counters| {
-                counters.answered_bytes += bytes
+                counters.answered_bytes += bytes;
             });
         }
     }

@@ -543,7 +543,7 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
         match fault.schedule {
             FaultSchedule::Always if is_lossy => burst += measured,
             FaultSchedule::At { from, until } if is_lossy => {
-                burst += until.min(Time::END).since(from)
+                burst += until.min(Time::END).since(from);
             }
             FaultSchedule::Random { .. } if namespace.policy.wipes_backups() => return 1.0,
             _ => {}

@@ -515,7 +515,7 @@ impl ExecutionConstraints {
             // Once the cache is full of reused entries, a new entry survives only if it's hit
             // before the next miss. Sampling distorts this because it produces far fewer misses.
             EvictionSpec::Sieve | EvictionSpec::Lfu => {
-                constraints.add_blocker(SamplingBlocker::UseCounts)
+                constraints.add_blocker(SamplingBlocker::UseCounts);
             }
         }
         constraints
@@ -543,7 +543,7 @@ impl ExecutionConstraints {
             // entries, and sampled hits keep the entries from going idle.
             ttl: _,
             sliding_ttl: _,
-            // `fetches_at_once` accounts for the bursts caused by synchronized expiry.
+            // `fetch_burst_size` accounts for the bursts caused by synchronized expiry.
             ttl_capped: _,
             cap: _,
             ttl_from: _,

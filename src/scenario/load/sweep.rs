@@ -358,7 +358,7 @@ impl AxisReader {
                 // Always spell out the locations, since a fallback name such as `#17` would hide
                 // them.
                 expand_combinations(definition, budget).inspect(|lists| {
-                    explicit_names = Some(lists.iter().map(format_value).collect())
+                    explicit_names = Some(lists.iter().map(format_value).collect());
                 })
             }
             Value::Table(table) if range::is_range(table) => {

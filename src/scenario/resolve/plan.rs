@@ -17,19 +17,19 @@ const MIN_OPERATIONS: u64 = 1_000;
 
 pub(crate) const OVER_BUDGET: &str = "this traffic takes too long to simulate to a steady state";
 
-/// Builds the run plan for a validated case. `is_self_sized` is true if edgelag, rather than the
+/// Builds the run plan for a validated case. `is_auto_sized` is true if edgelag, rather than the
 /// user, chose the duration.
 pub(super) fn plan_run(
     case: &Case,
     file: &ScenarioFile,
     document: &Document,
-    is_self_sized: bool,
+    is_auto_sized: bool,
 ) -> Result<RunPlan, Diagnostic> {
     let options = RunOptions {
         sampling: sampling(file, document)?,
         trials: file.trials.value().copied(),
         effort: file.effort.value().copied().unwrap_or(1.0),
-        is_auto_sized: is_self_sized,
+        is_auto_sized,
     };
 
     let traffic = document.span_at("client");

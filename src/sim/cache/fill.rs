@@ -241,7 +241,7 @@ impl CacheHandler<'_, '_> {
         if cache.tier == Tier::Local && fetch.cause == FetchCause::Refresh && lookup.is_measured {
             let weight = self.context.weight_now(cache.namespace, lookup.key);
             self.meter.counters.record(self.context.now(), |counters| {
-                counters.local_fetches += weight
+                counters.local_fetches += weight;
             });
         }
     }

@@ -89,7 +89,7 @@ impl Segmented<NamespaceCounters> {
         };
 
         self.record_in_segment(time, |counters| {
-            counters.count_measured_read(location, read)
+            counters.count_measured_read(location, read);
         });
         if let Some(bin) = self.health_at(time) {
             bin.stale += u64::from(read.cause.is_some_and(|cause| !cause.is_loss())) * read.weight;

@@ -307,7 +307,7 @@ impl<'w> Inspection<'w> {
                 .is_some_and(|held| self.is_stale(held.version));
             match decision.action {
                 CacheAction::Serve(_) | CacheAction::ServeAndRefresh(_) => {
-                    state.serves_stale |= is_stale
+                    state.serves_stale |= is_stale;
                 }
                 CacheAction::Join(_) | CacheAction::Fetch { .. } => {
                     state.may_miss = true;

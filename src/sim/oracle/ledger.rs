@@ -467,7 +467,7 @@ mod tests {
                 let mut gc_ledger = build_ledger(is_stamped);
                 let mut freed = Vec::new();
                 gc_ledger.free_before(KEY, Version::present(4), |version| {
-                    freed.push(version.number)
+                    freed.push(version.number);
                 });
                 assert_eq!(freed, [1, 2, 3]);
 

@@ -65,7 +65,7 @@ impl ReplicaHandler<'_, '_> {
     pub(super) fn resume_with_token(&mut self, id: ReplicaOpId) {
         match self.old_term_wait_condition(&self.replica_ops[id]) {
             Some((lagging_replica, condition)) => {
-                self.wait_for_token(id, lagging_replica, condition)
+                self.wait_for_token(id, lagging_replica, condition);
             }
             None => self.run_policy(id, Policy::begin),
         }

@@ -95,8 +95,8 @@ impl World<'_> {
                 .resume(hold, ReplicaHandler::reach_coordinator),
             Event::AtMember(hold, at, message) => {
                 self.replicas_for(&hold).resume(hold, |replicas, id| {
-                    replicas.reach_participant(id, at, message)
-                })
+                    replicas.reach_participant(id, at, message);
+                });
             }
             Event::AtRequester(hold) => self
                 .replicas_for(&hold)
@@ -148,7 +148,7 @@ impl World<'_> {
                 }
                 Effect::Probed(probe, version) => {
                     self.observe(|observers, view| {
-                        observers.handle_probe_result(view, probe, version)
+                        observers.handle_probe_result(view, probe, version);
                     });
                 }
 
@@ -173,7 +173,7 @@ impl World<'_> {
                 }
                 Effect::Applied(namespace, applied) => {
                     self.observe(|observers, view| {
-                        observers.on_version_applied(view, namespace, &applied)
+                        observers.on_version_applied(view, namespace, &applied);
                     });
                 }
                 Effect::Committed(commit) => self.route_commit(&commit),

@@ -502,7 +502,7 @@ impl Protocol for Quorum {
                     self.receive_at_replica(replica, message, replica_op, context);
                 }
                 Participant::Coordinator => {
-                    self.receive_at_coordinator(message, replica_op, context)
+                    self.receive_at_coordinator(message, replica_op, context);
                 }
             },
         }

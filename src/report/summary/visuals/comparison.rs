@@ -102,7 +102,7 @@ pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<
             None => metrics.push(series),
             // Keep the percentile that varies most, to match the summary.
             Some(current) if spread_ratio(series, cases) > spread_ratio(current, cases) => {
-                *current = series
+                *current = series;
             }
             Some(_) => {}
         }

@@ -178,10 +178,10 @@ fn every_operation_succeeds_or_fails() {
 
     let mut failures = 0;
     waiting_for_tokens.check(50, |sample| {
-        failures += assert_error_rates_match_history(sample)
+        failures += assert_error_rates_match_history(sample);
     });
     failing.check(100, |sample| {
-        failures += assert_error_rates_match_history(sample)
+        failures += assert_error_rates_match_history(sample);
     });
     assert!(failures > 1_000, "{failures}");
 }

@@ -301,7 +301,7 @@ fn assert_narratives_hold(sample: &GeneratedScenario, coverage: &mut Coverage) {
 fn assert_property(scenarios: &Scenarios, cases: usize, expected: &[&str]) {
     let mut coverage = Coverage::new();
     scenarios.check(cases, |sample| {
-        assert_narratives_hold(sample, &mut coverage)
+        assert_narratives_hold(sample, &mut coverage);
     });
 
     for phrase in expected {

@@ -98,7 +98,7 @@ fn explanations_avoid_numbers_close_to_result() {
         let mut texts = vec![&lesson.finding, &lesson.summary, &lesson.hint];
         match &lesson.prediction {
             Prediction::Number { mistakes } => {
-                texts.extend(mistakes.iter().map(|mistake| &mistake.because))
+                texts.extend(mistakes.iter().map(|mistake| &mistake.because));
             }
             Prediction::Choice(options) => texts.extend(options.iter().map(|option| &option.text)),
         }
