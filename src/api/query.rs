@@ -78,7 +78,7 @@ impl<'r> Query<'r> {
 
     /// Selects a client group's flows, such as `visitors` for `[client.visitors]`. Use this for
     /// flow metrics like [`Metric::FlowFailures`], which don't belong to a namespace.
-    pub fn of_client(mut self, client: &str) -> Self {
+    pub fn client(mut self, client: &str) -> Self {
         self.selector.flow = Some(client.to_owned());
         self
     }
@@ -189,7 +189,7 @@ impl<'r> Query<'r> {
             self.selector
                 .flow
                 .as_ref()
-                .map(|name| (format!("flows of `{name}`"), base_query().of_client(name))),
+                .map(|name| (format!("flows of `{name}`"), base_query().client(name))),
             self.selector
                 .single_location()
                 .map(|name| (format!("location `{name}`"), base_query().at(name))),

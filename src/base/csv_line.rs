@@ -17,8 +17,8 @@ pub fn detect_delimiter(header: &[u8]) -> u8 {
         .unwrap_or(b',')
 }
 
-/// Splits lines into fields. It keeps its CSV reader, because building one takes as long as reading
-/// many lines.
+/// A single-line CSV parser. It reuses one `csv::Reader`, which costs far more to construct than a
+/// line does to parse.
 pub struct FieldSplitter {
     csv: csv::Reader<VecDeque<u8>>,
     delimiter: u8,
@@ -35,11 +35,11 @@ impl FieldSplitter {
         }
     }
 
-    /// The fields of a line, without their quotes. The caller trims the fields that it needs:
-    /// the CSV reader would allocate a new record for that.
+    /// Splits `line` into unquoted fields. Trimming is left to the caller, because the CSV reader
+    /// would allocate a new record to do it.
     ///
     /// # Errors
-    /// A quoted field is not closed.
+    /// Fails on an unclosed quote.
     pub fn split(&mut self, line: &[u8]) -> Result<&ByteRecord, InputError> {
         let input = self.csv.get_mut();
         input.extend(line);
@@ -49,12 +49,11 @@ impl FieldSplitter {
             .read_byte_record(&mut self.record)
             .map_err(|error| InputError::new(error.to_string()))?;
 
-        // Only an open quote turns the line break into a part of the last field.
+        // The newline ends up in the last field only if a quote was left open.
         let last_field = self.record.iter().next_back().unwrap_or_default();
         let unclosed_field = last_field.strip_suffix(b"\n");
 
-        // In these cases the CSV reader has read to the end of its input. It then remains at "end
-        // of file" even if more input arrives, so it must be replaced.
+        // Either way, the reader hit EOF. That state is sticky, so start over with a new reader.
         if !has_record || unclosed_field.is_some() {
             self.csv = new_csv_reader(self.delimiter);
         }
@@ -70,16 +69,15 @@ fn new_csv_reader(delimiter: u8) -> csv::Reader<VecDeque<u8>> {
     csv::ReaderBuilder::new()
         .has_headers(false)
         .delimiter(delimiter)
-        // A wrong number of fields makes a bad row, with a message of our own.
+        // Callers check the field count and report their own error.
         .flexible(true)
         .terminator(Terminator::Any(b'\n'))
         .from_reader(VecDeque::new())
 }
 
-/// Describes a quote that is not closed. `content` is the text of the field, from that quote to the
-/// end of the line.
+/// Builds an error that points at an unclosed quote. `content` is the unescaped text after it.
 fn unclosed_quote(line: &[u8], content: &[u8]) -> InputError {
-    // In the line, each quote of the content is written twice.
+    // CSV escapes a quote by doubling it, so each one takes two bytes in `line`.
     let written_length: usize = content
         .iter()
         .map(|&byte| if byte == b'"' { 2 } else { 1 })
@@ -98,8 +96,7 @@ fn unclosed_quote(line: &[u8], content: &[u8]) -> InputError {
 mod tests {
     use super::*;
 
-    /// By hand: only a quote that begins a field opens one. An open one does not affect the next
-    /// line.
+    /// A quote only opens at the start of a field, and an unclosed one doesn't affect the next line.
     #[test]
     fn quotes_end_with_their_line() {
         let mut splitter = FieldSplitter::new(b',');
@@ -126,9 +123,9 @@ mod tests {
         }
     }
 
-    /// The line is longer than the buffer of the CSV reader.
+    /// The line is longer than the CSV reader's buffer.
     #[test]
-    fn long_lines_are_split_as_a_whole() {
+    fn splits_long_lines() {
         let mut splitter = FieldSplitter::new(b',');
         let key = "x".repeat(60_000);
 

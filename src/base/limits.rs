@@ -107,7 +107,7 @@ pub const LIST_LIMITS: &[ListLimit] = &[
     ListLimit::new("require", 1_000, "thresholds"),
     ListLimit::new("show", 100, "metrics"),
     ListLimit::new("namespace", NAMESPACES, "namespaces"),
-    ListLimit::new("client", CLIENT_GROUPS, "client populations"),
+    ListLimit::new("client", CLIENT_GROUPS, "client groups"),
     ListLimit::new("fault", 1_000, "faults"),
     ListLimit::new("peak", 100, "peaks"),
     ListLimit::new("site", LOCATIONS, "sites"),

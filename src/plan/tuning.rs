@@ -82,7 +82,7 @@ pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_secs(3_650 * 86_40
 // Sample accuracy
 //
 // Setting these too low biases the results. Check for bias with `benches/audit/sampled_vs_full.py`,
-// and with `beside_full.rs` and `long_effects.rs` in `src/sim/tests/it/sampling/`.
+// and with `matches_full_run.rs` and `long_effects.rs` in `src/sim/tests/it/sampling/`.
 
 /// The minimum margin around a sampling window. It covers in-flight operations, which exist even
 /// without caching or replication lag.

@@ -7,7 +7,7 @@ pub(crate) struct ReplicaOpId(pub(crate) u32);
 
 /// A counted reference to a replica op. The type is move-only, which rules out a double release.
 #[derive(Debug)]
-#[must_use = "the exchange stays alive until the hold is released"]
+#[must_use = "the replica op stays alive until the hold is released"]
 pub(crate) struct Hold(ReplicaOpId);
 
 impl Hold {

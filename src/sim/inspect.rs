@@ -103,7 +103,7 @@ pub fn final_versions(case: &Case, trial: u32) -> Result<Vec<FinalVersions>, Tri
 
     let group = &world.groups[0];
     let Oracle::Live(ledger) = &group.commits.oracle else {
-        unreachable!("a trial by general execution has a live ledger")
+        unreachable!("a sequential trial has a live ledger")
     };
 
     let mut versions = Vec::new();

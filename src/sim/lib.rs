@@ -62,7 +62,7 @@ pub use runs::{
     trace_key, trace_key_alone, trace_key_until,
 };
 pub use session::history::{
-    ChangeVersions, FailedFlow, History, Record, RecordState, Staleness, Status, WriteProgress,
+    ChangeVersions, FailedFlow, History, OpStatus, Record, RecordState, Staleness, WriteProgress,
 };
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, StepKind, TraceId, TraceStep};
 pub use trial::OnProgress;

@@ -303,7 +303,7 @@ fn query_selects_flow_by_client() {
     let times = results.metric(Metric::FlowTime);
 
     assert_near(
-        times.clone().of_client("deploy").estimate().unwrap().value,
+        times.clone().client("deploy").estimate().unwrap().value,
         5.0,
     );
     assert_eq!(times.estimate().unwrap().namespace, "client.visitors");

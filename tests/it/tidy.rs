@@ -174,7 +174,9 @@ fn effective_sample_size_is_computed_in_one_module() {
         if name.starts_with("src/stats") || name.starts_with("src/measure") {
             continue;
         }
-        if stats_imports(&text).any(|item| item == "share" || item == "sampled_share") {
+        if stats_imports(&text)
+            .any(|item| item == "fraction_with_interval" || item == "estimate_fraction")
+        {
             callers.push(name);
         }
     }

@@ -489,7 +489,7 @@ fn failing_property_shrinks_to_small_scenario() {
             .allow(&[Feature::Caches, Feature::Outages, Feature::Faults])
             .with_impatient_clients()
             .check(100, |sample| {
-                let has_stale_read = sample.trial().namespaces[0].overdue.count() > 0;
+                let has_stale_read = sample.trial().namespaces[0].stale_by.count() > 0;
                 assert!(!(has_stale_read && sample.has("namespace.kv.cache")));
             });
     };

@@ -382,7 +382,7 @@ impl CaseResult {
         let nanos = (seconds * 1e9) as u64;
         self.fraction(|counters| {
             (
-                counters.overdue.count() - counters.overdue.count_up_to(nanos),
+                counters.stale_by.count() - counters.stale_by.count_up_to(nanos),
                 reads(counters),
             )
         })

@@ -133,8 +133,8 @@ def validate(name, options, duration=None, confidence=0.99, seed=1):
     scenario = load_scenario(name)
     if duration and "fault" in scenario:
         raise UsageError(f"{name} has faults at fixed times, so it needs its whole duration")
-    duration = duration or scenarios.duration_of(scenario)
-    if duration <= scenarios.warmup_of(scenario):
+    duration = duration or scenarios.duration_seconds(scenario)
+    if duration <= scenarios.warmup_seconds(scenario):
         raise UsageError(f"{name} needs more than its warm-up of {scenario['warmup']}")
 
     with precise_timers() as priority:

@@ -14,7 +14,7 @@ pub enum HistoryCommand {
     /// Columns: client; op (read, write, delete; an update appears as a read and a write of
     /// the same client); key; value (empty for "not found" and for the initial value); start_ns;
     /// end_ns; ok (ok, fail, info); version (position in the key's write order). A client is
-    /// population/location/user. Without sessions, each operation is a client of its own. Includes
+    /// group/location/user. Without sessions, each operation is a client of its own. Includes
     /// the operations of the warm-up, but no probes.
     Export(ExportArgs),
 }

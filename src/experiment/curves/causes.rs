@@ -58,7 +58,7 @@ pub(super) fn observed(
 pub(super) fn stalest_read(trial_counters: &[&LocationCounters]) -> Option<StalestRead> {
     let maxima = trial_counters
         .iter()
-        .flat_map(|counters| counters.max_overdue_by_cause.into_iter().zip(Cause::ALL));
+        .flat_map(|counters| counters.max_stale_by_by_cause.into_iter().zip(Cause::ALL));
     let (nanos, cause) = maxima.max().filter(|&(nanos, _)| nanos > 0)?;
     let seconds = Duration::from_nanos(nanos).as_secs_f64();
     Some(StalestRead { seconds, cause })

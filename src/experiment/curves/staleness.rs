@@ -18,7 +18,7 @@ pub(super) fn overall_stale_by(
     trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
 ) -> Vec<CurvePoint> {
-    let ages = per_trial(trial_counters, |counters| &counters.overdue);
+    let ages = per_trial(trial_counters, |counters| &counters.stale_by);
     let mut by_age = counts_on_grid(&ages);
     let by_trial = per_trial(&ages, |trial| Fraction {
         hits: 0,
@@ -47,7 +47,7 @@ pub(super) fn location_stale_by(
 ) -> Vec<CurvePoint> {
     let fresh = per_trial(trial_counters, |counters| {
         let reads = checked_reads(counters);
-        (reads - counters.overdue.count(), reads)
+        (reads - counters.stale_by.count(), reads)
     });
     let mut points = Vec::from_iter(point(0.0, &fresh, sample));
 
@@ -56,7 +56,7 @@ pub(super) fn location_stale_by(
     let mut steps = BTreeSet::new();
     for step in trial_counters
         .iter()
-        .flat_map(|counters| counters.overdue.steps())
+        .flat_map(|counters| counters.stale_by.steps())
     {
         steps.insert(step.saturating_sub(1).max(1));
         steps.insert(step.max(1));
@@ -65,7 +65,7 @@ pub(super) fn location_stale_by(
     for step in steps {
         let counts = per_trial(trial_counters, |counters| {
             let reads = checked_reads(counters);
-            let staler_reads = counters.overdue.count() - counters.overdue.count_up_to(step);
+            let staler_reads = counters.stale_by.count() - counters.stale_by.count_up_to(step);
             (reads - staler_reads, reads)
         });
         let seconds = LogHistogram::upper_bound(step).as_secs_f64();

@@ -158,7 +158,7 @@ fn is_clearly_longer(nanos: u64, other: u64) -> bool {
 fn max_read_staleness(namespace: &Namespace, counters: &LocationCounters) -> u64 {
     let mut oldest = 0;
     for op in [OpKind::Read, OpKind::Update] {
-        oldest = oldest.max(counters.op(op).checked.max_overdue);
+        oldest = oldest.max(counters.op(op).checked.max_stale_by);
     }
 
     for (delay, probes) in namespace.visibility.delays.iter().zip(&counters.probes) {

@@ -163,13 +163,13 @@ pub(super) fn find_served_value(read: &Record, steps: &[TraceStep]) -> ServedVal
             trace_id,
             location,
             sub_cache: sub,
-            started_at: begun,
+            started_at,
             source,
             response: snapshot,
             ..
         } = step.kind
             && step.at == read.ended_at()
-            && begun == read.started_at
+            && started_at == read.started_at
             && location == read.location
             && snapshot.version == read.version()
         {

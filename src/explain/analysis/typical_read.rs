@@ -73,7 +73,7 @@ impl StaleKey {
         let mut writes = Vec::new();
         for (index, counters) in trial.namespaces.iter().enumerate() {
             let namespace = NamespaceIx::from_position(index);
-            if case.namespaces[namespace].conflicts.merges() || counters.overdue.count() == 0 {
+            if case.namespaces[namespace].conflicts.merges() || counters.stale_by.count() == 0 {
                 continue;
             }
             for write in counters.spread.by_propagation_time() {

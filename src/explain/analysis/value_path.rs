@@ -226,9 +226,9 @@ fn find_start(steps: &[TraceStep], read: TraceId) -> Option<Time> {
     steps.iter().find_map(|step| match step.kind {
         StepKind::ReadCompleted {
             trace_id,
-            started_at: begun,
+            started_at,
             ..
-        } if trace_id == read => Some(begun),
+        } if trace_id == read => Some(started_at),
         _ => None,
     })
 }

@@ -8,7 +8,7 @@ use itertools::Itertools;
 
 use edgelag_model::case::Case;
 use edgelag_sim::oracle::{Guarantee, ViolatedGuarantees};
-use edgelag_sim::{History, Record, Status};
+use edgelag_sim::{History, OpStatus, Record};
 
 use super::columns::header;
 use super::line::CsvRow;
@@ -84,14 +84,14 @@ fn observed_columns(case: &Case, record: &Record, write_end: WriteEnd) -> CsvRow
         && let Some(committed_at) = record.committed_at()
     {
         ended_at = committed_at;
-        status = Status::Done;
+        status = OpStatus::Done;
     }
 
     let version = record.version().number();
     // Export the initial value (version 0) as an empty cell, the same as "not found".
     let has_value = !record.version().is_absent() && version > 0;
-    let has_version = status == Status::Done || version > 0;
-    let has_end = status != Status::Unknown;
+    let has_version = status == OpStatus::Done || version > 0;
+    let has_end = status != OpStatus::Unknown;
 
     CsvRow::default()
         .name(&client_name(case, record))
@@ -124,11 +124,11 @@ fn key_name(case: &Case, record: &Record) -> String {
 }
 
 /// Returns the name that Jepsen histories use for `status`.
-fn status_name(status: Status) -> &'static str {
+fn status_name(status: OpStatus) -> &'static str {
     match status {
-        Status::Done => "ok",
-        Status::Failed => "fail",
-        Status::Unknown => "info",
+        OpStatus::Done => "ok",
+        OpStatus::Failed => "fail",
+        OpStatus::Unknown => "info",
     }
 }
 

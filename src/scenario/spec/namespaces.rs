@@ -27,7 +27,7 @@ pub(crate) struct NamespaceSpec {
     pub(crate) system: Option<Spanned<String>>,
     /// The keyspace; `keys = 40` is short for `keys.count = 40`. Optional if clients replay traces,
     /// because the traces define the keys.
-    #[serde(default = "keys_of_traces")]
+    #[serde(default = "default_keys")]
     #[schemars(with = "Option<Keys>")]
     pub(crate) keys: Spanned<Keys>,
     /// Replica placement: a list of locations, or counts such as
@@ -96,7 +96,7 @@ pub(crate) struct NamespaceSpec {
 }
 
 /// Returns the default keyspace, leaving the key count to be inferred from traces.
-fn keys_of_traces() -> Spanned<Keys> {
+fn default_keys() -> Spanned<Keys> {
     Spanned::new(NO_SPAN, Keys::default())
 }
 

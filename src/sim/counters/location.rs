@@ -41,13 +41,13 @@ pub struct LocationCounters {
     /// Stale reads per cause, indexed like [`Cause::ALL`].
     pub causes: [u64; Cause::ALL.len()],
     /// Maximum staleness per cause, in nanoseconds.
-    pub max_overdue_by_cause: [u64; Cause::ALL.len()],
+    pub max_stale_by_by_cause: [u64; Cause::ALL.len()],
     /// Stale read counts, indexed by version lag. Index 0 is unused, and [`MAX_VERSIONS_BEHIND`] is
     /// the overflow bucket.
     by_missed_versions: Vec<u64>,
     /// Staleness distribution, measured from the first missed commit to the start of each stale
     /// read.
-    pub overdue: LogHistogram,
+    pub stale_by: LogHistogram,
     /// The fraction of reads that were fresh, binned by time since the key's last commit.
     pub by_age: AgeBins,
     /// The fraction of probes that were fresh, indexed by delay and then by [`ProbeOrigin`]. Empty
@@ -81,9 +81,9 @@ impl LocationCounters {
             routing: RoutingCounters::default(),
             sessions: SessionCounters::default(),
             causes: [0; Cause::ALL.len()],
-            max_overdue_by_cause: [0; Cause::ALL.len()],
+            max_stale_by_by_cause: [0; Cause::ALL.len()],
             by_missed_versions: Vec::new(),
-            overdue: LogHistogram::default(),
+            stale_by: LogHistogram::default(),
             by_age: AgeBins::default(),
             probes: Vec::new(),
             stale_times: StaleTimes::default(),
@@ -160,8 +160,8 @@ impl LocationCounters {
     ) {
         self.causes[cause as usize] += weight;
         let stale_by = check.stale_by(started_at);
-        self.overdue.record_times(stale_by, weight);
-        let max_stale_by = &mut self.max_overdue_by_cause[cause as usize];
+        self.stale_by.record_times(stale_by, weight);
+        let max_stale_by = &mut self.max_stale_by_by_cause[cause as usize];
         *max_stale_by = stale_by.as_nanos().max(*max_stale_by);
 
         let missed = (check.behind as usize).min(MAX_VERSIONS_BEHIND);
@@ -211,9 +211,9 @@ impl LocationCounters {
             routing,
             sessions,
             causes,
-            max_overdue_by_cause,
+            max_stale_by_by_cause,
             by_missed_versions,
-            overdue,
+            stale_by,
             by_age,
             probes,
             timeline,
@@ -246,14 +246,14 @@ impl LocationCounters {
         self.sessions.merge(sessions);
         self.causes.merge(causes);
         for (max_stale_by, &other) in self
-            .max_overdue_by_cause
+            .max_stale_by_by_cause
             .iter_mut()
-            .zip(max_overdue_by_cause)
+            .zip(max_stale_by_by_cause)
         {
             *max_stale_by = other.max(*max_stale_by);
         }
         self.by_missed_versions.merge(by_missed_versions);
-        self.overdue.merge(overdue);
+        self.stale_by.merge(stale_by);
         self.by_age.merge(by_age);
         self.probes.merge(probes);
         self.timeline.merge(timeline);
@@ -268,7 +268,7 @@ impl LocationCounters {
                 .iter()
                 .all(|op| op.latency.is_valid_for(resolution))
             && self.by_missed_versions.len() <= MAX_VERSIONS_BEHIND + 1
-            && self.overdue.is_valid()
+            && self.stale_by.is_valid()
             && self.stale_times.is_valid()
     }
 }
@@ -357,9 +357,9 @@ pub struct ReadCheckCounters {
     /// Missed versions, summed over stale reads.
     pub behind: u128,
     /// Staleness in nanoseconds, summed over stale reads.
-    pub overdue: u128,
+    pub stale_by: u128,
     /// Maximum staleness, in nanoseconds.
-    pub max_overdue: u64,
+    pub max_stale_by: u64,
 }
 
 impl Merge for ReadCheckCounters {
@@ -369,16 +369,16 @@ impl Merge for ReadCheckCounters {
             stale,
             ahead,
             behind,
-            overdue,
-            max_overdue,
+            stale_by,
+            max_stale_by,
         } = other;
 
         self.reads += reads;
         self.stale += stale;
         self.ahead += ahead;
         self.behind += behind;
-        self.overdue += overdue;
-        self.max_overdue = self.max_overdue.max(*max_overdue);
+        self.stale_by += stale_by;
+        self.max_stale_by = self.max_stale_by.max(*max_stale_by);
     }
 }
 
@@ -393,8 +393,8 @@ impl ReadCheckCounters {
             self.behind += weighted(u64::from(check.behind), weight);
 
             let stale_by = check.stale_by(started_at).as_nanos();
-            self.overdue += weighted(stale_by, weight);
-            self.max_overdue = self.max_overdue.max(stale_by);
+            self.stale_by += weighted(stale_by, weight);
+            self.max_stale_by = self.max_stale_by.max(stale_by);
         }
     }
 }

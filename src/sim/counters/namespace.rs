@@ -27,7 +27,7 @@ pub struct NamespaceCounters {
     /// Counters indexed by location. An entry is `None` if the location has no clients or probes.
     pub locations: Vec<Option<Box<LocationCounters>>>,
     /// Staleness distribution for stale reads, in nanoseconds.
-    pub overdue: Histogram,
+    pub stale_by: Histogram,
     /// Successful client reads that found no value, across all locations.
     pub not_found: u64,
     /// Time to visibility for sampled or isolated writes: how long after the commit a random read
@@ -77,7 +77,7 @@ pub struct NamespaceCounters {
 merge_fields!(NamespaceCounters {
     all,
     locations,
-    overdue,
+    stale_by,
     not_found,
     thresholds,
     spread,
@@ -185,7 +185,7 @@ impl NamespaceCounters {
         self.not_found += u64::from(read.is_absent) * read.weight;
         if read.cause.is_some() {
             let stale_by = read.check.stale_by(read.attempt_started_at);
-            self.overdue.record_times(stale_by.as_nanos(), read.weight);
+            self.stale_by.record_times(stale_by.as_nanos(), read.weight);
         }
     }
 
@@ -287,7 +287,7 @@ impl NamespaceCounters {
             && health_is_valid
             && caches_are_valid
             && self.all.is_valid_for(Resolution::Fine, slices)
-            && self.overdue.is_valid_for(Resolution::Fine)
+            && self.stale_by.is_valid_for(Resolution::Fine)
             && self.thresholds.later.is_valid_for(Resolution::Fine)
             && self.spread.is_valid_for(location_count)
             && self.timeline.is_compatible_with(&other.timeline)

@@ -176,7 +176,7 @@ impl ReplicaGroup<'_> {
     /// Computes the transit time over the shared connection between two replicas.
     ///
     /// A link failure stalls the connection until it resumes. Messages that exceed the sender's
-    /// retransmission limit (`patience`) are dropped, and replicas recover them through catch-up.
+    /// retransmission limit (`retransmit_limit`) are dropped, and replicas recover them through catch-up.
     fn stream_delay(
         &self,
         faults: &Faults,

@@ -59,7 +59,7 @@ const _: () = assert!(size_of::<Record>() <= 64);
 
 /// An operation's outcome from the client's point of view.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Status {
+pub enum OpStatus {
     /// The operation succeeded.
     Done,
     /// The operation failed and had no effect.
@@ -226,13 +226,13 @@ impl Record {
     }
 
     /// Returns the outcome from the client's point of view.
-    pub fn status(&self) -> Status {
+    pub fn status(&self) -> OpStatus {
         match self.failure() {
-            None => Status::Done,
+            None => OpStatus::Done,
             Some(Failure::TimedOut | Failure::Unavailable) if self.known_version().is_some() => {
-                Status::Unknown
+                OpStatus::Unknown
             }
-            Some(_) => Status::Failed,
+            Some(_) => OpStatus::Failed,
         }
     }
 
@@ -240,9 +240,9 @@ impl Record {
     /// had no effect. An indeterminate write is treated as never completing.
     fn session_op(&self) -> Option<SessionOp> {
         let ended = match self.status() {
-            Status::Done => self.ended_at(),
-            Status::Unknown => Time::NEVER,
-            Status::Failed => return None,
+            OpStatus::Done => self.ended_at(),
+            OpStatus::Unknown => Time::NEVER,
+            OpStatus::Failed => return None,
         };
 
         Some(SessionOp {

@@ -16,7 +16,7 @@ use edgelag_base::{KeyId, Time, Version};
 use edgelag_model::replication::Replicas;
 
 use crate::oracle::{ClientId, Guarantee, ViolatedGuarantees};
-use crate::session::history::{History, Record, Status};
+use crate::session::history::{History, OpStatus, Record};
 
 /// The guarantees that apply to partially ordered versions.
 pub(super) const INCLUSION_GUARANTEES: [Guarantee; 2] =
@@ -35,7 +35,7 @@ pub(super) fn check_by_inclusion(
     let mut by_client_and_key: BTreeMap<(ClientId, KeyId), Vec<usize>> = BTreeMap::new();
     for &index in record_indices {
         let record = &records[index];
-        if record.status() == Status::Done {
+        if record.status() == OpStatus::Done {
             let indices = by_client_and_key.entry((record.client, record.key));
             indices.or_default().push(index);
         }

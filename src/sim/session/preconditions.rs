@@ -20,7 +20,7 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{KeyId, NamespaceIx, Time};
 
 use crate::oracle::{ClientId, Guarantee};
-use crate::session::history::{History, Record, Status};
+use crate::session::history::{History, OpStatus, Record};
 
 /// The completion times of each session's first qualifying reads and writes.
 #[derive(Default)]
@@ -34,7 +34,7 @@ impl Preconditions {
     pub(super) fn from_history(history: &History) -> Preconditions {
         let mut preconditions = Preconditions::default();
         for (index, record) in history.records.iter().enumerate() {
-            if record.status() != Status::Done || record.version().number() == 0 {
+            if record.status() != OpStatus::Done || record.version().number() == 0 {
                 continue;
             }
 

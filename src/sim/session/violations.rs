@@ -5,7 +5,7 @@ use edgelag_model::case::Case;
 use crate::group::ReplicaGroup;
 use crate::meter::Meter;
 use crate::oracle::Guarantee;
-use crate::session::history::{History, Record, Status};
+use crate::session::history::{History, OpStatus, Record};
 use crate::session::inclusion::{INCLUSION_GUARANTEES, check_by_inclusion};
 use crate::session::preconditions::Preconditions;
 use crate::trial::Trial;
@@ -61,7 +61,7 @@ pub(crate) fn count_session_violations(
 
 fn is_counted(case: &Case, record: &Record) -> bool {
     let clients = &case.client_groups[record.client.client_group];
-    record.measured && record.status() == Status::Done && clients.sessions.is_some()
+    record.measured && record.status() == OpStatus::Done && clients.sessions.is_some()
 }
 
 fn checked_guarantees(case: &Case, history: &History, record: &Record) -> &'static [Guarantee] {

@@ -16,7 +16,7 @@ pub use faults::RecordedFault;
 pub use locations::RecordedLocation;
 pub use messages::{MessageKind, RecordedMessage};
 pub use operations::RecordedOperation;
-pub use stores::{HeldVersion, Store, StoreKind};
+pub use stores::{RecordedVersion, Store, StoreKind};
 
 use serde::Serialize;
 use thiserror::Error;

@@ -76,13 +76,13 @@ impl TracedOperations {
                 StepKind::ReadCompleted {
                     trace_id,
                     location,
-                    started_at: begun,
+                    started_at,
                     response: snapshot,
                     source,
                     ..
                 } => {
                     let key = ReadJoinKey {
-                        started_at: begun,
+                        started_at,
                         ended_at: step.at,
                         location,
                         version: snapshot.version,

@@ -18,7 +18,7 @@ pub struct Store {
     /// The replica index, or the cache's index within its tier and location.
     pub(crate) number: u16,
     /// The stored versions, in chronological order.
-    pub held: Vec<HeldVersion>,
+    pub held: Vec<RecordedVersion>,
     /// The replica's downtime, as `(start, end)` pairs.
     pub(crate) outages: Vec<(i64, i64)>,
 }
@@ -39,7 +39,7 @@ pub enum StoreKind {
 
 /// An interval during which a store holds one version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
-pub struct HeldVersion {
+pub struct RecordedVersion {
     /// The version number, where 0 is the key's initial value.
     pub version: u32,
     /// The time the store received this version.
@@ -71,7 +71,7 @@ impl Store {
             .versions
             .iter()
             .filter(|holding| holding.until > period.from.max(holding.since))
-            .map(|holding| HeldVersion {
+            .map(|holding| RecordedVersion {
                 version: holding.version.number(),
                 from_ns: holding.since.max(start).signed_nanos(),
                 until_ns: clamp_to_end(holding.until),

@@ -87,7 +87,7 @@ class Playthrough {
     // The shared link opens on the first scene and includes the sender's drawing.
     await game.load(await game.first("#link").inputValue());
     await game.assertSays("Your friend drew a curve.");
-    const score = await game.page.evaluate(() => pointsOf(player.friend));
+    const score = await game.page.evaluate(() => scoreDrawing(player.friend));
     assert.ok(score >= GOOD_SCORE, `${score} points`);
   }
 

@@ -88,7 +88,7 @@ function paintedReaders() {
     seesDog: answer.picture === "dog",
     waits: answer.source === "paris",
     isSimulated: answer === simulatedResponses[number],
-    line: shareOfDogs(time, player.ttl),
+    line: dogFraction(time, player.ttl),
   }));
 }
 
@@ -150,7 +150,9 @@ const SAMPLE_SIZE = 10_000;
 
 /** Samples `size` readers and returns the fresh read and cache miss fractions. Runs in the page. */
 function sampleReaders({ size, time, ttl }) {
-  const responses = Array.from({ length: size }, (_, number) => answerToReader(number, time, ttl));
+  const responses = Array.from({ length: size }, (_, number) =>
+    simulateReaderResponse(number, time, ttl),
+  );
   return {
     dogs: responses.filter(({ picture }) => picture === "dog").length / size,
     waiting: responses.filter(({ source }) => source === "paris").length / size,
@@ -163,7 +165,7 @@ async function assertFreshnessMatches(page, ttl, visibility) {
 
   for (const probe of probes) {
     const time = Number(probe.t_s);
-    const line = await page.evaluate(({ time, ttl }) => shareOfDogs(time, ttl), { time, ttl });
+    const line = await page.evaluate(({ time, ttl }) => dogFraction(time, ttl), { time, ttl });
     const { dogs } = await page.evaluate(sampleReaders, { size: SAMPLE_SIZE, time, ttl });
     assertNear(line, parseFloat(probe.p_fresh), 0.021, `the line at ${time} s`);
     assertNear(dogs, line, 0.021, `readers at ${time} s`);

@@ -601,7 +601,7 @@ fn suggests_fix_for_each_change_stream_failure_mode() {
 }
 
 /// A replica misses a delete, and the tombstone expires before anti-entropy repairs it, which
-/// resurrects the value. The `by_hand` tests use the same setup.
+/// resurrects the value. The `hand_computed` tests use the same setup.
 #[test]
 fn keeping_tombstones_prevents_resurrection() {
     let text = indoc! {"

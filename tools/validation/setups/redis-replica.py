@@ -3,7 +3,7 @@
 import asyncio
 
 from testbed import redis
-from testbed.scenarios import faults_of
+from testbed.scenarios import scenario_faults
 from testbed.setup import Setup
 
 
@@ -11,7 +11,9 @@ class RedisReplicas(Setup):
     async def start(self):
         store = self.scenario["namespace"]["store"]
         options = store["replication"]["primary-backup"]
-        self.restarts = any("site-down" in fault["what"] for fault in faults_of(self.scenario))
+        self.restarts = any(
+            "site-down" in fault["what"] for fault in scenario_faults(self.scenario)
+        )
         self.awaited_replicas = options.get("mode", {}).get("semi-synchronous", 0)
 
         primary, *replicas = store["replicas"]

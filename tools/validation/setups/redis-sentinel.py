@@ -10,7 +10,7 @@ import asyncio
 import itertools
 
 from testbed import redis
-from testbed.failover import lost_share
+from testbed.failover import lost_write_fraction
 from testbed.setup import Setup
 from testbed.units import seconds
 
@@ -123,7 +123,7 @@ class RedisWithSentinel(Setup):
         lists = await primary.commands(*(("LRANGE", key, 0, -1) for key in keys))
 
         surviving = {int(number) for numbers in lists for number in numbers}
-        return lost_share(self.commits, surviving, warmup)
+        return lost_write_fraction(self.commits, surviving, warmup)
 
     def services(self):
         """Returns the calibration request. The write time includes the Sentinel lookup."""

@@ -9,7 +9,7 @@ import itertools
 
 from . import http
 from .distributions import sampler
-from .scenarios import faults_of, period
+from .scenarios import period, scenario_faults
 from .setup import Overhead, Setup
 from .traffic import Lookup, Traffic
 from .units import names, seconds, share
@@ -99,7 +99,7 @@ class EdgeCaches(Setup):
 
     def origin_fails(self):
         """Decides at random whether an active `store-errors` fault fails the current request."""
-        for fault in faults_of(self.scenario):
+        for fault in scenario_faults(self.scenario):
             errors = fault["what"].get("store-errors")
             start, end = period(fault)
             is_active = errors and start <= self.now() < end

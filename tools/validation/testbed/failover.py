@@ -41,7 +41,7 @@ def time_without_writes(operations, population, fault, duration):
     return max(gaps, default=None)
 
 
-def lost_share(writes, surviving, warmup):
+def lost_write_fraction(writes, surviving, warmup):
     """Returns the fraction of post-warmup commits that are missing from `surviving`.
 
     `writes` maps write IDs to commit times.

@@ -4,7 +4,7 @@ import functools
 
 from .comparison import Row
 from .estimates import estimate, mean, quantile
-from .metrics import SHARE_TOLERANCE, Metric, time_metric
+from .metrics import FRACTION_TOLERANCE, Metric, time_metric
 
 
 def intact(flows):
@@ -26,7 +26,7 @@ def flow_time(q, flows):
 
 # Keyed by the `metric` and `stat` columns in edgelag's output tables.
 METRICS = {
-    ("flow_failures", "rate"): Metric("failed flows", "%", failure_rate, SHARE_TOLERANCE),
+    ("flow_failures", "rate"): Metric("failed flows", "%", failure_rate, FRACTION_TOLERANCE),
     ("flow_retries", "mean"): Metric("retries", "per flow", mean_retries, tolerance=0),
     ("flow_time", "p50"): time_metric("flow p50", functools.partial(flow_time, 0.5)),
     ("flow_time", "p95"): time_metric("flow p95", functools.partial(flow_time, 0.95)),

@@ -11,7 +11,7 @@ import random
 
 from . import clock
 from .distributions import sampler
-from .scenarios import refuse_totals, refuse_unsupported, warmup_of
+from .scenarios import reject_totals, reject_unsupported, warmup_seconds
 from .units import names
 from .workload import arrivals, chooser, waits
 
@@ -58,10 +58,10 @@ def plan(scenario, duration, seed):
     flows = []
     for name, client in scenario["client"].items():
         where = f"with flows (client.{name})"
-        refuse_unsupported(client, CLIENT_KEYS, where)
+        reject_unsupported(client, CLIENT_KEYS, where)
         for step in client_steps(client):
-            refuse_unsupported(step, STEP_KEYS, where)
-        refuse_totals(client, name)
+            reject_unsupported(step, STEP_KEYS, where)
+        reject_totals(client, name)
 
         for at in names(client["at"]):
             flows += flows_at(scenario, name, at, duration, seed)
@@ -82,7 +82,7 @@ def flows_at(scenario, name, at, duration, seed):
     # Leave the client name out of the seed, so clients that start on the same key share its offset.
     # With independent offsets, the earliest would win.
     phases = random.Random(f"{seed}/first reads/{namespace}/{at}")
-    latest = warmup_of(scenario) / 2
+    latest = warmup_seconds(scenario) / 2
     first_reads = [phases.uniform(0, latest) for _ in range(keys["count"])]
 
     rng = random.Random(f"{seed}/{name}/{at}")

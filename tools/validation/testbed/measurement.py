@@ -7,7 +7,7 @@ import gc
 from . import clients, clock, flows, workload
 from .estimates import quantile
 from .operations import Log
-from .scenarios import faults_of, period, warmup_of
+from .scenarios import period, scenario_faults, warmup_seconds
 from .setup import Overhead
 from .traffic import Traffic
 from .units import names, seconds
@@ -75,7 +75,7 @@ async def measure(setup, duration):
     finally:
         gc.enable()
 
-    lost_writes = await setup.lost_writes(warmup_of(scenario))
+    lost_writes = await setup.lost_writes(warmup_seconds(scenario))
     return Measurement(
         log=Log(operations, lost_writes),
         services=services,
@@ -89,7 +89,7 @@ async def measure(setup, duration):
 def schedule_outages(scenario, processes, trial_start):
     """Schedules a process kill and restart for each `site-down` fault."""
     loop = asyncio.get_running_loop()
-    for fault in faults_of(scenario):
+    for fault in scenario_faults(scenario):
         if outage := fault["what"].get("site-down"):
             start, end = period(fault)
             loop.call_at(trial_start + start, processes.fail, names(outage["at"]))

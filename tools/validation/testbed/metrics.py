@@ -7,9 +7,9 @@ from .estimates import joint_interval, mean, quantile
 from .failover import has_failover, time_without_writes
 from .operations import is_stale
 from .recovery import recovery
-from .scenarios import duration_of, period, warmup_of
+from .scenarios import duration_seconds, period, warmup_seconds
 
-SHARE_TOLERANCE = 0.005
+FRACTION_TOLERANCE = 0.005
 
 
 class Metric(typing.NamedTuple):
@@ -38,15 +38,15 @@ def time_metric(name, statistic, is_pooled=True):
 
 def metrics(scenario):
     """Yields every metric that may apply to `scenario`."""
-    yield Metric("stale reads", "%", stale_rate, SHARE_TOLERANCE)
+    yield Metric("stale reads", "%", stale_rate, FRACTION_TOLERANCE)
     for q in (0.5, 0.95):
         yield time_metric(f"age of staleness p{q * 100:g}", partial(staleness_age, q))
 
     if any("sessions" in client for client in scenario["client"].values()):
         read_your_writes = partial(violations, "read_your_writes")
         monotonic = partial(violations, "monotonic_reads")
-        yield Metric("read-your-writes violations", "%", read_your_writes, SHARE_TOLERANCE)
-        yield Metric("monotonic-read violations", "%", monotonic, SHARE_TOLERANCE)
+        yield Metric("read-your-writes violations", "%", read_your_writes, FRACTION_TOLERANCE)
+        yield Metric("monotonic-read violations", "%", monotonic, FRACTION_TOLERANCE)
 
     yield Metric("answered operations", "%", availability, tolerance=0.01)
     for kind in ("read", "write"):
@@ -59,9 +59,11 @@ def metrics(scenario):
 
 def fault_metrics(scenario, name, fault):
     """Yields the recovery and failover metrics for the `Period` `fault`."""
-    duration = duration_of(scenario)
+    duration = duration_seconds(scenario)
     if fault.end < duration:
-        statistic = partial(recovery, fault=fault, warmup=warmup_of(scenario), duration=duration)
+        statistic = partial(
+            recovery, fault=fault, warmup=warmup_seconds(scenario), duration=duration
+        )
         yield Metric(
             f"recovery from {name}", "ms", statistic, tolerance=0.5, relative=0.1, is_pooled=False
         )

@@ -4,7 +4,7 @@ import random
 import typing
 
 from .distributions import sampler
-from .scenarios import faults_of, period
+from .scenarios import period, scenario_faults
 from .units import names, seconds, share
 
 # Legs that travel from the responder back to the requester.
@@ -44,17 +44,19 @@ class Network:
             samplers = {leg: sampler(distribution) for leg, distribution in table["legs"].items()}
             self.links.append(Link(table, samplers))
 
-        self.faults = [LinkFault(fault) for fault in faults_of(scenario)]
+        self.faults = [LinkFault(fault) for fault in scenario_faults(scenario)]
         self.random = random.Random(seed)
 
-    def delay(self, asking, answering, leg, now):
+    def delay(self, requester, responder, leg, now):
         """Samples the delay for one leg of an exchange. Returns `None` if a fault drops it."""
         if now < 0:
             return 0.0
 
-        delay = self.delay_without_faults(asking, answering, leg)
+        delay = self.delay_without_faults(requester, responder, leg)
         extra = 0.0
-        sender, receiver = (answering, asking) if leg in RESPONSE_LEGS else (asking, answering)
+        sender, receiver = (
+            (responder, requester) if leg in RESPONSE_LEGS else (requester, responder)
+        )
         for fault in self.faults:
             if fault.affects(sender, receiver, now):
                 if self.random.random() < fault.loss:
@@ -62,11 +64,11 @@ class Network:
                 extra += delay * (fault.factor - 1) + fault.added
         return delay + extra
 
-    def delay_without_faults(self, asking, answering, leg):
+    def delay_without_faults(self, requester, responder, leg):
         for link in self.links:
-            if leg in link.samplers and connects(link.ends, asking, answering):
+            if leg in link.samplers and connects(link.ends, requester, responder):
                 return link.samplers[leg](self.random)
-        return 0.0 if asking == answering else self.one_way + self.jitter(self.random)
+        return 0.0 if requester == responder else self.one_way + self.jitter(self.random)
 
 
 class LinkFault:

@@ -187,18 +187,18 @@ class Processes:
         output = (self.folder / f"{name}.log").read_text(errors="replace")
         raise RuntimeError(f"{name} does not listen on port {port}:\n{output[-2000:]}")
 
-    def relay(self, asking, answering, port, sends="request", receives="response"):
+    def relay(self, requester, responder, port, sends="request", receives="response"):
         """Starts a delay-injecting relay in front of `port` and returns the relay's port.
 
-        `asking` and `answering` are the requester's and responder's locations. Pass "anybody" for
-        `asking` if processes connect from several locations. `sends` and `receives` name the
+        `requester` and `responder` are the requester's and responder's locations. Pass "anybody" for
+        `requester` if processes connect from several locations. `sends` and `receives` name the
         outbound and inbound legs, as seen by the connecting process.
         """
         relay_port = self.free_port()
         seed = f"{self.seed}/{len(self.relays)}"
-        arguments = [self.scenario, seed, asking, answering, sends, receives, relay_port, port]
+        arguments = [self.scenario, seed, requester, responder, sends, receives, relay_port, port]
         process = self.start(
-            f"relay-{asking}-{answering}-{relay_port}",
+            f"relay-{requester}-{responder}-{relay_port}",
             *(sys.executable, "-m", "testbed.relay", *arguments),
             port=relay_port,
             cwd=PACKAGE_PARENT,

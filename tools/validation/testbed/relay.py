@@ -32,15 +32,15 @@ ANYBODY = "anybody"
 class Relay:
     """State shared by all connections: the delay model and timer lateness statistics."""
 
-    def __init__(self, scenario, seed, answering, receives, port):
+    def __init__(self, scenario, seed, responder, receives, port):
         self.network = Network(scenario, seed)
-        self.answering = answering
+        self.responder = responder
         self.receives = receives
         self.port = port
         self.start = None
         self.lateness = clock.Lateness()
 
-    def transmit(self, asking, leg, departure):
+    def transmit(self, requester, leg, departure):
         """Models sending a message, retransmitting with exponential backoff until it gets through.
 
         Returns the successful attempt's departure and arrival times.
@@ -50,7 +50,7 @@ class Relay:
 
         timeout = RETRANSMISSION_TIMEOUT
         while True:
-            delay = self.network.delay(asking, self.answering, leg, departure - self.start)
+            delay = self.network.delay(requester, self.responder, leg, departure - self.start)
             if delay is not None:
                 return departure, departure + delay
             departure += timeout
@@ -60,10 +60,10 @@ class Relay:
 class Side(asyncio.Protocol):
     """One half of a proxied connection, which forwards incoming data to the other half."""
 
-    def __init__(self, relay, leg, asking, other=None):
+    def __init__(self, relay, leg, requester, other=None):
         self.relay = relay
         self.leg = leg
-        self.asking = asking
+        self.requester = requester
         self.other = other
         self.transport = None
         self.last_departure = 0.0
@@ -85,7 +85,7 @@ class Side(asyncio.Protocol):
     def deliver_later(self, action, *data):
         """Schedules `action` to run after the network delay, preserving FIFO order."""
         earliest = max(clock.now(), self.last_departure)
-        self.last_departure, arrival = self.relay.transmit(self.asking, self.leg, earliest)
+        self.last_departure, arrival = self.relay.transmit(self.requester, self.leg, earliest)
         # Keep delivery times strictly increasing, because asyncio may reorder timers that tie.
         self.last_delivery = max(arrival, math.nextafter(self.last_delivery, math.inf))
 
@@ -109,15 +109,15 @@ class Caller(Side):
     def connection_made(self, transport):
         super().connection_made(transport)
         transport.pause_reading()
-        if self.asking == ANYBODY:
+        if self.requester == ANYBODY:
             _, port = transport.get_extra_info("peername")
-            self.asking = callers.location(port, os.getppid())
+            self.requester = callers.location(port, os.getppid())
         # Keep the task alive: the event loop holds only a weak reference.
         self.connecting = asyncio.create_task(self.connect())
 
     async def connect(self):
         def upstream_side():
-            return Side(self.relay, self.relay.receives, self.asking, other=self)
+            return Side(self.relay, self.relay.receives, self.requester, other=self)
 
         loop = asyncio.get_running_loop()
         try:
@@ -129,10 +129,10 @@ class Caller(Side):
             self.transport.close()
 
 
-async def main(scenario, seed, asking, answering, sends, receives, port, target):
-    relay = Relay(scenarios.load_raw(scenario), seed, answering, receives, int(target))
+async def main(scenario, seed, requester, responder, sends, receives, port, target):
+    relay = Relay(scenarios.load_raw(scenario), seed, responder, receives, int(target))
     loop = asyncio.get_running_loop()
-    await loop.create_server(lambda: Caller(relay, sends, asking), "127.0.0.1", int(port))
+    await loop.create_server(lambda: Caller(relay, sends, requester), "127.0.0.1", int(port))
 
     start = await loop.run_in_executor(None, sys.stdin.readline)
     if start:

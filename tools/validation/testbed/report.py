@@ -14,7 +14,7 @@ from .comparison import compare, traffic_rows
 from .estimates import GROUPS, STUDENT, batches
 from .flow_metrics import flow_rows
 from .operations import is_answered, is_stale
-from .scenarios import warmup_of
+from .scenarios import warmup_seconds
 
 PACKAGES = [
     "redis-server",
@@ -94,7 +94,7 @@ def cells(row):
 
 def from_operations(scenario, logs, series, confidence, predicted_traffic=None):
     """Builds a report comparing predicted `logs`, and optionally traffic, to measured `series`."""
-    warmup = warmup_of(scenario)
+    warmup = warmup_seconds(scenario)
     predicted = [curves.Sample(log, log.since(warmup)) for log in logs]
 
     # Batch means assume a steady state, so a run with faults counts as a single sample.
@@ -124,7 +124,7 @@ def from_flows(scenario, predicted, series, confidence):
     """Builds a report comparing predicted flow metrics to the flows measured in `series`."""
     measured = []
     for run in series.runs:
-        measured += batches(run.flows, warmup_of(scenario), series.duration, GROUPS)
+        measured += batches(run.flows, warmup_seconds(scenario), series.duration, GROUPS)
 
     return Report(
         title=scenario["title"],

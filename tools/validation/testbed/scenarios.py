@@ -52,21 +52,21 @@ def expand_rates(client):
         client["mix"] = rates
 
 
-def refuse_totals(client, name):
+def reject_totals(client, name):
     """Rejects rates and counts that span locations, since the testbed applies them per location."""
     if len(names(client["at"])) > 1 and not client.get("per_location"):
         raise ValueError(f"the testbed needs per_location = true (client.{name})")
 
 
-def warmup_of(scenario):
+def warmup_seconds(scenario):
     return seconds(scenario.get("warmup", "0s"))
 
 
-def duration_of(scenario):
+def duration_seconds(scenario):
     return seconds(scenario["duration"])
 
 
-def faults_of(scenario):
+def scenario_faults(scenario):
     """Returns the scenario's `[fault.*]` tables."""
     return list(scenario.get("fault", {}).values())
 
@@ -76,7 +76,7 @@ def period(fault):
     return Period(start, start + seconds(fault["for"]))
 
 
-def refuse_unsupported(keys, supported, where):
+def reject_unsupported(keys, supported, where):
     """Raises `ValueError` for unsupported keys instead of silently ignoring them."""
     if unknown := set(keys) - supported:
         raise ValueError(f"the testbed does not support {', '.join(sorted(unknown))} {where}")

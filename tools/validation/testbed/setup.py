@@ -79,18 +79,18 @@ class Setup:
         return clock.now() - self.trial_start
 
     @contextlib.asynccontextmanager
-    async def exchange(self, asking, answering, request="request", response="response"):
+    async def exchange(self, requester, responder, request="request", response="response"):
         """Adds the request delay before the `async with` body and the response delay after it."""
-        await self.message(asking, answering, request)
+        await self.message(requester, responder, request)
         yield
-        await self.message(asking, answering, response)
+        await self.message(requester, responder, response)
 
-    async def message(self, asking, answering, leg):
+    async def message(self, requester, responder, leg):
         """Sleeps for one message's network delay. Never returns if the message is dropped."""
-        if asking == answering and leg in ("request", "response"):
+        if requester == responder and leg in ("request", "response"):
             return
 
-        delay = self.network.delay(asking, answering, leg, self.now())
+        delay = self.network.delay(requester, responder, leg, self.now())
         if delay is None:
             await asyncio.get_running_loop().create_future()
         elif delay > 0:

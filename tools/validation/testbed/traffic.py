@@ -5,7 +5,7 @@ import itertools
 import typing
 
 from .estimates import mean
-from .scenarios import faults_of, period, warmup_of
+from .scenarios import period, scenario_faults, warmup_seconds
 
 
 class CacheMetric(typing.NamedTuple):
@@ -40,7 +40,7 @@ class Traffic:
 
         `count` must be 1 if the scenario has a fault.
         """
-        warmup = warmup_of(scenario)
+        warmup = warmup_seconds(scenario)
         bounds = [warmup + (duration - warmup) * number / count for number in range(count + 1)]
         return [self.values(scenario, start, end) for start, end in itertools.pairwise(bounds)]
 
@@ -57,7 +57,7 @@ def phases(scenario, start, end):
     if "fault" not in scenario:
         return {"*": (start, end)}
 
-    [fault] = faults_of(scenario)
+    [fault] = scenario_faults(scenario)
     fault_start, fault_end = period(fault)
     return {
         "before": (start, fault_start),

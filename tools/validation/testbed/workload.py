@@ -5,7 +5,7 @@ import itertools
 import random
 
 from .distributions import sampler
-from .scenarios import refuse_totals, refuse_unsupported, warmup_of
+from .scenarios import reject_totals, reject_unsupported, warmup_seconds
 from .units import names, per_second, seconds, share
 
 CLIENT_KEYS = {
@@ -42,11 +42,11 @@ def plan(scenario, duration, seed):
     Each key's first read at each location is randomly staggered over the first half of the warm-up.
     Otherwise, cache entries would expire in lockstep for a long time.
     """
-    latest_first_read = warmup_of(scenario) / 2
+    latest_first_read = warmup_seconds(scenario) / 2
     operations = []
     for name, client in scenario["client"].items():
-        refuse_unsupported(client, CLIENT_KEYS, f"of client.{name}")
-        refuse_totals(client, name)
+        reject_unsupported(client, CLIENT_KEYS, f"of client.{name}")
+        reject_totals(client, name)
         if "retries" in client and "sessions" in client:
             raise ValueError(f"the testbed does not support retries with sessions (client.{name})")
 
@@ -62,9 +62,9 @@ def plan(scenario, duration, seed):
 
 
 def population(name, client, keys, at, duration, rng):
-    """Yields one client population's operations at location `at`."""
+    """Yields one client group's operations at location `at`."""
     mix = client.get("mix", {"read": 1})
-    refuse_unsupported(mix, {"read", "write", "delete"}, "in mix")
+    reject_unsupported(mix, {"read", "write", "delete"}, "in mix")
     kinds = list(mix)
     weights = [share(weight) for weight in mix.values()]
 
@@ -93,7 +93,7 @@ def waits(retries, rng):
     """Returns one operation's retry delays: exponential backoff, with jitter unless disabled."""
     if retries is None:
         return []
-    refuse_unsupported(retries, {"retries", "backoff", "jitter"}, "in retries")
+    reject_unsupported(retries, {"retries", "backoff", "jitter"}, "in retries")
 
     backoff = seconds(retries.get("backoff", "0s"))
     times = []

@@ -4,7 +4,7 @@ import unittest
 
 from testbed.comparison import lost_writes_row
 from testbed.curves import Sample
-from testbed.failover import has_failover, lost_share, time_without_writes
+from testbed.failover import has_failover, lost_write_fraction, time_without_writes
 from testbed.operations import Log, Operation
 
 
@@ -49,7 +49,9 @@ class TimeWithoutWrites(unittest.TestCase):
 class LostWrites(unittest.TestCase):
     def test_ignores_warmup_and_unacknowledged_writes(self):
         commits = {"early": 1, "a": 2, "b": 3, "c": 4, "d": 5}
-        self.assertEqual(lost_share(commits, {"a", "b", "d", "unacknowledged"}, warmup=2), 0.25)
+        self.assertEqual(
+            lost_write_fraction(commits, {"a", "b", "d", "unacknowledged"}, warmup=2), 0.25
+        )
 
     def test_trials_are_averaged(self):
         [row] = lost_writes_row(trials(0.1, 0.3), trials(0.2, 0.3), 0.99)

@@ -119,7 +119,11 @@ fn executions_produce_identical_output() {
     Scenarios::simultaneous_events().check(400, |sample| {
         let sequential = run(sample.scenario(), Execution::Sequential, 1);
         let partitioned = run(sample.scenario(), Execution::Partitioned, 1);
-        assert_same(&sequential, &partitioned, "general and direct execution");
+        assert_same(
+            &sequential,
+            &partitioned,
+            "sequential and partitioned execution",
+        );
         events += sequential.events;
     });
     assert!(events > 1_000_000, "{events} events are too few");

@@ -99,7 +99,7 @@ fn reads_respect_staleness_bounds() {
     let mut max_behind = 0;
     scenarios.check(150, |sample| {
         let trial = sample.trial();
-        let stale_by = trial.namespaces[0].overdue.max().unwrap_or(0);
+        let stale_by = trial.namespaces[0].stale_by.max().unwrap_or(0);
         let behind = trial.namespaces[0].all.max_versions_behind() as u64;
 
         for policy in ["primary-backup", "consensus"] {

@@ -151,7 +151,7 @@ fn staleness_is_bounded_by_ttl_plus_fetch() {
         let return_trip = sample.millis(RTT) / 2 + 1 + 2 * sample.millis(MAX_JITTER);
         let bound = (sample.millis(TTL) + return_trip) * 1_000_000;
         for trial in sample.trials() {
-            let stale_by = &trial.namespaces[0].overdue;
+            let stale_by = &trial.namespaces[0].stale_by;
             stale_reads += stale_by.count();
             let longest = stale_by.max().unwrap_or(0);
             assert!(longest <= bound, "{longest} ns are more than {bound} ns");
@@ -216,7 +216,7 @@ pub(crate) fn assert_no_staler(trial: &TrialResult, reference: &TrialResult) {
     assert!(
         actual.stale <= bound.stale
             && actual.behind <= bound.behind
-            && actual.overdue <= bound.overdue,
+            && actual.stale_by <= bound.stale_by,
         "{actual:?} is staler than {bound:?}"
     );
 }
@@ -256,8 +256,8 @@ fn assert_read_checks_add_up(counters: &NamespaceCounters) {
     assert_eq!(counters.all.causes.iter().sum::<u64>(), checked.stale);
     assert_eq!(counters.all.behind_up_to(100), checked.reads);
     assert_eq!(counters.all.behind_by(0), checked.reads - checked.stale);
-    assert_eq!(counters.overdue.count(), checked.stale);
-    assert_eq!(counters.overdue.sum(), checked.overdue);
+    assert_eq!(counters.stale_by.count(), checked.stale);
+    assert_eq!(counters.stale_by.sum(), checked.stale_by);
 }
 
 fn assert_locations_add_up(counters: &NamespaceCounters) {

@@ -2,7 +2,7 @@
 
 use edgelag_base::Duration;
 use edgelag_sim::oracle::Guarantee;
-use edgelag_sim::{History, Record, Status};
+use edgelag_sim::{History, OpStatus, Record};
 use edgelag_test_support::lab::{first_history, load, run};
 
 /// A scenario with missing keys, editors who read back their writes in Singapore, and a 20 s outage
@@ -45,7 +45,7 @@ const USERS: &str = r#"
     "#;
 
 fn is_done(record: &Record) -> bool {
-    record.status() == Status::Done
+    record.status() == OpStatus::Done
 }
 
 fn fraction(records: &[&Record], predicate: impl Fn(&Record) -> bool) -> f64 {

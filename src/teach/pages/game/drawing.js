@@ -1,7 +1,7 @@
 // Builds, scores, and serializes the player's prediction. A drawing is an array with one entry per
 // second: the fraction of readers expected to see the dog. Share links embed it as a short code.
 
-import { shareOfDogs } from "./formulas.js";
+import { dogFraction } from "./formulas.js";
 import { interpolate } from "./geometry.js";
 import { MINUTE } from "./trial.js";
 
@@ -24,7 +24,7 @@ export function eachSecond(valueAt) {
 
 /** Returns the theoretical curve for `ttl`, which a perfect prediction would match. */
 export function trueLine(ttl) {
-  return eachSecond((time) => shareOfDogs(time, ttl));
+  return eachSecond((time) => dogFraction(time, ttl));
 }
 
 /** Builds a drawing by interpolating linearly between evenly spaced samples. */
@@ -48,7 +48,7 @@ export function withoutGaps(drawing) {
   });
 }
 
-export function codeOf(drawing) {
+export function encodeDrawing(drawing) {
   let code = "";
   for (let time = 0; time <= SPAN; time += SECONDS_PER_DIGIT) {
     code += DIGITS[Math.round(drawing[time] * HIGHEST_DIGIT)];
@@ -64,10 +64,10 @@ export function decodeDrawing(code) {
 }
 
 /** Scores a drawing from 0 to 100, where 100 matches the true curve for a one-minute TTL. */
-export function pointsOf(drawing) {
+export function scoreDrawing(drawing) {
   let totalError = 0;
   for (const [time, fraction] of drawing.entries()) {
-    totalError += Math.abs(fraction - shareOfDogs(time, MINUTE));
+    totalError += Math.abs(fraction - dogFraction(time, MINUTE));
   }
   const meanErrorPercent = (100 * totalError) / drawing.length;
   return Math.round(Math.max(0, 100 - POINTS_PER_PERCENT * meanErrorPercent));

@@ -14,7 +14,7 @@ const READ_RATE = 1;
 export const TTLS = [0, 1, 2, 5, 10, 20, 30, 45, 60, 90, 120];
 
 /** Returns the expected fraction of readers who see the dog `time` seconds after the write. */
-export function shareOfDogs(time, ttl) {
+export function dogFraction(time, ttl) {
   return 1 - (READ_RATE * Math.max(0, ttl - time)) / readsPerFetch(ttl);
 }
 
@@ -43,7 +43,7 @@ function randomGap(random) {
 }
 
 /** Simulates one reader's read. Readers get independent caches, so together they show the mean. */
-export function answerToReader(readerId, time, ttl) {
+export function simulateReaderResponse(readerId, time, ttl) {
   const random = seededRandom(readerId * 7919 + 17);
 
   // Randomize the phase, since the write can land anywhere in the cache's refresh cycle.

@@ -5,7 +5,7 @@ import { READERS } from "./chart.js";
 import { seededRandom } from "./formulas.js";
 import { interpolate } from "./geometry.js";
 import { shouldAnimate } from "./motion.js";
-import { simulation, timeOfReader } from "./simulation.js";
+import { simulation, readerArrivalTime } from "./simulation.js";
 
 /** Exponential decay rate of a reader's distance to its seat, per second. */
 const SEATING_RATE = 9;
@@ -24,7 +24,7 @@ export class Readers {
       this.all.push({
         number,
         column: Math.floor(number / chart.rows),
-        time: timeOfReader(number),
+        time: readerArrivalTime(number),
         order: random(),
         answer: null,
         // Current and target heights, from 0 to 1. Both are null until the reader lands.

@@ -1,7 +1,7 @@
 // Shares the player's drawing. There's no server to store it, so it's encoded in the link.
 
 import { byId, h } from "../common/dom.js";
-import { codeOf } from "./drawing.js";
+import { encodeDrawing } from "./drawing.js";
 import { player } from "./stage.js";
 
 /** The empty hostname matches `file:` URLs. */
@@ -9,7 +9,7 @@ const LOCAL_HOSTS = ["", "localhost", "127.0.0.1", "[::1]"];
 
 export async function sendDrawing() {
   const [page] = location.href.split(/[?#]/);
-  const link = `${page}#change/${codeOf(player.drawing)}`;
+  const link = `${page}#change/${encodeDrawing(player.drawing)}`;
   showLinkField(link);
 
   try {

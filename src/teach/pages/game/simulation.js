@@ -4,12 +4,12 @@
 import { createEngine, engineParts } from "../engine/engine.js";
 import { READERS } from "./chart.js";
 import { SPAN } from "./drawing.js";
-import { answerToReader } from "./formulas.js";
+import { simulateReaderResponse } from "./formulas.js";
 import { player } from "./stage.js";
 import { MINUTE, PARIS, TOKYO } from "./trial.js";
 
 /** Returns when a reader loads their picture, in seconds after the write. */
-export function timeOfReader(index) {
+export function readerArrivalTime(index) {
   return ((index + 0.5) / READERS) * SPAN;
 }
 
@@ -21,7 +21,7 @@ function readersTrace() {
   let writes = "";
   let reads = "";
   for (let index = 0; index < READERS; index += 1) {
-    const ms = Math.round(1000 * timeOfReader(index));
+    const ms = Math.round(1000 * readerArrivalTime(index));
     writes += `0,${PARIS},picture-${index},write\n`;
     reads += `${ms},${TOKYO},picture-${index},read\n`;
   }
@@ -75,6 +75,6 @@ export const simulation = {
 
   answerTo(index, ttl) {
     if (this.answers.has(ttl)) return this.answers.get(ttl)[index];
-    return answerToReader(index, timeOfReader(index), ttl);
+    return simulateReaderResponse(index, readerArrivalTime(index), ttl);
   },
 };

@@ -1,7 +1,7 @@
 // UI and state shared by every scene: the headline, subtitle, buttons, and player's choices.
 
 import { byId, h, s } from "../common/dom.js";
-import { codeOf } from "./drawing.js";
+import { encodeDrawing } from "./drawing.js";
 import { MINUTE } from "./trial.js";
 
 /** Scenes that keep the UI minimal so it doesn't distract from the first surprise. */
@@ -68,7 +68,7 @@ export function quietButton(id, label, onclick) {
 /** Navigates to a scene. Unlike setting `location.hash`, this opens it synchronously. */
 export function go(id) {
   const keepsFriend = player.friend && SCENES_BEFORE_RESULT.includes(id);
-  history.pushState(null, "", keepsFriend ? `#${id}/${codeOf(player.friend)}` : `#${id}`);
+  history.pushState(null, "", keepsFriend ? `#${id}/${encodeDrawing(player.friend)}` : `#${id}`);
   dispatchEvent(new HashChangeEvent("hashchange"));
 }
 

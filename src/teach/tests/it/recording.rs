@@ -258,7 +258,7 @@ fn recording_matches_trial_counters() {
         assert_eq!(recording.messages.len(), sent);
         messages += sent;
 
-        let expected_stale = traced.result.namespaces[0].overdue.count();
+        let expected_stale = traced.result.namespaces[0].stale_by.count();
         let recorded_stale = recording
             .operations
             .iter()

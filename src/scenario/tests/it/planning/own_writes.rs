@@ -4,7 +4,7 @@
 use indoc::indoc;
 
 use edgelag_sim::oracle::Guarantee;
-use edgelag_sim::{Record, Status, record_trial};
+use edgelag_sim::{OpStatus, Record, record_trial};
 use edgelag_test_support::generator::{Feature, Scenarios};
 use edgelag_test_support::lab::{first_history, load, rows, run};
 
@@ -93,7 +93,7 @@ fn unexercised_guarantee_has_no_row() {
 /// the guide.
 fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
     let precedes = earlier.client == later.client
-        && earlier.status() == Status::Done
+        && earlier.status() == OpStatus::Done
         && earlier.ended_at() <= later.started_at
         && earlier.version().number() > 0;
     let wrote_key = earlier.key == later.key && earlier.is_write();
@@ -136,7 +136,7 @@ fn counts_only_operations_that_exercise_guarantee() {
                     earlier.any(|earlier| enables(earlier, record, guarantee));
                 assert!(exercises_guarantee || !violations[index].contains(guarantee));
 
-                if record.measured && record.status() == Status::Done {
+                if record.measured && record.status() == OpStatus::Done {
                     expected += u64::from(exercises_guarantee);
                     untested += u64::from(!exercises_guarantee);
                 }

@@ -11,7 +11,7 @@ use super::rules::stale_rate;
 /// Returns the maximum staleness of any read in seconds, or 0 if no read was stale.
 fn max_stale_secs(result: &CaseResult) -> f64 {
     let nanos = result
-        .per_trial(|counters| counters.overdue.max())
+        .per_trial(|counters| counters.stale_by.max())
         .max()
         .flatten();
     nanos.unwrap_or(0) as f64 / 1e9

@@ -48,7 +48,7 @@ fn has_cause(result: &CaseResult, cause: Cause) -> bool {
 /// Returns the longest time, in seconds, between a value being overwritten and a read returning it.
 fn max_stale_secs(result: &CaseResult) -> f64 {
     let nanos = result
-        .per_trial(|counters| counters.overdue.max())
+        .per_trial(|counters| counters.stale_by.max())
         .max()
         .flatten();
     nanos.expect("reads are stale") as f64 / 1e9

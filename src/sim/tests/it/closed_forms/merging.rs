@@ -3,7 +3,7 @@
 //! In the base setup, two primaries each accept λ = 1 write/s and replicate to each other with a
 //! delay of δ = 0.5 s.
 
-use edgelag_sim::{Status, record_trial};
+use edgelag_sim::{OpStatus, record_trial};
 use edgelag_stats as stats;
 use edgelag_test_support::lab::{CaseResult, agrees, load, metric_named, rows, run};
 use edgelag_test_support::scenario_text::{ScenarioText, scenario};
@@ -130,7 +130,7 @@ fn additions_win_over_concurrent_removals() {
             .iter()
             .filter(|record| !record.is_write() && record.measured)
         {
-            assert_eq!(read.status(), Status::Done);
+            assert_eq!(read.status(), OpStatus::Done);
             nonempty_reads[read.location.index()] += u64::from(!read.version().is_absent());
             reads[read.location.index()] += 1;
         }

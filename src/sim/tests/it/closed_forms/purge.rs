@@ -57,7 +57,7 @@ fn reads_are_stale_until_purge_arrives() {
         // The 1 s purge delay bounds how stale a read can be.
         assert!(
             result
-                .per_trial(|counters| counters.overdue.max())
+                .per_trial(|counters| counters.stale_by.max())
                 .all(|longest| longest <= Some(1_000_000_000))
         );
     }

@@ -55,7 +55,7 @@ fn assert_matches_example(example: &TtlExample) {
 
     let mean_stale_by = result.ratio(|counters| {
         (
-            checked(counters).overdue as f64 / 1e9,
+            checked(counters).stale_by as f64 / 1e9,
             counters.all.first.hits,
         )
     });
@@ -68,7 +68,7 @@ fn assert_matches_example(example: &TtlExample) {
         "mean overdue of stale",
         result.ratio(|counters| {
             (
-                checked(counters).overdue as f64 / 1e9,
+                checked(counters).stale_by as f64 / 1e9,
                 checked(counters).stale,
             )
         }),
@@ -280,12 +280,12 @@ fn backup_misses_in_flight_writes() {
     );
 
     // No read can be stale by more than the 2 s lag.
-    let stale_rate = result.fraction(|counters| (counters.overdue.count(), reads(counters)));
+    let stale_rate = result.fraction(|counters| (counters.stale_by.count(), reads(counters)));
     assert!(stale_rate.value > 0.0);
     let within_lag = result.fraction(|counters| {
         (
-            counters.overdue.count_up_to(2_000_000_000),
-            counters.overdue.count(),
+            counters.stale_by.count_up_to(2_000_000_000),
+            counters.stale_by.count(),
         )
     });
     assert_eq!(within_lag.value, 1.0);

@@ -322,7 +322,7 @@ fn max_includes_untracked_writes() {
 
     let seconds = |nanos: u64| nanos as f64 / 1e9;
     let max_from_reads = result
-        .per_trial(|counters| counters.overdue.max().unwrap_or(0))
+        .per_trial(|counters| counters.stale_by.max().unwrap_or(0))
         .max();
     let tracked_maxima = result.per_trial(|counters| counters.all.stale_times.sample.ended.max());
 

@@ -124,7 +124,7 @@ fn stale_read_is_attributed_to_tier_holding_old_value() {
 
     // A cycle's last read returns a 26 s old value, short of the combined TTL of 29.5 s.
     let longest = result
-        .per_trial(|counters| counters.overdue.max())
+        .per_trial(|counters| counters.stale_by.max())
         .max()
         .flatten();
     let longest = longest.expect("reads are stale") as f64 / 1e9;

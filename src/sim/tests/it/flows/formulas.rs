@@ -183,7 +183,7 @@ fn keys_read_together_never_mix_versions() {
         let text = format!("{start}\n{}", pages(m, views, &[]));
         let trial = trial(&text.replace("trials = 20", "trials = 1"));
 
-        assert!(trial.namespaces[0].overdue.count() > 20, "reads are stale");
+        assert!(trial.namespaces[0].stale_by.count() > 20, "reads are stale");
         assert_eq!(total_failures(&trial), 0, "{text}");
     }
 

@@ -74,7 +74,7 @@ fn max_stale_by(trials: &CaseTrials, row: &SummaryRow) -> u64 {
         .unwrap();
 
     let counters = &trials.trials[0].namespaces[position].all;
-    let maxima = [OpKind::Read, OpKind::Update].map(|kind| counters.op(kind).checked.max_overdue);
+    let maxima = [OpKind::Read, OpKind::Update].map(|kind| counters.op(kind).checked.max_stale_by);
     maxima.into_iter().max().unwrap()
 }
 

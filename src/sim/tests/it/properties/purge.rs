@@ -51,14 +51,14 @@ fn leases_bound_staleness_by_purge_latency() {
         let bound = (sample.millis(RTT) / 2 + 1 + jitter + delay.max(jitter)) * 1_000_000;
 
         for trial in sample.trials() {
-            let stale_by = &trial.namespaces[0].overdue;
+            let stale_by = &trial.namespaces[0].stale_by;
             stale_reads += stale_by.count();
             let longest = stale_by.max().unwrap_or(0);
             assert!(longest <= bound, "{longest} ns are more than {bound} ns");
         }
 
         for trial in with_purges(sample, "lease = false").trials() {
-            if trial.namespaces[0].overdue.max().unwrap_or(0) > bound {
+            if trial.namespaces[0].stale_by.max().unwrap_or(0) > bound {
                 violations_without_lease += 1;
             }
         }

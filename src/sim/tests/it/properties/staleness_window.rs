@@ -31,7 +31,7 @@ fn max_staleness_bounds_all_reads_and_percentiles() {
         let mut is_read_and_written = false;
         for trial in &results[0].trials {
             let counters = &trial.namespaces[0];
-            max_stale_by = max_stale_by.max(counters.overdue.max().unwrap_or(0));
+            max_stale_by = max_stale_by.max(counters.stale_by.max().unwrap_or(0));
             is_read_and_written |=
                 counters.commits > 0 && counters.all.op(OpKind::Read).checked.reads > 0;
         }

@@ -74,7 +74,7 @@ fn estimate(result: &CaseResult, metric: &str) -> IntervalEstimate {
         "mean_k" => result.read("behind", "mean"),
         "mean_delta_ms" => result.ratio(|counters| {
             (
-                counters.all.op(OpKind::Read).checked.overdue as f64 / 1e6,
+                counters.all.op(OpKind::Read).checked.stale_by as f64 / 1e6,
                 reads(counters),
             )
         }),

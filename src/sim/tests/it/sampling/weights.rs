@@ -133,7 +133,7 @@ fn assert_counts_scale_with_weight(case: &Case, seen: &mut BTreeSet<&'static str
 fn assert_no_maxima(counters: &NamespaceCounters) {
     for kind in OpKind::ALL {
         assert_eq!(counters.all.op(kind).latency.max(), None);
-        assert_eq!(counters.all.op(kind).checked.max_overdue, 0);
+        assert_eq!(counters.all.op(kind).checked.max_stale_by, 0);
     }
     assert_eq!(counters.all.max_versions_behind(), 0);
     assert_eq!(counters.siblings.map(|siblings| siblings.most), [0, 0]);

@@ -21,11 +21,11 @@ fn format_record(record: &Record) -> String {
     let Record {
         location,
         kind,
-        started_at: begun,
+        started_at,
         state,
         ..
     } = record;
-    format!("{location:?} {kind:?} {begun:?} {state:?}")
+    format!("{location:?} {kind:?} {started_at:?} {state:?}")
 }
 
 /// Asserts that a hot key has the same trace and operation results in isolation as in the full

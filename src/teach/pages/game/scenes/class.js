@@ -4,7 +4,7 @@
 import { byId, h } from "../../common/dom.js";
 import { counted } from "../../common/format.js";
 import { Chart, describeChart } from "../chart.js";
-import { decodeDrawing, eachSecond, pointsOf, trueLine } from "../drawing.js";
+import { decodeDrawing, eachSecond, scoreDrawing, trueLine } from "../drawing.js";
 import { button, go, lead, offer, quietButton, say } from "../stage.js";
 import { MINUTE } from "../trial.js";
 
@@ -84,7 +84,7 @@ function showClassSummary(drawings, isRevealed) {
   if (drawings.length === 0) {
     say("What does your class expect?", "Everyone draws and sends you the link.");
   } else if (isRevealed) {
-    const points = drawings.map(pointsOf);
+    const points = drawings.map(scoreDrawing);
     const best = Math.max(...points);
     say(headline, `Dotted: the answer. Median ${Math.round(median(points))} points, best ${best}.`);
   } else {

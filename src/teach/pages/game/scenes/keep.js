@@ -3,7 +3,7 @@
 import { counted } from "../../common/format.js";
 import { Chart, describeChart } from "../chart.js";
 import { trueLine } from "../drawing.js";
-import { readsPerFetch, shareOfDogs } from "../formulas.js";
+import { readsPerFetch, dogFraction } from "../formulas.js";
 import { eachFrame, stopMotion } from "../motion.js";
 import { Readers } from "../readers.js";
 import { simulation } from "../simulation.js";
@@ -17,7 +17,7 @@ const GOAL_READS_PER_FETCH = 10;
 const KEEP_GOALS = [
   {
     words: `everyone sees the dog within ${GOAL_SECONDS} s`,
-    isMetBy: (ttl) => shareOfDogs(GOAL_SECONDS, ttl) === 1,
+    isMetBy: (ttl) => dogFraction(GOAL_SECONDS, ttl) === 1,
   },
   {
     words: `at most 1 reader in ${GOAL_READS_PER_FETCH} waits`,

@@ -1,8 +1,8 @@
 // Reveals the result: 1,000 readers rain onto the prediction and settle into the true curve.
 
 import { Chart, READERS, TRUE_LINE_STYLE, describeChart } from "../chart.js";
-import { SPAN, eachSecond, pointsOf, trueLine } from "../drawing.js";
-import { shareOfDogs } from "../formulas.js";
+import { SPAN, eachSecond, scoreDrawing, trueLine } from "../drawing.js";
+import { dogFraction } from "../formulas.js";
 import { clamp, interpolate } from "../geometry.js";
 import { animate, elapse } from "../motion.js";
 import { Readers } from "../readers.js";
@@ -94,7 +94,7 @@ class Rain {
     if (friend) chart.line(friend, { color: "soft", width: 4, dashes: [12, 9] });
     if (drawing) chart.line(drawing);
     if (revealedSeconds >= MINUTE)
-      chart.tag("truth", chart.x(54), chart.y(shareOfDogs(54, MINUTE)));
+      chart.tag("truth", chart.x(54), chart.y(dogFraction(54, MINUTE)));
     if (friend) labelCurve(chart, friend, "friend", { from: 75, to: 100 });
     if (drawing) labelCurve(chart, drawing, "you", { from: 12, to: 40 });
   }
@@ -120,14 +120,14 @@ function showScore() {
   }
 
   const truth = "It is actually a steady rise for one minute!";
-  if (friend) say(`You ${pointsOf(drawing)}, your friend ${pointsOf(friend)}.`, truth);
-  else say(`${pointsOf(drawing)} of 100 points`, truth);
+  if (friend) say(`You ${scoreDrawing(drawing)}, your friend ${scoreDrawing(friend)}.`, truth);
+  else say(`${scoreDrawing(drawing)} of 100 points`, truth);
   offer(next, quietButton("send", "Share", sendDrawing));
 }
 
 /** Labels a drawing where it is farthest from the true curve between `from` and `to` seconds. */
 function labelCurve(chart, drawing, name, { from, to }) {
-  const errors = eachSecond((time) => drawing[time] - shareOfDogs(time, MINUTE));
+  const errors = eachSecond((time) => drawing[time] - dogFraction(time, MINUTE));
   let farthest = from;
   for (let time = from; time <= to; time += 1) {
     if (Math.abs(errors[time]) > Math.abs(errors[farthest])) farthest = time;
