@@ -8,9 +8,9 @@ edgelag_base::named! {
     pub enum Execution {
         /// Splits the trial into independent partitions, by location or by key, when possible.
         #[default]
-        Partitioned = "direct",
+        Partitioned = "partitioned",
         /// Simulates every message as an event, in time order. This is the reference implementation
         /// for partitioned execution.
-        Sequential = "general",
+        Sequential = "sequential",
     }
 }

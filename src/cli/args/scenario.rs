@@ -161,8 +161,8 @@ pub struct ExecutionArgs {
         help_heading = EXECUTION
     )]
     pub(crate) threads: Option<u16>,
-    /// How trials are simulated: `direct`, or `general` for every message in order of time. Each
-    /// trial has the same results either way [default: direct]
+    /// How trials are simulated: `partitioned`, or `sequential` for every message in order of time. Each
+    /// trial has the same results either way [default: partitioned]
     #[arg(
         long,
         value_parser = execution_parser(),
@@ -174,8 +174,8 @@ pub struct ExecutionArgs {
 }
 
 fn execution_parser() -> impl TypedValueParser<Value = Execution> {
-    PossibleValuesParser::new(["direct", "general"]).map(|name| match name.as_str() {
-        "general" => Execution::Sequential,
+    PossibleValuesParser::new(["partitioned", "sequential"]).map(|name| match name.as_str() {
+        "sequential" => Execution::Sequential,
         _ => Execution::Partitioned,
     })
 }

@@ -158,7 +158,7 @@ fn interrupted_run_keeps_completed_trials() {
 #[test]
 #[ignore = "slow"]
 fn interrupted_trial_leaves_no_files() {
-    for execution in ["general", "direct"] {
+    for execution in ["sequential", "partitioned"] {
         for threads in [1, 2] {
             let dir = TestDir::with_small();
             let run = format!(

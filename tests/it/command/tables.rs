@@ -101,10 +101,10 @@ fn case_in_manifest(options: &str) -> Value {
 #[test]
 fn manifest_records_execution_mode() {
     let default_case = case_in_manifest("");
-    assert_eq!(default_case["execution"], "direct");
+    assert_eq!(default_case["execution"], "partitioned");
 
-    let sequential_case = case_in_manifest("--execution general");
-    assert_eq!(sequential_case["execution"], "general");
+    let sequential_case = case_in_manifest("--execution sequential");
+    assert_eq!(sequential_case["execution"], "sequential");
 }
 
 /// Clients in eight locations write the hottest key about 200 times per second, and every write is
@@ -135,15 +135,15 @@ fn tracking_all_writes_takes_seconds() {
     "#};
 
     let dir = TestDir::empty().file("s.toml", text);
-    for execution in ["general", "direct"] {
+    for execution in ["sequential", "partitioned"] {
         let run = dir.edgelag(&format!(
             "run s.toml -o {execution} --execution {execution}"
         ));
         run.cpu_limit(60).run().exits(0);
     }
 
-    for (name, bytes) in dir.results("general") {
-        let is_same = bytes == dir.bytes(&format!("direct/{name}"));
+    for (name, bytes) in dir.results("sequential") {
+        let is_same = bytes == dir.bytes(&format!("partitioned/{name}"));
         assert!(is_same || !has_extension(&name, "csv"), "{name} differs");
     }
 }

@@ -27,7 +27,7 @@ const LOST_DISK: &str =
     r#"fault.crash={ start = "3s", for = "2s", what.site-down = { at = "IAD", disk = "lost" } }"#;
 
 fn assert_runs_within(limit: &str, settings: &[&str]) {
-    for execution in ["direct", "general"] {
+    for execution in ["partitioned", "sequential"] {
         let dir = TestDir::empty().file("keys.toml", MANY_KEYS);
         let arguments = format!("run keys.toml -o out --threads 1 --execution {execution}");
         let mut command = dir.edgelag(&arguments);

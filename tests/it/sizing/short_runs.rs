@@ -239,7 +239,7 @@ fn historical_reads_do_not_transfer_expired_values() {
         network.rtt.constant = '0ms'
         namespace.kv.cache.edge.ttl = '1ms'";
 
-    for options in ["--duration 5s", "--duration 60s", "--execution general"] {
+    for options in ["--duration 5s", "--duration 60s", "--execution sequential"] {
         let results = run(scenario, &format!("--trials 10 {options}"));
         assert_covers(metric(&results, "origin_bytes"), 200e3 * 0.0488);
     }
