@@ -164,7 +164,7 @@ fn local_cache_bills_polls_but_not_hits() {
     let rows = rows(&twenty_keys(caches, 5.0, 0.01, 100).text());
     let mut costs = rows.iter().filter(|row| row.metric() == MetricName::Cost);
     let cost = costs.next().expect("there is a price").estimate.value;
-    assert!((cost - 5.256).abs() < 0.1, "{cost}");
+    assert!((cost - 5.184).abs() < 0.1, "{cost}");
 }
 
 fn sliding(sliding_ttl: f64, rules: Rules) -> Rules {
