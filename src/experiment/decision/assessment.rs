@@ -18,7 +18,7 @@ pub struct Assessment {
     pub case: String,
     /// The number of trials that the estimates are based on.
     pub trials: u32,
-    /// The rounds that fit in the budget, based on the measured cost per trial.
+    /// The schedule of trial rounds that the budget allows, given the measured cost per trial.
     pub rounds: Rounds,
     /// The fraction of the default budget spent on these trials.
     pub budgets_spent: f64,

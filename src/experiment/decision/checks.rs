@@ -23,7 +23,7 @@ edgelag_base::named! {
     pub enum Status {
         /// The entire confidence interval satisfies the threshold.
         Pass = "pass",
-        /// The confidence interval straddles the limit, or the metric has no value.
+        /// Neither a pass nor a failure is established. See `InconclusiveReason`.
         Inconclusive = "inconclusive",
         /// The entire confidence interval violates the threshold.
         Fail = "fail",

@@ -543,7 +543,7 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    /// Returns one part for each summary row that makes up the metric.
+    /// Returns the value of each of the metric's summary rows, or why it's missing.
     fn row_parts(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         let mut parts = Vec::new();
         for key in metric.row_keys() {

@@ -17,8 +17,8 @@ use crate::trials::{MaxStaleness, per_trial};
 /// Two percentiles within this ratio may differ only by histogram bucketing.
 const BUCKET_TOLERANCE: f64 = 1.01;
 
-/// Adds the maximum observed staleness, with an interval that extends to the scenario's theoretical
-/// bound. Skips the row if there are no observations.
+/// Adds the maximum observed staleness. Its interval extends to the theoretical bound, or to
+/// infinity if that bound is missing or was exceeded. Skips the row if there are no observations.
 pub(super) fn add_max_staleness(
     table: &mut ScopeTable,
     counters: &[&LocationCounters],

@@ -13,7 +13,8 @@ use super::SummaryRow;
 /// The 95% upper confidence bound on the expected count of an event that was never observed.
 const RULE_OF_THREE: f64 = 3.0;
 
-/// Caps the tail probability. Between-trial variance already captures more frequent delays.
+/// Maximum probability assigned to the unobserved tail. Delays more common than this already show
+/// up in the between-trial variance.
 const MAX_PROBABILITY: f64 = 1e-3;
 
 /// A tail is ignored unless it contributes more than this fraction of the distribution's mean.

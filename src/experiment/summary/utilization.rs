@@ -31,7 +31,7 @@ pub(super) struct LoadSeries<'a> {
     bins: &'a [usize],
     /// Element `i` is the total load in `bins[..i]`.
     prefix_sums: Vec<Load>,
-    /// Variance-to-mean ratio of the per-server busy time, averaged across trials.
+    /// Variance-to-mean ratio of the trial-averaged busy time per server.
     dispersion: f64,
     /// Maximum work that closed-loop clients can enqueue, in nanoseconds per server.
     max_closed_loop_backlog: f64,

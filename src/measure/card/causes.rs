@@ -77,8 +77,8 @@ struct SharedQueue {
 }
 
 impl SharedQueue {
-    /// Detects a shared queue. Returns `None` unless some latency group fails validation and all of
-    /// them show a similar queueing delay.
+    /// Detects a shared queue: all latency groups show a similar queueing delay, and at least one
+    /// fails validation.
     fn detect(groups: &[MetricGroup]) -> Option<SharedQueue> {
         let mut any_differs = false;
         let mut shortest_wait = f64::INFINITY;

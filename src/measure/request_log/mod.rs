@@ -334,8 +334,8 @@ impl Entry {
     }
 }
 
-/// Returns an upper bound on duplicates between two logs: the smaller request count within their
-/// overlapping time range.
+/// Returns an upper bound on the requests two logs share. Counts only their overlapping time range,
+/// or the full logs if the ranges are disjoint or merely touch.
 fn max_duplicates(a: &[Entry], b: &[Entry]) -> usize {
     let first = |log: &[Entry]| {
         log.iter()

@@ -21,7 +21,7 @@ pub struct Lifetimes<'a> {
     pub mean_uncapped: Duration,
     /// The maximum time a value stays fresh. Negative ("not found") entries may stay fresh longer.
     pub max_fresh: Duration,
-    /// The maximum time any entry is served, fresh or expired, assuming fetches succeed.
+    /// How long an entry can remain servable, fresh or expired, if fetches succeed.
     pub max_served: Duration,
     /// How much of `max_served` can elapse after the upstream entry expires. The sum over all tiers
     /// is a value's end-to-end lifetime.

@@ -23,8 +23,9 @@ use super::{Case, Incident, SLICES, slice_width};
 const MIN_RECOVERY: Duration = Duration::from_secs(5);
 const MIN_BIN_WIDTH: Duration = Duration::from_millis(20);
 
-/// Each segment spans `1 / SEGMENT_DIVISOR` of the time elapsed since the incident. `BIN_DIVISOR`
-/// does the same for bins.
+/// After `MIN_RECOVERY`, each segment spans `1 / SEGMENT_DIVISOR` of the time since the incident
+/// ended. Each bin spans `1 / BIN_DIVISOR` of the time since the last start or end, but at least
+/// `MIN_BIN_WIDTH`.
 const SEGMENT_DIVISOR: u64 = 4;
 const BIN_DIVISOR: u64 = 16;
 

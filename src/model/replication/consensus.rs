@@ -486,7 +486,7 @@ impl Consensus {
             });
         }
 
-        // The leader's own log counts toward the majority.
+        // The leader's own log counts toward the write quorum.
         self.record_ack(write, context);
     }
 

@@ -35,8 +35,8 @@ use super::stores::{Stores, StoresSpec};
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[schemars(transform = add_bare_names)]
 pub enum ReplicationSpec {
-    /// Leaderless quorum: writes go to all replicas and wait for W acknowledgments; reads wait for
-    /// R responses.
+    /// Leaderless quorum: each key has N replicas. Writes wait for W acknowledgments, and reads
+    /// wait for R responses.
     Quorum(#[serde(deserialize_with = "parameters_or_defaults")] QuorumSpec),
     /// Primary-backup: a single primary orders all writes and replicates them to its backups.
     PrimaryBackup(#[serde(deserialize_with = "parameters_or_defaults")] PrimaryBackupSpec),

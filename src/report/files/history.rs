@@ -29,7 +29,7 @@ pub enum WriteEnd {
 pub enum HistoryColumns {
     /// Only the columns that clients can observe.
     Observed,
-    /// Also `behind`, `stale_by_ns` and `violations`, with the verdicts of edgelag.
+    /// Adds edgelag's own check results: `behind`, `stale_by_ns`, and `violations`.
     Checked,
 }
 

@@ -142,7 +142,7 @@ pub(super) struct Flags<'s> {
     pub(super) vary: Vec<AxisSource>,
     /// The `--require` array, appended to every case's thresholds.
     pub(super) thresholds: Option<Node>,
-    /// The origin and unparsed location list from `--regions`.
+    /// The `--regions` override, as (source label for diagnostics, unparsed location list).
     pub(super) regions: Option<(&'s str, &'s str)>,
     pub(super) shortlist: Shortlist,
 }

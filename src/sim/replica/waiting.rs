@@ -140,7 +140,7 @@ impl ReplicaHandler<'_, '_> {
                     .is_active_follower(replica_op.coordinator, replica)
         });
         for hold in released {
-            // Wake the write at the primary, since `replica` wouldn't respond.
+            // `replica` is no longer an active follower, so resume the write on the primary.
             let coordinator = self.replica_ops[hold.id()].replica_op.coordinator;
             let primary = self.group.leader_for(coordinator);
             self.wake(hold, primary.unwrap_or(replica));

@@ -493,8 +493,8 @@ pub(crate) struct SampleWeightKey {
 }
 
 impl SampleWeightKey {
-    /// Returns how many simultaneous requests this one represents, leaving out the window weight.
-    /// Returns 1 without sampling.
+    /// Returns how many concurrent requests this one represents (key weight × thinning), ignoring
+    /// time sampling. Returns 1 if unsampled.
     #[inline]
     pub(crate) fn concurrent_weight(self, trial: &Trial, at: Time) -> u64 {
         if at < trial.unsampled_until() {
@@ -609,7 +609,8 @@ impl DrawnItems {
             decided_events: absent.len() + usize::from(forced.is_some()),
         };
 
-        // Stochastic rounding prunes items worth less than one operation (Russian roulette).
+        // Scale the weight by this outcome's probability and round it randomly. Items that round to
+        // zero are dropped (Russian roulette).
         if drawn.decided_events > 0 {
             let probability = forced.map_or(1.0, event_probability)
                 * absent

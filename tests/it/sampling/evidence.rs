@@ -106,8 +106,8 @@ fn summary_says_sampling_varies_by_case() {
 
 /// With clock skew, staleness outside the sample is unbounded, so the summary can give only a lower
 /// bound. With exponential lag, the slowest write overall takes far longer than any sampled write,
-/// so the summary adds an upper bound. Neither bound comes from right-censoring at the end of the
-/// run.
+/// so the summary adds an upper bound. Both bounds result from sampling, not from the run ending
+/// too soon.
 #[test]
 fn sampled_max_staleness_reports_bounds() {
     let with_clocks = CACHED.replace(

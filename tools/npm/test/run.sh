@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the npm package's tests, then follows the guide in an empty project. The guide's two commands
-# and one test file must produce a failure that explains the stale read.
+# Runs the npm tests, then runs the example from test-a-worker.md in an empty project. The example
+# must fail and explain the stale read.
 #
 # usage: run.sh BINARY
 set -euo pipefail

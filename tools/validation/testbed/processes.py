@@ -190,7 +190,7 @@ class Processes:
     def relay(self, requester, responder, port, sends="request", receives="response"):
         """Starts a delay-injecting relay in front of `port` and returns the relay's port.
 
-        `requester` and `responder` are the requester's and responder's locations. Pass "anybody" for
+        `requester` and `responder` are location names. Pass "anybody" for
         `requester` if processes connect from several locations. `sends` and `receives` name the
         outbound and inbound legs, as seen by the connecting process.
         """

@@ -1,4 +1,4 @@
-//! Renders the playground as a self-contained HTML file that works offline.
+//! Renders the playground as one HTML page, which works offline if the engine is embedded.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use serde::Serialize;
