@@ -324,6 +324,10 @@ pub struct SystemLimits {
     pub max_regions: Option<usize>,
     /// Maximum combined rate of writes, updates, and deletes across all clients; default unlimited.
     pub writes: Option<Rate>,
+    /// Maximum rate of writes to one key; default unlimited.
+    pub writes_per_key: Option<Rate>,
+    /// Maximum rate of reads of one key in one region, if there's no cache; default unlimited.
+    pub reads_per_key: Option<Rate>,
     /// Minimum TTL for edge caches and for the `ttl` column in traces; default none.
     pub min_ttl: Option<Duration>,
     /// Minimum expiration time for a written value (`expires` in clients and traces); default none.

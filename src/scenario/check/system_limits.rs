@@ -1,9 +1,12 @@
 //! Detects scenarios that exceed a real system's published limits, such as its maximum value size.
 
+use std::collections::BTreeMap;
+
 use itertools::Itertools;
 
-use edgelag_base::{Bytes, Duration, NamespaceIx, Rate};
-use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, Namespace};
+use edgelag_base::{Bytes, Duration, KeyId, NamespaceIx, Rate, Time};
+use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, Namespace, TrafficStream};
+use edgelag_model::workload::OpKind;
 
 use crate::check::warnings::{Warning, key_in};
 
@@ -109,6 +112,23 @@ fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceeded
         }
     }
 
+    let per_key_limits = [
+        ("reads_per_key", OpKind::Read, limits.reads_per_key),
+        ("writes_per_key", OpKind::Write, limits.writes_per_key),
+    ];
+    for (key, kind, limit) in per_key_limits {
+        if let Some(limit) = limit.map(Rate::as_per_second)
+            && let rate = hottest_key_rate(case, index, kind)
+            && rate > limit
+        {
+            let noun = kind.name();
+            report(
+                key,
+                format!("{rate:.0} {noun}s/s for one key{scope}; the limit is {limit:.0}/s"),
+            );
+        }
+    }
+
     if let Some(minimum) = limits.min_ttl
         && let Some(ttl) = ttl_below(case, index, minimum)
     {
@@ -174,14 +194,51 @@ fn is_supported_bypass(namespace: &Namespace, ttl: Duration) -> bool {
 /// Returns a namespace's writes per second during the highest peak, or the mean rate if the case
 /// has no peaks.
 fn highest_write_rate(case: &Case, index: NamespaceIx) -> f64 {
-    let peak = case.highest_peak();
+    case.clients(index)
+        .flat_map(|clients| &clients.streams)
+        .map(|stream| peak_rate(case, stream) * stream.mix.write_fraction())
+        .sum()
+}
 
-    let mut writes = 0.0;
-    for stream in case.clients(index).flat_map(|clients| &clients.streams) {
-        let rate = peak.map_or(stream.per_second, |peak| case.rate_at_peak(stream, peak));
-        writes += rate * stream.mix.write_fraction();
+/// Returns the peak rate of reads or writes for the most popular key, in the busiest region.
+///
+/// Writes replicate to every region, whereas reads go to the nearest one. A cache absorbs a hot
+/// key's reads.
+fn hottest_key_rate(case: &Case, index: NamespaceIx, kind: OpKind) -> f64 {
+    let namespace = &case.namespaces[index];
+    if kind == OpKind::Read && namespace.has_caches() {
+        return 0.0;
     }
-    writes
+
+    let placement = &namespace.placement;
+    let mut by_region = BTreeMap::new();
+    for clients in case.clients(index) {
+        let popularity = clients
+            .keys_for(kind)
+            .map_or(namespace.catalog.popularity(), |keys| &keys.popularity);
+        for stream in &clients.streams {
+            let rate = match stream.key() {
+                Some(_) => stream.process.max_rate(),
+                None => peak_rate(case, stream) * popularity.fraction(KeyId(0), Time::ZERO),
+            };
+            let (region, fraction) = if kind == OpKind::Read {
+                let nearest = placement.nearest[stream.location][0];
+                (
+                    Some(placement.enclosing_location(nearest)),
+                    stream.mix.fraction(kind),
+                )
+            } else {
+                (None, stream.mix.write_fraction())
+            };
+            *by_region.entry(region).or_insert(0.0) += rate * fraction;
+        }
+    }
+    by_region.into_values().fold(0.0, f64::max)
+}
+
+fn peak_rate(case: &Case, stream: &TrafficStream) -> f64 {
+    case.highest_peak()
+        .map_or(stream.per_second, |peak| case.rate_at_peak(stream, peak))
 }
 
 /// Returns one warning per violated system limit, across all namespaces.

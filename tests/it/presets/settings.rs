@@ -307,18 +307,24 @@ fn global_table_reads_wait_out_clock_uncertainty() {
     );
 }
 
-/// An item lives in one partition, which accepts 1,000 writes per second.
+/// An item lives in one partition, which serves 1,000 writes or at most 6,000 reads per second.
 #[test]
-fn dynamodb_throttles_hot_items() {
+fn hot_dynamodb_item_never_passes() {
     for preset in ["dynamodb", "dynamodb-mrec", "dynamodb-mrsc"] {
-        let scenario = format!(
-            "namespace.kv = {{ keys = 1, system = '{preset}' }}\n\
-             client.app = {{ at = 'us-east-1', writes = '2000/s' }}"
-        );
-        assert_passes(
-            &scenario,
-            "--duration 30s",
-            &["error_rate > 47%", "error_rate < 52%"],
-        );
+        for (traffic, is_allowed) in [
+            ("writes = '1800/s'", true),
+            ("writes = '2200/s'", false),
+            ("reads = '13000/s'", false),
+        ] {
+            let scenario = format!(
+                "namespace.kv = {{ keys = 2, system = '{preset}' }}\n\
+                 client.app = {{ at = 'us-east-1', {traffic} }}"
+            );
+            let run = TestDir::empty()
+                .file("app.toml", scenario)
+                .edgelag("run app.toml --duration 3s --require error_rate<1%")
+                .run();
+            assert_eq!(run.code() == 0, is_allowed, "{}", run.stdout());
+        }
     }
 }
