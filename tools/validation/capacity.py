@@ -35,6 +35,11 @@ TOLERANCE = 0.05
 POOL_SIZE = 4
 TIMEOUT = 0.25
 UTILIZATIONS = (0.5, 0.8, 0.9, 0.95)
+PEAK_FACTOR = 2.6
+PEAK_SECONDS = 3
+FLUSH_RATE = 800
+FLUSH_ZIPF = 0.8
+FLUSH_SECONDS = 8
 
 HAPROXY = """
 global
@@ -92,6 +97,30 @@ class Experiment:
             for metric in self.run(settings, "--trials", "30")["metrics"]
             if all(isinstance(metric[key], float) for key in ("value", "ci_lo", "ci_hi"))
         }
+
+    def off_peak_rate(self):
+        return round(0.5 * self.capacity())
+
+    def predict_peak(self):
+        return self.predict(
+            {
+                "client.users.reads": f'"{self.off_peak_rate()}/s"',
+                "client.users.timeout": f'"{TIMEOUT}s"',
+                "peak.sale": f'{{ factor = {PEAK_FACTOR}, for = "{PEAK_SECONDS}s" }}',
+            }
+        )
+
+    def predict_flush(self):
+        return self.predict(
+            {
+                "start": '"cold"',
+                "duration": '"60s"',
+                "namespace.kv.keys.popularity.zipf": FLUSH_ZIPF,
+                "namespace.kv.cache.edge": '{ ttl = "1h", coalesce = false }',
+                "client.users.reads": f'"{FLUSH_RATE}/s"',
+                "client.users.timeout": f'"{TIMEOUT}s"',
+            }
+        )
 
     def highest_rate(self, threshold):
         results = self.run({}, "--require", threshold, "--maximize", "reads", "--effort", "0.1")
@@ -182,17 +211,11 @@ async def validate_haproxy(experiment):
     async def busy_seconds():
         return float((await pool.get("/")).body) / POOL_SIZE
 
-    rate, factor, length = round(0.5 * experiment.capacity()), 2.6, 3
-    predicted = experiment.predict(
-        {
-            "client.users.reads": f'"{rate}/s"',
-            "client.users.timeout": f'"{TIMEOUT}s"',
-            "peak.sale": f'{{ factor = {factor}, for = "{length}s" }}',
-        }
-    )
+    rate = experiment.off_peak_rate()
+    predicted = experiment.predict_peak()
     await experiment.latency_curve(lambda: pool.get("/"), busy_seconds, 0.06, 30)
 
-    stages = [(factor * rate, length), (rate, length + 1)]
+    stages = [(PEAK_FACTOR * rate, PEAK_SECONDS), (rate, PEAK_SECONDS + 1)]
     runs = [
         await offer(lambda: pool.get("/"), poisson_times(experiment.rng, stages))
         for _ in range(GROUPS)
@@ -204,9 +227,9 @@ async def validate_haproxy(experiment):
         normal = (
             request.start
             for request in requests
-            if request.start > length and request.latency < 0.015
+            if request.start > PEAK_SECONDS and request.latency < 0.015
         )
-        return next(normal, requests[-1].start) - length
+        return next(normal, requests[-1].start) - PEAK_SECONDS
 
     measured = estimate(runs, recovery, is_pooled=False)
     experiment.compare("recovery after a peak", "s", predicted["recovery"], measured)
@@ -223,21 +246,11 @@ async def validate_nginx(experiment):
     )
     experiment.processes.start("nginx", "nginx", "-c", folder / "nginx.conf", port=port)
 
-    rate, zipf, seconds = 800, 0.8, 8
-    predicted = experiment.predict(
-        {
-            "start": '"cold"',
-            "duration": '"60s"',
-            "namespace.kv.keys.popularity.zipf": zipf,
-            "namespace.kv.cache.edge": '{ ttl = "1h", coalesce = false }',
-            "client.users.reads": f'"{rate}/s"',
-            "client.users.timeout": f'"{TIMEOUT}s"',
-        }
-    )
+    predicted = experiment.predict_flush()
 
     cache = Http(port)
     ranks = range(1, SCENARIO["namespace.kv.keys.count"] + 1)
-    weights = list(itertools.accumulate(rank**-zipf for rank in ranks))
+    weights = list(itertools.accumulate(rank**-FLUSH_ZIPF for rank in ranks))
 
     def send():
         return cache.get(f"/{experiment.rng.choices(ranks, cum_weights=weights)[0]}")
@@ -246,7 +259,7 @@ async def validate_nginx(experiment):
     for _ in range(GROUPS):
         for entry in (folder / "cache").iterdir():
             entry.unlink()
-        runs.append(await offer(send, poisson_times(experiment.rng, [(rate, seconds)])))
+        runs.append(await offer(send, poisson_times(experiment.rng, [(FLUSH_RATE, FLUSH_SECONDS)])))
     experiment.compare_errors("after a flush", predicted, runs)
 
 

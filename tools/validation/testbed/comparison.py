@@ -114,24 +114,27 @@ def visibility_row(predicted, measured):
     window = visibility_window(predicted)
     if not window:
         return []
+    return [visibility_difference(visibility(predicted, window), visibility(measured, window))]
 
+
+def visibility_difference(predicted, measured):
+    """Returns the row for two t-visibility curves whose points share a grid."""
     differences = []
     errors = []
-    for prediction, measurement in zip(visibility(predicted, window), visibility(measured, window)):
+    for prediction, measurement in zip(predicted, measured):
         expected = Estimate(prediction.y, prediction.standard_error)
         actual = with_error(Estimate(measurement.y, measurement.standard_error), expected)
         differences.append(expected.value - actual.value)
         errors.append(joint_error(expected, actual))
 
     noise = root_mean_square(errors)
-    row = Row(
+    return Row(
         metric="t-visibility, RMS difference",
         unit="%",
         predicted=Estimate(noise, 0),
         measured=Estimate(root_mean_square(differences), 0),
         allowed=max(VISIBILITY_TOLERANCE, 2 * noise) - noise,
     )
-    return [row]
 
 
 def root_mean_square(values):

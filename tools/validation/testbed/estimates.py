@@ -11,7 +11,7 @@ import typing
 
 GROUPS = 10
 # Two-sided critical t-values for nine degrees of freedom, keyed by confidence level.
-STUDENT = {0.95: 2.262, 0.99: 3.250, 0.999: 4.781}
+STUDENT = {0: 0.0, 0.95: 2.262, 0.99: 3.250, 0.999: 4.781}
 
 
 class Estimate(typing.NamedTuple):
