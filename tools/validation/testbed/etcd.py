@@ -22,7 +22,8 @@ class Etcd(Http):
         """Watches all keys and yields each new revision as this member applies it."""
         all_keys = {"create_request": {"key": text("\0"), "range_end": text("\0")}}
         async with self.connection() as (reader, writer):
-            writer.write(encode("POST", "/v3/watch", json.dumps(all_keys).encode()))
+            headers = self.headers("POST", "/v3/watch")
+            writer.write(encode("POST", "/v3/watch", json.dumps(all_keys).encode(), headers))
             await read_head(reader)
 
             while chunk := await read_chunk(reader):
