@@ -9,6 +9,9 @@ import { byId } from "../common/dom.js";
 /** Guards against decompression bombs: a short link could expand enough to hang the editor. */
 const MAX_SCENARIO_BYTES = 64 << 10;
 
+/** The placeholder address for a scenario that doesn't fit in a link. */
+export const OVERSIZED_ADDRESS = "#too-long-for-a-link";
+
 /** Compresses or decompresses `bytes` with `stream`. Throws if the output exceeds the limit. */
 async function pipeWithLimit(bytes, stream) {
   let size = 0;
@@ -42,7 +45,7 @@ export async function scenarioToHash({ name, text }, library) {
   if (library.get(name)?.text === text) return prefix;
 
   const bytes = new TextEncoder().encode(text);
-  if (bytes.length > MAX_SCENARIO_BYTES) return "#too-long-for-a-link";
+  if (bytes.length > MAX_SCENARIO_BYTES) return OVERSIZED_ADDRESS;
 
   const compressed = await pipeWithLimit(bytes, new CompressionStream("deflate-raw"));
   return `${prefix}~${toBase64Url(compressed)}`;

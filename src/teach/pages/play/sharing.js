@@ -1,6 +1,7 @@
 // The share and download buttons.
 
 import { byId, h } from "../common/dom.js";
+import { OVERSIZED_ADDRESS } from "./address.js";
 
 /** How long the "Link copied" notice stays visible. */
 const COPIED_NOTICE_MS = 6000;
@@ -24,6 +25,8 @@ export function addSharing(playground) {
 
 /** Copies the page URL to the clipboard and returns a status message. */
 function copyLink() {
+  if (location.hash === OVERSIZED_ADDRESS) return "Too long for a link. Download the TOML instead.";
+
   // A local path is useless on another machine, so copy only the hash of a `file:` URL.
   const isFile = location.protocol === "file:";
 
