@@ -1,23 +1,63 @@
-# Runs .ci/run for each push and pull request.
+# Runs each stage of .ci/run as its own job, plus smoke tests on other platforms.
 name: CI
 on:
   push:
+    branches: [main]
   pull_request:
 permissions:
   contents: read
+defaults:
+  run: { shell: bash }
 jobs:
-  test:
+  stage:
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [lint, test, docs, browser, packages, audits, slow]
     runs-on: ubuntu-24.04
-    # Use Debian because .ci/run installs Chromium with apt, as root. Ubuntu only ships it as a snap.
+    # .ci/install needs Debian's Chromium package. Ubuntu only ships a snap.
     container: rust:1.95-bookworm
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with: { node-version: "22" }
-      - uses: actions/cache@v4
-        with:
-          path: ~/.cache/edgelag
-          key: ci-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.ci/install', 'tests/browser/package.json') }}
+      - uses: Swatinem/rust-cache@v2
+        with: { key: "${{ matrix.stage }}" }
       - run: rustup component add clippy rustfmt
-      - run: .ci/run
+      - run: bash -e .ci/install
+      - run: .ci/run ${{ matrix.stage }}
+
+  # These use the latest stable Rust. The stages above cover the minimum supported version.
+  smoke:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, macos-15, windows-2025]
+    runs-on: ${{ matrix.runner }}
+    steps:
+      - uses: actions/checkout@v5
+      - uses: dtolnay/rust-toolchain@stable
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo run --locked -- run scenarios/quickstart.toml --require 'stale_rate > 20%' --require 'stale_rate < 30%'
+      - run: cargo run --locked -- why results/quickstart
+
+  wasm:
+    runs-on: ubuntu-24.04
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with: { node-version: "22" }
+      - run: bash -e .ci/install
+      - run: rustup target add wasm32-unknown-unknown
+      - run: tools/wasm/build.sh
+      - run: cargo build --locked
+      - run: npm run before-release --prefix tests/browser
+
+  crates:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+      - uses: EmbarkStudios/cargo-deny-action@v2
+      - run: cargo package --locked --workspace
