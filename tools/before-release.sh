@@ -4,11 +4,11 @@
 #     tools/before-release.sh [CARGO ARGS FOR THE WASM BUILD]
 #
 # Takes about two hours on two cores and stops at the first failure. Requires root on Debian,
-# actionlint, mdBook, cargo-fuzz, and the wasm32-unknown-unknown Rust target.
+# actionlint, mdBook, cargo-deny, cargo-fuzz, and the wasm32-unknown-unknown Rust target.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-for program in actionlint mdbook cargo-fuzz; do
+for program in actionlint mdbook cargo-deny cargo-fuzz; do
   if ! command -v "$program" >/dev/null; then
     echo "$0: $program is not installed" >&2
     exit 2
@@ -23,6 +23,10 @@ export EDGELAG=$target/release/edgelag
 # Lint the GitHub workflows and build the site, including the WebAssembly engine.
 step actionlint
 step tools/site.sh "$@"
+
+# Audit the dependencies, and check that each crate builds from its own package.
+step cargo deny check
+step cargo package --locked --workspace
 
 # Validate predictions against real stores. Do this early, since background load makes it flaky.
 step cargo test --release --workspace --all-features --no-run

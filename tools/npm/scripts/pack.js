@@ -13,6 +13,7 @@ import path from "node:path";
 import { fileURLToPath } from "node:url";
 
 const source = fileURLToPath(new URL("..", import.meta.url));
+const repository = path.join(source, "../..");
 // package.json is marked private so that nobody publishes it directly, without a binary.
 const { private: _, ...manifest } = JSON.parse(
   fs.readFileSync(path.join(source, "package.json"), "utf8"),
@@ -37,8 +38,8 @@ function parseBinaryArg(argument) {
 /** Builds a tarball from the licenses and `files`, a map from package path to source path. */
 function pack(manifest, files) {
   const sources = { ...files };
-  for (const name of ["LICENSE-MIT", "LICENSE-APACHE"]) {
-    sources[name] = path.join(source, "../..", name);
+  for (const name of fs.readdirSync(repository)) {
+    if (name.startsWith("LICENSE-")) sources[name] = path.join(repository, name);
   }
 
   const stage = fs.mkdtempSync(path.join(tmpdir(), "edgelag-"));
@@ -64,7 +65,7 @@ function packBinary({ name, os, cpu, file }) {
   const binaryManifest = {
     name,
     version: manifest.version,
-    description: `The program of edgelag for ${os} on ${cpu}`,
+    description: `The edgelag binary for ${os} on ${cpu}`,
     license: manifest.license,
     os: [os],
     cpu: [cpu],
