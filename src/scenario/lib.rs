@@ -36,4 +36,4 @@ pub use starter::starter_scenario;
 pub use text::{Files, quoted};
 
 /// The pregenerated JSON Schema (draft 7) that editors use to validate scenario files.
-pub const SCHEMA: &str = include_str!("../../scenarios/scenario.schema.json");
+pub const SCHEMA: &str = include_str!("scenario.schema.json");

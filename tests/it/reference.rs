@@ -8,7 +8,7 @@ mod scenario;
 /// Generates the answer key for the lessons.
 mod teachers_key;
 
-use edgelag_test_support::repository::assert_generated;
+use edgelag_test_support::repository::{assert_generated, root};
 
 /// Set `SNAPSHOTS=overwrite` to regenerate the pages. The scenario page is built from the
 /// checked-in schema, so a schema change takes two runs to reach it.
@@ -37,6 +37,10 @@ fn schemas_are_up_to_date() {
             pretty_json(&edgelag_scenario::schema()),
         ),
         (
+            "src/scenario/scenario.schema.json",
+            pretty_json(&edgelag_scenario::schema()),
+        ),
+        (
             "src/api/results.schema.json",
             pretty_json(&edgelag_api::results_schema()),
         ),
@@ -48,4 +52,15 @@ fn schemas_are_up_to_date() {
 
 fn pretty_json(schema: &serde_json::Value) -> String {
     serde_json::to_string_pretty(schema).expect("keys are strings") + "\n"
+}
+
+/// A published crate can only embed its own files, so the playground keeps copies of its examples.
+#[test]
+fn embedded_examples_are_up_to_date() {
+    const COPIES: &str = "src/teach/playground/examples";
+
+    for (copy, _) in crate::tidy::files(COPIES, &["toml"]) {
+        let original = root().join(copy.replace(COPIES, "scenarios"));
+        assert_generated(&copy, &std::fs::read_to_string(original).unwrap());
+    }
 }

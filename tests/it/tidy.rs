@@ -280,6 +280,7 @@ fn every_dependency_is_justified() {
 #[test]
 fn every_scenario_has_header() {
     let mut scenarios = files("scenarios", &["toml"]);
+    scenarios.extend(files("src/teach/lessons", &["toml"]));
     // `lesson.toml` files hold lesson text, not scenarios.
     scenarios.retain(|(name, _)| !name.ends_with("/lesson.toml"));
 
@@ -290,11 +291,11 @@ fn every_scenario_has_header() {
         }
     }
     for (name, text) in scenarios {
-        let schema_dir = "../".repeat(
-            name.strip_prefix("scenarios/")
-                .map_or(0, |name| name.matches('/').count()),
-        );
-        if !text.starts_with(&format!("#:schema {schema_dir}scenario.schema.json\n")) {
+        let schema = text
+            .lines()
+            .next()
+            .and_then(|line| line.strip_prefix("#:schema "));
+        if !schema.is_some_and(|schema| root().join(&name).with_file_name(schema).exists()) {
             violations.push(format!("{name}: the first line names no schema"));
         }
 

@@ -37,7 +37,7 @@ macro_rules! scenario_files {
 
 /// The examples to offer. Each must finish in seconds and need no input files.
 const EXAMPLES: &[(&str, &str)] = scenario_files!(
-    "../../../scenarios/":
+    "examples/":
     "quickstart", "user-preferences", "quorum-n-r-w", "partition", "two-namespaces",
     "quorum-or-cache", "chunk-load-error", "job-cannot-find-row"
 );

@@ -69,7 +69,7 @@ fn why_omits_chart_already_in_report() {
 /// those outliers. A typical read must be typical in both fill-to-commit and commit-to-read time.
 #[test]
 fn typical_read_is_not_outlier_in_either_interval() {
-    let text = include_str!("../../../scenarios/lessons/05-what-a-ttl-costs/scenario.toml");
+    let text = include_str!("../../../src/teach/lessons/05-what-a-ttl-costs/scenario.toml");
     let dir = TestDir::empty().file("lesson.toml", text.replace("require =", "# require ="));
     dir.edgelag("run lesson.toml -q -o out").run().exits(0);
 

@@ -23,15 +23,15 @@ impl LessonFiles {
     }
 }
 
-/// Defines `LESSON_FILES` by embedding the listed subdirectories of `scenarios/lessons`.
+/// Defines `LESSON_FILES` by embedding the listed subdirectories of `src/teach/lessons`.
 macro_rules! lessons {
     ($($name:literal,)*) => {
         const LESSON_FILES: &[LessonFiles] = &[
             $(LessonFiles {
                 directory: $name,
-                lesson: include_str!(concat!("../../../../scenarios/lessons/", $name, "/lesson.toml")),
+                lesson: include_str!(concat!("../../lessons/", $name, "/lesson.toml")),
                 scenario: include_str!(
-                    concat!("../../../../scenarios/lessons/", $name, "/scenario.toml")
+                    concat!("../../lessons/", $name, "/scenario.toml")
                 ),
             },)*
         ];
