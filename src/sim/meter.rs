@@ -182,7 +182,7 @@ impl<'a> Meter<'a> {
         if self.counts_response_bytes && !read.read_response.is_not_found() {
             let bytes = weighted(self.sizes.get(key).as_u64(), read.weight);
             self.counters.record(read.latency_start, |counters| {
-                counters.answered_bytes += bytes;
+                counters.served_bytes += bytes;
             });
         }
     }
@@ -237,7 +237,7 @@ impl<'a> Meter<'a> {
             counts.origin_bytes += weighted(bytes, weight);
             if let Some(price) = &self.spec.price {
                 let is_strong = strong.is_some() || self.spec.policy.reads_are_fresh();
-                counters.further_units.origin_requests +=
+                counters.extra_units.origin_requests +=
                     weighted(price.read_units(bytes, is_strong) - 1, weight);
             }
         });
@@ -259,10 +259,10 @@ impl<'a> Meter<'a> {
         let bytes = self.sizes.get(key).as_u64();
         self.counters.record(now, |counters| {
             if is_delete {
-                counters.further_units.deletes +=
+                counters.extra_units.deletes +=
                     weighted(price.extra_units(CostItem::Deletes, bytes), weight);
             } else {
-                counters.further_units.writes +=
+                counters.extra_units.writes +=
                     weighted(price.extra_units(CostItem::Writes, bytes), weight);
                 counters.written_bytes += weighted(bytes, weight);
             }

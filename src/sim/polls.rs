@@ -41,7 +41,7 @@ pub(crate) fn count_follower_polls(trial: &Trial, result: &mut TrialResult) {
                     let polls = u128::from(sources) * u128::from(rounds);
                     counters.record(start, |counters| {
                         counters.polls += polls;
-                        counters.further_units.origin_requests += polls;
+                        counters.extra_units.origin_requests += polls;
                     });
                 });
             }

@@ -393,7 +393,7 @@ impl CaseResult {
     pub fn stale_after(&self, millis: f64) -> IntervalEstimate {
         let nanos = (millis * 1e6) as u64;
         self.fraction(|counters| {
-            let later = &counters.thresholds.later;
+            let later = &counters.time_to_visibility.later;
             let fresh_by_then = if nanos == 0 {
                 0
             } else {
@@ -401,7 +401,7 @@ impl CaseResult {
             };
             (
                 later.count() - fresh_by_then,
-                later.count() + counters.thresholds.at_once,
+                later.count() + counters.time_to_visibility.at_once,
             )
         })
     }

@@ -114,7 +114,7 @@ fn from_time_to_visibility(
     trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
-    let visibility_times = per_trial(trial_counters, |counters| &counters.thresholds);
+    let visibility_times = per_trial(trial_counters, |counters| &counters.time_to_visibility);
     let sample = match namespace.visibility.isolated_writes {
         0 => sample.for_tracked_writes(),
         isolated => sample.for_isolated_writes(isolated),

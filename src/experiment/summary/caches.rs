@@ -96,7 +96,7 @@ pub(super) fn add_capacity(
         return;
     }
 
-    let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.asked_bytes));
+    let hits = per_trial(&caches, |cache| (cache.hit_bytes, cache.requested_bytes));
     table.add_fraction(
         MetricKey::rate(OpKind::Read, MetricName::ByteHitRatio),
         &hits,

@@ -288,7 +288,7 @@ fn billed_quantity(
     counters: &NamespaceCounters,
 ) -> u128 {
     let all = &counters.all;
-    let extra_units = counters.further_units;
+    let extra_units = counters.extra_units;
     let successes = |op| u128::from(all.op(op).latency.count());
 
     match item {
@@ -311,7 +311,7 @@ fn billed_quantity(
         CostItem::Deletes => successes(OpKind::Delete) + extra_units.deletes,
         CostItem::OriginRequests => u128::from(all.origin_requests) + extra_units.origin_requests,
         CostItem::OriginBytes => all.origin_bytes,
-        CostItem::Egress => counters.answered_bytes,
+        CostItem::Egress => counters.served_bytes,
         CostItem::Transfer => counters.written_bytes * remote_region_count(case, namespace),
         CostItem::Storage => counters.stored_bytes,
         CostItem::Machines | CostItem::Base => 1,

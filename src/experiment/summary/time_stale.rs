@@ -131,7 +131,7 @@ pub(super) fn add_visibility(
     counters: &[&NamespaceCounters],
     longest: MaxStaleness,
 ) {
-    let visibility_times = per_trial(counters, |trial| &trial.thresholds);
+    let visibility_times = per_trial(counters, |trial| &trial.time_to_visibility);
     let fresh_at_commit = per_trial(&visibility_times, |trial| {
         (trial.at_once, trial.at_once + trial.later.count())
     });
@@ -146,7 +146,7 @@ pub(super) fn add_visibility(
 
     // Include immediately visible writes as zeros, so that the interval reflects how their fraction
     // varies across trials.
-    let weight = WeightSums::typical(counters.iter().map(|trial| trial.followed_weights));
+    let weight = WeightSums::typical(counters.iter().map(|trial| trial.tracked_weights));
     let with_zeros = per_trial(&visibility_times, |trial| trial.all());
     let times: Vec<&Histogram> = with_zeros.iter().collect();
 

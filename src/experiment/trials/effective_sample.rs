@@ -127,7 +127,7 @@ impl EffectiveSample {
             tracked_write_weight: WeightSums::typical(
                 trial_counters
                     .iter()
-                    .map(|counters| counters.followed_weights),
+                    .map(|counters| counters.tracked_weights),
             ),
             probe_weight: WeightSums::typical(
                 trial_counters.iter().map(|counters| counters.probe_weights),

@@ -32,7 +32,7 @@ impl MaxStaleness {
 
         let mut evidence = Evidence::new(&case.namespaces[index], &totals);
         for counters in &trial_counters {
-            let time_to_visibility = counters.thresholds.later.max().unwrap_or(0);
+            let time_to_visibility = counters.time_to_visibility.later.max().unwrap_or(0);
             evidence.ended = evidence.ended.max(time_to_visibility);
         }
 
@@ -45,7 +45,7 @@ impl MaxStaleness {
             weight: WeightSums::typical(
                 trial_counters
                     .iter()
-                    .map(|counters| counters.followed_weights),
+                    .map(|counters| counters.tracked_weights),
             ),
         }
     }

@@ -46,8 +46,8 @@ impl TierCounters {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct BoundedCacheCounters {
     /// Total bytes that measured requests looked up, attributed to the requesting location.
-    pub asked_bytes: u128,
-    /// The portion of `asked_bytes` served from the cache.
+    pub requested_bytes: u128,
+    /// The portion of `requested_bytes` served from the cache.
     pub hit_bytes: u128,
     /// Entries evicted during the measurement period.
     pub evictions: u64,
@@ -58,7 +58,7 @@ pub struct BoundedCacheCounters {
 }
 
 merge_fields!(BoundedCacheCounters {
-    asked_bytes,
+    requested_bytes,
     hit_bytes,
     evictions,
     entries,
@@ -68,7 +68,7 @@ merge_fields!(BoundedCacheCounters {
 impl BoundedCacheCounters {
     /// Records a measured request for a value of size `bytes`.
     pub(crate) fn count(&mut self, bytes: u64, is_hit: bool, weight: u64) {
-        self.asked_bytes += weighted(bytes, weight);
+        self.requested_bytes += weighted(bytes, weight);
         if is_hit {
             self.hit_bytes += weighted(bytes, weight);
         }

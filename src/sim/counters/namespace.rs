@@ -32,10 +32,10 @@ pub struct NamespaceCounters {
     pub not_found: u64,
     /// Time to visibility for sampled or isolated writes: how long after the commit a random read
     /// becomes fresh.
-    pub thresholds: TimeToVisibility,
+    pub time_to_visibility: TimeToVisibility,
     /// A small random sample of tracked writes.
     pub spread: SpreadSample,
-    pub followed_weights: WeightSums,
+    pub tracked_weights: WeightSums,
     pub probe_weights: WeightSums,
     /// Reads and writes over time, including the warm-up.
     pub timeline: Timeline,
@@ -63,11 +63,11 @@ pub struct NamespaceCounters {
     /// only if these bytes are billed.
     ///
     /// All byte totals use `u128` because a single value can be `u64::MAX` bytes.
-    pub answered_bytes: u128,
+    pub served_bytes: u128,
     /// Value bytes in acknowledged writes. Recorded only if pricing is configured.
     pub written_bytes: u128,
     /// Request units billed on top of the client and cache request counts.
-    pub further_units: ExtraUnits,
+    pub extra_units: ExtraUnits,
     /// Total value bytes at the start of the trial. Recorded only if storage is billed.
     pub stored_bytes: u128,
     /// The health time series. `None` in segments and in cases without incidents.
@@ -79,9 +79,9 @@ merge_fields!(NamespaceCounters {
     locations,
     stale_by,
     not_found,
-    thresholds,
+    time_to_visibility,
     spread,
-    followed_weights,
+    tracked_weights,
     probe_weights,
     timeline,
     commits,
@@ -93,9 +93,9 @@ merge_fields!(NamespaceCounters {
     local_fetches,
     polls,
     bounded_caches,
-    answered_bytes,
+    served_bytes,
     written_bytes,
-    further_units,
+    extra_units,
     stored_bytes,
     health
 });
@@ -223,7 +223,7 @@ impl NamespaceCounters {
         until: Time,
         weight: u64,
     ) {
-        self.followed_weights.count(weight);
+        self.tracked_weights.count(weight);
 
         let mut visible_everywhere_at = write.committed;
         for (&reader, &since) in readers.iter().zip(&write.since) {
@@ -288,7 +288,7 @@ impl NamespaceCounters {
             && caches_are_valid
             && self.all.is_valid_for(Resolution::Fine, slices)
             && self.stale_by.is_valid_for(Resolution::Fine)
-            && self.thresholds.later.is_valid_for(Resolution::Fine)
+            && self.time_to_visibility.later.is_valid_for(Resolution::Fine)
             && self.spread.is_valid_for(location_count)
             && self.timeline.is_compatible_with(&other.timeline)
     }

@@ -63,7 +63,7 @@ pub(crate) fn draw(trial: &Trial, result: &mut TrialResult, on_progress: &OnProg
         }
 
         let mut sampler = PairSampler::new(trial, NamespaceIx::from_position(position));
-        let visibility_times = &mut result.namespaces[position].total.thresholds;
+        let visibility_times = &mut result.namespaces[position].total.time_to_visibility;
         for pair_index in 0..visibility.isolated_writes {
             if pair_index.is_multiple_of(PAIRS_PER_PROGRESS_REPORT) && !on_progress(progress_step) {
                 return false;

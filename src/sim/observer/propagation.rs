@@ -56,7 +56,7 @@ impl Trial<'_> {
 
         if samples_visibility_times(namespace) {
             counters.record(tracked.committed, |counters| {
-                self.draw_visibility_times(namespace, tracked, &mut counters.thresholds);
+                self.draw_visibility_times(namespace, tracked, &mut counters.time_to_visibility);
             });
         }
     }

@@ -272,10 +272,10 @@ fn execution_modes_agree_on_cost() {
             let trials = run(priced.scenario(), execution);
             let namespace_counters = &trials[0].trials[0].namespaces;
             for (namespace, counters) in priced.case().namespaces.iter().zip(namespace_counters) {
-                nonzero_count += u32::from(counters.answered_bytes > 0);
+                nonzero_count += u32::from(counters.served_bytes > 0);
                 if namespace.edge.is_none() && has_all_values {
-                    assert_eq!(counters.answered_bytes, counters.all.origin_bytes);
-                    compared_count += u32::from(counters.answered_bytes > 0);
+                    assert_eq!(counters.served_bytes, counters.all.origin_bytes);
+                    compared_count += u32::from(counters.served_bytes > 0);
                 }
             }
 

@@ -69,7 +69,9 @@ const POLICIES: [&str; 13] = [
 /// Counts the sampled reads across all trials.
 fn sample_count(result: &CaseResult) -> u64 {
     result
-        .per_trial(|counters| counters.thresholds.at_once + counters.thresholds.later.count())
+        .per_trial(|counters| {
+            counters.time_to_visibility.at_once + counters.time_to_visibility.later.count()
+        })
         .sum()
 }
 

@@ -47,9 +47,11 @@ fn format_masked(mut trial: TrialResult, baseline: &TrialResult) -> String {
     for (target, source) in trial.namespaces.iter_mut().zip(&baseline.namespaces) {
         target.segments.clone_from(&source.segments);
         let target = &mut target.total;
-        target.thresholds.clone_from(&source.thresholds);
+        target
+            .time_to_visibility
+            .clone_from(&source.time_to_visibility);
         target.spread.clone_from(&source.spread);
-        target.followed_weights = source.followed_weights;
+        target.tracked_weights = source.tracked_weights;
         target.probe_weights = source.probe_weights;
 
         copy_observer_counters(&mut target.all, &source.all);

@@ -42,9 +42,9 @@ fn weighted_trial(case: &Case, weight: u64) -> Option<TrialResult> {
             .chain([&mut namespace.total])
     });
     for counters in all_counters {
-        counters.thresholds = TimeToVisibility::default();
+        counters.time_to_visibility = TimeToVisibility::default();
         counters.spread = SpreadSample::default();
-        counters.followed_weights = WeightSums::default();
+        counters.tracked_weights = WeightSums::default();
         counters.probe_weights = WeightSums::default();
 
         let locations = counters.locations.iter_mut().flatten().map(Box::as_mut);
