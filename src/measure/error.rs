@@ -20,6 +20,12 @@ pub(crate) enum FormatError {
     Empty,
     #[error("unknown format\n  = help: known formats are {}", .known.join(", "))]
     UnknownFormat { known: Vec<&'static str> },
+    /// The file comes from a supported tool, but it's the wrong kind of export.
+    #[error("{found} has too little detail\n  = help: {export}")]
+    WrongExport {
+        found: &'static str,
+        export: &'static str,
+    },
     #[error("its JSON is invalid: {}", escape(&.0.to_string()))]
     Json(#[from] serde_json::Error),
     /// The format was recognized, but the file's overall structure is malformed.

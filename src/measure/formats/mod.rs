@@ -57,7 +57,24 @@ pub(crate) fn recognize(text: &str) -> Result<&'static Format, FormatError> {
     }
 
     let format = FORMATS.iter().find(|format| (format.recognizes)(text));
-    format.ok_or_else(|| FormatError::UnknownFormat {
-        known: FORMATS.iter().map(|format| format.name).collect(),
-    })
+    format.ok_or_else(|| unrecognized(text))
+}
+
+fn unrecognized(text: &str) -> FormatError {
+    if text.contains("# TYPE ") || text.contains("_bucket{") {
+        FormatError::WrongExport {
+            found: "a single Prometheus scrape",
+            export: "query the histogram's buckets over time: \
+                     curl HOST:9090/api/v1/query -d 'query=NAME_bucket[1h]'",
+        }
+    } else if text.contains("http_req_duration") {
+        FormatError::WrongExport {
+            found: "a k6 summary",
+            export: "export each request: k6 run --out json=requests.json SCRIPT",
+        }
+    } else {
+        FormatError::UnknownFormat {
+            known: FORMATS.iter().map(|format| format.name).collect(),
+        }
+    }
 }

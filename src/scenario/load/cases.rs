@@ -24,6 +24,7 @@ use super::patch::Edit;
 use super::search::{Search, SearchPoint, SearchSeries, SearchValue, SearchVariable};
 use super::settings::Setting;
 use super::step_errors::clarify_step_errors;
+use super::structure_help::add_structure_help;
 use super::sweep::{Axis, SweepPoint, combinations, join_labels, points, short_name};
 use super::system_values::case_system_values;
 use super::table_typos::suggest_names;
@@ -134,6 +135,7 @@ impl CaseOrigin<'_, '_> {
     /// on the full document.
     fn load_error(&self, errors: Diagnostics, document: &Document) -> LoadError {
         let errors = with_unknown_names(errors, document);
+        let errors = add_structure_help(errors, document);
         let errors = suggest_names(errors, document);
         let mut errors = clarify_step_errors(errors, document);
         if self.scenario.axes.iter().any(Axis::has_combinations) {

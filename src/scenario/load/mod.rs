@@ -22,6 +22,7 @@ mod shape;
 mod short_keys;
 mod single_case;
 mod step_errors;
+mod structure_help;
 mod sweep;
 mod system_values;
 mod systems;

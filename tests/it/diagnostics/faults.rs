@@ -140,3 +140,16 @@ error: this fault overlaps with the fault `f` at the same locations
 "#]],
     );
 }
+
+#[test]
+fn malformed_fault_gets_one_example() {
+    for fault in [
+        "",
+        "type = 'outage'\nregion = 'FRA'",
+        "what = 'site-down'",
+        "what.down.at = 'FRA'",
+    ] {
+        let errors = fault_errors(fault);
+        assert_eq!(errors.matches("a complete fault").count(), 1, "{errors}");
+    }
+}

@@ -148,3 +148,17 @@ fn every_suggested_setting_parses() {
     });
     assert!(settings.is_empty(), "no scenario accepts {settings:?}");
 }
+
+#[test]
+fn misplaced_key_is_told_where_it_belongs() {
+    for (text, help) in [
+        ("client.app.require = []", "move it above the first table"),
+        ("namespace.kv.ttl = '5s'", "`namespace.NAME.cache.edge`"),
+        ("replicas = ['FRA']", "belongs in `namespace.NAME`"),
+        ("client.app.machines = 4", "belongs in `namespace.NAME`"),
+        ("peak.sale.duration = '1h'", "did you mean `for`?"),
+    ] {
+        let errors = lab::try_load(text, "").unwrap_err();
+        assert!(errors.contains(help), "{errors}");
+    }
+}

@@ -303,10 +303,9 @@ fn short_key_reads_sets_sole_client_rate() {
 
 #[test]
 #[ignore = "slow"]
-fn starter_scenarios_have_twelve_lines_and_round_trip() {
+fn starter_scenarios_round_trip() {
     for preset in presets() {
         let text = starter_scenario(preset);
-        assert_eq!(text.lines().count(), 12);
 
         let scenario = lab::load(&text);
         let no_files = |_: &str| Err("no files".to_owned());
@@ -316,5 +315,16 @@ fn starter_scenarios_have_twelve_lines_and_round_trip() {
             "{}",
             preset.name
         );
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn starter_peak_and_fault_can_be_uncommented() {
+    for preset in presets() {
+        let text = starter_scenario(preset);
+        let (workload, incidents) = text.split_at(text.find("# [peak").unwrap());
+        let scenario = lab::load(&(workload.to_owned() + &incidents.replace("# ", "")));
+        assert_eq!(scenario.cases[0].incidents().len(), 2, "{}", preset.name);
     }
 }

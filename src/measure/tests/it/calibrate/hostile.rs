@@ -40,3 +40,21 @@ fn sanitizes_invisible_characters_in_names() {
         }
     }
 }
+
+#[test]
+fn wrong_export_names_the_right_one() {
+    for (text, export) in [
+        (
+            r#"{"metrics":{"http_req_duration":{"med":10}}}"#,
+            "--out json",
+        ),
+        ("http_req_duration......: avg=12ms med=10ms", "--out json"),
+        (
+            "# TYPE get histogram\nget_bucket{le=\"1\"} 3",
+            "/api/v1/query",
+        ),
+    ] {
+        let result = calibrate("export", text);
+        assert!(result.contains(export), "{result}");
+    }
+}
