@@ -1,27 +1,101 @@
 //! Generates the scenario key reference from the JSON Schema.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use serde_json::{Map, Value};
 
+use edgelag_test_support::lab;
+
 use super::pages::{anchor, cell, page_header};
 
-/// The schema name and heading for each widely used type. These types are documented once, while
-/// other types get one section per key.
-const SHARED_TYPES: &[(&str, &str)] = &[
-    ("Duration", "Time"),
-    ("DistributionOfSpan", "Time or distribution"),
-    ("DistributionOfBytes", "Size or distribution"),
-    ("DistSpec", "Distribution of times"),
-    ("DistSpec2", "Distribution of sizes"),
-    ("Bytes", "Size"),
-    ("Rate", "Rate"),
-    ("RateOrSchedule", "Rate or schedule"),
-    ("Bandwidth", "Bandwidth"),
-    ("Probability", "Probability"),
-    ("Names", "One or several locations"),
-    ("Money", "Money"),
+/// One TOML assignment per line. Each section shows the first one that sets its key.
+const EXAMPLES: &str = include_str!("examples.txt");
+
+/// A type that several keys use. It gets one section, which all of them link to.
+struct SharedType {
+    /// The type's name in the schema.
+    name: &'static str,
+    heading: &'static str,
+    /// The key whose example illustrates the type.
+    key: &'static str,
+}
+
+const fn shared(name: &'static str, heading: &'static str, key: &'static str) -> SharedType {
+    SharedType { name, heading, key }
+}
+
+const SHARED_TYPES: &[SharedType] = &[
+    shared("Bandwidth", "Bandwidth", "site.NAME.bandwidth"),
+    shared(
+        "Capacity",
+        "Cache capacity",
+        "namespace.NAME.cache.edge.capacity",
+    ),
+    shared("TierSpec", "Cache tier", "namespace.NAME.cache.edge"),
+    shared("ClockSpec", "Clock", "namespace.NAME.conflicts.clock"),
+    shared("DiskState", "Disk state", "fault.NAME.what.site-down.disk"),
+    shared("DistSpec", "Distribution", "client.NAME.think"),
+    shared(
+        "FanOut",
+        "Fan-out",
+        "namespace.NAME.replication.primary-backup.fan_out",
+    ),
+    shared(
+        "GossipScheduleSpec",
+        "Gossip schedule",
+        "namespace.NAME.replication.gossip",
+    ),
+    shared("ClientKeysSpec", "Key choice", "client.NAME.keys"),
+    shared(
+        "MeasuredSpec",
+        "Latency quantile",
+        "client.NAME.hedge.after",
+    ),
+    shared("LegsSpec", "Leg delays", "network.legs"),
+    shared("Money", "Money", "namespace.NAME.price.machine_per_month"),
+    shared(
+        "Names",
+        "One or several locations",
+        "fault.NAME.what.partition.at",
+    ),
+    shared(
+        "PopularitySpec",
+        "Popularity",
+        "namespace.NAME.keys.popularity",
+    ),
+    shared("Probability", "Probability", "namespace.NAME.keys.existing"),
+    shared("Rate", "Rate", "client.NAME.arrivals.poisson"),
+    shared("RateOrSchedule", "Rate or schedule", "client.NAME.reads"),
+    shared(
+        "ReplicaLagSpec",
+        "Replica lag",
+        "namespace.NAME.replication.primary-backup.per_replica.NAME",
+    ),
+    shared(
+        "RequestPrice",
+        "Request price",
+        "namespace.NAME.price.reads",
+    ),
+    shared("Retries", "Retries", "client.NAME.retries"),
+    shared("Bytes", "Size", "namespace.NAME.cache.edge.capacity.bytes"),
+    shared(
+        "DistributionOfBytes",
+        "Size or distribution",
+        "namespace.NAME.keys.size",
+    ),
+    shared(
+        "StalenessBounds",
+        "Staleness bounds",
+        "namespace.NAME.replication.primary-backup.bounds",
+    ),
+    shared("Duration", "Time", "duration"),
+    shared(
+        "DistributionOfDuration",
+        "Time or distribution",
+        "client.NAME.access",
+    ),
+    shared("VolumePrice", "Volume price", "namespace.NAME.price.egress"),
 ];
 
 /// A subschema to document, along with its dotted key path.
@@ -36,25 +110,23 @@ struct Writer<'s> {
     page: String,
     /// A stack of sections waiting to be written.
     pending: Vec<Section<'s>>,
-    shared_types: BTreeMap<&'static str, &'s Map<String, Value>>,
+    written: Vec<&'s Map<String, Value>>,
     anchors: BTreeSet<String>,
-    /// The heading prefix for sections nested in a shared type, or empty for other sections.
-    prefix: String,
+    /// The shared type that the current section belongs to, if any.
+    parent: Option<&'static SharedType>,
 }
 
 pub(super) fn page() -> String {
     let schema: Value = serde_json::from_str(edgelag_scenario::SCHEMA).expect("it is JSON");
-    let description = "All keys of a scenario file. In paths, `NAME` stands for a name of your choice. \
-                 Keys without a default here are required or optional, as their description \
-                 says. Editors complete and check the keys with the schema that `edgelag \
-                 generate schema` prints.";
+    let description = "All keys of a scenario file. In paths, `NAME` is a name of your choice. Editors can \
+                 complete and check the keys with the schema that `edgelag generate schema` prints.";
     let mut writer = Writer {
         definitions: schema["definitions"].as_object().unwrap(),
         page: page_header("Scenario keys", description) + include_str!("common_keys.md"),
         pending: Vec::new(),
-        shared_types: BTreeMap::new(),
+        written: Vec::new(),
         anchors: BTreeSet::new(),
-        prefix: String::new(),
+        parent: None,
     };
 
     writer.write_section(
@@ -67,25 +139,17 @@ pub(super) fn page() -> String {
     );
     writer.write_pending_sections();
 
-    let mut written = BTreeSet::new();
-    while let Some((&name, &schema)) = writer
-        .shared_types
-        .iter()
-        .find(|(name, _)| !written.contains(*name))
-    {
-        written.insert(name);
-        let description = schema
-            .get("description")
-            .and_then(Value::as_str)
-            .unwrap_or_default();
-        writer.prefix = format!("{name}: ");
+    for shared in SHARED_TYPES {
+        let schema = writer.definitions[shared.name].as_object().unwrap();
+        let description = schema_description(schema);
+        writer.parent = Some(shared);
         writer.write_section(
             &Section {
                 path: String::new(),
                 schema,
                 description,
             },
-            name,
+            shared.heading,
         );
         writer.write_pending_sections();
     }
@@ -101,7 +165,10 @@ impl<'s> Writer<'s> {
     }
 
     fn heading(&self, path: &str) -> String {
-        format!("{}`{path}`", self.prefix)
+        match self.parent {
+            Some(shared) => format!("{}: `{path}`", shared.heading),
+            None => format!("`{path}`"),
+        }
     }
 
     fn write_section(&mut self, section: &Section<'s>, heading: &str) {
@@ -110,7 +177,14 @@ impl<'s> Writer<'s> {
             "two sections are called {heading}"
         );
 
-        let is_nested = section.path.replace(".NAME", "").contains('.') || !self.prefix.is_empty();
+        assert!(
+            !self.written.contains(&section.schema),
+            "{heading} repeats a type; add it to SHARED_TYPES"
+        );
+        self.written.push(section.schema);
+
+        let is_nested = section.path.replace(".NAME", "").contains('.')
+            || (self.parent.is_some() && !section.path.is_empty());
         let _ = write!(
             self.page,
             "\n{} {heading}\n",
@@ -119,6 +193,16 @@ impl<'s> Writer<'s> {
         if !section.description.is_empty() {
             let _ = write!(self.page, "\n{}\n", sentence(section.description));
         }
+
+        let parent_key = self.parent.map_or("", |shared| shared.key);
+        let key = format!("{parent_key}.{}", section.path);
+        if let key = key.trim_matches('.')
+            && !key.is_empty()
+        {
+            let is_table = section.schema.contains_key("properties");
+            let _ = write!(self.page, "\n```toml\n{}\n```\n", example(key, is_table));
+        }
+
         if section.schema.contains_key("anyOf") {
             let kinds = self.kind(section.schema, &section.path, section.description);
             let _ = write!(self.page, "\n{}\n", sentence(&format!("either {kinds}")));
@@ -198,10 +282,25 @@ impl<'s> Writer<'s> {
         } else {
             format!("{path}.{key}")
         };
-        let default = property.get("default").filter(|default| !default.is_null());
-        let default = default.map_or_else(String::new, |default| format!("`{default}`"));
         let kind = self.kind(property, &path, description);
-        format!("| `{key}` | {kind} | {default} | {} |\n", cell(description))
+
+        let (description, stated) = split_default(&cell(description));
+        let declared = property.get("default").filter(|default| !default.is_null());
+        let default = stated
+            .or(declared.map(|value| format!("`{value}`")))
+            .or_else(|| self.default_choice(property))
+            .unwrap_or_default();
+        format!("| `{key}` | {kind} | {default} | {description} |\n")
+    }
+
+    /// Returns the choice whose description marks it as the default.
+    fn default_choice(&self, property: &Map<String, Value>) -> Option<String> {
+        let reference = property.get("allOf")?[0]["$ref"].as_str()?;
+        let definition = self.definitions[reference.rsplit('/').next()?].as_object()?;
+        let choice = choices(definition)?
+            .iter()
+            .find(|choice| choice["description"].to_string().contains("(default)"))?;
+        Some(format!("`{}`", choice.get("const")?))
     }
 
     /// Describes a value's type in Markdown. For a table, choice, or shared type, queues a separate
@@ -210,11 +309,11 @@ impl<'s> Writer<'s> {
         if let Some(name) = schema.get("$ref").and_then(Value::as_str) {
             let name = name.rsplit('/').next().unwrap();
             let definition = self.definitions[name].as_object().unwrap();
-            if let Some((_, heading)) = SHARED_TYPES
-                .iter()
-                .find(|(type_name, _)| *type_name == name)
+            // schemars numbers the instances of a generic type, as in `DistSpec2` for sizes.
+            let name = name.trim_end_matches(char::is_numeric);
+            if let Some(SharedType { heading, .. }) =
+                SHARED_TYPES.iter().find(|shared| shared.name == name)
             {
-                self.shared_types.insert(heading, definition);
                 return format!("[{}](#{})", heading.to_lowercase(), anchor(heading));
             }
             let description = if description.is_empty() {
@@ -299,4 +398,78 @@ fn sentence(text: &str) -> String {
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let period = if text.ends_with('.') { "" } else { "." };
     text[..1].to_uppercase() + &text[1..] + period
+}
+
+/// Takes the clause that states a default out of a description. Doc comments state it in prose, so
+/// that editors show it too.
+fn split_default(description: &str) -> (String, Option<String>) {
+    const PREFIXES: [&str; 6] = [
+        "by default, ",
+        "by default ",
+        "default: ",
+        "default ",
+        "defaults to ",
+        "the default is ",
+    ];
+
+    let clauses = description
+        .split_inclusive(". ")
+        .flat_map(|sentence| sentence.split_inclusive("; "));
+    let mut rest = String::new();
+    let mut default = None;
+    for clause in clauses {
+        let text = clause.trim_end_matches([' ', '.', ';']);
+        let prefix = PREFIXES
+            .iter()
+            .find(|&prefix| text.to_lowercase().starts_with(prefix));
+        let value = prefix
+            .map(|prefix| &text[prefix.len()..])
+            .or(text.strip_suffix(" by default"));
+
+        match value {
+            Some(value) if default.is_none() && !rest.is_empty() => {
+                default = Some(value.to_owned());
+                rest.truncate(rest.len() - "; ".len());
+                rest += &clause[text.len()..];
+            }
+            _ => rest += clause,
+        }
+    }
+    (rest, default)
+}
+
+/// Returns the first example that sets `key`, to a table if `is_table`.
+fn example(key: &str, is_table: bool) -> &'static str {
+    fn sets(value: &toml::Value, path: &[&str], is_table: bool) -> bool {
+        match (value, path) {
+            (toml::Value::Array(items), _) => items.iter().any(|item| sets(item, path, is_table)),
+            (_, []) => value.is_table() || !is_table,
+            (_, [first, rest @ ..]) => value
+                .get(first)
+                .is_some_and(|child| sets(child, rest, is_table)),
+        }
+    }
+
+    let path: Vec<&str> = key.split('.').collect();
+    EXAMPLES
+        .lines()
+        .find(|line| sets(&toml::from_str(line).unwrap(), &path, is_table))
+        .unwrap_or_else(|| panic!("examples.txt doesn't set `{key}`"))
+}
+
+/// An example isn't a whole scenario, so it may lack keys. Those that it has must be valid.
+#[test]
+fn examples_deserialize() {
+    let mut errors = Vec::new();
+    for example in EXAMPLES.lines() {
+        // The unknown key stops the loader before it looks up locations and namespaces.
+        let output = lab::try_load(&format!("{example}\nzzz = 0"), "").unwrap_err();
+        let is_invalid = output.lines().any(|line| {
+            line.starts_with("error") && !line.contains("missing key") && !line.contains("zzz")
+        });
+        if is_invalid {
+            errors.push(output);
+        }
+    }
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
