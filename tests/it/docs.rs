@@ -9,9 +9,14 @@ use edgelag_test_support::repository::root;
 
 /// Returns the paths of all reader-facing Markdown pages.
 fn pages() -> Vec<PathBuf> {
-    let mut pages = ["README.md", "ARCHITECTURE.md", "results/README.md"]
-        .map(|name| root().join(name))
-        .to_vec();
+    let mut pages = [
+        "README.md",
+        "ARCHITECTURE.md",
+        ".github/CONTRIBUTING.md",
+        "results/README.md",
+    ]
+    .map(|name| root().join(name))
+    .to_vec();
     let mut pending_dirs = vec![root().join("docs/src")];
     while let Some(dir) = pending_dirs.pop() {
         for entry in fs::read_dir(dir).unwrap() {
@@ -120,7 +125,9 @@ fn guide_lists_every_page() {
 /// describes.
 #[test]
 fn architecture_paths_exist() {
-    let text = fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let text = ["ARCHITECTURE.md", ".github/CONTRIBUTING.md"]
+        .map(|name| fs::read_to_string(root().join(name)).unwrap())
+        .concat();
     let prose = prose(&text);
     let paths = prose.split('`').skip(1).step_by(2).filter(|name| {
         let is_plain = name
