@@ -37,6 +37,14 @@ at = "world"  # or ["London", "us-east-1"], or { US = 60, Europe = 40 }
 reads = "500/s"  # all locations together
 writes = "0.1/s"
 
+# [peak.sale]
+# factor = 3
+# for = "10min"
+
+# [fault.outage]
+# what.replica-down.at = "IAD"
+# for = "60s"
+
 "##]]);
 }
 
