@@ -1,4 +1,5 @@
-//! Benchmarks how fast isolated writes are simulated. Run with `cargo bench --bench pbs`.
+//! Benchmarks the simulation of isolated writes, which run with no other traffic to estimate time
+//! to visibility. Run with `cargo bench --bench pbs`.
 
 use divan::counter::ItemsCount;
 use divan::{Bencher, black_box};

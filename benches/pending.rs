@@ -43,8 +43,8 @@ impl Delays {
     }
 }
 
-/// Pops the earliest event and reschedules it. Peeks first to mimic the simulator, which has to
-/// check for an earlier arrival.
+/// Pops the earliest event and reschedules it. Peeks first to mimic the simulator, which checks
+/// whether a client operation arrives before the next event.
 fn hold(pending: &mut EventQueue<Event>, delays: &mut Delays) -> bool {
     let due = pending.peek();
     let event = pending.pop().expect("as many are put in as taken out");

@@ -81,9 +81,9 @@ enum Command {
 /// An artifact that `edgelag generate` can print.
 #[derive(Debug, Subcommand)]
 enum Artifact {
-    /// The JSON Schema of scenario files, for editor support, or of results
+    /// A JSON Schema for scenario files (for editor support) or results
     Schema {
-        /// Which files or output the schema describes
+        /// Schema to print
         #[arg(value_enum, default_value_t = SchemaSubject::Scenario)]
         subject: SchemaSubject,
     },

@@ -36,17 +36,18 @@ pub struct Edits {
     pub seed: Option<u64>,
     /// Trials per case.
     pub trials: Option<u32>,
-    /// Multiplier for the per-case budget.
+    /// Multiplier for the per-case compute budget.
     pub effort: Option<String>,
     /// Values to try in the current search step. This field has no CLI flag.
     pub search_values: Vec<SearchValue>,
-    /// Placements that a search selected to run as cases. This field has no CLI flag.
+    /// Replica placements that the placement search selected to run as cases. This field has no CLI
+    /// flag.
     pub shortlist: Shortlist,
 }
 
 impl Edits {
     /// Converts the overrides to loader settings. Later settings take precedence, so `--set` can
-    /// adjust a placement made by `--regions`.
+    /// adjust the replica locations from `--regions`.
     pub fn settings(&self) -> Vec<Setting> {
         let mut settings = Vec::new();
         if !self.regions.is_empty() {

@@ -46,8 +46,8 @@ pub enum Error {
         /// The full message, including the case, time, cause, and a suggested fix.
         message: String,
     },
-    /// The progress callback canceled before any trial completed, or before [`why`](crate::why())
-    /// finished testing fixes.
+    /// The progress callback canceled the run before any trial completed, during a replica
+    /// placement search, or before [`why`](crate::why()) finished testing fixes.
     #[error("stopped before any results were available")]
     Stopped,
     /// The string passed to [`Results::get`](crate::Results::get) isn't a valid metric selector.
@@ -72,7 +72,7 @@ pub enum Error {
         metric: &'static str,
         /// The number of matches.
         count: usize,
-        /// The [`Query`](crate::Query) methods to call to narrow it to one match.
+        /// The [`Query`](crate::Query) methods that would narrow the query to one match.
         methods: Vec<&'static str>,
     },
     /// The [`why`](crate::why()) query failed.

@@ -157,7 +157,7 @@ impl<'r> Query<'r> {
     }
 
     /// Builds the error for an empty result. Retries each filter in isolation and blames the first
-    /// one that matches nothing.
+    /// one that matches nothing, or else their combination.
     fn no_match_error(&self) -> Error {
         let metric = self.selector.metric.name;
         let base_query = || Query::new(self.cases, self.summary, metric);

@@ -22,8 +22,8 @@ use crate::results::Results;
 /// given scenario, options, and seed, regardless of thread count.
 ///
 /// # Errors
-/// Fails if the scenario is invalid, a trial exceeds its limits, or the run is canceled before any
-/// trial completes.
+/// Fails if the scenario is invalid, a trial exceeds its limits, or the run is canceled during a
+/// replica placement search or before any trial completes.
 pub fn run(text: &str, options: &Options) -> Result<Results, Error> {
     let LoadedScenario { scenario, inputs } = load(text, options)?;
 

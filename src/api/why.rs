@@ -25,10 +25,11 @@ pub struct Diagnosis {
 }
 
 /// Explains the stale read selected by `query` in the scenario `text`, and compares candidate fixes
-/// for its namespace. This is the library equivalent of `edgelag why`. If `query` selects no reads
-/// and flows are failing, it explains a failed flow instead.
+/// for its namespace. This is the library equivalent of `edgelag why`. If flows are failing, the
+/// default query explains a failed flow instead.
 ///
-/// The fixes share one budget, worth a few ordinary runs. Thread count doesn't affect the results.
+/// By default, testing all the fixes costs about as much as a few ordinary runs. Thread count
+/// doesn't affect the results.
 ///
 /// See the crate-level documentation for an example.
 ///

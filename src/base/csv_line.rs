@@ -53,7 +53,8 @@ impl FieldSplitter {
         let last_field = self.record.iter().next_back().unwrap_or_default();
         let unclosed_field = last_field.strip_suffix(b"\n");
 
-        // Either way, the reader hit EOF. That state is sticky, so start over with a new reader.
+        // A missing record or an unclosed quote means the reader hit EOF. That state is sticky, so
+        // start over with a new reader.
         if !has_record || unclosed_field.is_some() {
             self.csv = new_csv_reader(self.delimiter);
         }

@@ -11,8 +11,9 @@ crate::named! {
         Throttled = "throttled",
         /// A read-modify-write lost a race with another write.
         Conflict = "conflict",
-        /// Either the operation's entry location was down, or the coordinator rejected it for lack
-        /// of available replicas. In the first case, a write may still take effect.
+        /// Either a location or server handling the operation was down, or the coordinator rejected
+        /// the operation (for lack of available replicas, for example). In the first case, a write
+        /// may still take effect.
         Unavailable = "unavailable",
         /// The operation was shed because a queue was full.
         Overloaded = "overloaded",

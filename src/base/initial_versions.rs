@@ -2,8 +2,9 @@
 
 use super::{KeyId, Probability, RngStream, Version};
 
-/// A label bit that makes a key's existence independent of its size. The size substream is labeled
-/// with the bare 32-bit key ID, and the existence substream also sets this bit.
+/// Keeps a key's existence independent of its size by giving each a separate RNG substream. The
+/// size substream is labeled with the bare 32-bit key ID, and the existence label also sets this
+/// bit.
 const EXISTENCE_STREAM: u64 = 1 << 32;
 
 /// The state of a namespace's keys at the start of a trial. Each key's state is drawn on demand, so

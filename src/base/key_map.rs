@@ -1,6 +1,6 @@
 //! Sparse per-key storage.
 //!
-//! A namespace can have 100 million keys, but a trial touches only a few of them. These containers
+//! A namespace can have 100 million keys while a trial touches only a few of them. These containers
 //! use memory proportional to the number of keys inserted.
 
 use std::num::NonZeroU32;

@@ -11,8 +11,8 @@ const BLOCKS_PER_MEMBER: usize = 16;
 /// A set of keys with fast rank queries. A key's *rank* is the number of members smaller than it.
 ///
 /// The set is a bitmap with a running member count every 64 keys (the rank directory from Jacobson,
-/// "Space-efficient static trees and graphs," FOCS 1989). A million keys take 250 KB, small enough
-/// to stay in a fast CPU cache.
+/// "Space-efficient static trees and graphs," FOCS 1989). Covering a million key IDs takes 250 KB,
+/// small enough to stay in a fast CPU cache.
 #[derive(Clone, Debug, Default)]
 pub struct KeySet {
     blocks: Vec<RankBlock>,

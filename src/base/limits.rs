@@ -1,5 +1,4 @@
-//! Size limits for scenarios and input files. Oversized input is rejected up front, with an error
-//! that names the limit.
+//! Size limits that bound the time and memory spent on scenarios and input files.
 
 /// Maximum scenario size in bytes. Large enough for `NAMESPACES` namespaces and their clients.
 pub const SCENARIO_BYTES: usize = 4 << 20;
@@ -28,7 +27,7 @@ pub const EXTENDS_DEPTH: usize = 16;
 /// Maximum number of trials per case.
 pub const TRIALS: u32 = 100_000;
 
-/// Maximum number of operations one trial can represent, including those that aren't simulated.
+/// Maximum number of operations one trial can represent, including operations that sampling skips.
 pub const OPERATIONS_PER_TRIAL: f64 = 1e15;
 
 /// Maximum number of operations a case can represent across all its trials. This leaves headroom
@@ -41,8 +40,8 @@ pub const LOCATIONS: usize = 2_000;
 /// Maximum number of probe delays in `visibility.delays`.
 pub(crate) const DELAYS: usize = 1_000;
 
-/// Maximum number of `[network.link]` entries. Each link adds six legs, which share a `u16` index
-/// space with the legs for all other location pairs.
+/// Maximum number of `[network.link]` entries. Each link adds six delay distributions, one per
+/// message type, and the network indexes all its distributions with a `u16`.
 pub const LINKS: usize = 1_000;
 
 /// Maximum total number of location pairs that links can configure.
@@ -52,7 +51,8 @@ pub const LINKED_PAIRS: usize = 20_000_000;
 /// namespaces.
 pub const PAIRS: usize = 1_000_000;
 
-/// Maximum number of (peak, client location) pairs. Each pair needs its own arrival process.
+/// Maximum number of (traffic peak, client location) pairs. Each pair needs its own arrival
+/// process.
 pub const PEAK_STREAMS: usize = 100_000;
 
 /// Maximum number of locations in each combination of `{ choose = …, from = … }`.
@@ -64,8 +64,8 @@ pub(crate) const NAMESPACES: usize = 10_000;
 /// chains, so this bounds the recursion depth.
 pub const RECEIVERS: usize = 200;
 
-/// Maximum number of `[client.NAME]` tables. Change streams can double the client group count and
-/// [`STEPS`] adds more. The total must fit in a `u16`.
+/// Maximum number of `[client.NAME]` tables. Change streams can double the client group count, and
+/// flow steps (see [`STEPS`]) add more groups. The total must fit in a `u16`.
 pub const CLIENT_GROUPS: usize = 20_000;
 
 /// Maximum number of `steps` across all clients.
@@ -78,7 +78,7 @@ pub const CLIENT_LOCATIONS: usize = 4_000_000;
 pub const ENTRIES: usize = 5_000;
 
 /// Per-case TOML value budget, which bounds a sweep's memory use. A sweep can hold up to
-/// `VALUES_PER_CASE` × `limits.cases` values in total.
+/// `VALUES_PER_CASE * limits.cases` values in total.
 pub const VALUES_PER_CASE: usize = 1_000;
 
 /// Overrides [`ENTRIES`] for a specific scenario list or table.

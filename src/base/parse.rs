@@ -102,8 +102,8 @@ fn parse_duration(text: &str) -> Option<StdDuration> {
     StdDuration::try_from_secs_f64(number * one_unit.as_secs_f64()).ok()
 }
 
-/// Parses a duration from a benchmark tool or dashboard, such as `13 ms` or `1,2 s`, into
-/// nanoseconds. Returns `None` if `text` is malformed or negative.
+/// Parses a duration from a benchmark tool or dashboard, such as `13 ms` or `1,2 s` (with a decimal
+/// comma), into nanoseconds. Returns `None` if `text` is malformed or negative.
 ///
 /// A bare number is scaled by `default_unit`, given in nanoseconds.
 pub fn parse_measured_nanos(text: &str, default_unit: f64) -> Option<f64> {

@@ -13,7 +13,7 @@ impl<'de, A: MapAccess<'de>> PeekedMap<A> {
     /// Reads the first key of `map`.
     ///
     /// # Errors
-    /// Fails if the key isn't a string.
+    /// Fails if the key can't be deserialized as a string.
     pub fn new(mut map: A) -> Result<PeekedMap<A>, A::Error> {
         let first_key: Option<String> = map.next_key()?;
         Ok(PeekedMap {

@@ -29,7 +29,7 @@ impl Quantity for Duration {
 pub struct Rate(f64);
 
 impl Rate {
-    /// Rates and prices assume a 30-day month.
+    /// The length of a month in rates and prices: 30 days.
     pub const SECONDS_PER_MONTH: f64 = 30.0 * 86_400.0;
 
     /// Creates a rate from events per second. Returns `None` if `rate` is negative or not finite.

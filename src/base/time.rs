@@ -19,10 +19,11 @@ impl Time {
     /// A sentinel that precedes every event.
     pub const MIN: Time = Time(0);
 
-    /// The epoch for scenario times. It's offset to allow a warm-up as long as [`Duration::MAX`].
+    /// The epoch for scenario times. It's offset from `Time::MIN` to leave room for a warm-up as
+    /// long as [`Duration::MAX`].
     pub const ZERO: Time = Time(Duration::MAX.0);
 
-    /// The cutoff for periodic activity such as replica syncs, [`Duration::MAX`] after
+    /// The cutoff for periodic activity such as replica syncs. It falls [`Duration::MAX`] after
     /// [`Time::ZERO`].
     ///
     /// Past this point, saturation could give consecutive periods the same timestamp. Operations
@@ -125,7 +126,8 @@ pub struct NextPeriod {
     pub starts_in: Duration,
 }
 
-/// A span of simulated time in nanoseconds, capped at [`Duration::MAX`].
+/// A span of simulated time in nanoseconds. The constructors cap it at [`Duration::MAX`], but
+/// `Time::since` doesn't.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default, Hash)]
 pub struct Duration(u64);
 
@@ -133,8 +135,8 @@ impl Duration {
     /// A zero-length duration.
     pub const ZERO: Duration = Duration(0);
 
-    /// The longest duration: 2^62 ns, or about 146 years. The cap ensures that adding two durations
-    /// can't overflow.
+    /// The limit at which constructors and arithmetic saturate: 2^62 ns, or about 146 years. Adding
+    /// two durations within this limit can't overflow.
     pub const MAX: Duration = Duration(1 << 62);
 
     /// Creates a duration from nanoseconds, saturating at [`Duration::MAX`].

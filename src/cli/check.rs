@@ -11,7 +11,8 @@ use crate::failure::CliError;
 use crate::output::{pluralize, print, print_scenario};
 use crate::source::{LoadRequest, LoadedScenario};
 
-/// Loads the cases that `run` would simulate and prints a summary of the work involved.
+/// Loads the cases that `run` would simulate and prints a summary of the work involved. With
+/// `--resolved`, prints the resolved scenario instead.
 pub(super) fn check(args: &CheckArgs) -> Result<(), CliError> {
     let request = LoadRequest::new(&args.cases)?;
     if args.resolved {
@@ -59,8 +60,8 @@ fn describe_run(cases: &[Case]) -> String {
     )
 }
 
-/// Describes the trials per case and the total operations to simulate. Both can be ranges, since a
-/// run may stop anywhere from the pilot round to the last.
+/// Describes the trials per case and the total operations to simulate. Both can be ranges, since
+/// trials run in rounds and a case may stop as early as the first (pilot) round.
 fn describe_work(cases: &[Case]) -> String {
     let rounds = || {
         cases

@@ -15,7 +15,7 @@ use crate::terminal::write_message;
 pub const FAILED: u8 = 1;
 /// Exit code for invalid arguments or input files.
 pub const USER_ERROR: u8 = 2;
-/// Exit code when the data is insufficient to distinguish a pass from [`FAILED`].
+/// Exit code when there isn't enough data to decide between pass and fail.
 pub const INCONCLUSIVE: u8 = 3;
 /// Exit code for a disk or OS failure.
 pub const IO_ERROR: u8 = 4;
@@ -54,8 +54,8 @@ impl CliError {
         }
     }
 
-    /// Converts a run error. A thread spawn failure becomes an I/O error, and an exceeded trial
-    /// limit becomes a user error.
+    /// Converts a run error. A thread spawn failure becomes an I/O error, and a trial that exceeds
+    /// a resource limit becomes a user error.
     pub fn from_run(error: RunError) -> CliError {
         edgelag_api::Error::from(error).into()
     }

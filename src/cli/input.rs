@@ -122,8 +122,8 @@ pub fn is_io_failure(error: &io::Error) -> bool {
     )
 }
 
-/// A shared flag that records I/O failures out of band. Code that consumes a file only gets the
-/// error text, not the error kind.
+/// A shared flag that records whether reading a file hit an I/O failure. The scenario loader
+/// reports only the error text, so the CLI needs this flag to tell I/O failures from user errors.
 #[derive(Clone, Debug, Default)]
 pub(super) struct IoFailureFlag(Arc<AtomicBool>);
 

@@ -11,7 +11,8 @@ use crate::escape::{escape_hidden, escape_json};
 use crate::failure::CliError;
 use crate::terminal;
 
-/// Prints human-readable text. Wraps lines only on a terminal, so piped output stays greppable.
+/// Prints human-readable text. Wraps lines only on a terminal or if `$COLUMNS` is set, so piped
+/// output stays greppable by default.
 ///
 /// # Errors
 /// Fails if writing to stdout fails, such as on a full disk. A broken pipe is ignored.
@@ -32,7 +33,8 @@ pub fn print_results(text: &str) -> Result<(), CliError> {
     print_bytes(terminal::wrap(&text, terminal::results_width()).as_bytes())
 }
 
-/// Prints scenario TOML. On a terminal, wraps long lines without breaking the syntax.
+/// Prints scenario TOML. On a terminal or if `$COLUMNS` is set, wraps long lines without breaking
+/// the syntax.
 ///
 /// # Errors
 /// Fails if writing to stdout fails.
@@ -52,7 +54,7 @@ pub fn print_document(text: &str) -> Result<(), CliError> {
     print_bytes(escape_hidden(text).as_bytes())
 }
 
-/// Prints JSON, replacing hidden characters with JSON escapes.
+/// Prints JSON, replacing control and invisible characters with JSON escapes.
 ///
 /// # Errors
 /// Fails if writing to stdout fails, such as on a full disk. A broken pipe is ignored.

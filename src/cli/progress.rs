@@ -1,5 +1,5 @@
 //! Reports a run's progress on stderr. Terminals get a progress bar with live metrics, and logs get
-//! one line per minute.
+//! one line per minute by default.
 
 #![expect(
     clippy::disallowed_methods,
@@ -61,7 +61,7 @@ pub struct Progress {
 struct State {
     /// Number of trials in the current round.
     trials: f64,
-    /// Trials completed so far, with partial credit for those still running.
+    /// Trials completed in the current round, with partial credit for those still running.
     finished: f64,
     last_logged_at: Instant,
 }

@@ -96,8 +96,8 @@ fn wait_for_exit(caller: rustix::process::Pid) {
     let is_zombie = || process_status(id, "State").is_some_and(|state| state.starts_with('Z'));
     let has_exited = || test_kill_process(caller) == Err(Errno::SRCH) || is_zombie();
 
-    // Reparenting is a portable sign that the parent exited, but it misses an exit before this
-    // line. The parent may also be a wrapper script rather than `caller`, so check both.
+    // Reparenting is a portable sign that the parent exited, but the parent may already be gone, or
+    // may be a wrapper script. Poll `caller` as well to cover those cases.
     let parent = getppid();
     while getppid() == parent && !has_exited() {
         thread::sleep(POLL_INTERVAL);

@@ -27,7 +27,7 @@ use destination::Destination;
 /// the trial fails, or the output can't be written.
 pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
     // Don't override the trial count for a results directory, or the scenario would no longer match
-    // its results. Let zero through so that validation rejects it.
+    // its results. Let `--trials 0` through so that validation rejects it.
     let mut edits = args.edits();
     if args.source.is_dir() && edits.trials != Some(0) {
         edits.trials = None;
@@ -92,8 +92,8 @@ fn warn_if_trial_differs(input: &InputScenario, trial: &RecordedTrial) {
     }
 }
 
-/// Prints the narrative on its own, so the user can read it while the much slower fix comparison
-/// runs.
+/// Prints the explanation text early, so the user can read it while the much slower fix comparison
+/// runs. Does nothing in JSON or quiet mode.
 fn print_narrative(explanation: &ExplainerOutput, args: &WhyArgs) -> Result<(), CliError> {
     if args.format == WhyFormat::Human && !args.quiet {
         print_results(&explanation.to_text())?;

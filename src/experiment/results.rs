@@ -42,7 +42,7 @@ pub struct CaseRun {
     pub execution: Execution,
     /// The number of completed trials.
     pub trials: u32,
-    /// The combined fingerprint across all trials.
+    /// A checksum of every trial's responses and their completion times.
     pub fingerprint: u64,
 }
 
@@ -89,8 +89,8 @@ impl ExperimentResults {
         let case_summary = CaseSummary::new(trials, failure_metrics);
         let assessment = Assessment::new(trials, &case_summary);
 
-        // A queue that sampling can't reproduce, or that grows without bound, invalidates only some
-        // summary rows but every curve.
+        // A queue that grows without bound, or that sampling can't model, invalidates every curve,
+        // even though some summary rows remain valid.
         let curves_are_invalid =
             trials.unmodeled_queue().is_some() || case_summary.is_invalid(MetricKey::READ_P99);
         let empty_trials = curves_are_invalid.then(|| trials.emptied());

@@ -14,7 +14,7 @@ use crate::trials::{CaseTrials, RunError, TrialId, TrialPlan, for_each_trial};
 /// cases that have none.
 ///
 /// # Errors
-/// Fails if the threads can't be spawned or a trial exceeds its queue limit.
+/// Fails if the threads can't be spawned or a trial exceeds a resource limit.
 pub fn run<'a>(
     cases: &'a [Case],
     threads: usize,

@@ -34,8 +34,8 @@ enum Subject {
 impl Scope {
     /// The scope covering every namespace and location.
     ///
-    /// Only total cost uses this scope directly. Servers and links are shared across namespaces, so
-    /// they use it narrowed to their location.
+    /// Only total cost uses this scope directly. Servers and links that are shared across
+    /// namespaces use `Scope::ALL.at(location)`.
     pub const ALL: Scope = Scope {
         subject: Subject::AllNamespaces,
         location: None,
@@ -58,7 +58,7 @@ impl Scope {
         }
     }
 
-    /// Creates a scope for `station` at its location.
+    /// Creates a scope for `station` (a server pool) at its location.
     ///
     /// A replica station uses its namespace's name, a cache tier uses `NAME.cache.edge` or
     /// `NAME.cache.upper`, and a shared station covers all namespaces.

@@ -39,7 +39,7 @@ impl<'a> Explainer<'a> {
         })
     }
 
-    /// Returns the recorded trial, which includes its case.
+    /// Returns the recorded trial.
     pub fn trial(&self) -> &RecordedTrial<'a> {
         &self.trial
     }

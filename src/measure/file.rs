@@ -143,8 +143,8 @@ impl MeasurementSource {
     }
 }
 
-/// Groups files into sources, preserving input order. Log segments with the same format and
-/// location merge into one source.
+/// Groups files into sources, preserving input order. Log segments with the same format merge into
+/// one source. For validation, server logs must also share a location.
 pub(crate) fn sources(
     files: Vec<MeasurementFile>,
     aliases: &LocationAliases,

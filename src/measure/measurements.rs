@@ -13,8 +13,8 @@ use crate::observation::Observation;
 pub enum ReadPurpose {
     /// Model the store itself. Excludes latencies from cache hits, warm-up, and server saturation.
     Calibration,
-    /// Check a simulation against reality. Keeps all latencies, because the tail decides the
-    /// result.
+    /// Check a simulation against reality. Keeps the latencies that calibration excludes, because
+    /// the slowest requests can decide the verdict.
     Validation,
 }
 

@@ -16,8 +16,8 @@ use crate::visibility::visibility;
 /// Client-side measurements to validate a simulation against.
 #[derive(Clone, Debug, Default)]
 pub struct Observations {
-    /// The observations, with location names as written in the files. Statistics from the same
-    /// series are adjacent.
+    /// The observations, with location names as written in the files. Statistics that share a
+    /// metric, location, operation, and row are adjacent.
     pub values: Vec<Observation>,
     /// Messages about skipped data and assumptions, with nonprinting characters escaped.
     pub warnings: Vec<String>,

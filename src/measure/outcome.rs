@@ -1,5 +1,5 @@
-//! Classifies measured requests. Errors and cache hits return quickly, so counting their latencies
-//! would make the store look faster than it is.
+//! Classifies measured requests by outcome and cache status. Errors and cache hits often return
+//! quickly, so counting their latencies would make the store look faster than it is.
 
 use std::collections::BTreeMap;
 

@@ -63,15 +63,15 @@ pub struct ValidatedMetric {
 }
 
 impl ValidatedMetric {
-    /// Compares a measurement with its prediction, using the same rules as `tools/validation`.
+    /// Compares a measurement with its prediction, using rules based on `tools/validation`.
     ///
-    /// The tolerance is 5%, with a floor of 1 ms for latency and 50 ms for time to visibility. For
-    /// fractions, it is 0.5 percentage points.
+    /// The tolerance is 5% of the prediction, with a floor of 1 ms for latency and 50 ms for time
+    /// to visibility. For fractions, it is 0.5 percentage points.
     ///
-    /// The comparison fails if the difference's 99.9% confidence interval lies entirely outside the
-    /// tolerance. The high level corrects for multiple comparisons, since users check dozens of
-    /// values at once. Sufficiently precise estimates pass if they are within tolerance or their
-    /// 95% intervals overlap.
+    /// The comparison fails if the difference's approximate 99.9% confidence interval lies entirely
+    /// outside the tolerance. The high confidence level corrects for multiple comparisons, since
+    /// users check dozens of values at once. Sufficiently precise estimates pass if they are within
+    /// tolerance or their 95% intervals overlap.
     pub fn new(measured: Observation, predicted: IntervalEstimate) -> ValidatedMetric {
         let tolerance = tolerance(&measured, &predicted);
         ValidatedMetric {
@@ -104,15 +104,16 @@ fn compare_estimates(
 ) -> ValidationStatus {
     /// Scales a 95% confidence interval to 99.9%, assuming ten trials.
     const INTERVAL_SCALE: f64 = 2.1;
-    /// A comparison is too noisy to pass if its margin of error exceeds both this many tolerances
-    /// and the predicted value.
+    /// A comparison is too noisy to pass if its margin of error exceeds both the predicted value
+    /// and this multiple of the tolerance.
     const MAX_MARGIN_IN_TOLERANCES: f64 = 5.0;
 
     let measured_margin = margin_toward(measured, predicted.value);
     let predicted_margin = margin_toward(predicted, measured.value);
 
-    // A margin derived from percentiles misses the extreme tail. Under the null hypothesis that the
-    // simulation is right, we can instead scale the predicted margin to the measured sample size.
+    // A measured margin derived from percentiles misses the extreme tail and can be too small.
+    // Under the null hypothesis that the simulation is right, the predicted margin scaled to the
+    // measured sample size gives a second estimate. Use the larger one.
     let expected_margin = if measured.n > 0 {
         predicted_margin * (predicted.n as f64 / measured.n as f64).sqrt()
     } else {
@@ -264,7 +265,8 @@ fn latency_percentile(
 /// The result of comparing every measurement with the simulation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Validation {
-    /// Measurements that have a prediction. Values in the same metric group are adjacent.
+    /// Measurements that have a prediction. Values that share a metric, location, operation, and
+    /// row are adjacent.
     pub values: Vec<ValidatedMetric>,
     /// Measurements that have no prediction, such as latency at a location with no clients.
     pub(crate) unpredicted: Vec<Observation>,

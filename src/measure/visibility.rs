@@ -23,8 +23,8 @@ pub struct Visibility {
     /// The stale-read fraction per returned version. One late update causes all of a version's
     /// stale reads, so versions, not reads, are the independent samples.
     stale_by_version: Vec<Fraction>,
-    /// Times to visibility, clustered by first fresh read. Writes that share that read are
-    /// correlated.
+    /// Each write's time to visibility, clustered by the read that first saw the write with no
+    /// stale reads afterward. Delays that end at the same read are correlated.
     delays: Vec<Vec<DelayBounds>>,
 }
 

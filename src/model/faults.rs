@@ -115,8 +115,8 @@ impl Fault {
 
     /// Generates this fault's occurrences for one trial, in chronological order.
     ///
-    /// `index` is the fault's position in the case's fault list. `busy_period` runs from the first
-    /// operation's start to the last operation's timeout.
+    /// `index` is the fault's position in the case's fault list. `busy_period` must cover the time
+    /// from the first operation's start to the last operation's timeout.
     pub fn occurrences(
         &self,
         index: u16,
@@ -157,10 +157,11 @@ fn sample_periods(
     rng_stream: RngStream,
     busy_period: &Range<Time>,
 ) -> Vec<Range<Time>> {
-    /// The process starts one to two times this many mean cycles before time zero, so it is
-    /// stationary by the time the trial starts.
+    /// Burn-in length, in mean on/off cycles, that makes the process stationary by time zero. Each
+    /// trial scales it by a random factor between 1 and 2.
     const BURN_IN_CYCLES: f64 = 100.0;
-    /// Caps the burn-in at about 30 years to keep timestamps from overflowing.
+    /// Caps the burn-in at about 30 years, before random scaling, to keep timestamps from
+    /// overflowing.
     const MAX_BURN_IN_NANOS: f64 = 1e18;
 
     let per_second = rate.as_per_second();
@@ -235,7 +236,7 @@ pub enum FaultEffect {
         /// The impairment applied to messages on those links.
         impairment: LinkImpairment,
     },
-    /// Takes entire locations down.
+    /// Takes down entire locations or just their caches.
     Site {
         /// The locations that are down.
         at: Vec<LocationIx>,

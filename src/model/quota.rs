@@ -90,7 +90,7 @@ impl PartitionLimit {
     }
 }
 
-/// The request type, which determines the limits it counts against.
+/// The request type, which determines the limits that apply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum QuotaRequest {
     /// Counts against `requests` and `reads`.

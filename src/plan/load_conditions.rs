@@ -34,7 +34,7 @@ pub(crate) struct LoadCondition {
     down: Vec<LocationIx>,
 }
 
-/// Yields a case's load conditions. The iterator is lazy because each item clones the case.
+/// Yields a case's load conditions. The iterator is lazy because each condition clones the case.
 fn load_conditions(case: &Case) -> impl Iterator<Item = LoadCondition> {
     let busy_times = busy_times(case);
 
@@ -64,8 +64,8 @@ struct BusyTime {
     time: Time,
 }
 
-/// Returns each peak's busiest instant, plus evenly spaced times of day if traffic follows a daily
-/// curve.
+/// Returns the busiest probed instant of each fixed-time peak, plus evenly spaced times of day if
+/// traffic follows a daily curve.
 fn busy_times(case: &Case) -> Vec<BusyTime> {
     let mut busy_times = Vec::new();
 
@@ -127,7 +127,8 @@ fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
     busiest
 }
 
-/// Returns the busiest instant during a fault, or `None` if the fault occurs at random times.
+/// Returns the busiest probed instant during a fault, or `None` if the fault occurs at random
+/// times.
 fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Option<Time> {
     let active = fault.schedule.fixed_period()?;
     let period = active.start..active.end.min(case.duration);

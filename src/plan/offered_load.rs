@@ -17,15 +17,15 @@ pub const FULL_LOAD: f64 = 1.0 - 1e-9;
 /// The number of reads sampled to estimate which replicas a policy queries.
 const REPLICA_DRAWS: u32 = 64;
 
-/// A station's offered load in seconds of work per second, assuming every machine is as loaded as
-/// the busiest one.
+/// The offered load on a station (a server pool and its queue), in seconds of work per second.
+/// `uncached` assumes that every machine is as loaded as the busiest one.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct OfferedLoad {
     /// The load from writes, plus reads in namespaces without a cache.
     pub uncached: f64,
     /// A lower bound on the replica load from cache misses.
     pub misses: f64,
-    /// The cache load from reads, assuming a 100% hit ratio.
+    /// The edge cache load from reads, assuming a 100% hit ratio.
     pub hits: f64,
     /// The replica load from reads, assuming a 0% hit ratio.
     pub cold: f64,
@@ -47,7 +47,7 @@ pub struct OfferedLoads {
     pub egress_bps: Vec<f64>,
 }
 
-/// Estimates the mean load of each station and link.
+/// Estimates the mean load that open-loop clients put on each station and link.
 pub fn estimate_loads(case: &Case) -> OfferedLoads {
     let mut loads = OfferedLoads {
         stations: vec![OfferedLoad::default(); case.stations.len()],

@@ -21,7 +21,7 @@ pub struct RunOptions {
     pub sampling: Sampling,
     /// A fixed number of trials, which overrides the budget.
     pub trials: Option<u32>,
-    /// A multiplier for the default budget. Must be positive.
+    /// A multiplier for the default compute budget. Must be positive.
     pub effort: f64,
     /// Whether the trial length was chosen automatically.
     pub is_auto_sized: bool,
@@ -42,7 +42,7 @@ pub enum Sampling {
 pub enum PlanError {
     /// Sampling was requested but would give incorrect results.
     CannotSample(SamplingObstacle),
-    /// The first round alone would far exceed the budget.
+    /// The first round of trials alone would far exceed the compute budget.
     OverBudget { needed_effort: f64 },
 }
 
@@ -156,8 +156,8 @@ fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: RunOpti
     }
 }
 
-/// Returns true if an incident dictates the trial length and some namespace gets almost no writes
-/// in that time.
+/// Returns true if the case has incidents and some namespace gets almost no effective writes per
+/// trial (see `Case::effective_write_rate`).
 fn has_scarce_writes(case: &Case) -> bool {
     const FEW_WRITES: f64 = 5.0;
 
@@ -183,8 +183,8 @@ fn budget(case: &Case) -> f64 {
     }
 }
 
-/// Returns the limit on the first round's predicted cost, as a multiple of the budget. Auto-sized
-/// cases above the limit are rejected.
+/// Returns the limit on the first round's predicted cost, as a multiple of `BUDGET` at the default
+/// effort. Auto-sized cases above the limit are rejected.
 fn max_overdraft(case: &Case) -> f64 {
     if needs_full_incidents(case) {
         10.0
@@ -193,7 +193,7 @@ fn max_overdraft(case: &Case) -> f64 {
     }
 }
 
-/// Returns true if the case has queues under time-varying load that sampling can't model. Such a
+/// Returns true if a nonstationary case has queues or quotas and sampling can't model it. Such a
 /// case needs a full simulation, which may exceed the budget.
 fn needs_full_incidents(case: &Case) -> bool {
     has_timeline(case)

@@ -115,7 +115,8 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
         .map(|stall| stall.requests.min(MAX_OPERATIONS))
         .fold(MIN_OPERATIONS, f64::max);
 
-    // Measure for at least one time scale, or settling would dominate the trial's cost.
+    // Measure for at least `scale` seconds, roughly the settling time, or settling would dominate
+    // the trial's cost.
     let min_seconds = scale
         .max(operations / rate)
         .max(closed_loop_seconds)
@@ -210,7 +211,8 @@ fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f6
     /// Caps the settling time allowed for recovery, as a multiple of the incident's length.
     const MAX_RECOVERY_RATIO: f64 = 5.0;
 
-    // During a peak, only the load above capacity backs up. During a fault, all of it may.
+    // During a peak, only the load above capacity backs up. During a fault, the entire load can
+    // back up.
     let peak_backlog = backlog_factor(case, |load| case.max_peak_factor() * load - 1.0);
     let fault_backlog = if case.faults.is_empty() {
         0.0

@@ -28,7 +28,8 @@ use crate::tuning::{
     MIN_DISTANCE_FROM_SATURATION, RELAXATION_TIMES, TURNOVERS,
 };
 
-/// The growth factor for geometric searches over request counts, and so their maximum overshoot.
+/// The growth factor for geometric searches over request counts. A search overshoots by at most
+/// this factor.
 const SEARCH_STEP: f64 = 1.25;
 
 /// The initial conditions for a case's trials.
@@ -36,7 +37,7 @@ const SEARCH_STEP: f64 = 1.25;
 pub struct StartPlan {
     /// Indexed by namespace.
     namespaces: Vec<NamespaceStart>,
-    /// See [`Case::queues_begin`].
+    /// When queueing starts. See `Case::queues_start_at`.
     queues_begin: Time,
 }
 
@@ -319,7 +320,8 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         + pin
         + expiry;
 
-    // The system must settle before the start of any fault that is still active at time zero.
+    // A random fault that is active at time zero started earlier, and the system must have settled
+    // by then.
     if !case.is_never_stale(index) {
         time += zero_if_negligible(case, random_fault);
     }
@@ -709,7 +711,7 @@ pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
 }
 
 /// Returns true if [`cache_turnover_time`] is accurate, which requires LRU or FIFO eviction and a
-/// steady, read-only workload on a single namespace.
+/// steady, read-only workload on a single namespace, with no sessions or custom read keys.
 fn has_predictable_turnover(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     let mut edges =
@@ -733,8 +735,8 @@ fn has_predictable_turnover(case: &Case, index: NamespaceIx) -> bool {
         })
 }
 
-/// Returns how long it takes until every cache either holds all keys or has evicted its earliest
-/// entries.
+/// Estimates how long it takes until every cache either holds nearly all requested keys or has
+/// evicted its earliest entries.
 fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration {
     let namespace = &case.namespaces[index];
     let key_count = namespace.catalog.count() as f64;

@@ -15,8 +15,8 @@ pub(crate) const BUDGET: f64 = 1.5e8;
 /// observation, and a tail percentile needs about 20.
 pub(crate) const STALL_BUDGET_FACTOR: f64 = 1.5;
 
-/// The fraction of the budget spent on the first round. Keeping it small lets clear-cut cases
-/// finish quickly.
+/// The target fraction of the budget for the first round of trials. Keeping it small lets clear-cut
+/// cases finish quickly.
 pub(crate) const FIRST_ROUND_FRACTION: f64 = 1.0 / 32.0;
 
 /// Bounds on the first round's trial count.
@@ -24,10 +24,11 @@ pub(crate) const MIN_FIRST_TRIALS: u32 = 4;
 pub(crate) const MAX_FIRST_TRIALS: u32 = 10;
 
 /// The assumed worst-case ratio of a trial's actual cost to its estimate. If such an overrun would
-/// exceed the budget, pilot trials measure the cost before the rest of the first round runs.
+/// exceed the budget, the planner can schedule pilot trials to measure the cost before the rest of
+/// the first round runs.
 pub(crate) const MAX_UNDERESTIMATE: f64 = 3.0;
 
-/// The pilot size, which is the minimum needed for a confidence interval.
+/// The number of pilot trials. Two is the minimum for a confidence interval.
 pub(crate) const PILOT_TRIALS: u32 = 2;
 
 // Trial length
@@ -35,11 +36,12 @@ pub(crate) const PILOT_TRIALS: u32 = 2;
 // `benches/audit/audit.py` checks verdicts and interval coverage against closed-form results.
 // `tests/it/sizing/short_runs.rs` has regression tests for trials that were too short.
 
-/// The minimum number of operations per trial. Below this, setup and saving dominate the cost.
+/// The minimum number of operations that the planner aims for in a stationary trial. Below this,
+/// setting up the trial and saving its results dominate the cost.
 pub(crate) const MIN_OPERATIONS: f64 = 15_000.0;
 
-/// Per-trial targets for each kind of operation and each random fault, which keep the variance
-/// between trials low.
+/// The target number of times that each kind of operation, and each random fault, occurs per trial.
+/// Reaching these counts keeps the variance between trials low.
 pub(crate) const TARGET_OPERATIONS: f64 = 20.0;
 pub(crate) const TARGET_FAULTS: f64 = 3.0;
 
@@ -52,8 +54,9 @@ pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
 
 // Warm-up
 //
-// `benches/audit/length.py` compares default runs against trials eight times as long. See also the
-// test in `tests/it/sizing.rs` that checks that slow settings settle before measurement starts.
+// `benches/audit/length.py` compares default runs against trials eight times as long. A test in
+// `tests/it/sizing.rs` also checks that scenarios with long delays settle before measurement
+// starts.
 
 /// The typical time for replication lag to reach its steady-state distribution.
 pub(crate) const LAG_SETTLING_TIME: Duration = Duration::from_secs(1);
@@ -84,25 +87,26 @@ pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_secs(3_650 * 86_40
 // Setting these too low biases the results. Check for bias with `benches/audit/sampled_vs_full.py`,
 // and with `matches_full_run.rs` and `long_effects.rs` in `src/sim/tests/it/sampling/`.
 
-/// The minimum margin around a sampling window. It covers in-flight operations, which exist even
-/// without caching or replication lag.
+/// The minimum margin, or unmeasured time simulated on each side of a sampling window. It covers
+/// in-flight operations, which exist even without caching or replication lag.
 pub(crate) const MIN_MARGIN: Duration = Duration::from_secs(1);
 
-/// The number of rate-limited writes that a margin must span. A key throttled by `writes_per_key`
-/// accepts writes periodically, in phase with the start of traffic. A window spans twice this many,
-/// which keeps the error within 1%.
+/// The number of rate-limited writes that a sampling window's margin must span. A key throttled by
+/// `writes_per_key` accepts writes periodically, in phase with the start of traffic, which biases
+/// short windows. A window spans twice this many writes, enough to keep the error within 1%.
 pub(crate) const THROTTLED_WRITES_PER_MARGIN: f64 = 25.0;
 
-/// The minimum time to simulate in full after an incident, in margins. Caches that refilled at the
-/// same time take a few lifetimes to desynchronize.
+/// The minimum time to simulate in full after an incident, as a multiple of the sampling window's
+/// margin. Caches that refilled at the same time take a few lifetimes to desynchronize.
 pub(crate) const RECOVERY_MARGINS: u64 = 3;
 
-/// The maximum sampling period (two hours) when traffic follows a daily curve. A period always
-/// spans at least one slice, even if that is longer.
+/// The longest period (two hours) that one sampling window may represent when traffic follows a
+/// daily curve. A period always spans at least one timeline slice, even if the slice is longer.
 pub(crate) const MAX_DAILY_PERIOD: Duration = Duration::from_secs(2 * 3_600);
 
-/// Each eviction queue must fit at least this many entries from the widest stratum. Fewer entries
-/// make eviction times too noisy: a value of 100 overestimated p99 staleness by 3.5%.
+/// The minimum number of sampled entries that each eviction queue must fit, where an entry takes
+/// the space of all the keys it represents. Fewer entries make eviction times too noisy: a value of
+/// 100 overestimated p99 staleness by 3.5%.
 pub(crate) const MIN_ENTRIES_PER_QUEUE: f64 = 200.0;
 
 /// The operation budget for a sampled trial with busy queues. Each queue sees about 50,000 requests
@@ -137,23 +141,24 @@ pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
 /// The minimum speedup that justifies a shorter window, which measures fewer operations.
 pub(crate) const MIN_SPEEDUP: f64 = 1.25;
 
-/// Below this many effective writes per trial, it pays to give rare writes dedicated sampling
-/// windows.
+/// Below this many effective writes per trial (see `Case::effective_write_rate`), it pays to give
+/// rare writes dedicated sampling windows.
 pub(crate) const FEW_WRITES: f64 = 10.0;
 
 /// Scales down the trial size when most trials would see no relevant write. Many small trials are
 /// then more informative than a few large ones.
 pub(crate) const SCARCE_WRITES_SCALE: f64 = 0.15;
 
-/// The minimum number of items to sample. Even equally popular items differ in other ways, such as
-/// size.
+/// The minimum number of items (groups of keys sampled together) to sample. Even equally popular
+/// items differ in other ways, such as size.
 pub(crate) const MIN_STRATA: u32 = 64;
 
 /// The fraction of a trial's operations allotted to one hot key's thinned reads.
 pub(crate) const HOT_KEY_FRACTION: f64 = 1.0 / 200.0;
 
 /// The fraction of a trial's operations allotted to all thinned reads when there are few keys. This
-/// must stay well below a schedule's 50% budget, or no schedule with thinning would fit.
+/// must stay well below the 50% that the planner budgets when choosing time windows, or no schedule
+/// with thinning would fit.
 pub(crate) const ALL_KEYS_FRACTION: f64 = 0.2;
 
 /// The minimum number of reads that thinning keeps per cache entry, since the entry's fetch has to

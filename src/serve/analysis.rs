@@ -22,7 +22,8 @@ use edgelag_sim::{Record, TrialError, record_trial_while};
 use crate::scenario::{EXTERNAL_PREFIX, ServedScenario};
 use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 
-/// Size limit for testing fixes, which reruns the replay about 25 times.
+/// Fixes aren't tested for sessions with more operations than this, because testing replays the
+/// session about 25 times.
 const MAX_OPERATIONS_FOR_FIXES: usize = 200_000;
 
 /// A stale read's explanation, plus each candidate fix's effect on all reads in the session.
@@ -140,8 +141,8 @@ fn analyze(
         return Ok(None);
     }
 
-    // External operations have unique start times. The replay turns their client groups into
-    // trace-driven ones, so identify those groups by name.
+    // Match on start time, which is unique among external (HTTP client) operations. External client
+    // groups become ordinary trace-driven groups in the replay, so identify them by name.
     let is_target_read = |record: &Record| {
         let group = &case.client_groups[record.client.client_group];
         record.started_at == entry.begun && group.name.starts_with(EXTERNAL_PREFIX)

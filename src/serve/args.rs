@@ -20,19 +20,18 @@ pub struct ServeArgs {
     pub(crate) address: SocketAddr,
     #[command(flatten)]
     pub(crate) hosts: AllowedHosts,
-    /// How simulated time passes: `real`, faster such as `10x`, or `manual`: only with operations
-    /// and requests to advance
+    /// Simulated clock speed: `real`, a speedup like `10x`, or `manual` (advances only on
+    /// operations or on request)
     #[arg(long, value_name = "PACE", default_value = "real")]
     pub(crate) clock: ClockMode,
-    /// Simulated time after which the session ends
+    /// Session duration, in simulated time
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = edgelag_cli::parse_duration)]
     pub(crate) duration: Duration,
     /// Disable the scenario's clients. By default, they read the keys that you write, which
     /// keeps caches warm
     #[arg(long)]
     pub(crate) no_traffic: bool,
-    /// Open one more port for each location with clients, and print a workerd configuration that
-    /// uses them
+    /// Open an extra port per client location, and print a matching workerd configuration
     #[arg(long)]
     pub(crate) port_per_location: bool,
     /// Write each operation to a file, as JSON lines

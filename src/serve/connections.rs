@@ -42,7 +42,7 @@ const MAX_HEAD_BYTES: usize = 64 << 10;
 #[derive(Debug)]
 pub(crate) struct Connections {
     slots: Arc<Semaphore>,
-    /// Wakes connections, oldest first, so they can close if idle.
+    /// Wakes the longest-waiting connection task, which closes its connection if idle.
     eviction: Notify,
 }
 
@@ -109,7 +109,7 @@ pub(crate) async fn accept(
 ) {
     loop {
         let Ok((stream, _)) = listener.accept().await else {
-            // Either the process is out of file descriptors or the client disconnected.
+            // This usually means that file descriptors ran out or the client disconnected.
             sleep(Duration::from_millis(10)).await;
             continue;
         };

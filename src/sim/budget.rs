@@ -1,11 +1,11 @@
 //! Stops runaway trials by capping the work that can't be predicted from the scenario: repeating
 //! timers and closed-loop clients.
 //!
-//! A budget only counts work, so it never changes results. Each world has its own, which the event
-//! loop checks after every event batch. Limits apply per trial, so when a trial is split across
+//! A budget only counts work, so it never changes results. Each `World` (one event loop) checks its
+//! own budget after every event batch. Limits apply per trial, so when a trial is split across
 //! worlds, their budgets are merged and checked again. This keeps the outcome independent of the
-//! thread count: two worlds with 600 operations each exceed a limit of 1,000, just as one world
-//! with 1,200 would.
+//! thread count: two worlds with 600 operations each together exceed a limit of 1,000, just as one
+//! world with 1,200 would.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! Models change data capture (CDC): each committed write is forwarded to the namespaces that use
-//! its namespace as their source.
+//! Models change data capture (CDC), which forwards a source namespace's committed writes to its
+//! downstream namespaces.
 
 use rustc_hash::FxHashMap;
 

@@ -27,8 +27,9 @@ pub(crate) struct Context<'a> {
     /// Number of events counted as work so far.
     pub(crate) events: u64,
     pub(crate) budget: Budget,
-    /// The last time the event loop handled a read-priority event. Writes precede reads within an
-    /// instant, so any further write at this timestamp is out of order.
+    /// The last time the event loop handled an event at read priority or later. Writes normally
+    /// precede reads within an instant, but further arrivals at this timestamp get read priority so
+    /// that trace rows start in order.
     pub(crate) reads_started_at: Time,
 }
 
@@ -69,8 +70,8 @@ impl<'a> Context<'a> {
         self.pending.schedule_at(at, priority, event);
     }
 
-    /// Schedules `event` like `schedule_at`, using `rank` to break ties between simultaneous
-    /// events.
+    /// Schedules `event` like `schedule_at`, using `rank` to break ties between events with the
+    /// same time and priority.
     #[inline(always)]
     pub(crate) fn schedule_ranked(
         &mut self,
@@ -134,7 +135,8 @@ impl<'a> Context<'a> {
         }
     }
 
-    /// Records a trace step for a request, unless the request is a probe.
+    /// Records a trace step for a request, unless the request is a probe (a synthetic read that
+    /// measures freshness).
     #[inline]
     pub(crate) fn record_request_step(
         &mut self,

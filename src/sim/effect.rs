@@ -63,8 +63,8 @@ pub(crate) struct ReplicaRead {
     pub(crate) strong: Option<StrongRead>,
 }
 
-/// The version that a cache fetch delivered to its waiters. Their staleness is unknown until the
-/// fetch completes.
+/// The version that a cache fetch delivered to its waiters. Whether those reads are stale is
+/// unknown until the fetch completes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FetchDelivery {
     pub(crate) cache: CacheId,

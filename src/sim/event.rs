@@ -147,12 +147,12 @@ pub(crate) enum Waiter {
     Probe(ProbeId),
 }
 
-/// Identifies a read sampled by a hot-read source.
+/// Identifies a scheduled hot-key read in a sampled trial.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct HotReadId {
-    /// The hot-read source's index.
+    /// The index of the generator that scheduled the read.
     pub(crate) source: u32,
-    /// The draw's sequence number.
+    /// The generator's draw count when it scheduled the read. A later draw cancels the read.
     pub(crate) draw: u32,
 }
 
@@ -180,7 +180,8 @@ pub(crate) struct TrackedWriteId {
 pub(crate) enum MembershipChange {
     /// A replica goes down.
     Down(ReplicaIx),
-    /// The other nodes detect whether a replica is down.
+    /// The failure detection delay elapses. If the replica is still down, every location routes
+    /// around it.
     Detected(ReplicaIx),
     /// A replica comes back up.
     Up(ReplicaIx),

@@ -63,7 +63,7 @@ pub enum Holder {
     EdgeCache,
     /// The upper-tier cache for the reader's location.
     UpperCache,
-    /// The nearest replica.
+    /// The replicas that the read is routed to.
     Replica,
 }
 
@@ -165,8 +165,8 @@ impl LiveTrial<'_> {
         self.world.route_effects();
     }
 
-    /// Returns the history record for an operation index. The record has no end while the operation
-    /// is in flight.
+    /// Returns the history record for an operation index. The record has no end time while the
+    /// operation is in flight.
     pub fn record(&self, operation: usize) -> &Record {
         &self.records()[operation]
     }
@@ -283,7 +283,8 @@ impl LiveTrial<'_> {
     }
 
     /// Starts the next simulated operation, or drops it if no external client has written its key.
-    /// A real client couldn't know about that key yet, so it must not be negatively cached.
+    /// A real client couldn't know about that key yet, and reading it could leave a spurious "not
+    /// found" in the caches.
     fn start_simulated(&mut self) {
         let trial = self.world.context.trial;
         let candidate = self.world.clients.arrivals.pop(trial);

@@ -54,7 +54,7 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Forwards to [`CommitReader::prefetch`], if there is a reader.
+    /// Warms the CPU cache for an upcoming check on `key`. See [`CommitReader::prefetch`].
     #[inline]
     pub(crate) fn prefetch(&self, key: KeyId) -> u64 {
         self.commit_reader

@@ -101,8 +101,8 @@ impl<'w> Operations<'w> {
         self.requests.for_operation(read)?.step?.named_version
     }
 
-    /// Returns the routing override for a read that is a step's fallback or falls within the user's
-    /// `primary_after_write` window.
+    /// Returns the routing override for a read that is a flow step's fallback or falls within the
+    /// user's `primary_after_write` window.
     #[inline]
     pub(crate) fn strong_read(&self, read: &Operation, now: Time) -> Option<StrongRead> {
         let record = self.requests.for_operation(read)?;

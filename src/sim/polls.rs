@@ -1,7 +1,7 @@
 //! Counts follower polls without simulating each one.
 //!
-//! The simulator skips empty polls and models the rest as messages of the writes they pick up. The
-//! poll count must therefore be derived from the poll timers and the fault schedule.
+//! The simulator skips empty polls and models the rest as per-write replication messages. The poll
+//! count must therefore be derived from the poll timers and the fault schedule.
 
 use std::ops::Range;
 

@@ -73,7 +73,8 @@ impl RequestRecords {
         self.free_if_unused(id);
     }
 
-    /// Marks a timed RPC's response as received, and frees the record if it is no longer needed.
+    /// Marks an RPC's response as received, and frees the record if it is no longer needed. Applies
+    /// only to requests with a timeout or hedge timer.
     pub(crate) fn end_rpc(&mut self, id: RequestId, rpc: RngStream) {
         self[id].rpc_mut(rpc).is_in_flight = false;
         self.free_if_unused(id);
@@ -115,8 +116,8 @@ pub(crate) struct RequestRecord {
     pub(crate) closed_loop: Option<ClosedLoopId>,
     /// The flow step that issued the request. Cleared once the request gets its response or fails.
     pub(crate) step: Option<StepPart>,
-    /// The flow change that this write is part of. The write may be assigned a version even after
-    /// the flow gives up.
+    /// Links this write to the other writes in its flow. The write may be assigned a version even
+    /// after the flow gives up.
     pub(crate) change: Option<ChangePart>,
     /// The requested TTLs, which apply only to RPCs with [`Rpc::sets_ttls`].
     pub(crate) ttls: RowTtls,

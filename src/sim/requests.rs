@@ -193,7 +193,8 @@ impl Request {
 pub(crate) struct CheckedRead {
     pub(crate) kind: OpKind,
     pub(crate) started_at: Time,
-    /// When the first attempt started. Latency is measured from here.
+    /// The time that latency is measured from: the first attempt's start, shifted forward to
+    /// exclude an update's think time.
     pub(crate) latency_start: Time,
     /// Whether the read started after warmup.
     pub(crate) measured: bool,

@@ -102,11 +102,12 @@ fn spread_window_counts(trial: &Trial, result: &mut TrialResult) {
         return;
     };
 
-    // Randomize which slices get the remainders, to avoid a systematic bias across trials.
+    // Counts rarely divide evenly. Randomize which timeline slices get the remainders, to avoid a
+    // systematic bias across trials.
     let draw = trial.rng_stream.named("remainders").bits();
 
-    // Rare-write sampling puts nearly all of a split key's weight in one period of each pair, so
-    // spread over both.
+    // Oversampling rare writes pairs up the periods and can put nearly all of a key's weight in one
+    // of the two, so spread the counts over the whole pair.
     let chunk_size = if sample.plan.rare_writes.is_some() {
         2
     } else {
@@ -147,7 +148,7 @@ pub fn record_trial_while(
 }
 
 /// Records a trial's history like [`record_trial`], but stops at `until`. Operations still in
-/// flight have no end.
+/// flight have no end time.
 pub fn record_trial_until(case: &Case, trial: u32, until: Time) -> History {
     let trial = Trial::new(case, trial, &|_| true);
     let mut world = recording_world(&trial);
@@ -213,7 +214,8 @@ pub fn trace_key(
     Ok(TracedKey::new(world, namespace, key))
 }
 
-/// Traces a key like [`trace_key`], but stops at `until`. Operations still in flight have no end.
+/// Traces a key like [`trace_key`], but stops at `until`. Operations still in flight have no end
+/// time.
 pub fn trace_key_until(
     case: &Case,
     trial: u32,

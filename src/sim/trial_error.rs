@@ -23,7 +23,7 @@ pub enum TrialError {
 pub struct Overrun {
     /// The zero-based trial number.
     pub trial: u32,
-    /// The message fragment ` of the case LABEL`, or empty if there is no sweep.
+    /// The message fragment ` of the case LABEL`, or empty if the case has no label.
     pub(crate) case: String,
     pub(crate) excess: ExceededLimit,
 }
@@ -46,7 +46,7 @@ pub(crate) enum ExceededLimit {
         /// When the limit was exceeded, in simulated time.
         at: Time,
         limit: u64,
-        /// The name of the station with the longest queue.
+        /// The name of the server pool with the longest queue.
         station: String,
     },
     /// The number of periodic timer firings exceeded `[limits] timers`.

@@ -26,7 +26,8 @@ const MAX_SPARSE_INSERTIONS: u32 = 256;
 pub enum Resolution {
     /// Relative error of at most 0.1%.
     Fine,
-    /// Relative error of at most 1%. Used for per-location data.
+    /// Relative error of at most 1%. Saves memory where histograms are numerous, such as one per
+    /// location.
     Coarse,
 }
 
@@ -207,8 +208,8 @@ impl Buckets {
             && total <= MAX_COUNT
     }
 
-    /// Returns the values that `portion` receives when they are assigned round-robin in ascending
-    /// order.
+    /// Deals out the recorded values round-robin in ascending order, and returns the ones that
+    /// `portion` receives.
     pub(crate) fn portion(&self, portion: EvenSplit) -> Buckets {
         let mut buckets = Buckets::new(self.resolution);
         let mut count_below = 0;

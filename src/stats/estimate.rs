@@ -108,8 +108,8 @@ impl TrialEstimate {
         self
     }
 
-    /// Sets the effective number of random events expected to drive this fraction. That count puts
-    /// a floor on the interval width.
+    /// Sets the expected effective count of the random events behind this fraction, such as the
+    /// writes that cause stale reads. The fewer the events, the wider the interval must be.
     #[must_use]
     pub fn with_expected_events(mut self, events: f64) -> TrialEstimate {
         self.variation.expected_events = Some(events);

@@ -193,7 +193,7 @@ fn quantile_rank(q: f64, count: u64) -> u64 {
 /// A histogram optimized for repeatedly querying one quantile as values arrive.
 ///
 /// Each query resumes from the bucket where the last one stopped. A new value rarely moves the
-/// quantile to another bucket, so queries take amortized constant time.
+/// quantile to another bucket, so most queries take constant time.
 #[derive(Debug)]
 pub struct RunningQuantile {
     histogram: Histogram,

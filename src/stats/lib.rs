@@ -1,7 +1,7 @@
 //! Turns results from independent trials into estimates with confidence intervals.
 //!
-//! Operations within a trial are correlated through shared caches, queues, and faults, so every
-//! interval is based on between-trial variation. Intervals are `(lower, upper)` pairs.
+//! Operations within a trial are correlated through shared caches, queues, and faults, so the
+//! estimators treat each trial as one observation. Intervals are `(lower, upper)` pairs.
 //!
 //! - `IntervalEstimate` is a value with its 95% confidence interval.
 //! - `TrialEstimate` adds the per-trial variation needed for paired comparisons.
@@ -45,5 +45,5 @@ pub use quantiles::weighted_quantiles;
 pub use sparse::SparseHistogram;
 pub use variation::{TrialVariation, jackknife_margin};
 
-/// The confidence level of all reported intervals.
+/// The confidence level for reported intervals, before any correction for repeated testing.
 const CONFIDENCE: f64 = 0.95;

@@ -30,10 +30,12 @@ pub enum Outcomes {
 /// Modeling and Analysis, 5th ed., §10.2.1). This works for ratios, means, and quantiles alike,
 /// because each estimate's error is, to first order, the mean of its deviations.
 ///
-/// An observed fraction of 0 or 1 can still be off by as much as the zero-event bound, so that
-/// bound is added to the half-width in quadrature (Newcombe, Interval estimation for the difference
-/// between independent proportions, Statistics in Medicine 17, 1998, method 10). The bound is
-/// omitted if both the `outcomes` and the estimates are identical.
+/// An observed fraction of 0 or 1 can still be off by the zero-event bound (about 3/n for n
+/// samples), so that bound is added to the half-width in quadrature (Newcombe, Interval estimation
+/// for the difference between independent proportions, Statistics in Medicine 17, 1998, method 10).
+/// The bound is omitted if both the `outcomes` and the estimates are identical.
+///
+/// Falls back to interval arithmetic if either estimate has no per-trial deviations.
 pub fn difference(a: &TrialEstimate, b: &TrialEstimate, outcomes: Outcomes) -> Difference {
     // Treat two infinite quantiles as equal. Subtracting them would give NaN.
     let value = if a.estimate.value == b.estimate.value {
@@ -75,7 +77,8 @@ fn difference_interval(
     Some((value - below, value + above))
 }
 
-/// Returns the paired t-interval's half-width, or `None` if either side has fewer than two trials.
+/// Returns the paired t-interval's half-width, or `None` if either side has fewer than two
+/// non-empty trials.
 ///
 /// Trial counts may differ. If x has n trials and y has m > n, the difference is the mean of the n
 /// paired terms x − (n / m) y, minus an independent term: the sum of the unpaired y, divided by m.

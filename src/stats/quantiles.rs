@@ -23,8 +23,8 @@ const ROUNDING_VARIANCE: f64 = 1.0 / 12.0;
 /// Estimates the pooled quantile at each of `levels`, which must be sorted and in `0..=1`. All
 /// histograms must share a resolution. Returns an empty vector if they hold no values.
 ///
-/// Each estimate is an observed value, to within that resolution. The interval is omitted if the
-/// tail has too few values, or if nearly all of them come from one or two trials.
+/// Each estimate is an observed value, to within that resolution. The interval is omitted if too
+/// few values lie beyond the quantile, or if those values are concentrated in too few trials.
 ///
 /// `weight` is the number of times a typical value was recorded. These copies don't add to the
 /// sample size.
@@ -72,8 +72,8 @@ pub fn weighted_quantiles(
     estimates
 }
 
-/// Returns a lower bound for a tail quantile, taken from the highest lower level that has an
-/// interval.
+/// Returns a lower bound for the `q`-quantile. Tries successively lower quantiles until one has a
+/// confidence interval, and uses that interval's lower limit.
 ///
 /// Fifty values are too few to estimate the p99. But if half of them exceed 15 s, so does the p99.
 fn lower_bound(distribution: &PooledDistribution, weight: f64, q: f64) -> Option<f64> {
@@ -299,7 +299,8 @@ mod tests {
     fn interval_requires_enough_independent_values() {
         let typical_trial = uniform_millis(0..100);
 
-        // Getting ten tail values takes one trial for the p90, and ten trials for the p99.
+        // An interval needs at least two trials and ten tail values. For the p99, that takes ten
+        // trials.
         assert_eq!(interval(&vec![typical_trial.clone(); 1], 0.9), None);
         assert_eq!(interval(&vec![typical_trial.clone(); 9], 0.99), None);
         assert!(interval(&vec![typical_trial.clone(); 10], 0.99).is_some());

@@ -10,8 +10,7 @@ use super::CONFIDENCE;
 /// Returns P(X ≤ `x`) for X ~ Beta(`a`, `b`). Both parameters must be positive.
 pub(crate) fn beta_cdf(a: f64, b: f64, x: f64) -> f64 {
     /// Cutoff for the normal approximation. Once both parameters exceed it, statrs fails to
-    /// converge near the mean, while the approximation is accurate to 0.001. Only trial count
-    /// forecasts reach this range.
+    /// converge near the mean, while the approximation is accurate to 0.001.
     const MAX_EXACT: f64 = 1e5;
 
     if a.min(b) <= MAX_EXACT {
@@ -106,8 +105,9 @@ mod tests {
         }
     }
 
-    /// The closed forms are t = tan(π c / 2) for one degree of freedom and t = c √(2 / (1 − c²))
-    /// for two. The other values come from integrating the density at 40-digit precision.
+    /// At confidence level c, the closed forms are t = tan(π c / 2) for one degree of freedom and t
+    /// = c √(2 / (1 − c²)) for two. The other values come from integrating the density at 40-digit
+    /// precision.
     #[test]
     fn student_t_quantiles_match_closed_forms() {
         for confidence in [0.5, 0.95, 0.9999] {

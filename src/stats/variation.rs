@@ -14,8 +14,8 @@ use super::{CONFIDENCE, CensoredQuantile, InterimAnalyses, QuantileInterval};
 /// Minimum event count for the normal approximation to hold.
 const MIN_NORMAL_EVENTS: f64 = 10.0;
 
-/// An estimate's between-trial variation, with everything needed to compute its interval at any
-/// confidence level.
+/// An estimate's between-trial variation, with everything needed to compute its interval at 95%
+/// confidence or higher.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct TrialVariation {
     /// Each trial's first-order contribution to the estimation error, in trial order. For a plain
@@ -26,7 +26,8 @@ pub struct TrialVariation {
     pub analyses: InterimAnalyses,
     /// Number of independent opportunities for the event to occur. Set only for fractions.
     pub effective_sample_size: Option<u64>,
-    /// Effective number of events expected. Set only for fractions driven by random events.
+    /// Expected effective count of the random events behind a fraction, such as the writes that
+    /// cause stale reads. `None` if not applicable.
     pub(crate) expected_events: Option<f64>,
     /// Effective operation count. Set only for fractions from a weighted sample.
     pub(crate) effective_count: Option<u64>,
@@ -118,10 +119,10 @@ impl TrialVariation {
     /// trials with a long stall.
     ///
     /// A run that draws too few outliers underestimates both the mean and the variance, so the
-    /// t-interval misses the true value. This limit allows for one extra outlier of weight
-    /// `asymmetry`, and has no effect unless the data is right-skewed (Fay and Feuer, Confidence
-    /// intervals for directly standardized rates: a method based on the gamma distribution,
-    /// Statistics in Medicine 16, 1997).
+    /// t-interval misses the true value. This limit allows for one extra outlier that adds
+    /// `asymmetry` to the mean (Fay and Feuer, Confidence intervals for directly standardized
+    /// rates: a method based on the gamma distribution, Statistics in Medicine 16, 1997). Returns
+    /// `value` unchanged unless `asymmetry` is positive.
     fn skewed_bound(&self, value: f64, asymmetry: f64, confidence: f64) -> f64 {
         if asymmetry <= 0.0 {
             return value;

@@ -31,7 +31,8 @@ fn why_reports_store_error() {
     );
 }
 
-/// A cache can't know about store errors in advance, whether the store is local or remote.
+/// A cache can't know about store errors in advance, so `why` must report a failed refresh whether
+/// the store is local or remote.
 #[test]
 #[ignore = "slow"]
 fn why_reports_failed_refresh_of_expired_entry() {

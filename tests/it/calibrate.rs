@@ -152,8 +152,8 @@ fn simulate_two_server_queue(samples: &[u64], trial: u32) -> Vec<f64> {
 /// Near saturation, queueing delay depends on the entire service time distribution. Expected values
 /// come from a standalone queue simulation with the same trial count and duration.
 ///
-/// A few extreme samples dominate p99, so the test uses stratified sampling and pools 60 trials on
-/// each side.
+/// A few extreme samples dominate p99, so the test uses stratified sampling and pools 60 trials
+/// from each simulation.
 #[test]
 #[ignore = "slow"]
 fn latency_near_saturation_matches_reference_queue() {

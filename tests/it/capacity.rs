@@ -1,6 +1,6 @@
-//! Tests capacity planning at production request rates with default settings.
+//! Tests capacity planning at production request rates.
 //!
-//! See the comment in each scenario file for how its expected result is derived.
+//! Each scenario file in `capacity/` has a comment that derives its expected result.
 
 use serde_json::Value;
 
@@ -183,8 +183,8 @@ fn search_stops_once_capacity_has_no_effect() {
     assert!(dir.json("out/run.json")["cases"].as_array().unwrap().len() <= 10);
 }
 
-/// At the daily peak, each incident leaves the busiest replica with 3/s × 2 / 1.2 × 1 s = 5 of its
-/// 10 servers busy.
+/// The daily peak is 3/s × 2 / 1.2 = 5 reads/s across two replicas. Each incident doubles a
+/// replica's load, so 1 s reads keep 5 of its 10 servers busy.
 #[test]
 #[ignore = "slow"]
 fn incident_defaults_to_daily_peak() {
@@ -341,7 +341,7 @@ fn oversampled_writes_add_no_load() {
     }
 }
 
-/// The busiest region gets 46,000 requests/s, and its 14 machines can serve 56,000.
+/// The busiest region gets 46,000 requests/s, and its 14 machines can serve 56,000/s.
 #[test]
 #[ignore = "slow"]
 fn sampling_noise_is_not_saturation() {
@@ -380,7 +380,7 @@ fn large_idle_cluster_recovers() {
         timeout = '1s'
         retries = { retries = 1, backoff = '0.2s' }";
 
-    // The connection resumes after 11 s, and stale entries last for one more TTL.
+    // Replication resumes 11 s after the partition heals, and stale entries last for one more TTL.
     assert!(value(&run(scenario, "--show recovery"), "recovery") < 30.0);
 }
 

@@ -23,7 +23,7 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::TestDir;
 
-/// Every command writes results to stdout and reserves stderr for diagnostics.
+/// Commands that succeed without warnings print their results to stdout and nothing to stderr.
 #[test]
 #[ignore = "slow"]
 fn successful_commands_print_results_only() {

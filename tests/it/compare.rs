@@ -117,8 +117,8 @@ fn load_on_backbone(variants: &str) -> Scenario {
     )
 }
 
-/// Common random numbers give every variant the same operations, even though these variants have
-/// only two locations in common.
+/// Common random numbers give every variant the same operations, even though the variants differ in
+/// caching, replication policy, and replica locations.
 #[test]
 fn variants_share_arrivals() {
     let scenario = load_on_backbone(indoc! {r#"

@@ -140,7 +140,7 @@ fn only_existing_settings_can_be_disabled() {
 }
 
 /// Returns whether extending `base` with `overrides` yields a single case with no faults, peaks, or
-/// stations.
+/// queueing stations.
 fn is_plain(base: &str, overrides: &str) -> bool {
     let scenario = load_with_file(&format!("extends = 'base.toml'\n{overrides}"), base);
     let [case] = &scenario.cases[..] else {

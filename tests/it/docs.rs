@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 
 use edgelag_test_support::repository::root;
 
-/// Returns the paths of all reader-facing Markdown pages.
+/// Returns the paths of the guide's pages, `ARCHITECTURE.md`, and the top-level and results
+/// READMEs.
 fn pages() -> Vec<PathBuf> {
     let mut pages = [
         "README.md",
@@ -121,8 +122,8 @@ fn guide_lists_every_page() {
     assert!(unlisted.is_empty(), "{unlisted:?}");
 }
 
-/// A path in `ARCHITECTURE.md` may be relative to any of the directories that the document
-/// describes.
+/// A path in `ARCHITECTURE.md` may be relative to the repository root, `src`, `src/sim`, or
+/// `tests/it`.
 #[test]
 fn architecture_paths_exist() {
     let text = ["ARCHITECTURE.md", ".github/CONTRIBUTING.md"]

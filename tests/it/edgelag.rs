@@ -53,7 +53,8 @@ impl TestDir {
         TestDir::empty().file("small.toml", SMALL)
     }
 
-    /// Writes a file. If `text` mentions `cards/`, also links in the preset card workloads.
+    /// Writes a file. If `text` mentions `cards/`, also calls `with_cards` so that the path
+    /// resolves.
     pub(crate) fn file(self, name: &str, text: impl AsRef<[u8]>) -> TestDir {
         fs::write(self.join(name), &text).expect("the temporary folder can be written");
 
@@ -64,7 +65,8 @@ impl TestDir {
         self
     }
 
-    /// Symlinks the preset card workloads into the directory as `cards/NAME.toml`.
+    /// Symlinks the workloads for the preset cards into the directory as `cards/NAME.toml`. A card
+    /// compares a real system's published numbers with edgelag's results.
     pub(crate) fn with_cards(self) -> TestDir {
         let link = self.join(cards::DIR_NAME);
         if !link.exists() {
@@ -291,14 +293,14 @@ impl CommandOutput {
         self
     }
 
-    /// Asserts that stdout matches the snapshot exactly.
+    /// Asserts that stdout matches the snapshot exactly, after redacting the version number.
     #[track_caller]
     pub(crate) fn stdout_eq(self, expected: impl IntoData) -> CommandOutput {
         assert_text(self.stdout(), expected);
         self
     }
 
-    /// Asserts that stderr matches the snapshot exactly.
+    /// Asserts that stderr matches the snapshot exactly, after redacting the version number.
     #[track_caller]
     pub(crate) fn stderr_eq(self, expected: impl IntoData) -> CommandOutput {
         assert_text(self.stderr(), expected);

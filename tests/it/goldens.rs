@@ -1,8 +1,8 @@
 //! Golden tests: on x86-64 Linux, the binary must reproduce the published results exactly.
 //!
 //! `results/published/` holds the files that people read: the text summary, `summary.csv`, and the
-//! charts used in the docs. The remaining output files are checked against hashes in
-//! `tests/it/goldens/`.
+//! charts used in the docs. The remaining output files, except `report.html`, are checked against
+//! hashes in `tests/it/goldens/`.
 //!
 //! To update the goldens, run `SNAPSHOTS=overwrite cargo test --test it goldens:: --
 //! --include-ignored`, then `docs/update.py`. Put the update in its own commit and explain why the

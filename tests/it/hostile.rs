@@ -37,8 +37,8 @@ const OUTPUT_FILES: [&str; 7] = [
     "why.csv",
 ];
 
-/// The attacker controls the contents of `run.json`, so following a symlink would allow an
-/// arbitrary file write.
+/// The attacker controls `run.json`, and therefore part of each command's output. Following a
+/// symlink would write that output to any file the attacker chooses.
 #[test]
 fn commands_never_write_through_symlinks() {
     let dir = dir_with_results();

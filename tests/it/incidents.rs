@@ -1,4 +1,5 @@
-//! Checks that each metric means the same thing everywhere, regardless of trial length.
+//! Tests the metrics reported for incidents (faults, peaks, and cold starts). A metric must mean
+//! the same thing in every output, regardless of trial length.
 //!
 //! The test comments derive the expected values by hand.
 
@@ -214,8 +215,8 @@ fn incidents_do_not_change_cost() {
     }
 }
 
-/// In every trial, the new leader is 30 or 60 ms away. Latency goes up, but the system still counts
-/// as recovered.
+/// After failover, the new leader is a 30 or 60 ms round trip from the clients. Latency goes up in
+/// every trial, but the system still counts as recovered.
 #[test]
 fn disjoint_intervals_show_clear_difference() {
     let run = Run::named(

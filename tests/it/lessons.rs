@@ -1,5 +1,5 @@
-//! Lessons narrate three timestamped moments next to the map. These tests check that the narrated
-//! events really occur in the lesson's first trial.
+//! Playground lessons with a map narrate three timestamped moments next to it. These tests check
+//! that the narrated events really occur in the lesson's first trial.
 
 use serde_json::{Value, json};
 
@@ -67,7 +67,8 @@ impl History {
     }
 }
 
-/// While a sale is still in flight, a fan sees the seat as sold, reloads, and sees it as available.
+/// While a ticket sale is still in flight, a user sees the seat as sold, reloads, and sees it as
+/// available.
 #[test]
 fn lesson_4_shows_non_monotonic_read() {
     assert_eq!(moment_times(lesson(4)), ["8.619 s", "8.636 s", "8.646 s"]);
@@ -83,7 +84,8 @@ fn lesson_4_shows_non_monotonic_read() {
     assert_eq!(second.version, Some(sold_version - 1));
 }
 
-/// Two fans read the same version, and another write commits before the second fan's does.
+/// Two users read the same like count. Another write commits between the second user's read and
+/// write, and gets overwritten.
 #[test]
 fn lesson_9_shows_lost_update() {
     assert_eq!(moment_times(lesson(9)), ["1.652 s", "1.795 s", "2.095 s"]);

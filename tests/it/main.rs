@@ -59,7 +59,7 @@ mod locations;
 mod merging;
 /// The playground server.
 mod playground;
-/// Preset runs and their published cards.
+/// Preset runs, and comparisons with the real systems' published numbers.
 mod presets;
 /// Measuring staleness against a real store.
 mod probe;

@@ -102,8 +102,8 @@ fn simulation_requests(text: &str) -> [Value; 3] {
     ]
 }
 
-/// The server runs at most four engines, so `check` gets a response only if an abandoned request
-/// frees one.
+/// The server runs at most four engine processes, so `check` gets a response only if abandoning a
+/// request stops its engine.
 #[cfg(target_os = "linux")]
 #[test]
 fn abandoned_requests_are_canceled() {

@@ -1,4 +1,5 @@
-//! End-to-end tests for presets and their published cards.
+//! End-to-end tests for presets and their cards, which compare a real system's published numbers
+//! with edgelag's results.
 
 mod cards;
 mod settings;
@@ -28,9 +29,9 @@ fn system_over_limit_is_not_ranked() {
     );
 }
 
-/// A jurisdiction relocates only the backing stores, so most reads should still hit a cache
-/// (developers.cloudflare.com/kv/reference/data-location). The commands come from the preset's
-/// header comment.
+/// Restricting Workers KV to a jurisdiction relocates only the backing stores, so most reads should
+/// still hit a cache (developers.cloudflare.com/kv/reference/data-location). The commands come from
+/// the preset's header comment.
 #[test]
 #[ignore = "slow"]
 fn jurisdiction_keeps_caches() {

@@ -18,8 +18,8 @@ const COLUMNS: &str = "client,op,key,value,start_ns,end_ns,ok,version\n";
 /// The read at 4 s misses it and the read at 5 s sees it, so the time to visibility is between 4 −
 /// 2.5 = 1.5 s and 5.125 − 2.5 = 2.625 s.
 ///
-/// The reads at 3 s, 4 s, and 8 s are stale. The last misses version 2, which is right-censored: no
-/// successful read starts more than 0.5 s after its commit.
+/// The reads at 3 s, 4 s, and 8 s are stale. Version 2 commits at 7.5 s, and the last successful
+/// read (at 8 s) misses it, so its time to visibility is right-censored at 0.5 s.
 #[test]
 fn consecutive_reads_bracket_time_to_visibility() {
     let mut csv = COLUMNS.to_owned();
@@ -242,8 +242,8 @@ const GET: &str = "cat value";
 /// Options for a two-second probe that runs a few dozen commands.
 const SHORT_PROBE: &str = "--writes 10 --write-every 200ms --read-every 100ms";
 
-/// Parses `probe.csv`, skipping reads that got no response. The parser expects read check columns,
-/// so each row is padded with empty ones.
+/// Parses `probe.csv`, skipping reads that got no response. The parser expects three columns that
+/// the probe doesn't write, so each row is padded with empty cells.
 fn probe_history(dir: &TestDir) -> Vec<Op> {
     let probe_csv = dir.text("probe.csv");
     let mut rows = probe_csv.lines();
@@ -334,8 +334,8 @@ fn probe_without_measurements_fails() {
 /// stdout.
 const START_SLEEPER: &str = "sleep 600 2>/dev/null & echo $! >> sleepers";
 
-/// Waits for every [`START_SLEEPER`] process to exit. They sleep past the timeout, so this panics
-/// unless something kills them.
+/// Waits for every [`START_SLEEPER`] process to exit. They sleep longer than the `wait_until`
+/// timeout, so this panics unless something kills them.
 #[track_caller]
 fn assert_sleepers_killed(dir: &TestDir) {
     let pids = dir.text("sleepers");

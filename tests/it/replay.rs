@@ -210,12 +210,13 @@ error: cannot read t.csv: No such file or directory (os error 2)
     );
 }
 
-/// Each second has one write and nine Singapore reads, all with the same timestamp. Spreading puts
-/// them 100 ms apart.
+/// Each second has one write and nine Singapore reads, all with the same timestamp. Spreading these
+/// rows evenly across the second puts them 100 ms apart.
 ///
-/// A Singapore write commits at 10 ms and reaches the Singapore backup at 270 ms, so no unspread
-/// read is stale. A Frankfurt write commits immediately and arrives at 260 ms, so all nine are.
-/// With spreading, the reads at 100 ms and 200 ms are stale in both cases.
+/// Without spreading, all reads start at 0 ms. A Singapore write commits at 10 ms, so no read is
+/// stale. A Frankfurt write commits immediately, so all nine are. The writes reach the Singapore
+/// backup at 270 ms and 260 ms respectively, so with spreading, the reads at 100 ms and 200 ms are
+/// stale in both cases.
 #[test]
 fn whole_second_timestamps_are_spread() {
     let text = indoc! {r#"

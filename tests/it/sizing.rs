@@ -6,8 +6,8 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::{TestDir, run_and_interrupt};
 
-/// A single key with a TTL of T = 4 s, λ = 2 reads/s, and μ = 0.1 writes/s. Closed form A1 gives a
-/// stale rate of λ(T − (1 − exp(−μT))/μ)/(1 + λT) = 15.63%.
+/// A single key with a TTL of T = 4 s, λ = 2 reads/s, and μ = 0.1 writes/s. The closed-form stale
+/// rate is λ(T − (1 − exp(−μT))/μ)/(1 + λT) = 15.63%.
 const TTL: &str = r#"network.rtt.constant = "0s"
 [namespace.kv]
 keys = 1
@@ -50,8 +50,8 @@ fn short_duration_keeps_full_warmup() {
     ttl_dir().edgelag(command).run().exits(1);
 }
 
-/// Each setting takes minutes to reach steady state. Without enough warm-up, its threshold would
-/// wrongly pass.
+/// With each of these settings, the system takes minutes to reach steady state. Without enough
+/// warm-up, the threshold would wrongly pass.
 #[test]
 #[ignore = "slow"]
 fn warmup_covers_slow_settings() {

@@ -8,8 +8,8 @@ use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::{CommandOutput, TestDir, run_and_interrupt};
 
-/// A single cached key with 2 reads/s and 0.1 writes/s. Closed form A1 gives a 15.63% stale rate
-/// for a 4 s TTL. Network latency is zero, so the TTL bounds staleness.
+/// A single cached key with 2 reads/s and 0.1 writes/s. The closed form in `sizing.rs` gives a
+/// 15.63% stale rate for a 4 s TTL. Network latency is zero, so the TTL bounds staleness.
 const TTL: &str = r#"network.rtt.constant = "0s"
 [namespace.kv]
 keys = 1
@@ -39,7 +39,7 @@ fn run(scenario: &str, options: &str) -> CommandOutput {
     dir.edgelag(&format!("run s.toml {options}")).run()
 }
 
-/// Runs the search and returns the solution for each series.
+/// Runs the search and returns the solution for each variant or sweep point.
 fn solve(scenario: &str, options: &str) -> Vec<f64> {
     let results = run(scenario, &format!("{options} --format json"))
         .exits(0)
@@ -92,8 +92,8 @@ fn solves_each_sweep_point() {
     }
 }
 
-/// The offered load is 12 slow servers or 6 fast ones. Staying under 70% utilization takes 17.1 or
-/// 8.6, rounded up.
+/// The offered load is 12 slow servers or 6 fast ones. Dividing by the 70% utilization limit gives
+/// 17.1 and 8.6, which round up to 18 and 9 servers.
 #[test]
 fn solves_each_variant() {
     let variants = "[variant.slow]\nservice = '20ms'\n[variant.fast]\n";

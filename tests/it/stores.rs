@@ -72,8 +72,8 @@ fn clock_skew_scenario(error: &str) -> String {
 
 /// With n1's clock 2 s ahead, last-writer-wins discards another node's write if n1 wrote the key in
 /// the previous 2 s: 2/3 (1 − e^−0.2) = 12.1% of writes. With the clock 3 s behind, it discards
-/// n1's write if another node wrote the key in the previous 3 s: 1/3 (1 − e^−0.6) = 15.0%.
-/// Read-backs miss at the same rate.
+/// n1's write if another node wrote the key in the previous 3 s: 1/3 (1 − e^−0.6) = 15.0%. Clients
+/// fail to read back their own writes at the same rate.
 ///
 /// The 0.001 bias allowance covers early writes, which have fewer predecessors, and writes that
 /// land in the 10 ms before a read-back. The 8% relative tolerance is four standard errors at
@@ -505,8 +505,8 @@ fn why_explains_replay_lag() {
     assert!(fixes.value("wait until all replicas have applied", "stale_rate") == 0.0);
 }
 
-/// Primary `p` is partitioned from 20 s to 60 s, and a backup takes over 10 s in. Every write that
-/// `p` accepts in those 40 s is lost. Fencing shrinks that window to 1 s.
+/// Primary `p` is partitioned from 20 s to 60 s, and a backup takes over at 30 s. Every write that
+/// `p` accepts during the 40 s partition is lost. Fencing shrinks that window to 1 s.
 #[test]
 #[ignore = "slow"]
 fn fencing_fixes_split_brain() {

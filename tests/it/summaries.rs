@@ -211,8 +211,8 @@ fn closest_placement_reports_worst_city() {
     );
 }
 
-/// The standby misses 60 s of a 200 s run, or 30% of the writes. With 6,000 writes, three standard
-/// deviations come to 1.8 percentage points.
+/// The standby misses 60 s of a 200 s run, or about 600 of each trial's 2,000 writes (30%). Over
+/// all three trials, three standard deviations come to 1.8 percentage points.
 #[test]
 fn lost_writes_come_first() {
     let lines = run_summary(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
@@ -372,8 +372,8 @@ fn commands_without_summary_print_warnings_instead() {
     assert_eq!(warnings("why s.toml"), warnings("check s.toml"));
 }
 
-/// The 50 processes send 50 / 110.5 origin requests/s on their own. A shared cache cuts that to 1 /
-/// 62, about 28 times fewer.
+/// Each of the 50 processes refreshes every 110.5 s, for a total of 0.45 origin requests/s. A
+/// shared cache cuts that about 28-fold, to one request every 62 s.
 #[test]
 fn reports_origin_offload_from_shared_cache() {
     let lines = run_summary(
@@ -459,7 +459,7 @@ fn compares_policies_by_worse_partition_side() {
 }
 
 /// The cache causes most stale reads over the whole run, but replication lag dominates during the
-/// partition.
+/// partition. The summary must report the partition's cause, with or without a `during` label.
 #[test]
 fn stale_read_cause_matches_phase() {
     let scenario = indoc! {"
@@ -556,8 +556,8 @@ fn lag_bursts_are_reported_as_assumption_not_peak() {
     }
 }
 
-/// Jobs read from the lagging backup and miss their own writes. They succeed only while that backup
-/// is down.
+/// Jobs read from the lagging backup and miss their own writes, except while that backup is down.
+/// The summary must still report the failed flows.
 #[test]
 fn reports_alert_masked_by_fault() {
     let scenario = indoc! {"

@@ -94,8 +94,9 @@ fn modules_after<'t>(line: &'t str, prefix: &str) -> Vec<&'t str> {
         .collect()
 }
 
-/// Model modules must not import each other, with three exceptions: `case` ties them all together,
-/// clients and quorums share `hedge_delay`, and cache tiers use service times from `station`.
+/// Model modules must not import each other, with three exceptions: `case` may import any module,
+/// any module may import `hedge_delay` (shared by clients and quorums), and `cache` may import
+/// `station` for its service times.
 #[test]
 fn model_modules_are_independent() {
     let mut violations = Vec::new();
@@ -145,8 +146,8 @@ fn serve_store_is_independent_of_http() {
     assert_no_violations(violations);
 }
 
-/// Observers must not modify the world. Handing them a shared reference enforces that only if
-/// nothing uses interior mutability.
+/// Observers must not modify the simulation state. Handing them a shared reference enforces that
+/// only if nothing uses interior mutability.
 #[test]
 fn simulation_has_no_interior_mutability() {
     const PATTERNS: [&str; 3] = ["std::cell", "Mutex", "RwLock"];

@@ -455,7 +455,7 @@ fn replays_probe_operations() {
 }
 
 /// With 150 ms of replication lag, the reads at 10, 60, and 110 ms are stale, one more than the
-/// probe saw. A 45 ms access delay makes the third read arrive after the write.
+/// probe saw. A 45 ms access delay holds the third read back until the write has replicated.
 #[test]
 fn replay_applies_client_access_delay() {
     let direct = validate_probe("300ms", "").stdout();
@@ -604,8 +604,8 @@ fn inconclusive_tail_percentile_prevents_pass() {
     assert!(output.contains("add `--trials`"), "{output}");
 }
 
-/// Without the note, a typo in `--location` would make `validate` silently compare the file with
-/// the aggregate over all locations.
+/// `validate` must report a `--location` alias that matches nothing. Otherwise, a typo would make
+/// it silently compare the file with the aggregate over all locations.
 #[test]
 fn reports_unused_location_alias() {
     let ran = TestDir::empty()

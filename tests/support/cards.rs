@@ -1,4 +1,5 @@
-//! Lets test scenarios extend a preset card's workload as `cards/NAME.toml`.
+//! Lets test scenarios extend a preset's workload from `tools/cards/workloads`, using the path
+//! `cards/NAME.toml`.
 
 use std::path::PathBuf;
 

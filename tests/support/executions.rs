@@ -6,8 +6,9 @@ use edgelag_model::case::Case;
 use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, TrialError, run_trial};
 
-/// A tighter timer limit, so runaway scenarios abort quickly. Every write in an overloaded queue
-/// can hold a hint or gossip timer, and the worst cases take a minute to hit the default limit.
+/// A tighter limit on repeating timer firings, so runaway scenarios abort quickly. Every write in
+/// an overloaded queue can hold a hint or gossip timer, and the worst cases take a minute to hit
+/// the default limit.
 const MAX_TIMERS: u64 = 50_000_000;
 
 /// The outcome of a comparison that found no mismatch.
@@ -22,8 +23,8 @@ pub enum Agreement {
     PartitionedSavesEvents,
 }
 
-/// Asserts that sequential and partitioned execution produce identical counters and fingerprints
-/// for every first-round trial.
+/// Asserts that sequential and partitioned execution produce identical results, apart from event
+/// counts, for the case's first round of trials. Stops early if a trial is aborted.
 pub fn assert_executions_agree(case: &Case) -> Agreement {
     let mut case = case.clone();
     case.limits.timers = Some(case.max_timers().min(MAX_TIMERS));

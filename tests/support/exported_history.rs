@@ -17,7 +17,7 @@ pub struct HistoryRow {
     pub stale_by: Option<u64>,
 }
 
-/// Parses a CSV export, which must include the read check columns.
+/// Parses a CSV history, which must have been exported with `--verdicts`.
 pub fn parse(bytes: &[u8]) -> Vec<HistoryRow> {
     let mut rows = Vec::new();
     for record in csv::Reader::from_reader(bytes).records() {

@@ -84,7 +84,8 @@ pub enum Feature {
     /// A namespace fed by `kv`'s change stream.
     ChangeStreams,
 
-    /// An edge cache tier. Required by `UpperTiers`, `Purges`, `StaleIfError`, and `LocalCaches`.
+    /// Caching, usually with an edge tier. Required by `UpperTiers`, `Purges`, `StaleIfError`, and
+    /// `LocalCaches`.
     Caches,
     UpperTiers,
     Purges,
@@ -106,7 +107,8 @@ pub enum Feature {
     ReadBacks,
     /// Session tokens, carried by clients that have sessions or flows.
     Tokens,
-    /// Routes reads to the primary for a while after a write. Requires `Sessions`.
+    /// Routes reads to the primary for a while after a write. Only applies to clients that have
+    /// sessions or flows.
     PrimaryAfterWrite,
     ClientTimeouts,
     HedgedRequests,
@@ -168,7 +170,7 @@ pub const READS_AND_WRITES: &str = "read = 0.7, write = 0.3";
 pub const READS_AND_UPDATES: &str = "read = 0.5, update = 0.5";
 pub const ALL_OPERATIONS: &str = "read = 0.6, write = 0.2, update = 0.1, delete = 0.1";
 
-/// Operation mixes that allow simulating writes ahead of reads, which updates would prevent.
+/// Operation mixes in which no write depends on a read, so writes can be simulated ahead of reads.
 const MIXES_WITHOUT_UPDATES: &[&str] = &[
     "read = 0.9, write = 0.1",
     "read = 0.8, write = 0.2",
@@ -199,8 +201,8 @@ impl Scenarios {
         }
     }
 
-    /// Generates fault-free, single-trial scenarios with any replication policy, using options that
-    /// preserve the policy's guarantees.
+    /// Generates fault-free, single-trial scenarios with any replication policy and its common
+    /// options.
     pub fn any_policy() -> Scenarios {
         Scenarios::simple()
             .never(Feature::HeavyTails)
@@ -371,8 +373,8 @@ impl Scenarios {
         self
     }
 
-    /// Enables `feature` in every scenario. Shrinking never removes it, so it can serve as a
-    /// precondition.
+    /// Enables `feature` with 100% probability wherever it can appear. Shrinking never removes it,
+    /// so it can serve as a precondition.
     pub fn always(self, feature: Feature) -> Scenarios {
         self.sometimes(feature, 100)
     }

@@ -1,7 +1,8 @@
 //! Runs scenarios in-process and checks their estimates against expected values.
 //!
-//! Estimates are noisy, so the assertions allow four standard errors. They also cap the relative
-//! error, so a wide confidence interval can't hide a wrong value.
+//! Estimates are noisy, so the assertions allow four standard errors. For expected values of at
+//! least 0.01, they also cap the relative error, so a wide confidence interval can't hide a wrong
+//! value.
 
 use indoc::indoc;
 
@@ -32,12 +33,12 @@ pub struct CaseResult {
     summary: Summary,
     counters: Vec<NamespaceCounters>,
     station_scopes: Vec<Scope>,
-    /// Indexed by trial, then by station.
+    /// Indexed by trial, then by queueing station.
     stations: Vec<Vec<StationCounters>>,
 }
 
-/// Loads a scenario, panicking if it is invalid. The only data file available to the scenario is
-/// `rtt.csv`.
+/// Loads a scenario, panicking if it is invalid. Any data file that the scenario references
+/// resolves to `RTT_CSV`.
 #[track_caller]
 pub fn load(text: &str) -> Scenario {
     load_with_file(text, RTT_CSV)
@@ -295,8 +296,8 @@ impl CaseResult {
             .estimate
     }
 
-    /// Returns a statistic for the only station at `location`, or for the location's link if
-    /// `metric` is `egress`.
+    /// Returns a statistic for the only queueing station at `location`, or for the location's link
+    /// if `metric` is `egress`.
     pub fn site(&self, location: &str, metric: &str, stat: &str) -> IntervalEstimate {
         if metric == "egress" {
             return self.station_metric(&Scope::ALL.at(location), metric, stat);
@@ -406,10 +407,12 @@ impl CaseResult {
         })
     }
 
-    /// Returns the fraction of fresh reads at `seconds` on the visibility curve for `source`.
+    /// Returns the probability that a read is fresh `seconds` after a commit. `source` is the
+    /// measurement method, such as `probe`, and `from` is the reader's location relative to the
+    /// writer (`own`, `elsewhere`, or `*`).
     ///
-    /// Uses the nearest point within about 0.1%, because points between the configured delays are
-    /// snapped to times with exact counts.
+    /// Uses the nearest visibility curve point within about 0.1%, because points between the
+    /// configured delays are shifted slightly to times where the histogram counts are exact.
     pub fn fresh_at(&self, source: &str, from: &str, seconds: f64) -> IntervalEstimate {
         let distance = |at: f64| (at - seconds).abs();
         let points = self

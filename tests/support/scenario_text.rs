@@ -147,8 +147,8 @@ impl ScenarioText {
         self
     }
 
-    /// Renders the scenario as TOML. Lowercase location names are declared as custom locations, and
-    /// all others must be built in.
+    /// Renders the scenario as TOML. Location names that start with a lowercase letter and contain
+    /// no colon are declared as custom locations.
     pub fn text(&self) -> String {
         let ScenarioText {
             head,

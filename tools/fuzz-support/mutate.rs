@@ -97,8 +97,8 @@ impl<'c> Mutator<'c> {
         }
     }
 
-    /// Splices in the value at `path` from a random corpus scenario. If that donor lacks `path`,
-    /// uses one of its paths at random.
+    /// Splices in the value at `path` from a random corpus scenario (the donor). If the donor lacks
+    /// `path`, picks a random path from the donor instead.
     fn crossover(&self, scenario: &mut Table, mut path: Path, rng: &mut Rng) {
         let donor = &one_of(&self.scenarios, rng).tree;
         if tree::get(donor, &path).is_none() {

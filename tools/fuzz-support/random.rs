@@ -10,8 +10,8 @@ pub fn seeded_rng(seed: u64) -> Rng {
     RngStream::for_trial(seed, 0).named("fuzz").rng()
 }
 
-/// Runs `test` `cases` times, each with a freshly seeded RNG. The seeds are fixed unless
-/// `PROPTEST_RNG_SEED` or `PROPTEST_CASES` overrides them.
+/// Calls `test` once for each of `cases` seeds, passing a freshly seeded RNG. The seeds are
+/// deterministic. Set `PROPTEST_RNG_SEED` to change them or `PROPTEST_CASES` to override the count.
 ///
 /// # Panics
 /// Panics if `test` panics.

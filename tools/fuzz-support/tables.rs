@@ -25,8 +25,8 @@ const FIELDS: [&str; 16] = [
     "\u{feff}",
 ];
 
-/// Mutates a CSV file's rows and fields, or sometimes its raw bytes. Occasionally swaps in one of
-/// `others` first.
+/// Mutates a CSV file's rows and fields, or sometimes its raw bytes. Occasionally replaces the
+/// whole file with one from `others` first.
 pub(crate) fn mutate(file: &mut Vec<u8>, others: &[&Vec<u8>], rng: &mut Rng) {
     if rng.random_bool(0.1) && !others.is_empty() {
         file.clone_from(*one_of(others, rng));

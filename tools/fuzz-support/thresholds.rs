@@ -1,5 +1,5 @@
-//! Generates random thresholds from arbitrary metrics, statistics, and bounds. Most are
-//! satisfiable.
+//! Generates random thresholds from arbitrary metrics, statistics, and bounds. Not every
+//! combination is valid.
 
 use rand::RngExt;
 

@@ -1,4 +1,4 @@
-//! Caps the cost of `why` at a few ordinary runs by splitting one budget across all fixes.
+//! Keeps the default cost of `why` to a few ordinary runs by splitting one budget across all fixes.
 //!
 //! Amounts are multiples of the default per-case budget. For example, five fixes plus the baseline
 //! each get 0.75 / 6 = 0.125 for the final comparison. Budgets count simulated events rather than
@@ -8,11 +8,12 @@ use std::cell::Cell;
 
 use edgelag_model::case::Case;
 
-/// Budget for the final comparison when each case can afford a full first round.
+/// Budget for the final comparison when each case can afford a full first round of trials.
 const COMPARISON_BUDGET: f64 = 0.75;
-/// Budget cap for the final comparison when each case can only afford [`MIN_TRIALS`].
+/// Budget cap for the final comparison when each case can only afford [`MIN_TRIALS`]. The baseline
+/// and one fix run even if they exceed it.
 const MAX_COMPARISON_BUDGET: f64 = 2.0;
-/// Total budget shared by all duration searches.
+/// Total budget shared by all duration searches, unless `effort` is above 1.
 const SEARCH_BUDGET: f64 = 0.75;
 
 /// A confidence interval requires at least two trials.
@@ -39,7 +40,7 @@ pub(super) struct FixBudget {
     pub(super) setting: String,
     /// Maximum number of fixes that fit in the comparison budget.
     pub(super) max_fixes: usize,
-    /// Estimated cost per search step, based on the baseline's first round.
+    /// Estimated cost per search step, based on the cost of one baseline trial.
     step_cost: f64,
     search_budget: f64,
     spent: Cell<f64>,

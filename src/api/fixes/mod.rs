@@ -33,7 +33,8 @@ use ranking::FixRanking;
 const BASELINE_LABEL: &str = "no change";
 
 /// When no threshold guides the search, flow fixes are tuned to cut failures to this fraction of
-/// the baseline. The search needs a target because a new wait has no existing value to scale.
+/// the baseline. The search needs a target because a fix that adds a wait has no existing duration
+/// to adjust.
 const TARGET_FAILURE_FRACTION: f64 = 0.01;
 
 /// Typical number of steps in a search.
@@ -45,8 +46,9 @@ const MIN_SEARCH_STEPS: u32 = 4;
 enum Criterion {
     /// All listed thresholds must pass.
     Thresholds(Vec<String>),
-    /// The first-round point estimate for `metric` must not exceed `limit`. This isn't a verdict,
-    /// so it needs no confidence interval. The final comparison measures the fix's actual effect.
+    /// The point estimate for `metric` after the first round of trials must not exceed `limit`.
+    /// This check only guides the search, so it needs no confidence interval. The final comparison
+    /// measures the fix's actual effect.
     Estimate { metric: String, limit: f64 },
 }
 
@@ -233,9 +235,9 @@ impl FixRunner<'_> {
         })
     }
 
-    /// Turns a candidate into a concrete fix by pruning redundant changes and tuning its durations.
-    /// Returns `None` for a multi-change candidate that misses `criterion` or needs only one of its
-    /// changes.
+    /// Turns a candidate into a concrete fix by pruning redundant changes and tuning its durations,
+    /// as far as the budget allows. Returns `None` if testing shows that a multi-change candidate
+    /// misses `criterion` or needs at most one of its changes.
     fn tune(
         &self,
         FixCandidate(changes): &FixCandidate,
@@ -286,8 +288,8 @@ impl FixRunner<'_> {
         Ok(match criterion {
             Criterion::Thresholds(_) => match assessment.status() {
                 Status::Pass => true,
-                // Keep a fix that had zero failures, even if deployments are too rare for a
-                // conclusive verdict.
+                // Keep a fix that had zero failures, even if the triggering events (such as
+                // deployments) are too rare for a conclusive verdict.
                 Status::Inconclusive => assessment
                     .tightest()
                     .is_some_and(|check| check.limit_usage == 0.0),
@@ -298,7 +300,7 @@ impl FixRunner<'_> {
     }
 
     /// Searches for the least disruptive duration that meets `criterion`. Falls back to the closest
-    /// miss.
+    /// miss, then to the initial guess.
     fn search_duration(
         &self,
         timed: &TimedFix,

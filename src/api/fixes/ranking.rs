@@ -11,8 +11,9 @@ use edgelag_model::case::{MetricKey, Unit};
 /// Index of the baseline case, which has no fix applied.
 const BASELINE: usize = 0;
 
-/// When no threshold applies, a fix counts as a solution if it cuts the target metric to at most
-/// this fraction of the baseline. We use twice the search target to allow for noise.
+/// When the baseline misses no threshold on the target metric, a fix counts as a solution if it
+/// cuts that metric to at most this fraction of the baseline. We use twice the search target to
+/// allow for noise.
 const SOLVED_FRACTION: f64 = 2.0 * super::TARGET_FAILURE_FRACTION;
 
 /// Guardrail metrics. A significant regression in either one disqualifies a fix.
@@ -144,7 +145,7 @@ impl FixRanking<'_> {
     }
 
     /// Returns `true` if the target metric is significantly lower for `case` than for `other`. A
-    /// right-censored value is only a lower bound, so it can lose but never win.
+    /// value with no finite upper bound, such as a right-censored one, can lose but never win.
     fn beats(&self, case: usize, other: usize) -> bool {
         let (Some(objective), Some(value), Some(other_value)) =
             (self.decision.objective, self.value(case), self.value(other))

@@ -90,8 +90,8 @@ impl<'a> Pipeline<'a> {
         }
     }
 
-    /// Makes the pipeline ignore precision and run only for verdicts. Use this for searches that
-    /// are driven from outside the scenario.
+    /// Makes the pipeline ignore the precision target and run only enough trials for a verdict. Use
+    /// this for searches that the scenario doesn't declare, such as tuning a fix.
     pub(crate) fn for_verdicts_only(self) -> Pipeline<'a> {
         Pipeline {
             verdicts_only: true,

@@ -1,8 +1,8 @@
 //! Drives the searches that decide which cases a run reports.
 //!
-//! A search is a sequence of steps, and each step is an ordinary run of the scenario with other
-//! [`Edits`]. The caller decides where a step's trials run and where they're saved, so every kind
-//! of search can resume and use an executor.
+//! A search is a sequence of steps, and each step is an ordinary run of the scenario with different
+//! [`Edits`]. The caller decides where a step's trials run and where they're saved, so any search
+//! can be resumed or run on remote machines.
 
 use edgelag_experiment::{Assessment, PlacementSearch, SearchProgress};
 use edgelag_model::case::Case;
@@ -23,8 +23,9 @@ pub struct SearchOutcome {
 type StepResult<E> = Result<Option<Vec<Assessment>>, E>;
 
 impl Pipeline<'_> {
-    /// Runs the placement search, then the setting search. Returns `None` if the scenario needs
-    /// neither. `edits` must be the edits the scenario was loaded with.
+    /// Searches for the best replica placements, then for the best value of the setting named in
+    /// the objective. Skips any search that the scenario doesn't need, and returns `None` if it
+    /// needs neither. `edits` must be the edits the scenario was loaded with.
     ///
     /// `load` reloads the scenario with a step's edits. `assess` runs that step, usually by calling
     /// [`Pipeline::assess`]. The setting search stops early if a step is missing trials.
@@ -106,8 +107,8 @@ fn choose_placements<E: From<Error>>(
     })
 }
 
-/// Narrows down a setting, and returns the edits that select every value tried. Those cases keep
-/// their IDs, so the final run can reuse their trials.
+/// Searches for a setting's best passing value, and returns edits that create a case for every
+/// value tried. Those cases keep their IDs, so the final run can reuse their trials.
 fn solve<E>(
     search: &Search,
     cases: &[Case],

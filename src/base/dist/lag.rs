@@ -23,11 +23,13 @@ use crate::{Duration, RngStream, Time};
 /// error is random and shows up in the confidence intervals.
 const DRAWS: usize = 4_096;
 
-/// The band size outside the tails. Fewer draws would make the density estimates too noisy.
+/// The number of draws per histogram band, except in the tails. Fewer draws would make the density
+/// estimates too noisy.
 const DRAWS_PER_BAND: usize = 32;
 
-/// The slice increment per cycle: the inverse golden ratio. This low-discrepancy sequence spaces
-/// rare peaks more evenly than random slices would, so even short trials see the tail.
+/// The step, modulo 1, between the slice heights of consecutive cycles: the inverse golden ratio.
+/// The resulting low-discrepancy sequence spaces rare peaks more evenly than random heights would,
+/// so even short trials see the tail.
 const SLICE_STEP: f64 = 0.618_033_988_749_894_9;
 
 /// A lag distribution, preprocessed into the sawtooth cycles that [`Lag`] follows.
@@ -41,8 +43,8 @@ pub struct LagCycles {
 
 /// A histogram bin with uniform density. All times are in nanoseconds.
 ///
-/// Entry and exit times are offsets into the *full cycle*, which visits every band. Each actual
-/// cycle is a contiguous part of it.
+/// Entry and exit times are offsets into the *full cycle*, in which the lag decays through every
+/// band from highest to lowest. Each actual cycle is a contiguous segment of the full cycle.
 #[derive(Clone, Copy, Debug)]
 struct Band {
     high: f64,
@@ -103,7 +105,7 @@ impl LagCycles {
     /// maximized over levels from the median up. Writes within one episode aren't independent
     /// samples of the tail.
     pub fn episode_duration(lags: &Dist<Duration>) -> Duration {
-        /// Bands vary between trials, so average over several samples.
+        /// The number of histograms to average over, since each is built from random draws.
         const SAMPLES: u32 = 8;
 
         if lags.as_constant().is_some() {

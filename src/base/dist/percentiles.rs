@@ -11,7 +11,8 @@ use crate::math::{erfc, exp, ln};
 
 /// The z-score magnitude at the curve's endpoints. Each tail beyond it has probability 3e-7.
 const MAX_Z_SCORE: f64 = 5.0;
-/// Upper search bound on the tail's log value when fitting a mean. No scenario needs this much.
+/// The upper search bound on `ln(value)` at the curve's last knot when fitting a mean. This is far
+/// above any realistic value.
 const MAX_LOG_VALUE: f64 = 100.0;
 /// Quantile levels that most dashboards report.
 const COMMON_LEVELS: [f64; 6] = [0.25, 0.75, 0.9, 0.95, 0.99, 0.999];
@@ -124,7 +125,7 @@ impl Percentiles {
         let (low_score, low_value) = self.curve[below];
         let (high_score, high_value) = self.curve[below + 1];
 
-        // Split the gap with a new knot, which is free to move between its neighbors' values.
+        // Split the gap with a new knot, whose value can be anywhere between its neighbors' values.
         let middle = below + 1;
         let middle_score = f64::midpoint(low_score, high_score);
         self.curve.insert(middle, (middle_score, low_value));
@@ -202,8 +203,8 @@ impl Percentiles {
         mean
     }
 
-    /// Suggests the percentile to measure next: one that splits the gap contributing the most
-    /// uncertainty to the mean.
+    /// Suggests the percentile to measure next. It falls between the two known percentiles whose
+    /// gap leaves the mean most uncertain.
     pub fn suggest_percentile(&self) -> MissingPercentile {
         /// Absorbs rounding error: `p99.9` parses as 99.9 / 100, which isn't exactly 0.999.
         const EPSILON: f64 = 1e-12;
@@ -240,8 +241,8 @@ impl Percentiles {
     }
 }
 
-/// Checks for at least two distinct levels with positive, nondecreasing values. `quantiles` must be
-/// sorted by level.
+/// Checks that there are at least two quantiles, with distinct levels and positive, nondecreasing
+/// values. `quantiles` must be sorted by level.
 fn validate(quantiles: &[Quantile]) -> Result<(), InputError> {
     let [lowest, _, ..] = *quantiles else {
         let has_tail = quantiles.iter().any(|quantile| quantile.q > 0.5);

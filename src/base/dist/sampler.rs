@@ -222,8 +222,9 @@ impl<Q: Quantity> Dist<Q> {
         Q::from_base(self.sampler.tail_bound(ln(draws.max(2.0))))
     }
 
-    /// Approximates the distribution with a few dozen point masses, largest value first. They cover
-    /// one-in-a-billion outcomes that a random sample would miss.
+    /// Approximates the distribution with point masses, largest value first. Each continuous
+    /// component gets a few dozen, reaching one-in-a-billion outcomes that a random sample would
+    /// miss.
     pub fn discretized(&self) -> Vec<PointMass> {
         let mut points = self.sampler.discretized();
         points.sort_by(|a, b| b.value.total_cmp(&a.value));
@@ -467,8 +468,8 @@ impl Support {
 
 /// A distribution family and its parameters, before any shift.
 ///
-/// Scenarios may set a median, mean, scale, or minimum to 0, which `rand_distr` rejects. The
-/// constructors map those degenerate cases to `Constant(0.0)`.
+/// Scenarios may set a log-normal median, gamma mean, Weibull scale, or Pareto minimum to 0, which
+/// isn't a valid parameter for those families. The constructors map these cases to `Constant(0.0)`.
 #[derive(Clone, Debug)]
 enum Family {
     Constant(f64),

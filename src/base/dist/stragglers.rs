@@ -4,7 +4,7 @@
 //! Suppose messages are sent as a Poisson process with rate λ over a window of length w, with
 //! independent delays D. That is an M/G/∞ queue, so the number still in flight at time x past the
 //! window is also Poisson (S. M. Ross, Stochastic Processes, 2nd ed., 1996, section 2.3). The mean
-//! count is λ (G(x) − G(x + w)), where G(x) = E max(D − x, 0) is the expected excess delay.
+//! count is `λ (G(x) − G(x + w))`, where `G(x) = E[max(D − x, 0)]` is the expected excess delay.
 //!
 //! Inverse transform sampling then gives the last arrival: set that mean equal to a standard
 //! exponential draw and solve for x. For example, with 1,000 expected messages and a draw of 2, x
@@ -16,7 +16,7 @@ use crate::{Duration, RngStream};
 /// Sample size for the empirical delay distribution. Each trial resamples it, so the sampling error
 /// is independent across trials and shows up in the confidence intervals.
 const DRAWS: usize = 1 << 17;
-/// Maximum knot spacing, in draws. The tails use closer spacing.
+/// The maximum number of sorted draws between interpolation knots. The tails use closer spacing.
 const DRAWS_PER_KNOT: usize = 2_048;
 
 /// A delay distribution, precomputed as a lookup table for [`Stragglers::last_arrival`].
@@ -26,7 +26,7 @@ pub struct Stragglers {
     knots: Vec<Knot>,
 }
 
-/// An interpolation point where `excess` = E max(D − `delay`, 0) for a random delay D. Both fields
+/// An interpolation point where `excess = E[max(D − delay, 0)]` for a random delay D. Both fields
 /// are in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 struct Knot {
@@ -44,7 +44,8 @@ impl Stragglers {
         }
         draws.sort_unstable_by(|a, b| b.total_cmp(a));
 
-        // G's slope changes quickly in the tails, so space the knots more closely there.
+        // The expected excess changes slope quickly in the tails, so space the knots more closely
+        // there.
         let mut knots = Vec::new();
         let mut excess = 0.0;
         let mut next_knot = 0;
@@ -99,8 +100,8 @@ impl Stragglers {
         Some(Duration::from_nanos_f64(width + after_end))
     }
 
-    /// Interpolates the expected excess E max(D − `delay`, 0). `delay` must be at or above the
-    /// first knot.
+    /// Interpolates the expected excess, `E[max(D − delay, 0)]`. Requires `delay` to be at or above
+    /// the first knot.
     fn excess_over(&self, delay: f64) -> f64 {
         let position = self.knots.partition_point(|knot| knot.delay <= delay);
         let (Some(before), Some(after)) = (position.checked_sub(1), self.knots.get(position))

@@ -19,8 +19,8 @@ impl ForceArg {
     /// fails fast.
     ///
     /// # Errors
-    /// Fails if the file is one of the command's inputs, if it exists and `--force` was not passed,
-    /// or if its directory is not writable.
+    /// Fails if `path` is one of the command's inputs or isn't writable, or if writing would
+    /// replace an existing file without `--force`.
     pub fn claim(&self, path: &Path) -> Result<OutputFile, CliError> {
         OutputFile::claim(path, ForeignFiles::from_force(self.force))
     }

@@ -11,11 +11,11 @@ use super::scenario::ScenarioArgs;
 pub enum HistoryCommand {
     /// Write every operation of one trial as CSV, for a consistency checker
     ///
-    /// Columns: client; op (read, write, delete; an update appears as a read and a write of
-    /// the same client); key; value (empty for "not found" and for the initial value); start_ns;
-    /// end_ns; ok (ok, fail, info); version (position in the key's write order). A client is
-    /// group/location/user. Without sessions, each operation is a client of its own. Includes
-    /// the operations of the warm-up, but no probes.
+    /// Columns: client (group/location/user); op (read, write, delete; an update appears as a read
+    /// and a write by the same client); key; value (empty for "not found" and for the initial
+    /// value); start_ns; end_ns; ok (ok, fail, info); version (position in the key's write order).
+    /// Without sessions, each operation counts as a separate client. Includes warm-up operations,
+    /// but not probes.
     Export(ExportArgs),
 }
 
@@ -34,8 +34,8 @@ pub struct ExportArgs {
     /// and linearizability
     #[arg(long, value_enum, default_value_t = WriteEndArg::Return, value_name = "WHICH")]
     pub(crate) write_end: WriteEndArg,
-    /// Add the columns behind, stale_by_ns and broken (violated session guarantees), as computed by
-    /// edgelag
+    /// Add columns computed by edgelag: behind, stale_by_ns, and broken (violated session
+    /// guarantees)
     #[arg(long)]
     pub(crate) verdicts: bool,
 }
@@ -43,7 +43,7 @@ pub struct ExportArgs {
 /// Arguments that select a single trial from a scenario.
 #[derive(Debug, ClapArgs)]
 pub struct TrialArgs {
-    /// Case of a sweep or variant of a comparison, as listed by `edgelag check`
+    /// Sweep case or comparison variant, as listed by `edgelag check`
     #[arg(long, value_name = "LABEL")]
     pub case: Option<String>,
     /// Trial number, starting at 0

@@ -4,21 +4,21 @@ use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
 pub enum ListCommand {
-    /// The built-in models of real systems
+    /// List built-in real-system models
     Presets {
-        /// Print this one, with the sources of its numbers
+        /// Print this preset and its data sources
         name: Option<String>,
     },
-    /// The built-in price lists for cost estimates
+    /// List built-in prices for cost estimates
     Prices {
-        /// Print this one, with its source and date
+        /// Print a price list, its source, and date
         name: Option<String>,
     },
-    /// The built-in locations with city, country, region and population
+    /// List built-in locations: city, country, region, and population
     Locations {
-        /// Only locations with this text in any column, e.g. `tokyo`, `DE` or `europe`
+        /// Filter locations by text in any column, e.g. `tokyo`, `DE`, or `europe`
         filter: Option<String>,
     },
-    /// The metrics that thresholds and result files use
+    /// List metrics for thresholds and result files
     Metrics,
 }

@@ -47,9 +47,9 @@ pub enum CoreCommand {
     Worker(ExecutionArgs),
     /// Explain a stale read and compare fixes
     ///
-    /// Explains a typical stale read: the missed write, and the version
-    /// that each cache and replica held. --location, --key, --namespace and --at select others.
-    /// Writes why.csv and a chart of each read (why-1.svg, ...) into the results folder.
+    /// Shows the write that a typical stale read missed, and the version in each cache and replica.
+    /// Use --location, --key, --namespace, or --at to select other reads. Writes why.csv and one
+    /// chart per read (why-1.svg, ...) to the results directory.
     ///
     /// If flows fail, explains a typical failed flow instead, unless an option selects reads.
     ///
@@ -61,7 +61,7 @@ pub enum CoreCommand {
     /// finished run, rebuilds report.html from run.json.
     #[command(after_help = run::REPORT_HELP)]
     Report(ReportArgs),
-    /// Export the operations of one trial
+    /// Export a trial's operations
     #[command(subcommand)]
     History(HistoryCommand),
     /// List the built-in presets, prices, locations, or metrics
@@ -76,7 +76,7 @@ pub struct NewArgs {
     pub(super) file: Option<PathBuf>,
     #[command(flatten)]
     pub(super) force: ForceArg,
-    /// The preset that stores the data
+    /// Preset to use as the data store
     #[arg(long, value_name = "SYSTEM", default_value = "workers-kv")]
     pub(super) on: String,
 }

@@ -58,7 +58,8 @@ impl OutputArgs {
         ProgressDisplay::from_flags(self.quiet, self.no_progress)
     }
 
-    /// Opens and locks the results directory, protecting foreign files unless `--force` was passed.
+    /// Opens and locks the results directory. Files created or edited outside edgelag are protected
+    /// unless `--force` was passed.
     pub(crate) fn open(&self, path: &Path) -> Result<ResultsDir, CliError> {
         let foreign_files = ForeignFiles::from_force(self.force);
         ResultsDir::open(path, foreign_files, |name| self.may_write(name))
@@ -79,11 +80,11 @@ impl OutputArgs {
 pub(crate) enum ResultFormat {
     /// The verdict and a table
     Human,
-    /// All estimates, differences and thresholds; `edgelag generate schema results` describes the
-    /// format
+    /// All estimates, differences, and thresholds (see `edgelag generate schema results` for the
+    /// format)
     Json,
     /// Thresholds as tests, in JUnit XML
     Junit,
-    /// The verdict, a table and the thresholds, for the summary of a CI job
+    /// The verdict, a table, and the thresholds, for a CI job summary
     Markdown,
 }

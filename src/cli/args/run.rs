@@ -37,7 +37,7 @@ pub struct RunArgs {
     pub(crate) cases: CasesArgs,
     #[command(flatten)]
     pub(crate) results: OutputArgs,
-    /// Run only shard I of N (from 1); `edgelag report` combines the shards
+    /// Run only shard I of N (1-based); merge shards with `edgelag report`
     ///
     /// `auto/N` takes I from Slurm, Kubernetes, AWS Batch or HyperQueue, and writes into a
     /// subfolder of --out; with Slurm, `auto` also takes N [default folder:
@@ -49,7 +49,7 @@ pub struct RunArgs {
         hide_short_help = true
     )]
     pub(crate) shard: Option<ShardArg>,
-    /// Ask the caller for trials; for the Python module
+    /// Delegate trials to the calling Python module
     #[arg(long, hide = true)]
     pub(crate) executor: bool,
     #[command(flatten)]

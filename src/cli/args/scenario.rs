@@ -32,7 +32,7 @@ pub struct OverrideArgs {
     /// empties a table, and `off` removes a key.
     #[arg(long, value_name = "KEY=VALUE", help_heading = CHANGES)]
     pub set: Vec<String>,
-    /// Run exactly this many trials of each case [default: as many as needed]
+    /// Run exactly this many trials per case [default: as many as needed]
     #[arg(long, value_name = "N", help_heading = CHANGES)]
     pub trials: Option<u32>,
     /// Allow N times the work to decide the thresholds [default: 1, about 20 CPU seconds per case]
@@ -86,7 +86,7 @@ pub(crate) struct CasesArgs {
     regions: Vec<String>,
     /// Try these values: ttl=5s,30s,60s; repeatable
     ///
-    /// All combinations run. Keys are written as for --set. Values can be lists and tables:
+    /// Runs every combination. Keys use the --set syntax. Values can be lists or tables:
     /// `replicas=["FRA"],["FRA","IAD"]`. Ranges: `r=1..5`, `ttl={from="1s",to="9s",steps=5}`.
     #[arg(long, value_name = "KEY=A,B,...")]
     vary: Vec<String>,
@@ -112,7 +112,7 @@ pub(crate) struct CasesArgs {
     /// Metrics to show first in the summary: hit_ratio,read.p99
     #[arg(long, value_name = "METRIC,...")]
     show: Vec<String>,
-    /// Simulated time of each trial: 10min [default: from the scenario's time scales]
+    /// Simulated time per trial: 10min [default: from the scenario's time scales]
     #[arg(long, value_name = "TIME", help_heading = CHANGES)]
     duration: Option<String>,
     #[command(flatten)]
@@ -161,8 +161,8 @@ pub struct ExecutionArgs {
         help_heading = EXECUTION
     )]
     pub(crate) threads: Option<u16>,
-    /// How trials are simulated: `partitioned`, or `sequential` for every message in order of time. Each
-    /// trial has the same results either way [default: partitioned]
+    /// Simulation engine: `partitioned`, or `sequential` to process every message in time order.
+    /// Per-trial results are identical [default: partitioned]
     #[arg(
         long,
         value_parser = execution_parser(),

@@ -51,8 +51,8 @@ pub(crate) enum ShardError {
     NoJobArray,
     #[error("the scheduler does not report the task count; add it, e.g. auto/20")]
     UnknownCount,
-    /// The task index or shard count is non-numeric or out of range. Both fields hold the raw
-    /// input.
+    /// The task index or shard count is non-numeric or out of range. `index` and `count` hold the
+    /// raw input.
     #[error("{variable} is {index:?}; expected a number from 0 to the number of shards, {count:?}")]
     InvalidTask {
         variable: &'static str,
@@ -84,8 +84,9 @@ struct Scheduler {
     count: Option<&'static str>,
 }
 
-/// Supported schedulers in priority order: HyperQueue, Slurm, AWS Batch, and Kubernetes. A
-/// scheduler can run nested in a later one and inherit its variables, so the first match wins.
+/// Supported schedulers in priority order: HyperQueue, Slurm, AWS Batch, and Kubernetes. A nested
+/// scheduler (such as HyperQueue on Slurm) inherits the outer scheduler's variables, so inner
+/// schedulers come first.
 const SCHEDULERS: [Scheduler; 4] = [
     Scheduler {
         index: "HQ_TASK_ID",

@@ -7,7 +7,8 @@ use thiserror::Error;
 use edgelag_base::{Duration, InputError};
 use edgelag_scenario::text::parse_quantity;
 
-/// The shortest accepted interval. User-supplied commands can't be timed at a finer resolution.
+/// The shortest accepted interval. Probing a real store runs user-supplied commands, which can't be
+/// timed at a finer resolution.
 const MIN_INTERVAL: StdDuration = StdDuration::from_millis(1);
 
 /// An error parsing a duration argument.

@@ -21,8 +21,8 @@ pub struct WhyArgs {
     /// A threshold that the fixes should pass: 'staleness.max < 5s'; repeatable
     #[arg(long, value_name = "THRESHOLD")]
     require: Vec<String>,
-    /// Case of a sweep or variant of a comparison [default: the first with failed flows, or else
-    /// with stale reads]
+    /// Sweep case or comparison variant [default: the first with failed flows, otherwise with stale
+    /// reads]
     #[arg(long, value_name = "LABEL")]
     pub(crate) case: Option<String>,
     /// Trial number, starting at 0
@@ -32,17 +32,17 @@ pub struct WhyArgs {
     /// the client whose flows fail most often, unless an option selects reads]
     #[arg(long, value_name = "NAME")]
     pub(crate) client: Option<String>,
-    /// Only reads of this namespace
+    /// Filter reads by namespace
     #[arg(long, value_name = "NAME")]
     pub(crate) namespace: Option<String>,
-    /// Only reads from this location
+    /// Filter reads by location
     #[arg(long, value_name = "NAME")]
     pub(crate) location: Option<String>,
-    /// Only reads of this key: its name in a trace, or its number, from 0
+    /// Filter reads by key: a name from a trace, or a zero-based index
     #[arg(long, value_name = "KEY", allow_hyphen_values = true)]
     pub(crate) key: Option<String>,
-    /// Start time of the read, in the trial (`322.5s`) or as written in the trace; if no read
-    /// started then, the nearest stale one is explained
+    /// Select a read by start time, as a trial offset (`322.5s`) or trace timestamp; falls back to
+    /// the nearest stale read
     #[arg(long, value_name = "TIME")]
     pub(crate) at: Option<String>,
     /// Select one typical stale read for each cause

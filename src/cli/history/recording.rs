@@ -13,8 +13,8 @@ use crate::source::check_traces;
 /// Runs the trial selected by `args` and returns its case and recorded operations.
 ///
 /// # Errors
-/// Fails if the case is unknown, uses sampling, or is too large to record, or if the trial itself
-/// fails.
+/// Fails if the case is ambiguous, is unknown, uses sampling, or is too large to record, or if the
+/// trial itself fails.
 pub fn record<'a>(scenario: &'a Scenario, args: &TrialArgs) -> Result<(&'a Case, Trial), CliError> {
     let case = select_case(scenario, args.case.as_deref())?;
     if case.sample.is_some() {

@@ -144,7 +144,8 @@ fn format_table(rows: &[LocationRow]) -> String {
     table.trim_fmt() + "\n"
 }
 
-/// Formats a population as `1.2 M` or `850 k`, with a `~` prefix for estimates.
+/// Formats a population as `1.2 M` or `850 k`, with a `~` prefix for estimates and other non-UN
+/// data.
 fn format_population(area: &MetropolitanArea) -> String {
     let mark = if area.is_estimated { "~" } else { "" };
     if area.population_thousands >= 1_000 {

@@ -185,7 +185,8 @@ impl Directory {
         Ok(file)
     }
 
-    /// Creates an empty file, first removing any that an interrupted run left under the same name.
+    /// Creates an empty file, first removing any existing file called `name`, such as a leftover
+    /// from an interrupted run.
     pub(crate) fn new_file(&self, name: &str) -> Result<PlainFile> {
         self.remove(name)?;
         self.open_file(name, OpenOptions::new().write(true).create_new(true))

@@ -23,7 +23,7 @@ use crate::output::display_path;
 
 /// The lock file. It doubles as an intent log, listing the files that the run is about to write.
 const LOCK: &str = ".edgelag.lock";
-/// The read limit for the lock file. A list of every name edgelag writes fits within it.
+/// The read limit for the lock file, large enough to list every file name that edgelag writes.
 const MAX_LOCK_BYTES: u64 = 1 << 20;
 
 /// The journal file, where a run checkpoints completed trials.
@@ -132,9 +132,9 @@ impl ResultsDir {
         let _ = self.directory.remove(LOCK);
     }
 
-    /// Loads the previous manifest and collects the file names that earlier runs recorded, either
-    /// there or (if interrupted) in the lock file. Both sources are untrusted, so names that
-    /// edgelag never writes are dropped.
+    /// Loads the previous manifest and collects the file names listed in it, plus any that an
+    /// interrupted run left in the lock file. Both sources are untrusted, so names that edgelag
+    /// never writes are dropped.
     fn read_earlier_run(&mut self) -> Result<(), CliError> {
         let lock_text = self.read_lock().map_err(self.error("reading", LOCK))?;
         let manifest =
@@ -172,8 +172,8 @@ impl ResultsDir {
         })
     }
 
-    /// Determines who last wrote `name`. A file that is listed but has no checksum comes from an
-    /// interrupted run, so it belongs to edgelag.
+    /// Determines who last wrote `name`. A file that is in `earlier_files` but has no checksum
+    /// comes from an interrupted run, so it belongs to edgelag.
     fn owner(&self, name: &str) -> Result<FileOwner, CliError> {
         let read_error = &self.error("reading", name);
         if !self.earlier_files.contains(name)
@@ -198,8 +198,8 @@ impl ResultsDir {
 
     /// Fails if `name` exists and is protected from overwriting.
     fn check_replaceable(&self, name: &str) -> Result<(), CliError> {
-        // Exempt our own manifest from the input check, since `why` and `report` read it and then
-        // update it.
+        // Exempt our own manifest from the rule against overwriting inputs, since `why` and
+        // `report` read it and then update it.
         let is_own_manifest = name == MANIFEST && self.manifest.is_some();
         if is_own_manifest || !self.contains(name)? {
             return Ok(());
@@ -228,7 +228,8 @@ impl ResultsDir {
         Ok(obsolete)
     }
 
-    /// Replaces all earlier results with `files` and `manifest`.
+    /// Replaces earlier results with `files` and `manifest`. See `put` for how edited files are
+    /// handled.
     pub(crate) fn replace(
         &mut self,
         files: &[ResultFile],

@@ -112,8 +112,8 @@ impl OutputFile {
         let foreign_files = match target {
             Target::Missing => return Ok(target),
             Target::File => self.foreign_files,
-            // A stream doesn't require `--force`, but the shell may have redirected it to an input
-            // file.
+            // A stream doesn't require `--force`, but still needs checking because the shell may
+            // have redirected it to an input file.
             Target::Stream => ForeignFiles::Replace,
         };
         check_replaceable(&self.path, FileOwner::Unknown, foreign_files)?;

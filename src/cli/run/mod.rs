@@ -209,7 +209,8 @@ fn run_shard(
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs any searches in the scenario, then runs the resulting cases and writes their results.
+/// Runs the scenario's parameter or replica placement searches, if any, then runs the final cases
+/// and writes their results.
 fn search_and_run(
     request: &LoadRequest,
     start: &Pipeline,

@@ -1,7 +1,8 @@
-//! Decides whether to resume the trials that an earlier run left in the results directory.
+//! Decides whether to resume from the trials that an earlier run left in the results directory.
 //!
-//! Trials of the same cases are reused. Any others may represent hours of work, so they're only
-//! discarded with `--force`. A shard's trials are its results, and are never discarded.
+//! Saved trials are reused if the edgelag version, shard, and cases all match. Mismatched trials
+//! may represent hours of work, so they're only discarded with `--force`. A mismatched shard
+//! journal is never discarded, because it is that shard's only output.
 
 use edgelag_scenario::text::escape;
 

@@ -15,8 +15,7 @@ use crate::output::{display_path, print_document, print_json, print_message};
 pub(crate) struct RenderedSummary {
     format: ResultFormat,
     text: String,
-    /// The overall verdict, which is a pass if any case meets its thresholds. `None` if the
-    /// scenario has no thresholds.
+    /// The overall verdict across all cases, or `None` if the scenario has no thresholds.
     verdict: Option<Status>,
     is_partial: bool,
 }

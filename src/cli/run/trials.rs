@@ -25,8 +25,8 @@ use crate::progress::{LiveTable, Progress};
 use crate::signals::Signals;
 use crate::source::check_case_traces;
 
-/// The minimum time between journal syncs. A power failure can lose the trials saved since the last
-/// sync.
+/// The minimum time between journal syncs while trials are running. A power failure can lose the
+/// trials saved since the last sync.
 const SYNC_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Selects where trials run.

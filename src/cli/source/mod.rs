@@ -23,7 +23,7 @@ pub use input_scenario::InputScenario;
 pub use text::ScenarioSource;
 pub(crate) use text::find_preset;
 
-/// A parsed scenario, along with its results name, warnings, and input files.
+/// A parsed scenario, along with its warnings, its input files, and the name used for its results.
 pub struct LoadedScenario {
     pub name: String,
     pub scenario: Scenario,

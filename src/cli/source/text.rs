@@ -119,7 +119,7 @@ impl ScenarioSource {
         });
     }
 
-    /// Returns the results name and the unparsed scenario text.
+    /// Returns the scenario's name and unparsed text.
     pub fn name_and_text(&self) -> (&str, String) {
         let text = String::from_utf8_lossy(&self.bytes);
         (&self.name, text.into_owned())

@@ -94,8 +94,8 @@ fn is_non_breaking(word: &str, next: &str) -> bool {
     word == "±" || (is_number && UNITS.contains(&unit))
 }
 
-/// Returns the indent for continuation lines. Table rows align with their last column, list items
-/// align with their text, and other lines indent by an extra `SENTENCE_INDENT`.
+/// Returns the indent for continuation lines. Table rows align with their last column if there's
+/// room, list items align with their text, and other lines indent by an extra `SENTENCE_INDENT`.
 fn hanging_indent(line: &str, width: usize) -> usize {
     let content = line.trim_start();
     let start = line.len() - content.len();

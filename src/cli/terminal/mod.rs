@@ -10,7 +10,7 @@ use console::Term;
 pub use lines::wrap;
 pub(super) use scenario_lines::wrap_scenario;
 
-/// The width for results, in columns, when stdout isn't a terminal.
+/// The width for results, in columns, when stdout isn't a terminal and `$COLUMNS` gives no width.
 const DEFAULT_WIDTH: usize = 80;
 /// The minimum wrap width, in columns.
 const MIN_WIDTH: usize = 40;
@@ -20,7 +20,8 @@ pub fn results_width() -> usize {
     output_width().unwrap_or(DEFAULT_WIDTH)
 }
 
-/// Returns the wrap width for stdout, or `None` if output is redirected and shouldn't be wrapped.
+/// Returns the wrap width for stdout, or `None` if output is redirected and `$COLUMNS` gives no
+/// width.
 pub(super) fn output_width() -> Option<usize> {
     stream_width(&Term::stdout())
 }

@@ -164,7 +164,7 @@ fn missing_dirs(path: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Returns the run's charts, which the report page shows above the manifest's `parts`.
+/// Returns the run's charts, which the report page shows above the explanation.
 fn run_charts(manifest: &Value) -> Vec<Chart> {
     serde_json::from_value(manifest["illustrations"]["charts"].clone()).unwrap_or_default()
 }

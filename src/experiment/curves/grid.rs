@@ -11,8 +11,8 @@ const MAX_DECADES: f64 = 6.0;
 /// Durations below this cutoff are treated as zero.
 const MIN_NANOS: u64 = 1_000;
 
-/// Returns log-spaced times, in nanoseconds, from the smallest positive value to the largest,
-/// spanning at most six decades.
+/// Returns log-spaced times, in nanoseconds, from the smallest value of at least `MIN_NANOS` to the
+/// largest value. If that range exceeds six decades, the grid covers only the top six.
 ///
 /// Each time is rounded up to a histogram bucket boundary, where cumulative counts are exact.
 pub(super) fn grid(trials: &[&Histogram]) -> Vec<u64> {
@@ -46,7 +46,8 @@ fn smallest_positive(histogram: &Histogram) -> Option<u64> {
         .find(|&value| value >= MIN_NANOS)
 }
 
-/// Converts a duration to a fractional step on the log scale, whose origin is 1 ns.
+/// Converts a duration to a fractional step on the log scale, where step 0 is 1 ns. Clamps the
+/// duration to at least `MIN_NANOS`.
 fn grid_step(nanos: u64) -> f64 {
     log10(nanos.max(MIN_NANOS) as f64) * POINTS_PER_DECADE
 }

@@ -126,17 +126,16 @@ edgelag_base::named! {
         ReadLatencyMean = "read.mean",
         /// 99th-percentile read latency.
         ReadLatencyP99 = "read.p99",
-        /// Reads per second.
+        /// Successful reads per second.
         ReadThroughput = "read.throughput",
-        /// Writes per second.
+        /// Successful writes per second.
         WriteThroughput = "write.throughput",
         /// The fraction of reads that failed. Omitted if no operation failed.
         ReadErrorRate = "read.error_rate",
         /// The fraction of writes, updates, and deletes that failed. Omitted if no operation
         /// failed.
         WriteErrorRate = "write.error_rate",
-        /// Reads per second that reached the replicas. Reported only for cases with faults or
-        /// peaks.
+        /// Reads per second that reached the replicas. Reported only for cases with incidents.
         OriginRequests = "origin_requests",
         /// Server utilization at a location, averaged over at least a minute within the same phase.
         Utilization = "utilization",
@@ -218,7 +217,7 @@ struct CurveSource<'a> {
     namespace_index: usize,
     /// Per-trial counters spanning all phases. Timelines are built from these.
     full_counters: Vec<&'a NamespaceCounters>,
-    /// The effective sample before narrowing to a phase.
+    /// The effective sample size for the whole run, before scaling to a phase.
     sample: EffectiveSample,
     propagation: PropagationCurves,
 }

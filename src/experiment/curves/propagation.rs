@@ -13,10 +13,11 @@ use super::grid::grid;
 use crate::incidents::phases::PhaseTrials;
 use crate::trials::{EffectiveSample, MaxStaleness, per_trial};
 
-/// The `staleness` distribution at each location in a case.
+/// The Kaplan-Meier distribution of write propagation time (the `staleness` metric) at each
+/// location.
 ///
-/// Right-censored observations never count as propagated, so a curve that includes any stays below
-/// 100%.
+/// A right-censored write that the estimator can't resolve never counts as propagated, so a curve
+/// may end below 100%.
 pub(super) struct PropagationCurves {
     trial_count: usize,
     /// One distribution per location, or `None` if the location has no counters.

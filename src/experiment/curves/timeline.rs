@@ -89,7 +89,8 @@ pub(super) fn for_location(
     points
 }
 
-/// Appends one interval's metrics to a timeline. Slice arguments hold one element per trial.
+/// Appends one interval's metrics to a timeline. The methods' `reads`, `slices`, and `counts`
+/// arguments hold one element per trial.
 struct IntervalPoints<'a> {
     /// The start time, in seconds.
     from: f64,

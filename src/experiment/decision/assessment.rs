@@ -20,7 +20,7 @@ pub struct Assessment {
     pub trials: u32,
     /// The schedule of trial rounds that the budget allows, given the measured cost per trial.
     pub rounds: Rounds,
-    /// The fraction of the default budget spent on these trials.
+    /// The fraction of the default compute budget spent on these trials. May exceed 1.
     pub budgets_spent: f64,
     /// One check per threshold, in the same order as [`Case::thresholds`].
     pub checks: Vec<Check>,
@@ -33,8 +33,8 @@ pub struct Assessment {
     pub exceeded_limits: Vec<ExceededLimit>,
     /// The servers or link that can't sustain the offered load, if any.
     pub overloaded: Option<Overload>,
-    /// Whether the case has busy servers whose capacity is only assumed, which makes its thresholds
-    /// inconclusive.
+    /// Whether the case has busy servers whose capacity is a preset's guess. Such a case is
+    /// inconclusive at best.
     depends_on_assumed_capacity: bool,
     /// The peak utilization across all machines and phases, if measured.
     pub(super) utilization: Option<f64>,
@@ -97,8 +97,8 @@ impl Assessment {
     /// Returns the case's verdict, which is normally the worst status among its checks, or a pass
     /// if it has none.
     ///
-    /// A ruled-out case always fails. Any other case that depends on an assumed capacity is
-    /// inconclusive.
+    /// A case that is overloaded or exceeds a published limit always fails. Any other case that
+    /// depends on an assumed server capacity is inconclusive.
     pub fn status(&self) -> Status {
         if self.is_ruled_out() {
             return Status::Fail;
@@ -109,8 +109,8 @@ impl Assessment {
         self.tightest().map_or(Status::Pass, |check| check.status)
     }
 
-    /// Returns the status to report for `check` in output files and tests. A ruled-out case fails
-    /// every threshold.
+    /// Returns the status to report for `check` in output files and tests. A case that is
+    /// overloaded or exceeds a published limit fails every threshold.
     pub fn status_for(&self, check: &Check) -> Status {
         if self.is_ruled_out() {
             Status::Fail
@@ -136,14 +136,14 @@ impl Assessment {
         !self.exceeded_limits.is_empty()
     }
 
-    /// Returns true if the case is forbidden or overloaded. Such a case can't pass a threshold or
-    /// be chosen as the best.
+    /// Returns true if the case is overloaded or exceeds a published limit. Such a case can't pass
+    /// a threshold or be chosen as the best.
     pub fn is_ruled_out(&self) -> bool {
         self.is_forbidden() || self.overloaded.is_some()
     }
 
-    /// Returns the check with the worst status, breaking ties by highest limit usage. Returns
-    /// `None` if the case has no thresholds.
+    /// Returns the check with the worst status, breaking ties by least headroom. Returns `None` if
+    /// the case has no thresholds.
     pub fn tightest(&self) -> Option<&Check> {
         self.checks.iter().max_by(|a, b| a.cmp_severity(b))
     }
@@ -187,8 +187,8 @@ impl Assessment {
     }
 }
 
-/// Returns the highest-cost value. Fails if any value is missing, because that one could be the
-/// worst.
+/// Returns the least favorable value for `objective`. Fails if `parts` is empty or has a missing
+/// value, which could have been the worst.
 fn worst_part(
     parts: Vec<Result<MetricValue, MissingReason>>,
     objective: &Objective,

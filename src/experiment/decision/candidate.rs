@@ -126,7 +126,8 @@ impl<'a> Candidate<'a> {
         results.main_cause(selector, &value)
     }
 
-    /// Returns the name of any busy servers whose capacity the preset only assumes.
+    /// Returns the name of a busy server group whose capacity is only a preset's guess, if there is
+    /// one.
     pub fn assumed_servers(&self) -> Option<&'a str> {
         self.cases
             .iter()

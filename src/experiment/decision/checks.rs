@@ -65,8 +65,8 @@ pub struct Check {
     pub status: Status,
     /// Why the check is inconclusive, or `None` if it passed or failed.
     pub inconclusive_reason: Option<InconclusiveReason>,
-    /// How close the value is to the limit: 1 at the limit, and greater than 1 past it. A missing
-    /// value counts as infinity.
+    /// How close the value is to the limit: below 1 within the limit, and above 1 past it. A
+    /// missing value counts as infinity.
     pub limit_usage: f64,
 }
 
@@ -83,7 +83,7 @@ impl Check {
             .map(|part| Check::from_part(threshold, part, metrics))
             .collect();
 
-        // Ignore parts that the metric doesn't apply to, such as a write-only namespace, unless
+        // Ignore anything that the metric doesn't apply to, such as a write-only namespace, unless
         // nothing else is left.
         let applies =
             |check: &Check| !matches!(check.value, Err(reason) if reason.is_inapplicable());
@@ -125,16 +125,16 @@ impl Check {
         }
     }
 
-    /// Estimates the effort multiplier (4, 16, or 64) needed to decide an inconclusive check,
-    /// assuming that the point estimate doesn't move. Returns `None` if the value is missing or 64
-    /// isn't enough.
+    /// Estimates how many times more trials (4, 16, or 64) it would take to decide an inconclusive
+    /// check, assuming that the point estimate doesn't move. Returns `None` if the value is missing
+    /// or 64x isn't enough.
     pub fn effort_to_decide(&self) -> Option<f64> {
         const FACTORS: [f64; 3] = [4.0, 16.0, 64.0];
         const MIN_TRIALS: u32 = 4;
 
         let value = self.value.as_ref().ok()?;
-        // With so few trials, the Student's t critical value dominates the margin, and it drops
-        // quickly.
+        // With so few trials, the margin is dominated by the Student's t critical value, which
+        // drops quickly as trials are added.
         if value.estimate.trials < MIN_TRIALS {
             return Some(FACTORS[0]);
         }
@@ -159,7 +159,7 @@ impl Check {
 }
 
 /// Merges several maxima into one, keeping the largest observation and the highest upper bound,
-/// which may come from different parts. Missing parts pass through unchanged.
+/// which may come from different inputs. Errors pass through unchanged.
 fn merge_maxima(parts: Vec<MetricPart>) -> Vec<MetricPart> {
     let (values, missing): (Vec<_>, Vec<_>) = parts.into_iter().partition_result();
     let upper_bound = |value: &MetricValue| {

@@ -29,7 +29,7 @@ pub(super) fn may_differ(metric: MetricKey, a: &MetricValue, b: &MetricValue) ->
         && (may_have_gap(low) || may_have_gap(high))
 }
 
-/// Returns the confidence interval for `b` − `a`.
+/// Returns the confidence interval for `b - a`.
 ///
 /// Cases use common random numbers, so their trials are paired. Metrics without per-trial values,
 /// such as maxima, fall back to interval arithmetic on the two ranges.

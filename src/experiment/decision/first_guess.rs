@@ -15,10 +15,10 @@ pub(super) fn minimizes_capacity(search: &Search) -> bool {
     search.minimize && matches!(search.name(), "machines" | "concurrency")
 }
 
-/// Estimates the setting at which utilization reaches its limit, or returns `None` if the offered
-/// load can't predict it.
+/// Estimates the setting value at which utilization reaches its limit. Returns `None` if the
+/// offered load can't predict that value.
 ///
-/// `cases` must include the cases for the series' starting point.
+/// `cases` must include the cases for the search's starting value.
 pub(super) fn first_guess(search: &Search, series: &SearchSeries, cases: &[Case]) -> Option<f64> {
     let start = series
         .points

@@ -71,7 +71,8 @@ pub enum UntestedReason {
     Writes,
     /// Nothing was read, so caches held no old values.
     Reads,
-    /// A flow has version requirements, but no trial measured a change that could break them.
+    /// A flow has version requirements, but no trial measured a change, such as a deployment, that
+    /// could violate them.
     Changes,
     /// Nothing in the workload or the faults could trigger a violation of the guarantee.
     NotExercised,
@@ -137,7 +138,7 @@ impl MetricValue {
     }
 
     /// Returns the namespace label used in output files, which is `client.NAME` for a flow. Returns
-    /// `None` if the value spans all namespaces.
+    /// `None` if the value isn't tied to one namespace or flow.
     pub fn namespace_label(&self) -> Option<String> {
         match &self.flow {
             Some(client) => Some(Scope::for_flow(client).namespace_or_star().to_owned()),
@@ -253,7 +254,8 @@ impl<'a> CaseMetrics<'a> {
             parts.retain(|part| *part != Err(MissingReason::Untested(UntestedReason::Changes)));
         }
 
-        // Likewise, a phase with no responses must not mask an alert in another phase.
+        // Likewise, a phase with no responses must not mask another phase whose value reaches the
+        // metric's alert level.
         if let Some(alert) = selector.metric.alert_level()
             && parts
                 .iter()
@@ -331,7 +333,8 @@ impl<'a> CaseMetrics<'a> {
 
     /// Evaluates the metric in each selected namespace, location, and phase.
     ///
-    /// Inapplicable parts are dropped unless every part is inapplicable. The result is never empty.
+    /// Combinations that the metric doesn't apply to are dropped, unless nothing else is left. The
+    /// result is never empty.
     pub(super) fn parts(&self, selector: &MetricSelector) -> Vec<MetricPart> {
         if self.summary.is_invalid(selector.metric) {
             return vec![Err(MissingReason::Overloaded)];
@@ -412,7 +415,7 @@ impl<'a> CaseMetrics<'a> {
 
         match phase {
             Some(phase) if metric.coverage() != TimeCoverage::Incident => vec![Some(phase)],
-            // The summary stores the worst value across incidents without a phase.
+            // The worst value across all incidents is stored in the summary row that has no phase.
             Some(phase) if phase.stage == Stage::During => {
                 vec![phase.incident.is_some().then_some(phase)]
             }
@@ -488,7 +491,7 @@ impl<'a> CaseMetrics<'a> {
     }
 
     /// Looks up a percentile for an operation mix. Percentiles can't be merged after the fact, so
-    /// this uses the mix's own summary row and falls back to one part per operation kind.
+    /// this uses the mix's own summary row and falls back to one value per operation kind.
     fn pooled_percentile(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         if let Some(row) = self.row(scope, metric) {
             return vec![Ok(MetricValue::new(row.to_trial_estimate(), scope))];
@@ -511,7 +514,8 @@ impl<'a> CaseMetrics<'a> {
         parts.map(|part| part.map(with_bound)).collect()
     }
 
-    /// Evaluates the metric for each station at `location` that serves a selected namespace.
+    /// Evaluates the metric for each station (server group) at `location` that serves a selected
+    /// namespace.
     fn station_parts(
         &self,
         selector: &MetricSelector,
@@ -695,8 +699,8 @@ impl<'a> CaseMetrics<'a> {
             .any(|clients| self.has_random_arrivals(clients, scope))
     }
 
-    /// Returns true if `clients` sends random traffic from the scope's location, so that more
-    /// trials would eventually sample it.
+    /// Returns true if `clients` sends random traffic from the scope's location. Enough trials will
+    /// eventually sample such traffic.
     fn has_random_arrivals(&self, clients: &ClientGroup, scope: &Scope) -> bool {
         let is_replayed = self
             .case
@@ -717,7 +721,8 @@ impl<'a> CaseMetrics<'a> {
                 .any(|stream| stream.per_second > 0.0 && is_in_scope(stream))
     }
 
-    /// Returns true if `key` is a staleness metric and the scope's namespace is never written.
+    /// Returns true if testing the metric requires writes, but the scope's namespace is never
+    /// written.
     fn lacks_writes(&self, scope: &Scope, key: MetricKey) -> bool {
         let mut namespaces = (0..self.case.namespaces.len()).map(NamespaceIx::from_position);
         let is_named =
@@ -788,8 +793,8 @@ impl CaseMetrics<'_> {
         Ok(MetricValue::new(row.to_trial_estimate(), scope))
     }
 
-    /// Returns true if the metric depends on changes, but no measured change exercised this
-    /// client's flow.
+    /// Returns true if testing the metric requires a change that could break `client`'s flow, such
+    /// as a deployment, but no trial measured one.
     pub(super) fn lacks_changes(&self, metric: MetricKey, client: &str) -> bool {
         let changes = self.row(&Scope::for_flow(client), MetricKey::FLOW_CHANGES);
         metric.definition().independence_unit == IndependenceUnit::Changes
@@ -872,8 +877,8 @@ fn pool_locations(parts: Vec<MetricPart>) -> Vec<MetricPart> {
     pools.into_values().map(Ok).collect()
 }
 
-/// Sums rates or costs, skipping parts that aren't simulated. Any other missing part, such as a
-/// namespace without a price, makes the total unknown.
+/// Sums rates or costs, skipping values that aren't simulated. Any other missing value, such as the
+/// cost of an unpriced namespace, makes the total unknown.
 fn sum_parts(parts: Vec<MetricPart>) -> MetricPart {
     let mut total: Option<MetricValue> = None;
     for part in parts {

@@ -15,7 +15,7 @@ use super::assessment::Assessment;
 
 /// The number of top-ranked placements to promote to full cases.
 const FINALISTS: usize = 8;
-/// Limit usage caps for picking fallback finalists.
+/// Caps for picking fallback finalists, as fractions of a threshold's limit.
 ///
 /// The top placements may all have passed their single trial by luck, so the shortlist also
 /// includes the best placement under each cap. A cap of 0 picks the one with the most headroom.

@@ -1,7 +1,8 @@
-//! Rounds metric values to their displayed precision.
+//! Rounds metric values to their displayed precision. For example, 12.1 ms and 12.4 ms both print
+//! as 12 ms.
 //!
-//! Rounding affects decisions because values that print the same count as a tie. For example, 12.1
-//! ms and 12.4 ms both print as 12 ms.
+//! The display resolution also affects decisions: two values that are both below `RESOLUTION` count
+//! as a tie.
 
 use edgelag_base::math::{log10, pow};
 use edgelag_model::case::{MetricKey, MetricName, Unit};
@@ -13,8 +14,8 @@ const NINES_CUTOFF: f64 = 0.99;
 /// The maximum number of digits added to distinguish a value from its limit.
 pub const MAX_EXTRA_DIGITS: u8 = 3;
 
-/// A value scaled to a readable unit and rounded to two significant digits (three at 100 and
-/// above).
+/// A value scaled to a readable unit and rounded, typically to two significant digits (three at 100
+/// and above).
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Rounded {
     /// The rounded value, in units of `scale`.
@@ -76,7 +77,7 @@ impl UnitScale {
         }
     }
 
-    /// Picks the most readable scale for `value`. Zero uses the base unit.
+    /// Picks the most readable scale for `value`. Zero gets the same scale as 1.
     pub fn for_value(unit: Unit, value: f64) -> UnitScale {
         let scales: &[UnitScale] = match unit {
             Unit::Seconds => &UnitScale::TIMES,

@@ -31,7 +31,7 @@ const MAIN_METRICS: [MetricKey; 4] = [
 /// The target relative margin of error, tight enough to trust the leading digit.
 const TARGET_RELATIVE_MARGIN: f64 = 0.2;
 
-/// Summaries print any smaller fraction as `<0.01%`.
+/// By default, summaries print any smaller nonzero fraction as `<0.01%`.
 const MIN_DISPLAYED_FRACTION: f64 = 1e-4;
 
 /// The fraction of its trial budget that a case may spend just to improve precision.
@@ -42,7 +42,7 @@ const PRECISION_BUDGET_FRACTION: f64 = 0.25;
 pub struct InterimResult {
     /// The case's performance against its thresholds and objective.
     pub assessment: Assessment,
-    /// The budget justified by undecided thresholds.
+    /// How much of its trial budget the case may spend on inconclusive thresholds.
     threshold_need: TrialNeed,
     /// Whether the main metrics are noisy enough to justify more trials.
     is_imprecise: bool,
@@ -69,7 +69,7 @@ impl InterimResult {
             need = checks.fold(need, |need, check| need.max(trial_need(check, &metrics)));
         }
 
-        // Skip maximums. Their intervals end at a fixed bound, which more trials can't tighten.
+        // Skip maxima. Their intervals end at a fixed bound, which more trials can't tighten.
         let shown = trials.case.featured_metrics.iter();
         let mut main = shown
             .filter(|selector| !selector.metric.is_maximum())

@@ -26,8 +26,8 @@ use crate::decision::metrics::{MissingReason, UntestedReason};
 const RESOLUTION: f64 = 1.02;
 
 /// The maximum factor by which the search can improve on its starting value. Values past the
-/// boundary tend to be expensive to simulate. The worse side gets more range because it may hold
-/// the only passing values.
+/// pass/fail boundary tend to be expensive to simulate. The search can go farther in the opposite
+/// direction, which may hold the only passing values.
 const MAX_BETTER_FACTOR: f64 = 4_096.0;
 const MAX_WORSE_FACTOR: f64 = 1e6;
 
@@ -44,7 +44,8 @@ const STEP_TOLERANCE: f64 = 1.1;
 /// budget can't resolve the boundary any further.
 const MAX_EXHAUSTED: usize = 3;
 
-/// The total trial budget per series, as a multiple of one case's budget.
+/// The total trial budget for searching one system, variant, or sweep point, as a multiple of one
+/// case's budget.
 const MAX_BUDGETS: f64 = 10.0;
 const MAX_VALUES: usize = 40;
 
@@ -68,7 +69,7 @@ pub struct TestedValue {
     pub status: Status,
     /// The source text of each threshold that didn't pass. A `None` entry represents overload.
     unmet: Vec<Option<String>>,
-    /// The tightest check's usage of its limit: 1 at the limit, and greater beyond it.
+    /// How close the worst check is to its limit: below 1 within the limit, and above 1 past it.
     limit_usage: f64,
     /// Whether the case exhausted its trial budget and is still inconclusive.
     is_exhausted: bool,
@@ -134,8 +135,9 @@ impl TestedValue {
         })
     }
 
-    /// Returns true if the result is well within its limit, and inconclusive only because too few
-    /// events leave the interval wide. Values nearer the limit produce more events and may pass.
+    /// Returns true if the result is still inconclusive after its full trial budget, despite being
+    /// well within its limit. This suggests too few events for a tight interval, so values nearer
+    /// the limit, which produce more events, may pass.
     fn is_inconclusive_with_headroom(&self) -> bool {
         const MAX_LIMIT_USAGE: f64 = 0.5;
 
@@ -171,7 +173,8 @@ fn are_close(a: f64, b: f64) -> bool {
 /// A case's index in the results, paired with its assessment.
 pub(super) type AssessedCase<'a> = (usize, &'a Assessment);
 
-/// The search state for one series. Attempts are sorted from worst to best value.
+/// The search state for one series (a system, variant, or sweep point). Attempts are sorted from
+/// worst to best setting value.
 #[derive(Clone, Debug)]
 struct TriedValues {
     minimize: bool,
@@ -296,7 +299,7 @@ impl TriedValues {
             .filter_map(|(position, attempt)| Some((position, attempt.tested()?)))
             .collect();
         let (Some(&(first, worst)), Some(&(last, best))) = (tested.first(), tested.last()) else {
-            // The initial guess may exceed the system's maximum capacity, so try less.
+            // The initial guess may exceed the system's maximum capacity, so try a smaller value.
             if self.minimizes_capacity {
                 return self.expand(ComparisonSide::Better);
             }
@@ -344,8 +347,8 @@ impl TriedValues {
             })
     }
 
-    /// Detects a plateau on `side`. Returns the outermost result and the nearest one roughly 2x or
-    /// more away, if they're similar.
+    /// Detects a plateau on `side`. Compares the outermost attempt with the nearest one whose
+    /// setting differs by roughly 2x or more, and returns both results if they're similar.
     fn plateau(&self, side: ComparisonSide) -> Option<(&TestedValue, &TestedValue)> {
         let mut inward: Vec<&SearchAttempt> = self.attempts.iter().collect();
         if side == ComparisonSide::Better {
@@ -669,7 +672,8 @@ fn to_search_number(time: Duration) -> SearchNumber {
     }
 }
 
-/// The search results for all series. Case indices refer to the decision's candidate list.
+/// The search results for every system, variant, or sweep point. Case indices refer to
+/// `Decision::candidates`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Solutions {
     /// The last component of the setting's key path, such as `ttl`.
@@ -685,16 +689,17 @@ pub struct Solutions {
 pub struct Solution {
     /// See [`SearchSeries::label`].
     pub series: String,
-    /// The best verdict that any value reached. Inconclusive if the next better value can't be
-    /// simulated, since the boundary is then unknown.
+    /// The best verdict that any value reached. Inconclusive if the value in `obstacle` can't be
+    /// simulated, since the pass/fail boundary is then unknown.
     pub status: Status,
     /// The best passing attempt, if any.
     pub best: Option<SearchAttempt>,
     /// The attempt just beyond `best`, or `None` if the search found no boundary. If nothing
-    /// passed, this is the closest miss.
+    /// passed, this is the closest miss, or the starting value if every value was rejected.
     pub obstacle: Option<SearchAttempt>,
-    /// A failing attempt on the worse side of `best`. If nothing passed, this is a rejected value
-    /// that might have.
+    /// The nearest failing attempt that is worse than `best` on the objective. If nothing passed,
+    /// this is the nearest rejected value that is worse than `obstacle`, since that value might
+    /// have passed.
     pub worse_side_obstacle: Option<SearchAttempt>,
     /// The lowest value simulated, or the lowest tried if all were rejected.
     pub lowest: SearchNumber,

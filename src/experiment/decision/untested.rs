@@ -10,8 +10,8 @@ use edgelag_model::workload::OpKind;
 use super::metrics::{CaseMetrics, MetricValue, UntestedReason};
 use crate::scope::Scope;
 
-/// Returns the reason the run didn't exercise `threshold` in `value`'s namespace, or `None` if it
-/// did.
+/// Returns the reason the run didn't exercise `threshold` in `value`'s namespace, or `None` if the
+/// threshold was exercised or the value is guaranteed.
 pub(super) fn untested_reason(
     threshold: &Threshold,
     value: &MetricValue,

@@ -139,8 +139,8 @@ fn format_locations(case: &Case, locations: &[LocationIx]) -> String {
     }
 }
 
-/// Returns the locations that `fault` affects. For a fault that spans multiple stores, only
-/// `namespace`'s replicas are included.
+/// Returns the locations that `fault` affects. For faults on replicas, stores, or change streams,
+/// only `namespace`'s replica locations are included.
 pub fn fault_locations(case: &Case, fault: &Fault, namespace: &Namespace) -> Vec<LocationIx> {
     match &fault.effect {
         FaultEffect::Replicas { at, .. } => {

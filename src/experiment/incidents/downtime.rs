@@ -1,9 +1,9 @@
 //! Measures downtime: how long an incident causes more than 5% of requests to fail or stall.
 //!
-//! Sparse traffic can miss an outage in any one trial. Incidents occur at the same time in every
-//! trial, so pooling enough trials resolves a 30-second outage even at one write per minute.
-//! Change-point detection splits the pooled series into runs with a constant error rate. Each run
-//! above the limit is timed from its first error to its last.
+//! Sparse traffic can miss an outage in any one trial. Scheduled incidents occur at the same time
+//! in every trial, so pooling enough trials resolves a 30-second outage even at one write per
+//! minute. Change-point detection splits the pooled series into *runs*: time spans with a constant
+//! error rate. In each run above the limit, the first and last errors give the downtime estimate.
 
 use std::ops::Range;
 
@@ -17,17 +17,19 @@ use super::MAX_BATCHES;
 use super::phases::Phases;
 use crate::trials::CaseTrials;
 
-/// Service is down while the fraction of disrupted requests exceeds its baseline by this much.
+/// Service is down while the fraction of failed or stalled requests exceeds its baseline by more
+/// than this margin, or is within this margin of 100%.
 const MAX_DISRUPTED_FRACTION: f64 = 0.05;
 
-/// The log-likelihood ratio needed to confidently classify a run as up or down.
+/// The log-likelihood ratio needed to confidently classify a time span as up or down.
 const MIN_EVIDENCE: f64 = 4.0;
 
 /// The 95% upper bound on an outage that no request hit, in mean interarrival times (the rule of
 /// three).
 const UNSEEN_GAPS: f64 = 3.0;
 
-/// The downtime that one episode caused for a namespace's reads or writes.
+/// The downtime that an episode (one incident, or several that overlap) caused for a namespace's
+/// reads or writes.
 #[derive(Clone, Debug)]
 pub struct Outage {
     pub namespace: NamespaceIx,
@@ -193,7 +195,8 @@ fn series_by_location<'a>(
 /// Estimates the downtime at the worst location.
 ///
 /// Ranks locations by lower confidence bound, because the highest point estimate is usually noise
-/// from a low-traffic location. The upper bound is widened to cover the other locations.
+/// from a low-traffic location. The upper bound is raised to cover every location's point estimate,
+/// and the full interval at locations that an incident targets.
 fn worst_downtime(
     combined: Downtime,
     locations: &[(LocationIx, Downtime)],
@@ -231,7 +234,7 @@ fn worst_downtime(
     worst
 }
 
-/// Measures downtime during one episode and the calm period that follows it.
+/// Measures downtime during one episode, including the calm period after its incidents end.
 struct OutageTimer<'a> {
     grid: &'a TimeGrid,
     episode: &'a Episode,
@@ -240,8 +243,8 @@ struct OutageTimer<'a> {
     /// The typical sampling weight: real requests per simulated request.
     weight: f64,
     analyses: InterimAnalyses,
-    /// The election timeout in seconds, if the episode can trigger an election. Elections take a
-    /// random one to two timeouts.
+    /// The election timeout in seconds, if the episode can trigger an election. An election's
+    /// duration is randomized between one and two timeouts.
     election_timeout: Option<f64>,
 }
 
@@ -320,8 +323,8 @@ impl OutageTimer<'_> {
             }
         }
 
-        // If the errors stop when the incident does, cap the between-trial margin at the incident's
-        // duration.
+        // If the errors stop when the incident does, don't let the margin push the upper bound past
+        // the incident's duration plus `STALL_TIME`.
         let until = outage
             .disruption
             .map_or(Time::MIN, |disruption| disruption.until);
@@ -402,7 +405,7 @@ impl OutageTimer<'_> {
             .collect()
     }
 
-    /// Returns an upper bound on undetected downtime in a run that looks healthy.
+    /// Returns an upper bound on undetected downtime in a time span that looks healthy.
     fn max_undetected_seconds(&self, run: &Run, is_certain: bool) -> f64 {
         // An error-free calm period gives no reason to suspect an outage.
         let is_calm = run.times.start >= self.episode.active.end
@@ -420,10 +423,11 @@ impl OutageTimer<'_> {
         fraction * run.seconds()
     }
 
-    /// Returns the bins that the pooled outage `run` covers in a single trial.
+    /// Returns the time bins that an outage covers in a single trial.
     ///
-    /// The pooled run ends once fewer than 5% of trials are down, which truncates the slowest
-    /// elections. The range is extended to include them.
+    /// `run` comes from the pooled trials, so it ends once fewer than about 5% of them are down.
+    /// That truncates the slowest elections, so the range is extended by up to one election
+    /// timeout.
     fn outage_bins(&self, series: &RequestSeries, run: &Run) -> Range<usize> {
         let mut bins = self.grid.bins_in(run.times.clone());
         let Some(timeout) = self.election_timeout else {
@@ -467,8 +471,9 @@ impl OutageTimer<'_> {
         let gap = run.seconds() / (run.counts.events + 1.0);
         let envelope = (pooled.seconds() + 2.0 * gap).min(run.seconds().max(pooled.seconds()));
 
-        // The envelope is the longest outage in any trial. For an election, it converges to the
-        // worst case. A backlog has no worst case, so use the mean instead.
+        // `envelope` spans the errors from all trials, so it tracks the longest outage. For an
+        // election, that converges to the worst case. A backlog has no worst case, so use the mean
+        // if each trial has enough errors.
         let errors_per_trial = run.counts.events / by_trial.len() as f64;
         let mut seconds = envelope;
         if let Some(timeout) = self.election_timeout.filter(|&timeout| envelope >= timeout) {

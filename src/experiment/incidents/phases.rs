@@ -15,7 +15,8 @@ pub(crate) struct Phases {
     pub(crate) grid: TimeGrid,
     /// The recovery analysis for each episode in `grid`.
     pub(crate) aftermaths: Vec<Aftermath>,
-    /// The segment indices for each phase. Zero-length phases are omitted.
+    /// Each phase's time segments, as indices into `grid.segments()`. Zero-length phases are
+    /// omitted.
     segments: BTreeMap<Phase, Vec<usize>>,
 }
 
@@ -149,8 +150,8 @@ fn segment_stages(grid: &TimeGrid, aftermaths: &[Aftermath]) -> Vec<Stage> {
                 }
                 SegmentPosition::BeforeFirst | SegmentPosition::Active => Stage::During,
             };
-            // A recurring incident reuses its segments, so the slowest recovery determines the
-            // stage.
+            // All occurrences of a recurring incident share the same time segments, so the slowest
+            // recovery determines each segment's stage.
             stages[segment] = Some(stages[segment].map_or(stage, |other| other.min(stage)));
         }
     }
@@ -186,8 +187,8 @@ fn calm_stage(
         return Stage::Recovery;
     }
 
-    // A permanent fault with no transient is a single steady phase, so a longer trial can't dilute
-    // it.
+    // If a permanent fault's effect is steady from the start, all remaining time counts as
+    // `During`. A longer trial can't dilute a constant effect.
     let is_uniform = episode.has_permanent_fault && settling_time == Duration::ZERO;
     if !is_settled || is_uniform || elapsed == Duration::ZERO {
         Stage::During
@@ -237,7 +238,7 @@ impl<'a> PhaseTrials<'a> {
             .sum()
     }
 
-    /// Returns true if no fault affects the phase.
+    /// Returns true if the phase is known to be unaffected by faults.
     pub(crate) fn is_fault_free(&self) -> bool {
         let case = self.full_trials.case;
         let is_calm = self

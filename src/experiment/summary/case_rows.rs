@@ -20,7 +20,7 @@ use crate::trials::{CaseTrials, EffectiveSample, MaxStaleness, per_trial};
 /// Controls how finely a summary is broken down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum RowDetail {
-    /// Aggregates across locations only, still split by phase.
+    /// Only the rows aggregated across locations, for the whole run and for each phase.
     Overall,
     /// Aggregates plus per-location and per-station rows.
     Full,

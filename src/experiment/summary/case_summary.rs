@@ -34,8 +34,8 @@ pub struct CaseSummary {
     pub(crate) unmodeled_queue: Option<UnmodeledQueue>,
     /// Downtime per namespace and incident.
     pub outages: Vec<Outage>,
-    /// How long errors or a backlog persist after a cold start. `None` if they never appear or
-    /// never clear.
+    /// How long errors or a backlog persist after a cold start. `None` if they never appear, they
+    /// never clear, or the case has other episodes.
     pub cold_start_time: Option<Duration>,
     pub(crate) overload: Option<Overload>,
     /// The name of a busy station whose capacity is a preset's guess. If set, the case is
@@ -268,8 +268,8 @@ fn observed_faults(trials: &CaseTrials) -> FxHashSet<String> {
         .collect()
 }
 
-/// Finds stations that served too few requests to reliably hit a rare stall. Request counts are
-/// pooled by owner, because most of an owner's stations may be nearly idle.
+/// Finds stations that served too few requests to reliably hit a rare stall. Pools request counts
+/// across stations with the same `StationOwner`, because most of those stations may be nearly idle.
 fn unseen_stalls(trials: &CaseTrials) -> Vec<StationIx> {
     /// At this expected count, only about 1 run in 3,000 (e^-8) sees no stall.
     const MIN_EXPECTED_STALLS: f64 = 8.0;

@@ -301,7 +301,7 @@ fn billed_quantity(
                 all.op(OpKind::Read).checked.reads + all.op(OpKind::Update).checked.reads;
             u128::from(client_reads) + counters.polls
         }
-        // A change stream from another namespace bills every commit as a write, including deletes.
+        // A namespace fed by a change stream is billed one write per commit, including deletes.
         CostItem::Writes if namespace.change_stream.is_some() => {
             u128::from(counters.commits) + extra_units.writes
         }

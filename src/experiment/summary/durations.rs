@@ -92,8 +92,8 @@ pub(super) fn add_percentiles(
     add_weighted_percentiles(table, op, metric, trials, table.metric_weight(op, metric));
 }
 
-/// Adds percentile rows using an explicit typical sampling `weight`, for values that aren't sampled
-/// per operation.
+/// Adds percentile rows for values that aren't sampled per operation. `weight` is a typical value's
+/// sampling weight.
 pub(super) fn add_weighted_percentiles(
     table: &mut ScopeTable,
     op: OpLabel,

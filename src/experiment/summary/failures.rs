@@ -138,7 +138,7 @@ pub(super) fn add_failures(
     }
 }
 
-/// Adds the fraction of committed writes lost to faults.
+/// Adds the fraction of committed writes that were later lost.
 pub(super) fn add_lost_writes(table: &mut ScopeTable, counters: &[&NamespaceCounters]) {
     let lost = per_trial(counters, |trial| (trial.lost_writes, trial.commits));
     table.add_fraction(

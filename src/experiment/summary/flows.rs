@@ -28,7 +28,8 @@ struct FlowTrials<'a> {
     period: &'a PhaseTrials<'a>,
     flow: &'a Flow,
     counters: Vec<&'a FlowCounters>,
-    /// Per-trial change counts for the keys that the flow compares. See [`changes_per_trial`].
+    /// How many times the keys that the flow compares changed in each trial. See
+    /// [`changes_per_trial`].
     changes: Option<Vec<u64>>,
     /// The ways this flow can fail. Impossible causes get no row, because their 0% rate would be
     /// uninformative.

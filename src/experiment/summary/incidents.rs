@@ -149,8 +149,9 @@ impl<'a> NamespaceIncidents<'a> {
                 ));
             }
 
-            // An outage that never ends means no recovery. Recovery detection can mistake it for
-            // the baseline if no steady state precedes the episode.
+            // An outage that never ends means no recovery. Override the detected recovery time,
+            // because the detector can mistake the outage for the baseline if no steady state
+            // precedes the episode.
             if outage.worst.seconds.is_lower_bound() {
                 recovery_time.value = f64::INFINITY;
                 recovery_time.interval = Some((
@@ -210,8 +211,8 @@ impl<'a> NamespaceIncidents<'a> {
         )
     }
 
-    /// Estimates the number of writes lost in the episode at `position`. Most of them committed
-    /// after the previous episode ended.
+    /// Estimates the number of writes lost in the episode at `position`. Lost writes are binned by
+    /// commit time, so the count usually starts where the previous episode ended.
     fn lost_writes(&self, position: usize) -> Option<TrialEstimate> {
         const QUIET_PERIOD: Duration = Duration::from_secs(1);
 

@@ -1,7 +1,7 @@
 //! Detects sustained overload, where steady-state demand meets or exceeds capacity.
 //!
-//! Sustained overload fails a case outright. A transient overload only fails a case if it violates
-//! a threshold.
+//! Sustained overload fails a case outright, unless the result depends on a preset's guess at
+//! capacity. Transient overload fails a case only by violating a threshold.
 
 use edgelag_base::{LocationIx, StationIx};
 use edgelag_model::case::{MetricKey, MetricName, Phase, QueueImpact, Resource, Stage};

@@ -8,8 +8,9 @@ use edgelag_sim::counters::LocationCounters;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
 
-/// Adds the primary read fraction, the waiting read fraction, and the mean wait. The fractions are
-/// reported even when they must be 0, which gives a fix a baseline to compare against.
+/// Adds the fraction of reads served by the primary, the fraction that waited, and the mean wait. A
+/// fraction that applies to the namespace is reported even when it must be 0, as a baseline for
+/// variants that route reads differently.
 pub(super) fn add_routing(
     table: &mut ScopeTable,
     index: NamespaceIx,

@@ -10,9 +10,11 @@ use edgelag_stats::{IntervalEstimate, TrialEstimate};
 use crate::summary::row::SummaryRow;
 use crate::trials::CaseTrials;
 
-/// Widens each confidence interval to include both the optimistic-only and pessimistic-only
-/// estimates. Otherwise, adding trials would shrink the interval around a point in between and hide
-/// the model error.
+/// Widens confidence intervals to cover queue model error.
+///
+/// Sampled trials alternate between optimistic and pessimistic queue models, so an interval must
+/// include each model's estimate. Otherwise, adding trials would shrink the interval around a point
+/// between the two and hide the error.
 pub(super) fn cover_model_error(
     rows: &mut [SummaryRow],
     trials: &CaseTrials,
@@ -43,8 +45,8 @@ pub(super) fn cover_model_error(
             continue;
         };
 
-        // A pooled percentile has no interval if one half supplies its entire tail. Fall back to
-        // the hull of the two halves' intervals.
+        // A pooled percentile has no interval if its entire tail comes from one queue model. Fall
+        // back to the smallest interval that contains both models' intervals.
         let hull = best_case
             .interval
             .zip(worst_case.interval)
@@ -65,7 +67,8 @@ pub(super) fn remove_unmodeled(rows: &mut Vec<SummaryRow>, case: &Case, queue: &
         row.metric_key() == MetricKey::UTILIZATION || !queue.affects(row.metric_key())
     });
 
-    // A quota or link could throttle the load upstream, so even that bound is unsafe.
+    // A quota or link could throttle the load upstream, so even a lower bound on utilization is
+    // unsafe.
     if case.resources().len() > case.limited_stations().count() {
         rows.retain(|row| !queue.affects(row.metric_key()));
     }

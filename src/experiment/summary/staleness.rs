@@ -7,8 +7,8 @@ use edgelag_sim::counters::{LocationCounters, NamespaceCounters};
 use super::scope_table::ScopeTable;
 use crate::trials::per_trial;
 
-/// Adds the oracle's results for `op`: the fractions of reads that were stale or ahead of the
-/// commit history, and the mean version lag.
+/// Adds the oracle's results for `op`: the fractions of reads that returned a stale or
+/// not-yet-committed version, and the mean version lag.
 pub(super) fn add_staleness(table: &mut ScopeTable, op: OpKind, counters: &[&LocationCounters]) {
     let read_checks = per_trial(counters, |trial| trial.op(op).checked);
 

@@ -76,8 +76,8 @@ fn observation_count(counters: &LocationCounters) -> u64 {
 }
 
 /// Adds mean and percentile rows for a distribution with a right-censored tail. The mean is always
-/// a lower bound. A percentile becomes one if extending the censored windows to twice the observed
-/// maximum pushes it above its confidence interval.
+/// a lower bound. A percentile is also a lower bound if it would exceed its confidence interval
+/// with the censored windows extended to twice the observed maximum.
 fn add_censored_windows(
     table: &mut ScopeTable,
     metric: MetricName,

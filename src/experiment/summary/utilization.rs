@@ -50,7 +50,8 @@ pub(super) struct Load {
     pub(super) queued: f64,
     /// Time spent on background catch-up, per server.
     background: f64,
-    /// `length` multiplied by the time-sampling weight. Used to scale the variance.
+    /// `length` multiplied by the time-sampling weight (10 if a tenth of the time is simulated).
+    /// Scales the variance.
     weighted_length: f64,
 }
 
@@ -63,8 +64,8 @@ impl Load {
         }
     }
 
-    /// Returns true if busy time underestimates the load. Busy time saturates at 100%, and it
-    /// excludes writes queued behind a catch-up.
+    /// Returns true if busy time may underestimate the load. Busy time saturates at 100%, and it
+    /// excludes writes that are waiting for background catch-up.
     fn has_deferred_work(self) -> bool {
         self.demand > self.length || self.background > 0.0
     }
@@ -146,7 +147,8 @@ impl<'a> LoadSeries<'a> {
         (load.work() - STANDARD_ERRORS * variance.sqrt()) / load.length
     }
 
-    /// Estimates utilization over the whole series, which must cover one phase in `stage`.
+    /// Estimates peak utilization. The series must cover a single phase in `stage`. Pass `None` to
+    /// skip the check for incident backlogs.
     pub(super) fn utilization(&self, stage: Option<Stage>) -> Option<TrialEstimate> {
         let busiest = self.estimate(&self.busiest_window(self.all()))?;
         let backlogs = self.backlogs(stage);
@@ -159,7 +161,8 @@ impl<'a> LoadSeries<'a> {
             return Some(saturated);
         }
 
-        // The backlog may be sampling noise, so extend the interval down to the best lower bound.
+        // The backlog may be sampling noise, so extend the interval down to the highest lower bound
+        // among the busiest and backlogged windows.
         let (low, _) = busiest.estimate.interval.unwrap_or_default();
         let best_lower_bound = backlogs
             .iter()
@@ -178,8 +181,8 @@ impl<'a> LoadSeries<'a> {
                 continue;
             };
 
-            // A leftover range can be shorter than a minute and therefore noisy, so cap it at its
-            // parent's level.
+            // The range left on either side of a peak can be shorter than a minute and therefore
+            // noisy, so cap its level at that peak's.
             let level = ceiling
                 .filter(|ceiling| ceiling.value < peak.estimate.value)
                 .or(Some(peak.estimate));
@@ -234,8 +237,8 @@ impl<'a> LoadSeries<'a> {
 
         let mut busiest = range.clone();
         for window in windows {
-            // Under light traffic, only idle windows have a nonnegative bound. Keep them from
-            // winning.
+            // Under light traffic, only idle windows have a nonnegative lower bound. Require
+            // above-average load so that an idle window isn't picked as the busiest.
             let load = self.load(&window);
             let is_above_mean = load.work() / load.length > total.work() / total.length;
             if is_above_mean && self.lower_bound(&window) > self.lower_bound(&busiest) {

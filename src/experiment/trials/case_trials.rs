@@ -37,8 +37,8 @@ impl<'a> CaseTrials<'a> {
         }
     }
 
-    /// Inserts a trial in sorted order. If an overload stopped any trial, that trial replaces all
-    /// results.
+    /// Inserts a trial in sorted order. If an overload stopped any trial early, every result is
+    /// overwritten with a copy of that trial's.
     pub fn insert(&mut self, number: u32, trial: TrialResult) {
         let position = self.numbers.partition_point(|&other| other < number);
         self.numbers.insert(position, number);
@@ -55,8 +55,8 @@ impl<'a> CaseTrials<'a> {
         }
     }
 
-    /// Returns a queue that sampling can't model, if any. Picks the first one with the widest
-    /// reach.
+    /// Returns a queue that sampling can't model, if any. Picks the queue that distorts the most
+    /// results, and the first one on a tie.
     pub fn unmodeled_queue(&self) -> Option<&UnmodeledQueue> {
         let queues = self
             .trials
@@ -65,7 +65,8 @@ impl<'a> CaseTrials<'a> {
         queues.min_by_key(|queue| Reverse(queue.reach))
     }
 
-    /// Estimates how many trials the default budget allows, based on the pilot's mean event count.
+    /// Estimates how many trials the default budget allows, based on the mean event count in the
+    /// initial (pilot) trials.
     pub(crate) fn affordable_trial_count(&self) -> f64 {
         let pilot = self.trials.iter().take(self.case.rounds.pilot() as usize);
         let count = pilot.len() as f64;

@@ -22,10 +22,11 @@ use super::case_trials::{CaseTrials, per_trial};
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct EffectiveSample {
     trials: f64,
-    /// Number of commits or, for a flow, changes that exercise it. Infinite if none are possible,
-    /// since no read can then be stale.
+    /// Number of commits or, for a flow, changes to the keys it compares. Infinite if writes don't
+    /// limit the sample size, as in a read-only namespace.
     commits: f64,
-    /// Expected write count, adjusted for unequal impact. See [`Case::effective_write_rate`].
+    /// Expected write count, discounted when a few writes cause most stale reads. See
+    /// [`Case::effective_write_rate`].
     effective_writes: Option<f64>,
     /// The oversampling factor for writes. See [`Case::write_enrichment`].
     enrichment: f64,
@@ -35,7 +36,7 @@ pub(crate) struct EffectiveSample {
     fetches: f64,
     /// Measured time divided by the random fault duration, or `None` if no faults are random.
     fault_windows: Option<f64>,
-    /// Measured time divided by one failover's random data-loss window.
+    /// Measured time divided by the window of writes that one failover could lose by chance.
     burst_windows: f64,
     /// Measured time divided by the duration of a high-lag episode. Finite only for flows.
     lag_windows: f64,
@@ -47,8 +48,8 @@ pub(crate) struct EffectiveSample {
     weights: TypicalWeights,
     /// The operation type that rates and percentiles describe.
     op: OpLabel,
-    /// Typical weight of a tracked write. Observers select writes by weight, so this differs from
-    /// `weights`.
+    /// Typical sampling weight of a write tracked for visibility. Writes are picked for tracking by
+    /// weight, so this differs from `weights`.
     tracked_write_weight: f64,
     probe_weight: f64,
     /// Replaces the weight of `op` when a metric describes tracked writes, probes, or oversampled
@@ -136,8 +137,8 @@ impl EffectiveSample {
         }
     }
 
-    /// Computes the effective sample for `flow`. `changes` counts the changes that exercised it,
-    /// and is `None` if no change can make it fail.
+    /// Computes the effective sample for `flow`. `changes` is the number of changes to the keys it
+    /// compares, or `None` if no change can make it fail.
     pub(crate) fn for_flow(
         trials: &CaseTrials,
         flow: &Flow,
@@ -165,8 +166,8 @@ impl EffectiveSample {
     pub(crate) fn oversampled(mut self, flow: &Flow, weight: f64) -> EffectiveSample {
         self.weight_override = Some(weight);
 
-        // A flow that reads only its own writes supplies its own changes, so they don't limit the
-        // sample size.
+        // If the flow only has to see its own writes, every execution tests a new write, so the
+        // commit count doesn't limit the sample size.
         let mut steps = flow.steps.iter().enumerate();
         if steps
             .all(|(position, step)| step.requirement.is_none() || flow.requires_own_write(position))
@@ -447,8 +448,8 @@ impl EffectiveSample {
     }
 
     /// Returns the effective sample size for `operations` that are correlated within each `unit`.
-    /// Trials are independent, so the size is at least the trial count, unless no change exercised
-    /// the flow.
+    /// Trials are independent, so the size is at least the trial count, except for a flow whose
+    /// keys never changed.
     fn sample_size(&self, unit: IndependenceUnit, operations: f64) -> f64 {
         let fault_windows = self.fault_windows.unwrap_or(f64::INFINITY);
         let simulated_ops = operations / self.weight();
@@ -472,7 +473,8 @@ impl EffectiveSample {
             IndependenceUnit::Bursts => operations.min(self.burst_windows).min(fault_windows),
             // Without any changes, additional trials provide no evidence.
             IndependenceUnit::Changes if self.commits == 0.0 => return 1.0,
-            // Operation errors also fail a flow, so both limits apply.
+            // A flow can fail from a missed write or an operation error, so use the smaller of the
+            // two sample sizes.
             IndependenceUnit::Changes => {
                 let writes = self
                     .sample_size(IndependenceUnit::Writes, operations)
@@ -520,12 +522,13 @@ fn idle_fraction(trial_counters: &[&StationCounters]) -> Option<f64> {
     Some(served_immediately as f64 / requests as f64)
 }
 
-/// Returns the measured time divided by one failover's random data-loss window.
+/// Returns the measured time divided by the window of writes that one failover could lose by
+/// chance.
 ///
-/// By the rule of three, T trials without a lost write imply fewer than 3 / T lost bursts per trial
-/// at 95% confidence. A scheduled fault hits the same period in every trial, so only replication
-/// lag and lossy-link delays are random. A randomly timed fault may wipe all data, making the whole
-/// trial one window.
+/// By the rule of three, T trials without a lost write imply fewer than 3 / T data-loss events per
+/// trial at 95% confidence. A scheduled fault hits the same period in every trial, so only
+/// replication lag and lossy-link delays are random. If the policy lets a randomly timed fault wipe
+/// the backups, the whole trial is one window.
 fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
     let namespace = &case.namespaces[index];
     let measured = case.duration.since(case.warmup);
@@ -578,8 +581,8 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
     }
 }
 
-/// Returns the measured time divided by the longest mean random-fault duration, or `None` if no
-/// faults are random.
+/// Returns the measured time divided by the longest random-fault duration, or `None` if no faults
+/// are random. Each fault's duration is its length-biased mean.
 ///
 /// Faults with rate r and mean duration d cover a fraction r·d of the time. Seeing none in time T
 /// gives r < 3 / T at 95% confidence (the rule of three). The fraction is then below 3d / T, which

@@ -6,8 +6,9 @@ use edgelag_sim::counters::{FlowCounters, TrialResult};
 
 use super::case_trials::{CaseTrials, per_trial};
 
-/// Counts each trial's measured changes to the keys that `flow` compares, using the least-changed
-/// key pair. Returns `None` if the flow compares no keys that can change.
+/// Counts each trial's measured changes to the keys that `flow` compares. If the flow compares
+/// several key pairs, uses the pair with the fewest changes. Returns `None` if no compared key can
+/// change.
 pub(crate) fn changes_per_trial(trials: &CaseTrials, flow: &Flow) -> Option<Vec<u64>> {
     let case = trials.case;
 

@@ -17,7 +17,8 @@ pub(crate) struct MaxStaleness {
     pub(crate) nanos: u64,
     /// The scenario's staleness bound, or [`Duration::MAX`] if unbounded.
     pub(crate) bound: Duration,
-    /// Whether stale values outlived the trials enough to bias the tracked-write sample.
+    /// Whether right-censoring is significant, meaning that longer trials might reveal much higher
+    /// staleness.
     is_censored: bool,
     /// A typical tracked write's sampling weight, or 1 if sampling is off.
     pub(crate) weight: f64,
@@ -57,8 +58,8 @@ impl MaxStaleness {
         namespace: &Namespace,
         trial_counters: &[&LocationCounters],
     ) -> MaxStaleness {
-        // One location's smaller sample can look censored by chance, so the whole namespace must
-        // agree.
+        // One location's smaller sample can look censored by chance, so treat it as censored only
+        // if the whole namespace is too.
         let evidence = Evidence::new(namespace, trial_counters);
         let is_censored = self.is_censored && evidence.is_censored(case);
         MaxStaleness {
@@ -128,8 +129,8 @@ impl Evidence {
     /// The last few writes almost always leave stale values behind. That censoring is harmless
     /// unless those values would outlast the earlier ones.
     fn is_censored(&self, case: &Case) -> bool {
-        // A fault may be keeping this value alive. Faults end with the trial, so the projection is
-        // unreliable.
+        // If a value still stale at the end has outlasted all others, a fault may be keeping it
+        // alive. Faults end with the trial, so its projected lifetime is unreliable.
         let outlasts_all_others = self.at_trial_end > self.ended;
         let would_last_longer = is_clearly_longer(self.projected, self.max_observed());
 
@@ -154,7 +155,7 @@ fn is_clearly_longer(nanos: u64, other: u64) -> bool {
     nanos as f64 > 1.2 * other as f64
 }
 
-/// Returns the maximum staleness seen by any read, update get, or probe, in nanoseconds.
+/// Returns the maximum staleness seen by any read, read-modify-write, or probe, in nanoseconds.
 fn max_read_staleness(namespace: &Namespace, counters: &LocationCounters) -> u64 {
     let mut oldest = 0;
     for op in [OpKind::Read, OpKind::Update] {

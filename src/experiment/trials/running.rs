@@ -27,7 +27,8 @@ pub enum RunError {
 /// from any thread. See [`run`](crate::run()) for `on_progress`.
 ///
 /// # Errors
-/// Fails if the worker threads can't start or a trial exceeds a resource limit.
+/// Fails if the worker threads can't start or a trial exceeds a resource limit. Server overload is
+/// reported in the result's `stopped_by` instead, unless the plan is a single case with incidents.
 pub fn for_each_trial(
     plan: &TrialPlan,
     jobs: &[TrialId],
@@ -52,8 +53,9 @@ pub fn for_each_trial(
                 Ok(result) => on_finished(job, result),
                 Err(TrialError::Canceled) => {}
                 Err(TrialError::Overrun(overrun)) => match overrun.overloaded_resource() {
-                    // An incident's backlog might still drain, so its overrun is an error, unless
-                    // that would abort other cases.
+                    // Report server overload as a result. The exception is a case with incidents,
+                    // whose backlog might still drain: that's an error, unless failing would abort
+                    // other cases.
                     stopped_by @ Some(_) if plan.cases.len() > 1 || case.incidents().is_empty() => {
                         let empty = empty_trial(case);
                         on_finished(

@@ -133,10 +133,10 @@ pub enum WhyError {
         /// The memory limit, in bytes.
         limit: u64,
     },
-    /// A queue exceeded its limit during the trial.
+    /// The trial exceeded a resource limit, such as the maximum number of queued requests.
     #[error("{message}")]
     Overrun {
-        /// A message with the queue, the time, and a suggested fix.
+        /// A description of the exceeded limit.
         message: String,
     },
 }

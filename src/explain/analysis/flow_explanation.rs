@@ -25,7 +25,7 @@ pub struct FlowExplanation {
     pub(crate) faults: Vec<ActiveFault>,
 }
 
-/// One step in a failed flow, along with the decisive write to its key.
+/// One step in a failed flow, along with the write that the two compared steps disagreed on.
 #[derive(Debug)]
 pub struct StepFacts {
     /// The zero-based step index.
@@ -34,7 +34,7 @@ pub struct StepFacts {
     pub operation: Record,
     /// Display numbers for the key's versions.
     pub(crate) numbers: VersionNumbers,
-    /// The write that only one of the two steps saw, or `None` if it never committed. For a
+    /// The write that only one of the two steps saw, or `None` if no such write committed. For a
     /// multi-key change, this is the write to this step's key.
     pub write: Option<DecisiveWrite>,
     /// The reason this step missed `write`. Set only for a stale read that started after the
@@ -48,7 +48,8 @@ pub struct DecisiveWrite {
     pub(crate) record: Record,
     /// The write's commit time.
     pub committed_at: Time,
-    /// Whether this is a later write that committed ahead of the change's own write.
+    /// Whether this is a newer write that committed before the multi-key change's write to the same
+    /// key.
     pub(crate) has_overtaken: bool,
 }
 
@@ -109,7 +110,8 @@ impl FlowExplanation {
 
         let seen = [flow.last_attempt(requirement.step).version()];
         let (earlier_candidates, last_candidates) = match &flow.change {
-            // Both steps saw the same change, so no write is decisive.
+            // The required value was deleted or expired. Both steps saw the same change, so neither
+            // missed a write.
             _ if flow.was_removed => (Candidates::Versions(&[]), Candidates::Versions(&[])),
             // A later write can also overwrite the required version, if it commits first.
             Some(change) if flow.cause == FlowFailure::TooNew => (
@@ -151,7 +153,7 @@ impl FlowExplanation {
         self.earlier.iter().chain([&self.last])
     }
 
-    /// Returns true if `step` is the compared step that saw the older version.
+    /// Returns true if, of the two compared steps, `step` saw the older version.
     pub(crate) fn is_behind(&self, step: usize) -> bool {
         match (&self.earlier, self.flow().cause) {
             (None, _) => false,
@@ -160,7 +162,7 @@ impl FlowExplanation {
         }
     }
 
-    /// Looks up a step by flow index among [`FlowExplanation::steps`].
+    /// Finds the entry in [`FlowExplanation::steps`] whose step index is `step`.
     pub(crate) fn step_facts(&self, step: usize) -> Option<&StepFacts> {
         self.steps().find(|facts| facts.step == step)
     }

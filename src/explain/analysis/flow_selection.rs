@@ -52,7 +52,7 @@ pub fn pick_typical_flow(
 }
 
 /// Selects which of `client`'s failed flows to explain. Returns the one closest to `selector.at` if
-/// set. Otherwise, returns the median failure for each cause, most frequent cause first.
+/// set. Otherwise, returns each cause's weighted median by `lateness`, most frequent cause first.
 pub(super) fn pick_flows(
     failures: &[FailedFlow],
     client: FlowIx,

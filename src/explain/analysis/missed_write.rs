@@ -72,8 +72,8 @@ impl RequiredReplies {
     }
 }
 
-/// Deduplicates `items` by replica and keeps the first `quorum`. Does nothing if `quorum` is
-/// `None`. Simultaneous items must be in send order.
+/// Deduplicates `items` by replica and keeps the first `quorum` items. Does nothing if `quorum` is
+/// `None`. Items that arrived at the same time must be in send order.
 pub(super) fn truncate_to_quorum<T>(
     items: &mut Vec<T>,
     replica: impl Fn(&T) -> ReplicaIx,

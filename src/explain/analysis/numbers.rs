@@ -61,7 +61,8 @@ impl VersionNumbers {
         }
     }
 
-    /// Returns true if `returned` is `written`, its expired form, or a newer version.
+    /// Returns true if `returned` is at least as new as `written`, even if that value has since
+    /// expired.
     pub(super) fn sees(&self, returned: Version, written: Version) -> bool {
         (self.get(returned), returned) >= (self.get(written), written)
     }

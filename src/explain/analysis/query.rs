@@ -14,8 +14,8 @@ use super::selection::ReadSelector;
 /// Specifies which stale reads or failed flows to explain.
 ///
 /// The default query picks a typical failed flow from the first case that has one in trial 0, and
-/// falls back to a lost update or a stale read. Fixes target the first flow's client or the first
-/// read's namespace.
+/// falls back to a lost update or a stale read. Suggested fixes target the first example: its
+/// client for a failed flow, or its namespace for a stale read.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct WhyQuery {
     /// A sweep point label or variant name.
@@ -78,7 +78,7 @@ impl WhyQuery {
         self.client.is_some() || !selects_reads
     }
 
-    /// Looks up the flow for `client`, if set.
+    /// Looks up the flow run by the client that the query names, if any.
     pub(super) fn named_flow(&self, case: &Case) -> Result<Option<FlowIx>, WhyError> {
         let Some(name) = &self.client else {
             return Ok(None);
@@ -142,8 +142,8 @@ fn find_location(name: &str, case: &Case) -> Result<LocationIx, WhyError> {
     find_name(NameKind::Location, name, &codes).map(LocationIx::from_position)
 }
 
-/// Sets the selector's key, and also its namespace if only one contains that key. Keys from trace
-/// files match by name, and all others by index.
+/// Sets the selector's key. If only one namespace contains that key, selects that namespace too.
+/// Keys from trace files match by name, and all others by index.
 fn select_key(name: &str, case: &Case, selector: &mut ReadSelector) -> Result<(), WhyError> {
     let mut matches = Vec::new();
     let mut all_numbered = true;

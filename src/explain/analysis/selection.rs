@@ -33,7 +33,7 @@ pub struct ReadSelector {
 pub enum SelectionReason {
     /// The stalest read.
     Worst,
-    /// A typical read for the main cause. See [`pick_typical`].
+    /// A typical read for the main cause of staleness. See [`pick_typical`].
     Typical,
     /// A typical read for the given cause.
     ForCause(Cause),
@@ -167,8 +167,9 @@ pub fn pick(history: &History, selector: &ReadSelector) -> SelectedReads {
 
 /// Picks a representative stale read, or returns `None` if no read is stale.
 ///
-/// Candidates have the main cause and fall within its interquartile range of staleness. The lowest
-/// `penalty` wins, which lets each caller favor reads that suit its chart.
+/// Candidates come from the main cause (lost writes if there are any, otherwise the most frequent
+/// cause) and fall within its interquartile range of staleness. The lowest `penalty` wins, which
+/// lets each caller favor reads that suit its chart.
 pub fn pick_typical<P: Ord>(
     history: &History,
     penalty: impl Fn(&Record) -> P,
@@ -404,7 +405,7 @@ mod tests {
     }
 
     /// The reads that are stale by 5, 30, and 50 ms have weights 100, 1, and 1. The other 50 ms
-    /// read falls in a sampling margin, so its weight is 0.
+    /// read has weight 0, like a read that sampling simulates but doesn't measure.
     #[test]
     fn sampled_trial_picks_weighted_median_first() {
         let sample = History {

@@ -44,8 +44,8 @@ pub struct TypicalRead {
 const BUDGET_FRACTION: f64 = 0.03;
 /// The minimum replay budget, in operations (about 10 ms of work).
 const MIN_BUDGET: f64 = 6_000.0;
-/// The largest sampled trial to replay. Sampled trials must be replayed in full, which takes a few
-/// seconds at this size.
+/// The largest sampled trial to replay, in operations. A sampled trial may need a full replay,
+/// which takes a few seconds at this size.
 pub(super) const MAX_SAMPLED_OPERATIONS: f64 = 1.5e6;
 
 /// An approximate cap on trace size, so memory use doesn't grow with trial duration.
@@ -63,9 +63,10 @@ const HOT_KEYS: u32 = 4;
 impl StaleKey {
     /// Picks a key from the first trial's tracked writes.
     ///
-    /// Prefers the earliest write with enough expected stale reads, then the write with the most.
-    /// Sampled trials use the weighted median instead. Returns `None` if no read was stale or no
-    /// tracked write became visible everywhere.
+    /// Prefers the earliest write expected to cause at least `ENOUGH_STALE_READS` stale reads, then
+    /// the write expected to cause the most. Sampled trials use the weighted median instead. Skips
+    /// namespaces that merge conflicting writes. Returns `None` if no read was stale or no tracked
+    /// write became visible everywhere.
     pub fn new(trials: &CaseTrials) -> Option<StaleKey> {
         let case = trials.case;
         let trial = trials.trials.first()?;
@@ -112,8 +113,9 @@ impl StaleKey {
         })
     }
 
-    /// Explains a typical stale read for this key. Returns `None` if there is none, or if the
-    /// replay would exceed its memory or time budget. The time budget scales with `run_operations`.
+    /// Explains a typical stale read for this key, or possibly for a hot key if the trial is
+    /// sampled. Returns `None` if it finds no stale read, or if the replay would exceed its memory
+    /// or time budget. Without sampling, the time budget scales with `run_operations`.
     pub fn explain(&self, scenario: &Scenario, run_operations: f64) -> Option<TypicalRead> {
         let index = scenario
             .cases
@@ -192,8 +194,8 @@ impl StaleKey {
             return None;
         }
 
-        // Trace the key in isolation. Reproducing server and cache load would cost a full sampled
-        // trial.
+        // In a sampled trial, skip reads of other keys. Reproducing their server and cache load
+        // would take a full replay.
         let traced = if case.sample.is_some() {
             trace_key_alone(case, self.trial, self.namespace, self.key, until)
         } else {
@@ -238,8 +240,8 @@ fn weighted_median_write(writes: &[TrackedWrite]) -> Option<&TrackedWrite> {
     writes.get(weighted_median(reads)).copied()
 }
 
-/// Estimates how many reads missed `write` by summing the key's read rate times the time to
-/// visibility over all locations.
+/// Estimates how many reads missed `write`. Each location contributes its read rate for the key
+/// multiplied by the write's time to visibility there.
 fn expected_stale_reads(case: &Case, namespace: NamespaceIx, write: &SpreadWrite) -> f64 {
     let spec = &case.namespaces[namespace];
 
@@ -260,8 +262,8 @@ fn complete_by(write: &SpreadWrite) -> Time {
     visible_at + visible_at.since(write.committed)
 }
 
-/// Returns true if the missed write reached every replica and the reader's location. If not, either
-/// the trace ended too early or the write never arrives.
+/// Returns true if the missed write reached every replica and a later read at the same location saw
+/// it. If not, the trace may have ended too early, or the write may never arrive.
 fn is_complete(facts: &ReadHistory) -> bool {
     facts.later_read.is_some() && facts.is_fully_replicated()
 }

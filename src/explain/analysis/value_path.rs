@@ -195,8 +195,8 @@ impl ValuePath {
     }
 }
 
-/// Finds the latest entry with `response`'s value that a matching cache stored at or before
-/// `until`.
+/// Finds the latest entry that holds the value in `response` and was stored by `until`. Searches
+/// only the caches that satisfy `is_this_cache`.
 fn find_entry(
     timeline: &KeyTimeline,
     response: ReadResponse,

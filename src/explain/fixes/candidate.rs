@@ -24,7 +24,8 @@ impl Fix {
         Fix {
             name: name.into(),
             is_migration: false,
-            // Each flow step is a client group with the same client name, so settings can repeat.
+            // Drop duplicates. A flow's steps share one client name, so they can produce the same
+            // setting.
             settings: settings.into_iter().unique().collect(),
         }
     }
@@ -44,7 +45,8 @@ impl Fix {
 /// A fix parameterized by a duration, such as a TTL or a wait.
 #[derive(Clone)]
 pub struct TimedFix {
-    /// Whether to search for the shortest passing duration (a wait) or the longest (a TTL).
+    /// True to search for the shortest passing duration (for a wait), false for the longest (for a
+    /// TTL).
     pub minimize: bool,
     /// An initial guess that is likely to help. Always within `range`.
     pub guess: Duration,

@@ -123,7 +123,8 @@ impl FailingFlow<'_> {
     /// Builds multi-change candidates, since fixing one cause can expose another. For example,
     /// waiting between writes means that old versions must be kept longer.
     ///
-    /// Not every application can use versioned keys, so a second combination uses a wait instead.
+    /// Not every application can put the version in the key, so a second combination uses a wait
+    /// instead.
     fn combinations(&self) -> Vec<FixCandidate> {
         let wait = self
             .wait_between_writes()
@@ -139,7 +140,8 @@ impl FailingFlow<'_> {
         candidates
     }
 
-    /// Yields a write pair for each flow that writes both keys of a dependent read.
+    /// Yields a write pair for each dependent read and each flow that writes both the read's key
+    /// and the key it depends on.
     fn write_pairs(&self) -> impl Iterator<Item = WritePair<'_>> {
         dependent_reads(self.flow).flat_map(|read| {
             self.case()
@@ -212,7 +214,8 @@ impl FailingFlow<'_> {
         self.wait(&steps, "between the writes")
     }
 
-    /// Proposes a wait before the first failing read, which also delays every later step.
+    /// Proposes a wait before the first read that got an outdated version. The wait also delays
+    /// every later step.
     fn wait_before_read(&self) -> Option<FixChange> {
         let read = dependent_reads(self.flow).find(|read| self.fails_at(read.index, &TOO_EARLY))?;
         if !self.case().knows_required_version(self.flow, read.step) {
@@ -377,7 +380,7 @@ fn dependent_reads(flow: &Flow) -> impl Iterator<Item = DependentRead<'_>> {
     })
 }
 
-/// The indices of the two steps in `writer` that write a dependent read's keys.
+/// The two steps in `writer` that write a dependent read's key and the key it depends on.
 #[derive(Clone, Copy)]
 struct WritePair<'f> {
     writer: &'f Flow,

@@ -280,8 +280,8 @@ impl<'a> ChangeList<'a> {
             )
         });
 
-        // Don't tune the pin duration. The search would overfit to the flow's `after` delay instead
-        // of covering the replication lag.
+        // Don't tune how long reads stay on the primary. The search would overfit to the flow's
+        // `after` delay instead of covering the replication lag.
         self.push(
             Customer(AdjustableSetting::Reads),
             FixChange::Fixed(change.guess()),
@@ -458,8 +458,8 @@ impl ChangeList<'_> {
         );
     }
 
-    /// Estimates how long a second purge must wait for the old value to leave all upstream caches
-    /// and replicas.
+    /// Estimates how long a second purge must wait so that the cache doesn't refetch the old value
+    /// from an upstream cache or a lagging replica.
     fn second_purge_delay(&self) -> Duration {
         let upstream = self.tiers().into_iter().skip(1);
         let unpurged = upstream.filter(|tier| tier.rules.purge.is_none());
@@ -762,8 +762,8 @@ impl ChangeList<'_> {
         }
     }
 
-    /// Proposes fencing a partitioned primary sooner, since every write it accepts is lost on
-    /// failover.
+    /// Proposes fencing a partitioned primary sooner, since the writes it can't replicate are lost
+    /// on failover.
     fn add_fence(&mut self) {
         let mut faults = self.context.case.faults_affecting(self.symptom.namespace);
         if self.causes.contains(&Cause::Promotion)
@@ -793,7 +793,7 @@ impl ChangeList<'_> {
         );
     }
 
-    /// Proposes a staleness bound below both the current bound and the worst observed staleness.
+    /// Proposes a staleness bound no higher than the current bound or the worst observed staleness.
     fn add_bounds(&mut self, policy: &str, bounds: Option<StalenessBounds>) {
         let max_staleness = self.symptom.max_staleness;
         let bound = bounds

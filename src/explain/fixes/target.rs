@@ -54,8 +54,8 @@ impl FixTarget {
         format!("{metric}{{{}}}", labels.join(", "))
     }
 
-    /// Returns true if `threshold` limits the same kind of problem in an overlapping namespace and
-    /// flow.
+    /// Returns true if `threshold` covers the target's namespace and flow and limits the same kind
+    /// of problem. Staleness and lost updates count as one kind, and failed flows as another.
     pub fn matches_threshold(&self, threshold: &Threshold) -> bool {
         let selector = &threshold.selector;
         let name = selector.metric.name;

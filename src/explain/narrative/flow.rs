@@ -108,7 +108,7 @@ impl Narrative<'_> {
         }
     }
 
-    /// Adds one of the two conflicting steps, including the path its value took.
+    /// Adds the failing step or the step it depends on, including the path its value took.
     fn add_decisive_step(&mut self, flow: &FlowContext, step: &StepFacts) {
         let key = flow.has_two_keys().then(|| flow.key_label(step.step));
         let store = self.lane(LaneLevel::Store, with_key("Store", key.as_deref()));

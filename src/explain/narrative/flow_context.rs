@@ -37,7 +37,8 @@ impl<'a> FlowContext<'a> {
         keep.unwrap_or(Duration::ZERO)
     }
 
-    /// Returns the time a cache fetched the too-new version, if the fetch preceded the last step.
+    /// Returns when a cache fetched a newer version than the last step required, if that fetch
+    /// preceded the step.
     pub(super) fn earlier_fetch_time(&self) -> Option<Time> {
         let last = &self.facts.last;
         let age = self.facts.flow().required_retention?;
@@ -71,8 +72,8 @@ impl<'a> FlowContext<'a> {
         }
     }
 
-    /// Returns one step and its decisive write per key, in commit order. Writes that never
-    /// committed sort last.
+    /// Returns one step per key, paired with the write to that key that broke the flow. Sorts by
+    /// commit time, and puts steps with no committed write last.
     pub(super) fn decisive_writes(&self) -> Vec<(&'a StepFacts, Option<DecisiveWrite>)> {
         let mut keys = Vec::new();
         if let Some(earlier) = &self.facts.earlier
@@ -92,8 +93,8 @@ impl<'a> FlowContext<'a> {
         keys
     }
 
-    /// Returns the index of the step that writes this key in the writer's flow. The index breaks
-    /// ties between simultaneous commits.
+    /// Finds the first step that writes the same key as `step` in the flow that issued `write`. Its
+    /// index breaks ties between simultaneous commits.
     fn write_step_index(&self, step: &StepFacts, write: &Record) -> Option<usize> {
         let writer = self.case.client_groups[write.client.client_group].step?;
         self.case.flows[writer.flow].first_step_writing(self.spec().steps[step.step].key)

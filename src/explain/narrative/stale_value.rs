@@ -206,7 +206,7 @@ impl<'a> StaleValue<'a> {
         let path = &self.facts.value_path;
         let replicas = self.facts.replicas.iter().copied();
 
-        // A coordinator with a local copy doesn't query other replicas.
+        // If no replica responses were recorded, the coordinator read its local copy.
         if path.responses.is_empty()
             && let Some(reply) = path.reply
         {
@@ -216,8 +216,8 @@ impl<'a> StaleValue<'a> {
             return Vec::from_iter(coordinator.zip(Some(self.facts.response.read_at)));
         }
 
-        // Ignore fresh responses, which can arrive at the same timestamp yet too late to affect the
-        // result.
+        // Ignore responses that carry the new value. They can arrive at the same timestamp as the
+        // coordinator's reply, but too late to affect it.
         path.responses
             .iter()
             .filter(|response| !self.facts.reflects_missed_write(response.version))
@@ -231,8 +231,8 @@ impl<'a> StaleValue<'a> {
             .collect()
     }
 
-    /// Finds the latest replica regression behind the stale read, if any. Returns the replica and
-    /// the versions it held before and after.
+    /// Finds the latest time that a replica involved in the stale read went back to an older
+    /// version. Returns the replica and the versions it held before and after.
     fn regression(&self) -> Option<(NodeId, &'a [HeldVersion; 2])> {
         let facts = self.facts;
         let suspects = if facts.cause.is_loss() {

@@ -9,11 +9,11 @@ use edgelag_scenario::text::escape;
 
 const TITLE: &str = "Fixes";
 
-/// A comparison of one target's candidate fixes against the unmodified case.
+/// A comparison of candidate fixes against the unmodified case.
 #[derive(Clone, Debug)]
 pub struct FixComparison {
-    /// The fixes that ran. The best comes first, followed by the other passing fixes in order of
-    /// effect.
+    /// The fixes that ran. The best comes first, and the rest are sorted by verdict and then by the
+    /// target metric.
     pub tested: Vec<TestedFix>,
     /// Fixes that were skipped because they make the scenario invalid or exceed the budget.
     pub rejected: Vec<RejectedFix>,
@@ -37,8 +37,8 @@ pub struct TestedFix {
     pub settings: Vec<String>,
     /// The verdict across all thresholds, or `None` if there are no thresholds.
     pub status: Option<Status>,
-    /// True for the least disruptive fix that solves the problem. Failing a threshold or causing
-    /// errors disqualifies a fix.
+    /// True for the recommended fix, chosen for its effectiveness and low side effects. Failing a
+    /// threshold or raising error rates disqualifies a fix.
     pub is_best: bool,
 }
 
@@ -66,7 +66,7 @@ impl TestedFix {
 pub struct RejectedFix {
     /// A short description of the fix. See [`TestedFix::name`].
     pub name: String,
-    /// The error caused by applying the fix to the scenario.
+    /// Why the fix was skipped: a scenario error, or a hint to raise `--effort`.
     pub reason: String,
 }
 

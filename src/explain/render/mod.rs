@@ -28,7 +28,7 @@ pub struct WhyReport<'a> {
     pub trial_context: TrialContext<'a>,
     /// The examples to explain. All are the same `Example` variant.
     pub examples: &'a [Example],
-    /// Fix results for the first example's namespace or client, or `None` if no fixes were tested.
+    /// Fix results for the first example's namespace or flow, or `None` if no fixes were tested.
     pub fixes: Option<&'a FixComparison>,
 }
 

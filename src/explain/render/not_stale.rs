@@ -113,8 +113,8 @@ pub(crate) fn no_failed_flows_message(query: &WhyQuery, trial: &RecordedTrial) -
     }
 }
 
-/// Explains why `read` isn't stale. `newer_read` is a read that returned a newer version before
-/// `read` started, if any.
+/// Explains why `read` isn't stale. If another read returned a newer version before this one
+/// started, pass it as `newer_read`.
 fn describe_fresh_read(case: &Case, read: &Record, newer_read: Option<&Record>) -> String {
     let mut text = format!(
         "The read of key {} in {} that started at {} s is not stale: it returned version {}, and \

@@ -34,8 +34,8 @@ impl WhyReport<'_> {
             + "\n"
     }
 
-    /// Renders the fixes section, laid out for 100 columns. Returns an empty string if there are no
-    /// examples or fixes.
+    /// Renders the fixes section, laid out for 100 columns. If no fixes were tested, reports that
+    /// none applies, or returns an empty string when there are no examples either.
     pub fn fixes_to_text(&self) -> String {
         match self.fixes {
             Some(fixes) => format!("\n{}", fixes.to_text()),

@@ -7,10 +7,10 @@ use edgelag_report::{Bundle, NARRATIVE, Visuals};
 use crate::analysis::{Example, FailingTrial, StaleKey, leads_with_lost_updates};
 use crate::narrative::Narrative;
 
-/// The information needed to replay a typical stale read or failed flow.
+/// The information needed to replay a typical stale read, failed flow, or lost update.
 ///
-/// It's captured while the trials are still in memory. The replay is deferred and runs only for
-/// single-case reports.
+/// It's captured while the trials are still in memory. The replay is deferred, and is skipped for
+/// reports that compare several configurations.
 #[derive(Debug, Default)]
 pub struct TypicalNarrative {
     stale_key: Option<StaleKey>,

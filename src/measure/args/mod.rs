@@ -25,9 +25,9 @@ pub enum MeasureCommand {
     Probe(ProbeArgs),
     /// Derive scenario settings from logs and benchmarks
     ///
-    /// Detects each file's format. Writes round-trip times, service times, arrival rates, and
-    /// the popularity and sizes of keys, where available. Comments say what is
-    /// missing, and what would make the numbers misleading.
+    /// Detects each file's format. Writes round-trip times, service times, arrival rates, and key
+    /// popularity and sizes, where available. Comments in the output flag missing data and anything
+    /// that could make the numbers misleading.
     #[command(after_help = calibrate::CALIBRATE_EXAMPLES)]
     Calibrate(CalibrateArgs),
     /// Compare a scenario's predictions with your measurements

@@ -21,8 +21,8 @@ pub struct ProbeArgs {
     /// Command that writes {value} to {key}
     #[arg(long, value_name = "[LOCATION=]COMMAND", value_parser = StoreCommand::parse_put)]
     pub(crate) put: StoreCommand,
-    /// Command that prints the value of {key}, perhaps among other text; repeatable for several
-    /// locations. If it succeeds without the value, the key counts as missing
+    /// Command whose output contains the value of {key}; repeat for multiple locations. If it
+    /// succeeds without printing the value, the key counts as missing
     #[arg(
         long,
         required = true,
@@ -38,16 +38,16 @@ pub struct ProbeArgs {
         value_parser = clap::value_parser!(u32).range(1..=1_000_000)
     )]
     pub(crate) writes: u32,
-    /// Mean time between two writes
+    /// Mean time between writes
     #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_interval)]
     pub(crate) write_every: Duration,
-    /// Time between two reads at each location. This limits the resolution
+    /// Read interval per location; limits the measurement resolution
     #[arg(long, value_name = "TIME", default_value = "50ms", value_parser = parse_interval)]
     pub(crate) read_every: Duration,
     /// Timeout for each command, and for the first write to become visible
     #[arg(long, value_name = "TIME", default_value = "1min", value_parser = parse_interval)]
     pub(crate) limit: Duration,
-    /// File for all reads and writes, in the format of `edgelag history export`
+    /// Log all reads and writes to a file, in `edgelag history export` format
     #[arg(
         short,
         long,

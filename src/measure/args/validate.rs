@@ -31,7 +31,7 @@ pub struct ValidateArgs {
     pub(crate) edits: OverrideArgs,
     #[command(flatten)]
     pub(crate) execution_args: ExecutionArgs,
-    /// File for a chart of measured against predicted values, as SVG
+    /// Write an SVG chart of measured vs. predicted values to a file
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) chart: Option<PathBuf>,
     #[command(flatten)]
@@ -48,6 +48,6 @@ pub(crate) enum CardFormat {
     Human,
     /// All values with their intervals
     Json,
-    /// The verdict and a table, for a document or the summary of a CI job
+    /// The verdict and a table, for a document or CI job summary
     Markdown,
 }

@@ -72,7 +72,7 @@ struct SharedQueue {
     shortest_wait: f64,
     /// The highest mean queueing delay across groups, in seconds.
     longest_wait: f64,
-    /// Whether the queueing delay alone exceeds the fastest group's predicted latency.
+    /// Whether `shortest_wait` alone exceeds the fastest group's predicted latency.
     is_saturated: bool,
 }
 

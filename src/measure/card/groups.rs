@@ -7,8 +7,8 @@ use edgelag_scenario::text::escape;
 use crate::observation::Observation;
 use crate::validation::{ValidatedMetric, ValidationStatus};
 
-/// The results for one metric, location, and operation. A group is never empty, and its percentiles
-/// are in ascending order.
+/// The results for one metric, location, operation, and input row. A group is never empty, and its
+/// percentiles are in ascending order.
 #[derive(Clone, Copy)]
 pub(super) struct MetricGroup<'v> {
     pub(super) values: &'v [ValidatedMetric],

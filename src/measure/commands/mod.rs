@@ -15,7 +15,8 @@ impl MeasureCommand {
     /// Runs the subcommand and returns its exit code.
     ///
     /// # Errors
-    /// Fails on invalid input, or if a file can't be read or written.
+    /// Fails on invalid input, if a file can't be read or written, or if the probe or simulation
+    /// can't run.
     pub fn run(&self) -> Result<ExitCode, CliError> {
         match self {
             MeasureCommand::Probe(args) => probe::probe(args),

@@ -1,5 +1,5 @@
-//! Simplifies a quantile curve, which can have thousands of points, to a few knots that fit in a
-//! scenario file.
+//! Simplifies a quantile curve, which can have thousands of points, to a few knots (interpolation
+//! points) that fit in a scenario file.
 //!
 //! This is the Douglas-Peucker line simplification algorithm (Cartographica 10, 1973). A point can
 //! be dropped if it is within either `VALUE_TOLERANCE` or `LEVEL_TOLERANCE` of the simplified

@@ -113,7 +113,7 @@ impl Distribution {
     }
 
     /// Renders a shifted exponential, the maximum-entropy distribution for a given minimum and
-    /// mean. Emits a constant if the two differ by less than one unit.
+    /// mean. Emits a constant if the mean is less than 1 ns (or 1 byte) above the minimum.
     fn summary_to_toml(&self, key: &str, unit: Unit) -> Option<String> {
         let min = unit.format(self.min_value());
         let mean_excess = self.mean? - self.min_value();

@@ -240,8 +240,9 @@ impl LatencyField {
 
     /// Infers the latency field from a sample of log lines.
     ///
-    /// A field with a conventional name wins. The fallback is the last field that looks like a
-    /// duration, which is usually the upstream latency.
+    /// Among the fields that look like durations, one with a conventional name wins. Otherwise, the
+    /// least ambiguous unit wins, and ties go to the last field, which is usually the upstream
+    /// latency.
     fn detect(text: &str) -> Option<LatencyField> {
         const SAMPLED_LINES: usize = 2000;
 
@@ -308,8 +309,9 @@ fn find_latency_example<'f, 'l>(
     fields: impl Iterator<Item = &'f Field<'l>>,
     unit: TimeUnit,
 ) -> Option<&'f Field<'l>> {
-    /// An integer column must reach this value to count as microseconds. Otherwise, it likely holds
-    /// status codes or whole seconds (`%T`), which are too coarse to use.
+    /// An integer column counts as microseconds only if at least one value reaches this duration.
+    /// Otherwise, the column likely holds status codes or whole seconds (`%T`), which are too
+    /// coarse to use.
     const MIN_LONGEST_NANOS: f64 = 600.0 * MICROSECOND;
 
     let mut example = None;

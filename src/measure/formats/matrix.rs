@@ -1,7 +1,7 @@
 //! Reads round-trip time matrices like those published by cloud providers.
 //!
-//! Scenarios can load the same files, so this module reuses the `model` parser. That parser rejects
-//! the whole file if any row is invalid.
+//! Scenarios can load the same files, so this module reuses `parse_measured_pairs` from
+//! `edgelag_model`. That parser rejects the whole file if any row is invalid.
 
 use std::collections::BTreeSet;
 

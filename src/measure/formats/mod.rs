@@ -1,5 +1,4 @@
-//! Detects and parses measurement file formats. Each parser models its format's lines or documents
-//! as Rust types.
+//! Detects and parses measurement file formats.
 
 mod access_log;
 mod cloudflare;

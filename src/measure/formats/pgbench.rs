@@ -1,6 +1,6 @@
 //! Parses pgbench's per-transaction and aggregated logs.
 //!
-//! Both consist of integer fields, with latencies in microseconds. See "Per-Transaction Logging"
+//! Both use space-separated fields, with latencies in microseconds. See "Per-Transaction Logging"
 //! and "Aggregated Logging" in <https://www.postgresql.org/docs/current/pgbench.html>.
 
 use itertools::Itertools;

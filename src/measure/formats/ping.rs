@@ -60,7 +60,7 @@ impl<'l> Line<'l> {
     /// Returns the target host if `line` is a ping header.
     ///
     /// The Windows header, `Pinging b.example [10.0.0.1] with 32 bytes of data:`, is localized, so
-    /// it is matched by its payload size and trailing colon.
+    /// it is matched by the default payload size (32) and the trailing colon.
     fn parse_header(line: &str) -> Option<&str> {
         if let Some(rest) = line.strip_prefix("PING ") {
             return rest.split([' ', '(']).next();

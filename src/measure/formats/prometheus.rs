@@ -234,8 +234,8 @@ impl Step {
 
 /// Reset handling for aggregated counters, such as the result of `sum by (le)`.
 ///
-/// When one underlying counter resets, the sum drops, but not to zero. The true increase during
-/// that step is unknown, so the step is excluded from every series.
+/// When one underlying counter resets, the sum can drop without reaching zero. The true increase
+/// between those two samples is unknown, so that step is excluded from every series.
 struct CounterSums {
     /// End timestamps of the steps that contain a reset, as `f64` bits.
     resets: BTreeSet<u64>,
@@ -299,8 +299,8 @@ impl QueryKind {
     const INCREASE_WINDOW: f64 = 3600.0;
 
     fn guess(family: Option<&str>, all_series: &[&Series]) -> QueryKind {
-        /// Values are assumed to be rates if all are below this limit and at least one is
-        /// fractional.
+        /// Without a metric name, bucket values are assumed to be per-second rates if all are below
+        /// this limit and at least one is fractional.
         const MAX_RATE: f64 = 1000.0;
 
         let samples = all_series.iter().flat_map(|series| series.samples());
@@ -334,7 +334,8 @@ impl QueryKind {
         }
     }
 
-    /// Returns the length of the observation window, or `None` for totals since startup.
+    /// Returns the length of the observation window, or `None` for totals since startup. The window
+    /// is assumed to be five minutes for `rate` and one hour for `increase`.
     fn seconds(&self) -> Option<f64> {
         match self {
             QueryKind::Totals => None,
@@ -465,7 +466,7 @@ fn first_histogram<'s>(
     (family, selected_series)
 }
 
-/// Returns the bucket unit in nanoseconds, if the metric name specifies one.
+/// Returns nanoseconds per bucket unit, if the metric name includes a unit such as `_seconds`.
 fn unit_from_name(family: Option<&str>) -> Option<f64> {
     family?.rsplit('_').find_map(|word| match word {
         "seconds" => Some(SECOND),

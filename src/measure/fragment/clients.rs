@@ -71,7 +71,7 @@ impl<'s> ClientGroups<'s> {
     /// Groups a source's traffic by location. Returns `None` if the source has no traffic data.
     ///
     /// An unrecognized name counts as a location only if it has latency or round-trip data
-    /// (`measured_locations`). Otherwise it is treated as an anonymous visitor.
+    /// (`measured_locations`). Otherwise, its requests go into `unlocated`.
     fn new(
         source: &'s MeasurementSource,
         aliases: &LocationAliases,

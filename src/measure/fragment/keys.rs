@@ -108,8 +108,8 @@ fn generalized_harmonic(ranks: f64, exponent: f64) -> f64 {
         .map(|rank| pow(f64::from(rank), -exponent))
         .sum();
 
-    // Avoid dividing by zero when the exponent is 1. A tiny power approximates the logarithmic
-    // limit.
+    // Avoid dividing by zero when the exponent is 1. The integral is then a logarithm, which a tiny
+    // `power` approximates.
     let power = if (1.0 - exponent).abs() < 1e-6 {
         1e-6
     } else {

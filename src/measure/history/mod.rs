@@ -118,8 +118,7 @@ impl Problem {
     }
 }
 
-/// A summary of valid history lines that were skipped because they carry no information about the
-/// store.
+/// A summary of valid history lines that were skipped for the same reason.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SkippedRows {
     reason: SkipReason,

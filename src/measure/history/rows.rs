@@ -9,7 +9,8 @@ use edgelag_model::workload::OpKind;
 
 use super::{HistoryError, Problem};
 
-/// Bounds parser memory. A line made up entirely of delimiters needs eight times its length.
+/// Bounds parser memory. Parsing a line made up entirely of delimiters takes eight times its size
+/// in memory.
 pub(super) const MAX_LINE_BYTES: usize = 16 << 20;
 
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{HistoryError, MeasuredOp, Problem, Symbol};
 
 /// Maps each (key, version) pair to the operation that defines its value: the write if there is
-/// one, otherwise the first read.
+/// one, otherwise the first nonempty read.
 type Definitions = BTreeMap<(Symbol, u64), Definition>;
 
 #[derive(Clone, Copy, Debug)]

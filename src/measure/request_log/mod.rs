@@ -124,8 +124,8 @@ impl RequestLog {
     /// of duplicates dropped from each file.
     ///
     /// Two servers can log identical requests by coincidence. A file is therefore deduplicated only
-    /// if, where it overlaps earlier files in time, most of its requests appear in them or most of
-    /// theirs appear in it.
+    /// if it looks like a copy, meaning that it shares at least 80% of the requests it could share
+    /// with earlier files (see `max_duplicates`).
     pub(crate) fn merge(origin: LogOrigin, parts: &[&RequestLog]) -> (RequestLog, Vec<usize>) {
         const MIN_DUPLICATE_FRACTION: f64 = 0.8;
 
@@ -252,10 +252,10 @@ impl RequestLog {
         traffic
     }
 
-    /// Returns a warning if a major location is active during only part of the log.
+    /// Returns a warning if a high-traffic location is active during only part of the log.
     ///
-    /// Rates are averaged over the whole period, so missing files understate a location's rate. In
-    /// the log, missing files look the same as users coming and going.
+    /// Rates are averaged over the whole period, so missing files understate a location's rate. We
+    /// can only warn, because missing files look the same as a location whose users were idle.
     fn describe_partial_coverage(&self, period: &Period) -> Option<String> {
         /// Locations with less traffic than this are assumed to be individual users.
         const MIN_REQUEST_FRACTION: f64 = 0.05;

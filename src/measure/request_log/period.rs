@@ -17,8 +17,8 @@ const DAY: f64 = 86_400.0;
 
 /// Minimum sample size for distinguishing a gap from random noise.
 const MIN_REQUESTS_FOR_GAPS: usize = 20;
-/// To count as a gap, a pause must exceed this fraction of the log's span, not counting longer
-/// gaps.
+/// To count as a gap, a pause must exceed this fraction of the time that remains after longer gaps
+/// are removed from the log.
 const MIN_GAP_FRACTION: f64 = 0.1;
 /// To count as a gap, a pause must exceed this multiple of the mean interarrival time. In a Poisson
 /// process, only one pause in 500 million does.
@@ -37,8 +37,8 @@ pub(super) fn hour_of_day(at: f64) -> usize {
 pub(super) struct Period {
     /// Sorted by time and never empty.
     segments: Vec<Segment>,
-    /// 1 if all timestamps are whole seconds, so that each represents a one-second interval;
-    /// otherwise 0.
+    /// Timestamp granularity: 1 if all timestamps are whole seconds, each representing a one-second
+    /// interval, and 0 otherwise.
     resolution: f64,
 }
 
@@ -77,7 +77,7 @@ impl Period {
         })
     }
 
-    /// Returns the duration excluding gaps, which is 0 if all requests arrived at the same instant.
+    /// Returns the duration excluding gaps. May be 0 if all requests have the same timestamp.
     pub(super) fn seconds(&self) -> f64 {
         self.recorded_until(self.last_segment().time.end)
     }
@@ -96,7 +96,7 @@ impl Period {
     }
 
     /// Returns how many hours of data the log has for each UTC hour of the day, or `None` if any
-    /// has less than half an hour.
+    /// hour has less than 30 minutes of data.
     pub(super) fn recorded_hours(&self) -> Option<[f64; HOURS_PER_DAY]> {
         let mut hours = [0.0; HOURS_PER_DAY];
         for (hour, coverage) in hours.iter_mut().enumerate() {
@@ -137,7 +137,8 @@ impl Period {
     /// interval containing half the requests.
     fn describe_peak(&self, timestamps: &[f64]) -> Option<String> {
         const MIN_EXCESS: f64 = 0.1;
-        /// Sampling noise inflates the peak rate by a fraction below `NOISE_FACTOR / √requests`.
+        /// A peak up to `NOISE_FACTOR / √requests` above the mean rate, as a fraction of the mean,
+        /// is attributed to sampling noise.
         const NOISE_FACTOR: f64 = 4.0;
 
         if timestamps.len() < MIN_REQUESTS_FOR_RATES {

@@ -2,11 +2,12 @@
 
 use crate::text::number::median;
 
-/// A window counts as warm-up if its median latency exceeds the baseline by more than this factor.
+/// A leading window counts as warm-up if its median latency exceeds the steady-state median by more
+/// than this factor.
 const MIN_SLOWDOWN: f64 = 1.5;
 
-/// Counts the leading windows that are markedly slower than the second half of the measurement.
-/// `medians` holds each window's median latency, or `None` for an empty window.
+/// Counts the leading time windows that are markedly slower than the second half of the
+/// measurement. `medians` holds each window's median latency, or `None` for an empty window.
 pub(crate) fn slow_windows(medians: &[Option<f64>]) -> usize {
     let (first_half, second_half) = medians.split_at(medians.len() / 2);
     let baseline = median(second_half.iter().flatten().copied().collect());

@@ -42,8 +42,8 @@ pub(crate) fn read_values<T: DeserializeOwned>(
 
 fn parse_line<T: DeserializeOwned>(line: &str) -> Result<T, SkipReason> {
     serde_json::from_str(line).map_err(|error| {
-        // Strip the error position. The parser sees one line at a time, so it always reports line
-        // 1.
+        // Strip the error position, which is always line 1 because the parser sees one line at a
+        // time.
         let message = error.to_string();
         let problem = message.split(" at line ").next().unwrap_or_default();
         SkipReason::unreadable(format!("the JSON is invalid: {}", excerpt(problem)))

@@ -87,7 +87,8 @@ fn split(splitter: &mut FieldSplitter, line: &str) -> Result<StringRecord, SkipR
     Ok(fields)
 }
 
-/// Returns whether `line` is a `#` comment or a spreadsheet's delimiter hint, such as `sep=;`.
+/// Returns whether `line` is a comment (`#` followed by a space) or a spreadsheet's delimiter hint,
+/// such as `sep=;`.
 fn is_comment(line: &str) -> bool {
     line.starts_with("sep=") || line.starts_with("# ")
 }

@@ -9,7 +9,8 @@ use super::read_response::ReadResponse;
 pub enum LookupMode {
     /// Accepts any servable value.
     Any,
-    /// Requests a replacement for an entry that a downstream cache is refreshing in the background.
+    /// Requests a replacement for an entry that a downstream cache (one closer to the client) is
+    /// refreshing in the background.
     Refresh {
         /// The time the downstream entry's value was read from a replica.
         read_at: Time,
@@ -21,8 +22,8 @@ pub enum LookupMode {
 pub struct VersionName {
     /// The minimum acceptable version, or [`Version::MAX`] if it hasn't been written yet.
     pub version: Version,
-    /// The ID of the change that writes this version, if the name was read from another key in the
-    /// same change.
+    /// The ID of the multi-key update that writes this version. Set if the name was read from
+    /// another key in that update, such as a page that links to the asset.
     pub change: Option<u64>,
 }
 
@@ -124,7 +125,8 @@ pub enum CacheInput<F> {
     },
     /// A timer requested through [`CacheChange::timer`] fires.
     Timer {
-        /// Whether to keep refreshing. False once the trial is done with this key.
+        /// Whether to keep refreshing. False once traffic has ended and the cache holds no stale
+        /// entry for this key.
         keep_running: bool,
     },
     /// A purge arrives.
@@ -150,7 +152,7 @@ pub struct Fill<F> {
     /// The upstream cache's [`Cache::expiry`](super::Cache::expiry) at response time, if a cache
     /// served the fetch.
     pub upstream_expiry: Option<Time>,
-    /// Prewarming parameters, or `None` once the trial has filled its caches.
+    /// Prewarming parameters, or `None` outside the phase in which the trial fills its caches.
     pub warm_start: Option<WarmStart>,
 }
 
@@ -187,7 +189,7 @@ pub struct CacheChange {
 pub enum EntryChange {
     /// A value was stored for a key that would otherwise have missed.
     Inserted,
-    /// A new value overwrote one that was still servable.
+    /// A new value overwrote one that would still have been a hit.
     Replaced,
     /// The entry was expired early but still occupies capacity.
     Expired,

@@ -14,7 +14,7 @@ use super::ttl::{Ttl, TtlCap};
 /// and evictions, which can remove an entry early, and per-request TTLs from a trace or `serve`.
 #[derive(Clone, Copy, Debug)]
 pub struct Lifetimes<'a> {
-    /// How long a value stays fresh on average. This is an overestimate if `is_capped` or
+    /// How long a value stays fresh on average. This can be an overestimate if `is_capped` or
     /// `counts_from_origin` is set.
     pub mean_fresh: Duration,
     /// The mean TTL before the upstream tier's cap is applied.
@@ -23,8 +23,8 @@ pub struct Lifetimes<'a> {
     pub max_fresh: Duration,
     /// How long an entry can remain servable, fresh or expired, if fetches succeed.
     pub max_served: Duration,
-    /// How much of `max_served` can elapse after the upstream entry expires. The sum over all tiers
-    /// is a value's end-to-end lifetime.
+    /// How much of `max_served` can elapse after the upstream entry expires. Summing over all tiers
+    /// gives a value's maximum end-to-end lifetime.
     pub max_added: Duration,
     /// How far past `max_served` an entry can be served when fetches fail.
     pub extra_on_error: Duration,
@@ -39,7 +39,8 @@ pub struct Lifetimes<'a> {
     pub is_capped: bool,
     /// Whether time spent in upstream tiers counts against a value's TTL.
     pub counts_from_origin: bool,
-    /// The TTL cap for the downstream tier: the maximum time an idle entry stays fresh in this one.
+    /// The TTL cap for the downstream tier: the longest that an entry in this tier stays fresh
+    /// without being requested.
     pub(super) downstream_cap: TtlCap,
 }
 

@@ -4,7 +4,7 @@ use edgelag_base::{Failure, Time, Version};
 
 use super::tier::Tier;
 
-/// A read's result, along with when it left the replica and the caches.
+/// A read's result, with timestamps that trace its path from the replica through the caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadResponse {
     /// The version that the read returned.
@@ -18,8 +18,8 @@ pub struct ReadResponse {
     /// The cache entry responsible for serving an overwritten value, if any. `None` if the replicas
     /// also still held the old value at the time. Caches don't store this field.
     pub kept_by: Option<KeptBy>,
-    /// Whether the request used a versioned name newer than `version`. Only set on responses to
-    /// clients.
+    /// Whether the request was for a versioned name (such as `app.3f9c.js`) that is newer than
+    /// `version`. Only set on responses to clients.
     pub is_name_missing: bool,
     /// Why the read failed, if it did. When this is set, `version` is meaningless.
     pub failure: Option<Failure>,

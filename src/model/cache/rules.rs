@@ -103,7 +103,8 @@ impl TierRules {
 
     /// Returns the expiry time for a response stored at `now`, or `None` if it's uncacheable.
     ///
-    /// A per-request `ttl_override` bypasses the cap, because it may override the upstream TTL too.
+    /// A per-request `ttl_override` bypasses the cap derived from the upstream tier's TTL, because
+    /// the request may override that TTL too.
     #[inline]
     pub(super) fn expiry(
         &self,
@@ -164,7 +165,8 @@ impl TierRules {
         self.is_cacheable(version) && longest_ttl + self.stale_while_revalidate > Duration::ZERO
     }
 
-    /// Returns whether coalesced requests always share a fetch's result, regardless of its value.
+    /// Returns whether coalesced requests can be assumed to share a fetch's result, even a "not
+    /// found".
     pub(super) fn always_shares(&self) -> bool {
         let shortest_ttl = self
             .mean_ttl(Version::present(0))
@@ -176,7 +178,8 @@ impl TierRules {
     }
 
     /// Samples the expiry time of the entry a cache would hold had it started in steady state.
-    /// Returns `None` if the key wouldn't be cached, or would be due for renewal by `now`.
+    /// Returns `None` if the tier keeps entries forever, the key wouldn't be cached, or the entry
+    /// would be due for renewal by `now`.
     ///
     /// A key's fills form a renewal process, where one cycle is an entry's lifetime plus the wait
     /// for the next request. The cache starts at a uniformly random point in the cycle (D. R. Cox,

@@ -32,7 +32,8 @@ pub struct Cache<F> {
     rules: Arc<TierRules>,
     setup: CacheSetup,
     entries: EntryTable,
-    /// Negative entries for versioned names. Each records the older version the store returned.
+    /// Negative entries for versioned names, such as `app.3f9c.js`. Each records the older version
+    /// that the store returned.
     missing: FxHashMap<KeyId, Vec<(VersionName, TierEntry)>>,
     fetches: Fetches<F>,
     /// Per-key cutoffs that stop a slow fetch from caching a stale value. A response read from a
@@ -54,8 +55,8 @@ pub struct CacheSetup {
     pub ttl_stream: RngStream,
     /// The RNG stream for the refresh timer's phase.
     pub timer_stream: RngStream,
-    /// When to free entries that can no longer be served. A bounded cache must keep them, because
-    /// they count toward its capacity until they're evicted or purged.
+    /// When to free entries that can no longer be served. A bounded cache must keep such entries,
+    /// which count toward its capacity until evicted or purged.
     pub garbage_collection: GarbageCollection,
     /// Whether the caller finishes one key before starting the next, which lets the cache skip
     /// hashing.
@@ -305,7 +306,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         cache
     }
 
-    /// Resets the cache to empty, keeping its rules and reusing its allocations.
+    /// Resets the cache to empty, keeping its rules and reusing most of its allocations.
     pub fn restart(&mut self, new_setup: CacheSetup) {
         let Cache {
             rules: _,
@@ -373,8 +374,8 @@ impl<F: Copy + PartialEq> Cache<F> {
             return;
         };
 
-        // Keep a past deadline while the key has an entry or an in-flight refresh, since it still
-        // applies to both.
+        // An expired deadline must survive garbage collection while the key has an entry or an
+        // in-flight refresh. Otherwise, the idle entry could be served again.
         self.setup
             .garbage_collection
             .make_room(&mut self.idle_at, |&key, &deadline| {
@@ -566,8 +567,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    /// Starts the refresh timer for `key` and returns when it fires. Returns `None` if it's already
-    /// running or the tier doesn't poll. All timers in a cache fire together.
+    /// Starts the refresh timer for `key` and returns its due time. Returns `None` if the timer is
+    /// already running or the tier doesn't poll. All timers in a cache fire together.
     #[inline]
     fn start_timer(&mut self, key: KeyId, now: Time) -> Option<Time> {
         let interval = self.rules.refresh_every?;

@@ -14,7 +14,7 @@ pub struct ClosedLoops {
     /// The number of closed-loop clients, or 0 if all traffic is open-loop.
     pub clients: f64,
     /// The approximate worst-case response time in seconds: a round trip to the farthest replica,
-    /// plus the wait when every client queues at the slowest station.
+    /// plus the delay when every client waits in the slowest queue.
     pub longest_response: f64,
     /// Throughput in operations per second, assuming worst-case response times.
     pub lowest_rate: f64,

@@ -12,10 +12,10 @@
 //! Classify each new field for sampling, too:
 //!
 //! - Add a [`SamplingBlocker`] unless the feature stays accurate when most keys are skipped,
-//!   hot-key hits are thinned, and only some time windows run. A comment that calls a field
-//!   per-operation or per-key implies this.
-//! - If the field prolongs an operation's effects, include that time in the sampling margin
-//!   (`plan/sampling/margin.rs`).
+//!   hot-key hits are thinned, and only some time windows run. Fields described below as
+//!   per-operation or per-key meet this condition.
+//! - If the field prolongs an operation's effects, include that time in the sampling margin, the
+//!   unmeasured time simulated around each window (`plan/sampling/margin.rs`).
 //! - Add a [`NonPoissonCause`] unless requests still reach each queue one at a time, at a constant
 //!   rate, and independently of earlier outcomes.
 
@@ -57,7 +57,8 @@ pub(super) enum ExecutionConstraint {
 /// severe.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum NonPoissonCause {
-    /// Arrivals are independent, but their rate varies. Sampled stations track the varying rate.
+    /// Arrivals are independent, but their rate varies. The queue model used for sampling tracks
+    /// the varying rate.
     Variation,
     /// Like `Variation`, but the magnitude can't be predicted without simulating.
     Surges,
@@ -180,7 +181,7 @@ impl ExecutionConstraints {
             network: _,
             // Limits can end a trial, but never alter an operation.
             limits: _,
-            // These fields only control which trials run and for how long.
+            // These fields only control which trials run, how they start, and how long they last.
             seed: _,
             rounds: _,
             queues_start_at: _,
@@ -287,8 +288,8 @@ impl ExecutionConstraints {
             // Timeouts cause failures, which `may_fail` covers.
             timeout: _,
             write_timeout: _,
-            // Catch-up only follows faults, which `has_faults` and `may_fail` cover. A sampled
-            // key's missed writes are scaled by its weight.
+            // Catch-up only follows faults, which `has_faults` and `may_fail` cover. Under
+            // sampling, a key's missed writes are scaled by the number of keys it represents.
             catch_up: _,
             // `for_environment` covers stations and capacities.
             stations: _,
@@ -364,7 +365,8 @@ impl ExecutionConstraints {
             constraints.add_blocker(SamplingBlocker::MeasuredHedges);
         }
 
-        // Quantile-based hedging adds a fixed fraction of requests, except during a `hedge_storm`.
+        // Quantile-based hedging normally adds a fixed fraction of requests. `Case::hedge_storm`
+        // checks separately for runaway hedging.
         if policy.hedges_by_quantile() {
             constraints.mark_non_poisson(NonPoissonCause::Variation, "hedged reads");
         } else if policy.hedge().is_some() {
@@ -375,7 +377,7 @@ impl ExecutionConstraints {
         }
 
         // The latency quantile is measured across all keys. Under sampling, each latency is
-        // weighted.
+        // weighted by the number of requests it represents.
         if policy.hedges_by_quantile() {
             constraints.require(&[KeysTogether]);
         }
@@ -443,7 +445,7 @@ impl ExecutionConstraints {
         let mut constraints = ExecutionConstraints::default();
         match conflicts {
             ConflictsSpec::Arrival => {}
-            // The sampling margin covers clock skew.
+            // The unmeasured margin around each sampled window allows for clock skew.
             ConflictsSpec::Clock(_) => constraints.require(&[TimeOrder]),
             // A write to any key advances the shared clocks.
             ConflictsSpec::HybridClock(_) => {
@@ -502,14 +504,14 @@ impl ExecutionConstraints {
     fn for_capacity(capacity: Capacity) -> ExecutionConstraints {
         let Capacity {
             eviction,
-            // A sampled key's entry occupies the space of its entire stratum.
+            // A sampled key's entry takes up the space of all the keys it represents.
             limit: _,
         } = capacity;
 
         let mut constraints = ExecutionConstraints::default();
         match eviction {
-            // An entry's eviction depends only on later requests, all of which the sampling margin
-            // covers.
+            // An entry's eviction depends only on requests made since it was cached, and the margin
+            // simulated before each sampled window covers those requests.
             EvictionSpec::Fifo | EvictionSpec::Lru => {}
             EvictionSpec::S3Fifo => constraints.add_blocker(SamplingBlocker::EvictionHistory),
             // Once the cache is full of reused entries, a new entry survives only if it's hit
@@ -539,8 +541,9 @@ impl ExecutionConstraints {
             capacity,
             refresh_every,
             coalesce,
-            // These settings are per-key and never affect writes. Sampling margins outlast the
-            // entries, and sampled hits keep the entries from going idle.
+            // These settings are per-key and never affect writes. Under sampling, the margin before
+            // each window is longer than an entry's lifetime, and enough hits are simulated to keep
+            // sliding TTLs from expiring.
             ttl: _,
             sliding_ttl: _,
             // `fetch_burst_size` accounts for the bursts caused by synchronized expiry.
@@ -587,7 +590,7 @@ impl ExecutionConstraints {
     fn for_purge(case: &Case, purge: &PurgeSpec) -> ExecutionConstraints {
         let PurgeSpec {
             by,
-            // Only 100% loss matters; see `may_arrive` below.
+            // Loss only affects the constraints when every purge is lost; see `may_arrive` below.
             loss: _,
             // Purge arrival times depend only on the triggering write.
             batch: _,
@@ -689,7 +692,7 @@ impl ExecutionConstraints {
             constraints.add_blocker(SamplingBlocker::Steps);
             constraints.mark_non_poisson(Irregularity, "flows");
         }
-        // A response cancels a timer or completes a flow step.
+        // Latency determines whether a timeout or hedge fires, and when a flow's next step starts.
         if timeout.is_some() || hedge.is_some() || step.is_some() {
             constraints.require(REACTS_TO_LATENCY);
         }

@@ -38,7 +38,7 @@ pub struct Delays {
     /// The service time of one hit plus one fill, summed over the cache tiers.
     pub cache_service: Duration,
     /// The replication lag from commit until every replica serves the write, excluding network
-    /// time. `None` if the lag is unbounded, as with gossip.
+    /// time. `None` if no bound is known, as with gossip.
     pub replication: Option<Duration>,
     /// The delay between a commit in the source namespace and the stream sending that change.
     pub change_stream: Duration,
@@ -192,8 +192,8 @@ impl DelayEstimator<'_> {
         delays.purge_repeat = delays.purge_repeat.max(repeat_after.unwrap_or_default());
     }
 
-    /// Adds a steady-state fault to `delays`. Returns the request latency under a slowdown, or zero
-    /// for any other fault.
+    /// Adds a constant or random fault to `delays`, ignoring scheduled faults. Returns the request
+    /// latency if the added fault is a slowdown, or zero otherwise.
     fn add_fault(&self, delays: &mut Delays, fault: &Fault, namespace: &Namespace) -> Duration {
         let Fault {
             effect,
@@ -350,8 +350,8 @@ impl DelayEstimator<'_> {
             .flat_map(|&index| &case.client_groups[index].at);
         let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
 
-        // Measure every link against one replica: a detour through this hub is never shorter than
-        // the direct link.
+        // Measure only the links to one replica. By the triangle inequality, a detour through this
+        // hub is assumed to take at least as long as the direct link.
         let hub = namespace.placement.at[0];
         let mut hop = Duration::ZERO;
         for &other in clients.chain(uppers).chain(&namespace.placement.at) {

@@ -33,7 +33,7 @@ edgelag_base::named! {
         TooOld = "too_old",
         /// A read missed an earlier step's write, or an update overwrote it.
         ReadYourWrites = "read_your_writes",
-        /// An operation got no response.
+        /// An operation failed.
         Error = "error",
     }
 }
@@ -59,9 +59,9 @@ pub struct FlowStep {
     pub after: Option<Dist<Duration>>,
     /// The fan-out: how many items the step requests at once, including the flow's own item.
     pub keys: u16,
-    /// The zero-based index into the flow's independently drawn items. Steps share an item if their
-    /// namespaces have the same item count, so a user's key is uncorrelated with, say, a choice
-    /// among 20 flags.
+    /// Selects one of the flow's independently drawn items, by zero-based index. Steps share an
+    /// item only if their namespaces have the same item count. For example, a flow that reads one
+    /// of 1,000 accounts and one of 20 feature flags draws two items.
     pub item_draw: usize,
     /// The key to access within the item.
     pub key: ItemKey,
@@ -236,8 +236,9 @@ impl Case {
             .collect()
     }
 
-    /// Returns true if `step` always runs in the same session as the step it depends on. Otherwise
-    /// it can't carry a token for the required version or detect an outdated response.
+    /// Returns true if `step` always runs in the same session as the step it depends on. A step in
+    /// a different session can't carry a token for the required version or detect an outdated
+    /// response.
     pub fn knows_required_version(&self, flow: &Flow, step: &FlowStep) -> bool {
         let Some(requirement) = step.requirement else {
             return false;

@@ -21,14 +21,15 @@ use crate::station::{ServerRole, ServiceKind};
 /// Network hops per streamed change: to the receiver, to its leader, to the followers, and back.
 const HOPS_PER_CHANGE: u32 = 4;
 
-/// A floor on the draw count, so that the reported bound holds across all trials even when writes
-/// are rare.
+/// A floor on `TailAssumption::draws`, so that trials are unlikely to exceed the reported bound
+/// even when writes are rare.
 const MIN_DRAWS: f64 = 1e6;
 
 /// The tail-latency assumptions under which a staleness bound holds.
 #[derive(Clone, Copy, Debug)]
 pub struct TailAssumption {
-    /// Sets the tail quantile: each random delay exceeds its assumed value once in this many draws.
+    /// Sets the tail quantile: each random delay exceeds its assumed value at most once in this
+    /// many draws.
     pub draws: f64,
     /// The maximum queueing delay per request.
     pub queue_wait: Duration,
@@ -49,7 +50,7 @@ impl TailAssumption {
         }
     }
 
-    /// Relaxes the assumptions for every message on a write's path except the slowest.
+    /// Lowers the tail quantile for every message on a write's path except the slowest.
     ///
     /// Two independent messages both exceed their 1-in-n quantile only once in n² draws.
     fn for_second_slowest(self) -> TailAssumption {
@@ -213,8 +214,8 @@ impl Case {
             && self.never_loses_writes(namespace)
     }
 
-    /// Returns an upper bound on how long after a commit reads can still return an older value, or
-    /// [`Duration::MAX`] if staleness is unbounded.
+    /// Returns an upper bound on how long after a commit reads can still return an older value,
+    /// under the assumptions in `tail`. Returns [`Duration::MAX`] if no bound is known.
     pub fn staleness_bound(&self, index: NamespaceIx, tail: TailAssumption) -> Duration {
         if self.is_never_stale(index) {
             return Duration::ZERO;
@@ -357,7 +358,8 @@ impl Case {
             _ if policy.orders_writes() || policy.coupling().is_some() => hop * 6,
             _ => hop * 4,
         };
-        // A fetch ages while it waits for the log, and later reads can coalesce onto it.
+        // A fetch may wait for the replica's log to catch up, and newer reads can coalesce onto the
+        // fetch in the meantime.
         if policy.uses_log() {
             fetch += policy.tail_lag(tail.draws) + policy.commit_notice_delay();
         }

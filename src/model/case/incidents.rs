@@ -196,8 +196,8 @@ impl Case {
 
     /// Lists the incidents that split the measurement window into phases.
     ///
-    /// Constant faults, random faults, and incidents that span the whole window count as steady
-    /// state and are excluded.
+    /// Constant and random faults count as steady state and are excluded. So are incidents that
+    /// span the whole window, except for a fault that starts exactly when the window does.
     pub fn timed_incidents(&self) -> Vec<Incident> {
         let is_inside = |time: Time| self.warmup < time && time < self.duration;
         let mut incidents = self.incidents();
@@ -316,7 +316,7 @@ impl Case {
                 None => (&client_group.name, IncidentKind::Bursts),
             };
 
-            // A peak has one stream per location, and those streams are adjacent.
+            // A burst or flash crowd has one stream per location, and those streams are adjacent.
             match peaks.last_mut() {
                 Some(peak) if peak.name == *name && peak.kind == kind => {
                     peak.locations.push(stream.location);

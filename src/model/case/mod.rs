@@ -147,7 +147,8 @@ impl Case {
             .filter(move |(_, fault)| fault.effect.affects_namespace(index, orders_by_clock))
     }
 
-    /// The maximum number of reads for which a location group is simulated one key at a time.
+    /// The maximum number of reads for which a location group (locations that share upper caches)
+    /// is simulated one key at a time.
     ///
     /// That mode buffers all of the group's reads, and this limit caps the buffer at 100 MB. Larger
     /// groups run in chronological order. The limit applies only when writes are simulated before
@@ -235,8 +236,8 @@ impl Case {
             .filter(|client_group| client_group.sessions.is_some())
     }
 
-    /// Returns the expected operation count per trial. Includes isolated writes but not closed-loop
-    /// operations, whose count depends on latency.
+    /// Returns the expected operation count per trial. Includes the isolated writes that measure
+    /// visibility, but not closed-loop operations, whose count depends on latency.
     pub fn operations(&self) -> f64 {
         let client_operations: f64 = self
             .client_groups
@@ -299,8 +300,8 @@ impl Case {
         (is_tested && !namespace.conflicts.merges()) || namespace.conflicts.uses_clocks()
     }
 
-    /// Resolves the `lost_writes` metric for this case: a rate if writes can only be lost in steady
-    /// state, or a per-incident count otherwise.
+    /// Resolves the `lost_writes` metric: a rate if this case tests for lost writes and has no
+    /// incidents, or a per-incident count otherwise.
     pub fn lost_writes_key(&self) -> MetricKey {
         let can_lose_writes = self
             .namespaces
@@ -344,7 +345,8 @@ impl Case {
     }
 
     /// Returns the sorted locations whose local or edge caches can hold entries for `namespace`:
-    /// standby locations, and anywhere its clients read or write through the cache.
+    /// failover standbys and the locations of clients that read. If `write_through` is nonzero,
+    /// every client location counts.
     fn filled_locations(
         &self,
         namespace: NamespaceIx,

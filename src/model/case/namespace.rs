@@ -20,7 +20,7 @@ use crate::workload::Keys;
 pub struct Namespace {
     /// The `NAME` in `[namespace.NAME]`.
     pub name: String,
-    /// The client start time, far enough before time zero for the caches to reach steady state.
+    /// The client start time. It can precede time zero to let the caches reach steady state.
     pub starts_at: Time,
     /// The quota limits whose burst allowance is already spent when the clients start.
     pub exhausted: ExhaustedLimits,
@@ -46,8 +46,8 @@ pub struct Namespace {
     pub change_stream: Option<ChangeStream>,
     /// The namespaces that consume this namespace's change stream, in ascending order.
     pub receivers: Vec<NamespaceIx>,
-    /// The stations that serve this namespace, indexed by location. Empty if no work has a service
-    /// time.
+    /// The stations (server pools) that serve this namespace, indexed by location. Empty if no work
+    /// has a service time.
     pub stations: Vec<StationTable>,
     /// The capacity-limited edge and upper caches, indexed by location. Empty if there are none.
     pub limited_tiers: Vec<LimitedTiers>,
@@ -148,8 +148,8 @@ impl Namespace {
         self.tiers().map(TierSpec::lifetimes)
     }
 
-    /// Returns the tier closest to the client. Defaults to the edge tier, even if the namespace has
-    /// no caches.
+    /// Returns the local tier if one is configured. Otherwise returns the edge tier, even if the
+    /// namespace has no caches.
     #[inline]
     pub fn first_tier(&self) -> Tier {
         if self.local.is_some() {
@@ -159,7 +159,7 @@ impl Namespace {
         }
     }
 
-    /// Returns the settings for the tier closest to the client, or `None` if there are no caches.
+    /// Returns the local cache settings, falling back to the edge cache settings.
     #[inline]
     pub fn first_tier_spec(&self) -> Option<&TierSpec> {
         self.local.as_ref().or(self.edge.as_ref())
@@ -294,8 +294,9 @@ pub struct VisibilityPlan {
     pub readers: Vec<LocationIx>,
     /// The fraction of writes to track until they have fully propagated.
     pub tracked_fraction: Probability,
-    /// The latest start time for an example write. Later writes would be a biased selection,
-    /// because only the fast ones propagate before the trial ends (right-censoring).
+    /// Only writes that start before this time can be reported as propagation examples. Later
+    /// writes would be a biased selection, because only the fast ones propagate before the trial
+    /// ends (right-censoring).
     pub examples_until: Time,
 }
 

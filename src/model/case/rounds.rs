@@ -1,8 +1,8 @@
 //! Schedules trials in rounds so that a case can stop early once it's decided.
 //!
 //! This is a group sequential design. Every interim analysis widens the confidence intervals, so
-//! rounds grow geometrically to keep their number small. With 10 initial trials and a budget of
-//! 300, the run checks results after 10, 40, 160, and 300 trials.
+//! rounds grow geometrically to limit the number of analyses. With 10 initial trials and a budget
+//! of 300, the run checks results after 10, 40, 160, and 300 trials.
 
 use edgelag_base::limits::TRIALS;
 
@@ -50,8 +50,8 @@ impl Rounds {
         }
     }
 
-    /// Sets the pilot size, so that the first round can stop after as few as `trials` if they
-    /// exhaust the budget.
+    /// Sets the number of pilot trials, which run first to measure the cost per trial. If the pilot
+    /// exhausts the budget, the first round ends there.
     ///
     /// Stopping depends only on cost, never on results, so it doesn't count as an interim analysis.
     #[must_use]
@@ -104,7 +104,7 @@ impl Rounds {
         self.first
     }
 
-    /// Returns the cumulative trial count after the final round, when the budget is spent.
+    /// Returns the cumulative trial count after the final round.
     pub fn last(self) -> u32 {
         self.last
     }

@@ -1,4 +1,4 @@
-//! Detects features that make read routing more than a request to one fixed replica.
+//! Detects whether reads may have to wait for a replica to catch up.
 
 use edgelag_base::NamespaceIx;
 

@@ -32,8 +32,8 @@ impl Balance {
     fn new(case: &Case, index: NamespaceIx, machines: u32) -> Balance {
         /// The keys per machine at which one extra key adds negligible skew.
         const MANY_KEYS: usize = 100;
-        /// An arbitrary key subset needs far more keys per machine, because its skew only shrinks
-        /// as 1/√n.
+        /// The equivalent of `MANY_KEYS` when a replica serves an arbitrary subset of the keys.
+        /// It's far higher because the skew then shrinks only as 1/√n for n keys per machine.
         const MANY_KEYS_IN_SUBSET: usize = 10_000;
 
         let namespace = &case.namespaces[index];

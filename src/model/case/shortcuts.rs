@@ -13,8 +13,8 @@ const MAX_KEY_GROUPS: usize = 8;
 const MAX_LOGGED_REPLICA_WRITES: f64 = 2e6;
 
 impl Case {
-    /// Returns true if reads and writes must be interleaved in time order. Otherwise, all writes
-    /// can be simulated first, and the write log fits in memory.
+    /// Returns true if reads and writes must be interleaved in time order, either because a feature
+    /// requires it or because simulating all writes first would take too much memory.
     pub fn needs_time_order(&self) -> bool {
         let constraints = ExecutionConstraints::for_case(self);
         constraints.has(ExecutionConstraint::TimeOrder)

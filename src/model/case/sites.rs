@@ -26,7 +26,8 @@ impl ServerRole {
     }
 }
 
-/// Maps each server role and service kind to a station, for one namespace at one location.
+/// Maps each server role and service kind to a station (server pool), for one namespace at one
+/// location.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StationTable([[Option<StationIx>; ServiceKind::ALL.len()]; ServerRole::ALL.len()]);
 
@@ -40,7 +41,7 @@ impl StationTable {
 /// The sizing of a bounded cache tier at one location.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct LimitedCaches {
-    /// The number of sub-caches.
+    /// The number of independent caches (sub-caches) at the location.
     pub count: u16,
     /// The capacity per sub-cache.
     pub capacity: Capacity,

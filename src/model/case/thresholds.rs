@@ -36,10 +36,11 @@ pub enum LocationFilter {
 /// The phases that a selector covers.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum TimeFilter {
-    /// Takes the worst value across phases, or the whole-run value if the case has no phases.
+    /// Takes the worst value across phases for a time-averaged metric. Uses the whole-run value for
+    /// other metrics, or if the case has no phases.
     Worst,
     /// Selects normal operation: the first steady phase, or the whole run if the case has no
-    /// incidents.
+    /// incidents or the metric isn't measured per phase.
     Normal,
     /// Selects a specific phase.
     Phase(Phase),

@@ -24,15 +24,16 @@ const MIN_RECOVERY: Duration = Duration::from_secs(5);
 const MIN_BIN_WIDTH: Duration = Duration::from_millis(20);
 
 /// After `MIN_RECOVERY`, each segment spans `1 / SEGMENT_DIVISOR` of the time since the incident
-/// ended. Each bin spans `1 / BIN_DIVISOR` of the time since the last start or end, but at least
-/// `MIN_BIN_WIDTH`.
+/// ended. Fine-grained bins span `1 / BIN_DIVISOR` of the time since an incident last started or
+/// ended, or `MIN_BIN_WIDTH` if that's longer. Other boundaries can split a bin further.
 const SEGMENT_DIVISOR: u64 = 4;
 const BIN_DIVISOR: u64 = 16;
 
 /// Caps how many incident starts and ends get fine-grained bins, to bound memory use.
 const MAX_REFINED_CHANGES: usize = 64;
 
-/// The time that a step change can take to show up as a queue backlog.
+/// The time that a step change (a cold start or permanent fault) can take to show up as a queue
+/// backlog.
 const STEP_CHANGE_ONSET: Duration = Duration::from_secs(30);
 
 /// An active period that runs until an incident ends, followed by a calm period.
@@ -42,8 +43,8 @@ const STEP_CHANGE_ONSET: Duration = Duration::from_secs(30);
 /// peak continues through its calm period. The second has an empty active period at 350 s.
 #[derive(Clone, Debug)]
 pub struct Episode {
-    /// The span from the first incident start since the previous episode to the incident end. Empty
-    /// if no new incident started.
+    /// The span from the start of this episode's first new incident to the start of the calm
+    /// period. Empty if no new incident started.
     pub active: Range<Time>,
     /// The end of the calm period, when the next episode starts or the trial ends.
     pub calm_until: Time,
@@ -83,9 +84,11 @@ impl Episode {
 /// segments each time.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Segment {
-    /// The active incidents, excluding step changes.
+    /// The active incidents, excluding cold starts and permanent faults. Empty unless incidents get
+    /// separate phases.
     pub active: BTreeSet<String>,
-    /// The most recently ended incidents. Empty outside calm periods.
+    /// The most recently ended incidents. Only populated during calm periods, and only if incidents
+    /// get separate phases.
     pub ended: BTreeSet<String>,
     pub position: SegmentPosition,
     pub in_busiest_hour: bool,
@@ -109,8 +112,8 @@ pub struct TimeGrid {
     segment_by_bin: Vec<Option<usize>>,
     segments: IndexSet<Segment>,
     episodes: Vec<Episode>,
-    /// The intervals from each incident start that interrupts a calm period to the next incident
-    /// end.
+    /// The incident onsets. An onset starts when an incident interrupts a calm period, and lasts
+    /// until the next calm period.
     onsets: Vec<Range<Time>>,
 }
 
@@ -273,13 +276,14 @@ fn contains(sorted_periods: &[Range<Time>], time: Time) -> bool {
 /// One active period of a possibly recurring incident.
 struct Occurrence<'a> {
     incident: &'a Incident,
-    /// The active period, which is empty for a step change.
+    /// The active period, which is empty for a cold start or permanent fault.
     times: Range<Time>,
 }
 
 impl Occurrence<'_> {
-    /// Returns true if this occurrence starts soon enough after a step change at `time` to dilute
-    /// the step change's measured impact. Short faults never do, so they get their own episodes.
+    /// Returns true if this occurrence starts soon enough after a step change (a cold start or
+    /// permanent fault) at `time` to dilute that change's measured impact. Short faults are
+    /// excluded and get their own episodes.
     fn overlaps_step_change(&self, time: Time) -> bool {
         let is_long = self.times.end.since(self.times.start) > STEP_CHANGE_ONSET;
         self.times.start < time + STEP_CHANGE_ONSET && (is_long || self.incident.kind.is_peak())
@@ -369,9 +373,9 @@ fn find_episodes(case: &Case, occurrences: &[Occurrence]) -> Vec<Episode> {
     episodes
 }
 
-/// Returns true if the incident that ends at `end` is outlasted by a fault that started during it.
-/// The two must then share an episode, or the fault's failover would be mistaken for the incident's
-/// recovery.
+/// Returns true if a fault starts during the incident that ends at `end` and outlasts that
+/// incident. The two must then share an episode, or the fault's failover would be mistaken for the
+/// incident's recovery.
 fn is_outlasted(running: &[&Occurrence], end: Time) -> bool {
     let Some(ending) = running
         .iter()

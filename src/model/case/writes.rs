@@ -120,8 +120,8 @@ impl Case {
         (variance > 0.0).then(|| mean * mean / variance)
     }
 
-    /// Returns an upper bound on the fraction of reads whose key was written within the preceding
-    /// `window`. Returns 1 if reads may be correlated with writes, as in a flow.
+    /// Returns an approximate upper bound on the fraction of reads whose key was written within the
+    /// preceding `window`. Returns 1 if reads may be correlated with writes, as in a flow.
     pub fn recently_written_fraction(&self, index: NamespaceIx, window: Duration) -> f64 {
         let readers = self
             .clients(index)
@@ -198,11 +198,11 @@ fn rank_buckets(count: u32) -> impl Iterator<Item = (KeyId, f64)> {
         .map(|(first, end)| (KeyId(first.midpoint(end - 1)), f64::from(end - first)))
 }
 
-/// A model of how long a namespace's caches serve a stale value after a write.
+/// Models a write's *exposure*: how long a namespace's caches keep serving the old value.
 struct Exposure {
-    /// The exposure in seconds if no purge arrives, or 0 without caches.
+    /// How long caches stay stale if no purge arrives, in seconds. Zero without caches.
     ttl: f64,
-    /// The exposure in seconds if a purge arrives.
+    /// How long caches stay stale if a purge arrives, in seconds.
     until_purge: f64,
     /// The probability that no purge arrives.
     loss_probability: f64,

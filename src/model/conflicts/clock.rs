@@ -25,8 +25,8 @@ pub struct ClockSpec {
 }
 
 impl ClockSpec {
-    /// Returns a bound on how far two clocks diverge within `elapsed`. About 0.3% of trials exceed
-    /// the bound.
+    /// Returns a bound on how far two clocks diverge within `elapsed`, ignoring clock faults. A
+    /// given pair of clocks exceeds the bound in at most about 0.3% of trials.
     pub fn divergence_bound(&self, elapsed: Duration) -> Duration {
         // Three sigma, times √2 for the difference of two independent normal variables.
         const DEVIATIONS: f64 = 3.0 * std::f64::consts::SQRT_2;

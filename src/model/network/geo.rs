@@ -267,7 +267,7 @@ mod tests {
 
     /// Expected values are summed by hand from rounded link lengths, in km. Marseille to Dubai goes
     /// by sea: Alexandria (2537), Jeddah (1421), Djibouti (1176), Salalah (1328), Dubai (920).
-    /// Perth to Mumbai is Singapore (3916), Mumbai (3901); going via Chennai would add 27.
+    /// Perth to Mumbai goes via Singapore (3916 + 3901); a stop in Chennai would add 27.
     #[test]
     fn paths_follow_cables() {
         let marseille = end(43.3, 5.4, Area::Europe);

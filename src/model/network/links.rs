@@ -134,8 +134,8 @@ impl Network {
         self.base_delays[self.pair_index(from, to)]
     }
 
-    /// Returns the round-trip time without jitter. Sums both directions because links can be
-    /// asymmetric.
+    /// Returns the round-trip time, ignoring jitter and link rules. Sums both directions because
+    /// links can be asymmetric.
     pub fn base_round_trip(&self, from: LocationIx, to: LocationIx) -> Duration {
         self.base(from, to) + self.base(to, from)
     }
@@ -203,8 +203,8 @@ impl Network {
         self.jitter.iter().chain(&self.rule_delays)
     }
 
-    /// Returns a tail bound on delay above a link's minimum. At most one in `messages` messages is
-    /// expected to exceed it.
+    /// Returns a tail bound on delay above a link's minimum. A message on any link exceeds the
+    /// bound with probability at most `1 / messages`.
     pub fn extra_delay_tail_bound(&self, messages: f64) -> Duration {
         let mut max_nanos = 0;
         for delay in self.random_delays() {
@@ -360,7 +360,7 @@ impl LinkDelay<'_> {
         self.base + self.random.map_or(Duration::ZERO, Dist::min)
     }
 
-    /// Returns a delay that at most one in `messages` messages is expected to exceed.
+    /// Returns a delay that a message exceeds with probability at most `1 / messages`.
     pub fn tail_bound(&self, messages: f64) -> Duration {
         self.base
             + self

@@ -21,8 +21,8 @@ pub struct PriceList {
     pub notes: Vec<String>,
     /// The prices, in the same format as a scenario's price section.
     pub price: PriceSpec,
-    /// Relative cost per built-in location, in arbitrary units. The first entry is the baseline
-    /// that `price` applies to.
+    /// Relative cost per built-in location, in arbitrary units. The amounts in `price` are for the
+    /// first location.
     #[serde(default)]
     regions: IndexMap<String, f64>,
     /// The name of another list whose `regions` replace this list's.

@@ -18,7 +18,7 @@ edgelag_base::named! {
         Writes = "writes",
         /// Successful client deletes.
         Deletes = "deletes",
-        /// Reads that missed every cache and reached the replicas.
+        /// Polls and cache misses that reach the replicas.
         OriginRequests = "origin_requests",
         /// Bytes returned by the replicas for origin requests.
         OriginBytes = "origin_bytes",

@@ -1,5 +1,6 @@
-//! Lets observers run the same policy code as clients without side effects. Clients get read-write
-//! access to a namespace's replicas, while observers get a read-only view that discards writes.
+//! Lets observers, which probe what a read would return, run the same policy code as clients
+//! without side effects. Clients get read-write access to a namespace's replicas, while observers
+//! get a read-only view that discards writes.
 
 use edgelag_base::{KeyId, ReplicaIx, Time, Version};
 
@@ -12,7 +13,7 @@ use super::replicas::Replicas;
 pub enum ReplicaAccess<'a> {
     /// Mutable access for a client operation.
     ReadWrite(&'a mut Replicas),
-    /// Read-only access for an observer, plus scratch space for its joins.
+    /// Read-only access for an observer, plus scratch space for the versions that its reads merge.
     ReadOnly(&'a Replicas, &'a mut ReadJoins),
 }
 
@@ -52,7 +53,8 @@ impl ReplicaAccess<'_> {
         let current = self.read(replica, key, now);
 
         match self {
-            // Temporary versions aren't in the shared table, so resolve them through `joins`.
+            // An observer's temporary versions aren't in the shared state table, so resolve them
+            // through `joins`.
             ReplicaAccess::ReadOnly(replicas, joins) if replicas.merges() => {
                 joins.covers(replicas, current, version)
             }

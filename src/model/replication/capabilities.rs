@@ -21,7 +21,8 @@ pub(super) struct Capabilities {
     pub(super) propagation: Propagation,
     pub(super) recovery: Recovery,
     pub(super) reads: ReadPlan,
-    /// Whether, absent faults, a read sees every write that committed before the read started.
+    /// Whether the policy guarantees that, absent faults, a read sees every write that committed
+    /// before the read started.
     pub(super) reads_are_fresh: bool,
 }
 
@@ -32,7 +33,8 @@ pub(super) enum ReplicationScope {
     Everywhere,
     /// Every replica outside the given set.
     Except(ReplicaSet),
-    /// The first N replicas. The rest are initially empty stand-ins.
+    /// A sloppy quorum: the first N replicas store the key. The rest start empty and stand in for
+    /// unavailable replicas.
     Sloppy(u16),
     /// N consecutive replicas on a ring.
     Ring(u16),
@@ -144,7 +146,7 @@ impl Election {
             .unwrap_or_else(|| self.data_bearing_majority())
     }
 
-    /// Returns whether a failover can lose acknowledged writes.
+    /// Returns whether a failover can pick a new leader that lacks acknowledged writes.
     pub fn can_lose_writes(self) -> bool {
         self.is_promotion() || self.write_quorum() < self.data_bearing_majority()
     }

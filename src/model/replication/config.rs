@@ -24,7 +24,7 @@ pub struct ConfigError {
     pub field: Option<&'static str>,
     /// The offending entry's key, if `field` is a table.
     pub entry: Option<String>,
-    /// A message that explains the problem and gives the valid values.
+    /// A user-facing description of the problem.
     pub problem: String,
 }
 

@@ -1,9 +1,9 @@
 //! Models leader-based consensus, as in Raft (Ongaro and Ousterhout, USENIX ATC 2014) or
 //! Multi-Paxos.
 //!
-//! The leader replicates writes to all voters in log order and commits each one once a majority has
-//! logged it. The leader counts itself, so with five voters it needs two follower acks. It then
-//! applies the write and sends the followers a commit notice.
+//! The leader replicates writes to its followers in log order. By default, it commits each write
+//! once a majority of voters has logged it. The leader counts itself, so with five voters it needs
+//! two follower acks. It then applies the write and sends the followers a commit notice.
 //!
 //! After a failover, the new leader has every majority-acknowledged write. Other writes are lost,
 //! and their clients time out. (Real Raft might still commit such a write, but the client can't
@@ -90,12 +90,13 @@ pub struct ConsensusSpec {
     #[serde(default)]
     pub per_replica: BTreeMap<String, ReplicaLagSpec>,
     /// Whether members expose writes before knowing they have committed, like MongoDB's "local"
-    /// read concern; default false. Requires `reads = "local"` or `"lease"`, and makes lease reads
-    /// non-linearizable. After an election, members roll back any writes the new leader doesn't
-    /// have.
+    /// read concern; default false. Requires `reads = "local"`, `"secondary"`, or `"lease"`, and
+    /// makes lease reads non-linearizable. After an election, members roll back any writes the new
+    /// leader doesn't have.
     #[serde(default)]
     pub(crate) uncommitted_reads: bool,
-    /// Staleness limits for follower reads; requires `reads = "local"`. Default unlimited.
+    /// Staleness limits for follower reads; requires `reads = "local"` or `"secondary"`. Default
+    /// unlimited.
     pub bounds: Option<StalenessBounds>,
 }
 
@@ -506,8 +507,8 @@ impl Consensus {
         }
     }
 
-    /// Commits a write: applies it on the leader, acknowledges the client, and sends commit notices
-    /// to the followers.
+    /// Commits a write and replies to the client. Unless `uncommitted_reads` is set, also applies
+    /// the write on the leader and sends commit notices to the followers.
     fn commit(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         let leader = self.leader(context.placement);
         if self.spec.uncommitted_reads {

@@ -22,7 +22,7 @@ pub struct PolicyContext<'a> {
     /// True if no other pending message or timer could still deliver this op's version. Pull
     /// requests carry no version, so they don't count.
     pub no_other_delivery: bool,
-    /// The contact schedule, for policies that use gossip or anti-entropy.
+    /// The schedule of peer-to-peer syncs, for policies that use gossip or anti-entropy.
     pub contacts: &'a mut GossipSchedule,
     /// Past read latencies per coordinator, tracked only if the policy needs them.
     pub read_latencies: &'a LatencyQuantiles<LocationIx>,
@@ -139,7 +139,7 @@ impl PolicyContext<'_> {
         self.reply(version);
     }
 
-    /// Replies to the client with the join of all read responses received so far.
+    /// Replies to the client with the newest (or merged) version from the read responses so far.
     pub(super) fn reply_collected(&mut self, replica_op: &ReplicaOp) {
         self.effects.push(Effect::Reply {
             version: replica_op.version,

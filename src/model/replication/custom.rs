@@ -117,7 +117,8 @@ impl ReadQuorum {
 pub struct Operation<'a> {
     /// The key's numeric ID.
     pub key: u32,
-    /// All replica IDs, sorted by increasing distance from the client.
+    /// All replica IDs, sorted by increasing distance from the client. During a fault, replicas
+    /// that the client's location is avoiding come last.
     pub nearest: &'a [u16],
     /// 64 random bits for this operation, derived from the seed.
     pub random: u64,
@@ -209,8 +210,8 @@ impl CustomProtocol {
 
     /// Samples the policy to discover which quorums it may choose for `read`.
     ///
-    /// The policy is a black box, but we can't just assume that it reads from any replica. That
-    /// would report a staleness window for protocols that have none, such as chain replication.
+    /// Assuming that a read could go to any replica would report a staleness window for protocols
+    /// that have none, such as chain replication.
     pub(super) fn candidates(&self, read: &ReplicaOp, placement: &Placement) -> Vec<Candidates> {
         let mut quorums = Vec::new();
 

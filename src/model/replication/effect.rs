@@ -5,7 +5,7 @@ use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
 
 use super::log::{LogPosition, LogTarget};
 
-/// A node involved in a replica op.
+/// A node involved in a `ReplicaOp` (one read or write against the replicas).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Participant {
     /// The node that drives the op on the client's behalf.
@@ -30,7 +30,8 @@ pub enum Message {
     },
     /// Gossips the op's version to a peer, which stores it without sending an ack.
     Spread,
-    /// Resurrects this deleted version if the receiver has only the op's expired tombstone.
+    /// Resurrects this deleted version if the receiver's latest version is still the op's delete,
+    /// whose tombstone has expired.
     Revive(Version),
     /// Requests the replica's version of the key.
     Read,
@@ -69,7 +70,7 @@ pub enum Message {
 /// Identifies which of a replica op's timers fired.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Timer {
-    /// Triggers the next gossip contact.
+    /// Triggers the next scheduled sync between gossip peers.
     Contact,
     /// Marks the ack deadline. Replicas that miss it are considered unresponsive.
     AckTimeout,
@@ -158,7 +159,7 @@ pub enum Effect {
     Commit,
     /// Sends the op's result to the client.
     Reply {
-        /// The version written, or the join of all versions read.
+        /// The version written or read. A quorum read reconciles its responses into one version.
         version: Version,
         /// The time at which the version was read. Writes use the current time.
         read_at: Time,

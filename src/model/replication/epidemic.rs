@@ -1,7 +1,9 @@
-//! Spreads a write to all of its home replicas by push or pull gossip (epidemic dissemination).
+//! Spreads a write by push or pull gossip (epidemic dissemination) to the replicas that store its
+//! key, called the home replicas.
 //!
-//! Each write's replica op drives its own gossip, so the op outlives the client reply. A timer
-//! wakes the op at every contact until all home replicas have the version.
+//! Each write's `ReplicaOp` drives its own gossip, so the op outlives the client reply. A timer
+//! wakes the op at every contact (a scheduled sync between two peers) until all home replicas have
+//! the version.
 
 use edgelag_base::{ReplicaIx, Time, Version};
 
@@ -100,7 +102,8 @@ impl Epidemic<'_> {
     /// Gossips deleted values after their tombstone has expired (data resurrection).
     ///
     /// A replica that missed the delete still has the old value, and passes it to peers that have
-    /// purged the tombstone. Gossip stops once either group is empty.
+    /// purged the tombstone. Gossip stops once no replica has an old value or no peer is left to
+    /// pass it to.
     fn spread_old_values(&self, delete: &ReplicaOp, context: &mut PolicyContext) {
         let now = context.now;
         let held_by = |replica| context.replicas.read(replica, delete.key, now);

@@ -52,7 +52,8 @@ pub(super) struct Propagator {
 }
 
 impl Propagator {
-    /// Validates `fan_out` and the lag settings, rejecting any `lag` that would have no effect.
+    /// Validates `fan_out` and the lag settings. Rejects `lag` when followers poll, since it would
+    /// have no effect.
     pub(super) fn new(
         fan_out: FanOut,
         lags: LagParameters,
@@ -166,7 +167,7 @@ impl Propagator {
     }
 
     /// Estimates how long follower lag takes to reach steady state: one poll interval plus twice
-    /// the mean lag. Lags are clamped to `max`.
+    /// the slowest follower's mean lag. Lags are clamped to `max`.
     pub(super) fn typical_lag(&self, max: Duration) -> Duration {
         self.poll_interval() + self.lags.typical(max)
     }

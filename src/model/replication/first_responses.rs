@@ -13,7 +13,7 @@ use super::quorum::spec::ReadRepair;
 use super::replica_op::ReplicaOp;
 use crate::hedge_delay::HedgeAfter;
 
-/// A read plan that returns the newest version among the first R responses.
+/// A read plan that returns the newest (or merged) version from the first R responses.
 #[derive(Clone, Debug)]
 pub(super) struct FirstResponses {
     pub(super) targets: ReadTargets,

@@ -1,7 +1,7 @@
 //! Leaderless replication by gossip, as in Corrosion or Demers et al. (PODC 1987).
 //!
-//! Any replica can accept a write, which commits as soon as that replica applies it. Periodic
-//! contacts then spread the write to the others.
+//! Any replica can accept a write, which commits as soon as that replica applies it. Periodic syncs
+//! between peers then spread the write to the other replicas.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -100,8 +100,9 @@ impl Protocol for Gossip {
 
 /// Estimates how long a write takes to reach most replicas.
 ///
-/// In the best case, coverage doubles every round, for log₂(n) rounds in total. We double that to
-/// allow for redundant contacts.
+/// If the number of replicas with the write doubles every gossip round, reaching n replicas takes
+/// log₂(n) rounds. The estimate is twice that, because some syncs reach peers that already have the
+/// write.
 pub(super) fn typical_lag(every: Duration, replica_count: u16) -> Duration {
     let rounds = 2.0 * log2(f64::from(replica_count));
     every.mul_f64(rounds)

@@ -204,8 +204,8 @@ impl GossipSchedule {
         period: i64,
         namespace_stream: RngStream,
     ) -> &[GossipContact] {
-        // On a miss, swap in the other entry. If that also misses, it's the least recently used
-        // entry, so evict it.
+        // If `most_recent` holds another period, swap the two entries. If neither matches,
+        // overwrite the least recently used one.
         if self.most_recent.period != Some(period) {
             std::mem::swap(&mut self.most_recent, &mut self.least_recent);
         }

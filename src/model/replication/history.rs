@@ -93,7 +93,7 @@ impl VersionHistory {
         self.initial.get(key)
     }
 
-    /// Loads the key's history into the CPU cache. See
+    /// Loads the start of the key's history into the CPU cache. See
     /// [`Replicas::prefetch`](super::Replicas::prefetch).
     #[inline]
     pub(super) fn prefetch(&self, replica: ReplicaIx, key: KeyId) -> u64 {

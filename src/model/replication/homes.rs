@@ -33,7 +33,7 @@ impl HomeReplicas {
         }
     }
 
-    /// Returns the number of replicas on the ring, all of which take part in gossip.
+    /// Returns the number of replicas on the ring, including those that don't store the key.
     pub(super) const fn ring_size(self) -> u16 {
         self.ring_size
     }

@@ -68,8 +68,8 @@ impl IsolatedWrite {
         let quorum = usize::from(quorum);
         let times = &mut self.ack_times;
 
-        // Use a linear scan for the minimum and maximum. Branch mispredictions make sorting random
-        // data slow.
+        // Find the first or last ack with a linear scan, because branch mispredictions make sorting
+        // random data slow.
         self.committed_at = if quorum == 0 {
             Time::ZERO
         } else if quorum == 1 {

@@ -23,7 +23,7 @@ pub enum KeyOrigins {
 /// Maps each key to the replica nearest the location that created it.
 #[derive(Clone, Debug)]
 pub(super) struct KeyHomes {
-    /// Partitions of the `u32` hash space, in ascending order. There is always at least one.
+    /// Consecutive hash ranges, in ascending order. There is always at least one.
     ranges: Vec<HomeRange>,
     /// A key's hash is its ID times this multiplier, modulo 2^32.
     multiplier: u32,

@@ -174,8 +174,8 @@ impl ReplicaLags {
             .unwrap_or_default()
     }
 
-    /// Estimates how long lag takes to reach steady state: twice the slowest follower's mean lag.
-    /// Lags are clamped to `max`.
+    /// Estimates how long lag takes to reach steady state: twice the slowest follower's mean total
+    /// lag. Receive and replay lags are each capped at `max` before averaging.
     pub(super) fn typical(&self, max: Duration) -> Duration {
         let means: Vec<f64> = self
             .distributions

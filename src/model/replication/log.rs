@@ -104,7 +104,7 @@ impl Log {
         Some(positions[index.ok()?])
     }
 
-    /// Returns when the leader applied `version`, or `None` if [`Log::find_placement`] can't find
+    /// Returns when the leader applied `version`, or `None` if `find_position` finds no entry for
     /// it.
     pub fn applied_at(&self, key: KeyId, version: Version) -> Option<Time> {
         Some(self.entry(self.find_position(key, version)?).at)
@@ -194,8 +194,8 @@ impl Log {
         self.by_key.entry(key).or_default().push(end);
     }
 
-    /// Appends a write that reached the leader after a newer one. The entry changes no data, but
-    /// still counts when follower lag is measured in writes.
+    /// Appends a write that reached the leader after a newer one, unless it is already in the log.
+    /// The entry changes no data, but still counts when follower lag is measured in writes.
     pub(super) fn record_superseded(
         &mut self,
         replica: ReplicaIx,
@@ -213,8 +213,8 @@ impl Log {
         }
     }
 
-    /// Returns whether `replica` is the leader and is caught up. A lagging leader is just restoring
-    /// existing entries after a disk loss.
+    /// Returns whether `replica` is the leader and is caught up. A leader falls behind its own log
+    /// after a disk loss, and the writes it restores must not be logged twice.
     fn can_append(&self, replica: ReplicaIx) -> bool {
         replica == self.leader && self.position(replica) == self.end()
     }

@@ -85,8 +85,8 @@ impl MultiPrimary {
 
 impl Protocol for MultiPrimary {
     fn capabilities(&self) -> Capabilities {
-        // Merging requires the applied value to include every earlier write, which replay lag would
-        // violate.
+        // Merging requires the replica's stored value to include every write it has already
+        // accepted. With replay lag, some of those writes may still be pending.
         let merges = !self.lags().delays_any_replay();
 
         Capabilities {

@@ -110,7 +110,7 @@ impl ReplicationSpec {
     /// Validates the spec against the namespace's replicas and builds the policy.
     ///
     /// # Errors
-    /// Fails if a parameter is invalid. The error message lists the accepted values.
+    /// Fails if a parameter is invalid or conflicts with another.
     pub fn resolve(
         &self,
         placement: &Placement,

@@ -61,8 +61,8 @@ impl ReplicaPool {
 
     /// Returns the stand-in that covers for `home` in a sloppy quorum.
     ///
-    /// Stand-ins are assigned round-robin from the replicas past the first N. With 5 replicas and N
-    /// = 3, homes 0, 1, and 2 map to stand-ins 3, 4, and 3.
+    /// Stand-ins are assigned round-robin from the replicas past the first `n`. For example, with 5
+    /// replicas and 3 homes, homes 0, 1, and 2 map to stand-ins 3, 4, and 3.
     pub(super) fn stand_in(&self, home: ReplicaIx, placement: &Placement) -> ReplicaIx {
         let stand_in_count = placement.count() - self.n;
         ReplicaIx(self.n + home.0 % stand_in_count)
@@ -216,14 +216,15 @@ impl ReplicaPool {
         Some(self.home_or_stand_in(spares.nth(position)?, read, placement))
     }
 
-    /// Returns true if the coordinator believes that `home` or its stand-in is up.
+    /// Returns true if the coordinator believes that `home` (or, in a sloppy quorum, its stand-in)
+    /// is up.
     fn is_available(&self, home: ReplicaIx, read: &ReplicaOp, placement: &Placement) -> bool {
         let replica = self.home_or_stand_in(home, read, placement);
         !placement.is_known_down(read.coordinator, replica)
     }
 }
 
-/// Enumerates the replicas that a read could select, across all RNG streams.
+/// Enumerates every replica that a read could select, whichever way its random choices go.
 impl ReplicaPool {
     /// Returns the replicas that `read` could query, with one entry for each region it might use.
     /// Regions may repeat.
@@ -319,8 +320,8 @@ impl ReplicaPool {
                 let initial = ranks.clone().nth(needed - 1).unwrap_or(u16::MAX);
                 let nearer_count = ranks.filter(|&rank| rank < initial).count();
 
-                // In the worst case for the hedge, the initial requests take as many available
-                // replicas as possible from the last tie group.
+                // The hedge goes farthest when the initial requests use up as many of the available
+                // replicas at rank `initial` as possible, so assume that they do.
                 let hedged = readable
                     .filter(|&home| self.is_available(home, read, placement))
                     .map(rank)
@@ -476,8 +477,8 @@ mod tests {
                 candidates.extend(region.possible);
             }
 
-            // A single draw breaks ties both across and within regions, so some combinations are
-            // unreachable.
+            // One random draw picks both the region and the order of tied replicas within it, so
+            // some candidates may never be queried.
             regions.dedup();
             if regions.len() > 1 && reads_to == ReadsTo::Nearest {
                 assert!(queried.is_subset(&candidates), "{key:?}");

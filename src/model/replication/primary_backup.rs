@@ -332,8 +332,8 @@ impl PrimaryBackup {
         available.count() as u16
     }
 
-    /// Counts the backups that may still be serving reads. The staleness bound acts as a read
-    /// lease, so an unreachable backup counts until the lease expires.
+    /// Counts the backups that may still be serving reads. If set, `bounds.age` acts as a read
+    /// lease, so a backup still counts for that long after the coordinator marks it down.
     fn count_serving_backups(&self, write: &ReplicaOp, context: &PolicyContext) -> u16 {
         let lease = self
             .bounds

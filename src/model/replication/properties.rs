@@ -111,8 +111,8 @@ impl Policy {
         }
     }
 
-    /// Returns true if a request may fan out to several replicas and wait for the fastest
-    /// responses.
+    /// Returns true if the policy is quorum-based: a coordinator collects responses from replicas,
+    /// or voters elect the leader. Returns false for primary-backup in every mode.
     #[inline]
     pub fn may_await_quorum(&self) -> bool {
         !self.coordinator_stores()
@@ -219,7 +219,8 @@ impl Policy {
 
 /// Write propagation.
 impl Policy {
-    /// Returns true if every write is eventually sent to all replicas, or to the key's sole owner.
+    /// Returns true if every write is eventually sent to all data-bearing replicas, or to the key's
+    /// sole owner. Custom policies are assumed to do this.
     #[inline]
     pub fn reaches_all(&self) -> bool {
         match &self.capabilities.propagation {
@@ -271,7 +272,7 @@ impl Policy {
             .collect()
     }
 
-    /// Returns true if a sender may hold writes back even when there are no faults.
+    /// Returns true if a write may lag by more than network latency, even when there are no faults.
     #[inline]
     pub fn delays_writes(&self) -> bool {
         match &self.capabilities.propagation {
@@ -337,9 +338,8 @@ impl Policy {
         }
     }
 
-    /// Estimates the tail replication lag: a bound that at most about one in `writes` writes
-    /// exceeds, ignoring faults and network latency. Returns [`Duration::MAX`] if no bound is
-    /// known.
+    /// Estimates the replication lag that at most about `1 / writes` of all writes exceed, ignoring
+    /// faults and network latency. Returns [`Duration::MAX`] if no bound is known.
     #[inline]
     pub fn tail_lag(&self, writes: f64) -> Duration {
         match &self.capabilities.propagation {
@@ -365,7 +365,8 @@ impl Policy {
     /// operation. Returns [`Duration::MAX`] if repair depends on later reads or writes.
     pub fn time_to_repair(&self) -> Duration {
         const MISSED_WRITES: f64 = 1_000.0;
-        /// Each anti-entropy round repairs roughly half or more of the remaining writes.
+        /// Each anti-entropy round repairs roughly half of the remaining writes, if not more, so 10
+        /// rounds leave about 1 in 1,000.
         const ROUNDS: u64 = 10;
 
         match &self.capabilities.propagation {
@@ -409,8 +410,8 @@ impl Policy {
         !recovers && !self.has_read_repair() && !self.reads_are_fresh()
     }
 
-    /// Returns true if a missed write can go unrepaired until its key is next read or written.
-    /// Recent writes alone then don't determine a replica's state.
+    /// Returns true if a missed write can go unrepaired until its key is next read or written. In
+    /// that case, a replica's state can depend on arbitrarily old writes.
     pub(crate) fn repairs_lazily(&self, has_faults: bool) -> bool {
         let always = match &self.capabilities.propagation {
             Propagation::Direct { skips_replicas, .. } => *skips_replicas,
@@ -580,8 +581,8 @@ impl Policy {
         }
     }
 
-    /// Returns the time-based staleness bound, if any. Reads are guaranteed to see every logged
-    /// write older than this.
+    /// Returns the time-based staleness bound, if any. A follower must have applied every logged
+    /// write older than this before it serves a read.
     #[inline]
     pub fn max_age(&self) -> Option<Duration> {
         self.bounds()?.age

@@ -81,9 +81,11 @@ pub enum ReadPath {
     /// The coordinator gathers versions from replicas and returns the newest among the first
     /// responses.
     Collected,
-    /// The coordinating replica returns its stored version immediately.
+    /// The serving replica returns its stored version, immediately unless it exceeds a staleness
+    /// bound.
     Local,
-    /// A replica returns its stored version, but the read may need an extra protocol step first.
+    /// The read returns a stored version, but may first need an extra step, such as leadership
+    /// confirmation, a hedged request, or blocking read repair.
     AfterStep,
     /// A replica returns a historical version or blocks until a newer one arrives.
     OtherVersion,
@@ -100,7 +102,7 @@ pub enum Coupling {
     Ordered,
     /// Reads return historical versions.
     Past,
-    /// Reads queue behind earlier reads, because each member has at most one leadership
+    /// Reads queue behind earlier reads, because each replica has at most one leadership
     /// confirmation in flight.
     SharedConfirmations,
 }

@@ -27,7 +27,7 @@ pub struct ReplicaOp {
     /// Read or write. This determines how to interpret `version` and `needs_no_store`.
     pub kind: ReplicaOpKind,
     requester_location: LocationIx,
-    /// The requester's choice of replica.
+    /// The requester's routing preference.
     pub(super) target: Target,
     /// The location of [`Participant::Coordinator`], which need not host a replica. Only
     /// [`ReplicaOp::reroute`] should modify this.
@@ -47,7 +47,8 @@ pub struct ReplicaOp {
     /// True once a write has enough acks. This keeps late acks from triggering a second reply.
     /// Reads don't use it.
     pub(crate) has_quorum: bool,
-    /// The earliest read time across all responses, or [`Time::NEVER`] until one arrives.
+    /// The earliest time at which a responding replica read its value, or [`Time::NEVER`] until a
+    /// response arrives.
     pub(crate) read_at: Time,
     /// The time at which the coordinator started the op.
     pub started_at: Time,

@@ -55,8 +55,8 @@ impl Replicas {
         })
     }
 
-    /// Marks `first` and all later replicas as stand-ins, which start empty. Must be called before
-    /// any write.
+    /// Marks `first` and all later replicas as sloppy quorum stand-ins, which start empty. Must be
+    /// called before any write.
     ///
     /// # Panics
     /// Panics if `self` is a recorded history.
@@ -144,8 +144,8 @@ impl Replicas {
         }
     }
 
-    /// Hands the log, if any, to a new leader. Entries that `leader` is missing are dropped, so
-    /// other replicas can advance past them.
+    /// Hands the log, if any, to a new leader. Drops the entries that `leader` is missing, so other
+    /// replicas can advance past them.
     pub fn set_log_leader(&mut self, leader: ReplicaIx) {
         self.update_log(|log, live| {
             log.fail_over_to(leader, live.has_version_fn(leader));
@@ -332,8 +332,8 @@ impl Replicas {
         joined
     }
 
-    /// Returns the version vector: how many of each coordinating replica's writes `version`
-    /// includes. The slice is empty if merging is disabled.
+    /// Returns the version vector, which counts the writes in `version` by coordinating replica.
+    /// The slice is empty if merging is disabled.
     pub fn version_vector(&self, version: Version) -> &[u32] {
         match self.states() {
             Some(states) => states.state(version).included(),
@@ -476,7 +476,7 @@ enum JoinRule {
     /// Keeps the later version in the key's write order.
     Newest,
     /// Keeps the most recently accepted version, even if it is older. This models a store that
-    /// applies a change stream blindly.
+    /// applies a change stream without comparing versions.
     LastAccepted(Box<AcceptanceOrder>),
     /// Merges both versions into one that includes all their writes.
     Merge(Box<StateTable>),

@@ -240,7 +240,8 @@ impl<'a> Route<'a> {
             return Some(self.for_retry());
         }
 
-        // The requester has no better option, but a replica that is out of service may know of one.
+        // The requester would still route here, but a replica that knows it's out of service can
+        // forward the request to another one.
         let replica = self.serving_replica()?;
         let alternative = self.with_destination(self.destination_from(here));
         if self.placement.is_known_down(here, replica) {

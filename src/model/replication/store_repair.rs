@@ -70,13 +70,13 @@ impl Repair {
         Ok(())
     }
 
-    /// Returns a lag bound that about one in `writes` writes may exceed. See
-    /// [`Policy::rare_lag`](super::Policy::rare_lag).
+    /// Estimates the tail replication lag, which about one write may exceed out of a total of
+    /// `writes`. See `Policy::tail_lag`.
     pub(super) fn rare_lag(&self, writes: f64) -> Duration {
         self.time_to_repair(writes * self.missed.as_f64())
     }
 
-    /// Estimates the time to repair all but about one of `missed_writes` writes.
+    /// Estimates the time to repair all but about one write, out of a total of `missed_writes`.
     pub(super) fn time_to_repair(&self, missed_writes: f64) -> Duration {
         let queue_delay = self
             .after

@@ -222,8 +222,9 @@ pub struct Stall {
 }
 
 impl Stall {
-    /// Finds the cutoff where the tail of `service` contributes half of the given raw moment.
-    /// Returns `None` if that tail is too common to count as a stall.
+    /// Finds the cutoff where the tail of `service` contributes half of the mean (if `moment` is 1)
+    /// or the mean square (if it's 2). Returns `None` if that tail is too common to count as a
+    /// stall.
     fn find(kind: ServiceKind, service: &Dist<Duration>, moment: i32) -> Option<Stall> {
         /// Service times more likely than this are well sampled in any run.
         const MAX_PROBABILITY: f64 = 1e-3;
@@ -274,7 +275,8 @@ impl StationSpec {
         ServiceKind::ALL
             .into_iter()
             .filter_map(|kind| Stall::find(kind, self.service.get(kind)?, moment))
-            // `min_by` breaks ties in favor of the first kind, which is the most common.
+            // `min_by` breaks ties in favor of the first kind, which is assumed to be the most
+            // common.
             .min_by(|a, b| b.requests.total_cmp(&a.requests))
     }
 

@@ -91,7 +91,7 @@ pub fn find(name: &str) -> Option<&'static BuiltInLocation> {
     Some(&LOCATIONS[index])
 }
 
-/// Returns all edge cities, sorted by name.
+/// Returns all edge cities, sorted by IATA code.
 pub fn edge_cities() -> impl Iterator<Item = &'static BuiltInLocation> {
     all().filter(|location| location.kind == LocationKind::Edge)
 }

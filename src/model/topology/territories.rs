@@ -121,7 +121,7 @@ impl Territory {
         })
     }
 
-    /// Returns every territory's canonical name, excluding country codes.
+    /// Returns every territory's canonical name. Aliases and country codes aren't included.
     pub fn all_names() -> impl Iterator<Item = &'static str> {
         TERRITORIES.iter().map(Territory::name)
     }

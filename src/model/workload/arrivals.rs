@@ -139,8 +139,8 @@ impl ArrivalProcess {
     }
 
     /// Returns the extra arrivals needed to multiply this process's rate during `peak`. Returns
-    /// `None` for closed loops, schedules, and traces, which have no rate to multiply, and for
-    /// other peaks.
+    /// `None` if the process is itself a peak or has no rate to multiply (a closed loop, per-key
+    /// schedule, or trace).
     ///
     /// Superposing a second process leaves the baseline arrivals untouched, so cases with and
     /// without the peak differ only in the extra operations.
@@ -194,7 +194,7 @@ impl ArrivalProcess {
         }
     }
 
-    /// Returns the highest per-second rate that [`ArrivalProcess::rate_at`] can reach.
+    /// Returns an upper bound on [`ArrivalProcess::rate_at`], in arrivals per second.
     pub fn max_rate(&self) -> f64 {
         match self {
             ArrivalProcess::Daily { rate, day } => rate * day.max_factor(),
@@ -296,7 +296,7 @@ impl ArrivalProcess {
 pub struct ArrivalGenerator {
     spacing: Spacing,
     next: Time,
-    /// `false` if `next` only marks how far the search has advanced, with no arrival at that time.
+    /// `false` if `next` only marks where the search for an arrival paused or ended.
     next_is_arrival: bool,
     rng: Rng,
 }
@@ -331,8 +331,8 @@ impl ArrivalGenerator {
 
     /// Returns the next arrival time, or [`Time::NEVER`] if the generator is exhausted.
     ///
-    /// For peaks and daily cycles, the result may be only a lower bound, because thinning can pause
-    /// on a rejected candidate.
+    /// For peaks and daily cycles, the result may be only a lower bound. Those processes use
+    /// thinning (rejection sampling), so the time may belong to a rejected candidate.
     #[inline]
     pub fn next_time(&self) -> Time {
         self.next

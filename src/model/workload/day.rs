@@ -194,8 +194,8 @@ impl DailyVariation {
     }
 }
 
-/// Number of rejections after which thinning yields to the caller. This keeps a run cancelable
-/// while the rate is near zero.
+/// Number of rejected candidate arrivals after which the search returns to its caller. This keeps a
+/// run cancelable while the rate is near zero.
 const MAX_CANDIDATES: u32 = 256;
 
 /// Samples Poisson arrivals with a daily cycle by thinning (Lewis and Shedler, Naval Research

@@ -1,5 +1,5 @@
-//! Models geographic locality. A key such as a user's profile has a home location, which generates
-//! most of that key's traffic.
+//! Models geographic locality. A key such as a user's profile has a home location, whose clients
+//! can access it more often than clients elsewhere.
 
 use rand::RngExt;
 
@@ -7,8 +7,8 @@ use edgelag_base::{InputError, KeyId, LocationIx, Probability, Rng, Time};
 
 use super::popularity::{Popularity, PopularitySpec};
 
-/// A keyspace partitioned by home location. Each location's key count is proportional to its
-/// operation rate.
+/// A keyspace partitioned by home location. Each location's key count is roughly proportional to
+/// its operation rate.
 #[derive(Clone, Debug)]
 pub struct HomeKeys {
     /// Probability that an operation picks from its location's home keys instead of the whole

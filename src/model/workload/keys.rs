@@ -22,8 +22,9 @@ pub(super) const MAX_VALUE_SIZE: Bytes = Bytes::new(1 << 50);
 /// Number of keys sampled to estimate the largest value size.
 const SAMPLED_SIZES: u32 = 1_000;
 
-/// Largest key count for which value sizes are summed exactly. With more keys, the sum would cost
-/// more than many trials and barely differ from its expected value.
+/// Largest key count for which value sizes are summed exactly. With more keys, computing the sum
+/// would take longer than running many trials, and the result would barely differ from its expected
+/// value.
 const MAX_SUMMED_KEYS: u32 = 1_000_000;
 
 /// The keys in a namespace.

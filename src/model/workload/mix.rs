@@ -193,7 +193,7 @@ impl Mix {
             .position(|&fraction| point < fraction)
         {
             Some(index) => OpKind::ALL[index],
-            // Rounding can leave the last cumulative probability just below 1.
+            // Defensive fallback, in case rounding leaves the last cumulative probability below 1.
             None => self.last_kind_with_weight(),
         }
     }

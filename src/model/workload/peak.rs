@@ -10,8 +10,9 @@ const MAX_FACTOR: f64 = 1e6;
 /// Integration steps per ramp in [`Peak::weighted_arrivals`].
 const RAMP_STEPS: u64 = 16;
 
-/// A traffic surge that multiplies every open-loop client's rate. The multiplier ramps linearly
-/// from 1 up to `factor`, holds, and ramps back down.
+/// A traffic surge that multiplies client arrival rates. The multiplier ramps linearly from 1 up to
+/// `factor`, holds, and ramps back down. Closed-loop clients, schedules, traces, and flash crowds
+/// are unaffected.
 #[derive(Clone, Debug)]
 pub struct Peak {
     /// The `NAME` in `[peak.NAME]`. Also seeds the RNG streams for the peak's extra operations.

@@ -208,7 +208,10 @@ impl Popularity {
     }
 
     /// Splits the keyspace into contiguous buckets within which popularity varies by at most 25%.
-    /// Returns each bucket's first key in ascending order, starting with key 0.
+    /// Keys with negligible traffic all share the last bucket.
+    ///
+    /// Returns each bucket's first key in ascending order, starting with 0. For `latest`
+    /// popularity, the values are zero-based recency ranks instead of key IDs.
     pub fn bucket_starts(&self) -> Vec<u32> {
         const RATIO: f64 = 1.25;
         /// Keys below this access probability are effectively never sampled in any trial.
@@ -224,8 +227,8 @@ impl Popularity {
             let growth = pow(RATIO, 1.0 / exponent);
             let mut key = 0;
             while key < self.count && self.fraction_at_rank(key) > NEGLIGIBLE {
-                // Key k has rank k + 1, so truncating gives the first key whose rank exceeds the
-                // scaled rank.
+                // Key k has rank k + 1, so truncating gives the first key whose rank exceeds
+                // `growth` times the current key's rank.
                 key = (f64::from(key + 1) * growth) as u32;
                 starts.push(key);
             }
@@ -250,8 +253,8 @@ impl Popularity {
         sum / requests
     }
 
-    /// Returns the expected number of distinct keys accessed by `operations` operations that all
-    /// start within `window`.
+    /// Estimates how many distinct keys are accessed by the given number of `operations`, all
+    /// starting within `window`.
     pub fn expected_distinct(&self, operations: f64, window: Duration) -> f64 {
         let count = f64::from(self.count);
         match self.distribution {
@@ -305,8 +308,8 @@ impl Popularity {
     }
 }
 
-/// Returns the expected number of distinct keys accessed under uniform popularity: keys · (1 −
-/// e^(−operations / keys)).
+/// Estimates the number of distinct keys accessed under uniform popularity, using the Poisson
+/// approximation keys · (1 − e^(−operations / keys)).
 fn expected_distinct_uniform(keys: f64, operations: f64) -> f64 {
     -keys * exp_m1(-operations / keys.max(1.0))
 }

@@ -99,7 +99,8 @@ mod tests {
         }
     }
 
-    /// Each element's first-place count is binomial. The tolerance is five standard deviations.
+    /// The number of shuffles that put a given element first is binomial. The tolerance is five
+    /// standard deviations.
     #[test]
     fn first_element_is_uniform() {
         const DRAWS: u32 = 20_000;

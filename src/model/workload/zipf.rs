@@ -180,7 +180,7 @@ impl Zipf {
 }
 
 /// Buckets `1..=ranks` into geometrically growing groups of nearly equal per-rank weight. A group
-/// starting at rank r holds max(1, r/64) ranks.
+/// starting at rank r holds max(1, r/64) ranks, except that the last group may be smaller.
 fn group_ranks(curve: PowerCurve, ranks: u32) -> Vec<RankGroup> {
     let last_rank = f64::from(ranks);
     let mut groups = Vec::new();
@@ -242,7 +242,8 @@ impl AliasTable {
         let (mut small, mut large): (Vec<usize>, Vec<usize>) =
             (0..count).partition(|&index| remaining_mass[index] < 1.0);
 
-        // Top off each underfull column from a large donor, which may then become underfull itself.
+        // Top off each underfull column with mass from an overfull rank (the donor), which may then
+        // become underfull itself.
         while let Some(&donor) = large.last()
             && let Some(index) = small.pop()
         {
@@ -346,8 +347,8 @@ impl Tail {
     fn new(curve: PowerCurve, first_rank: u32, last_rank: u32) -> Tail {
         let first_rank = f64::from(first_rank);
         let last_rank = f64::from(last_rank);
-        // The first rank is never rejected, so the second has the largest rejection region and sets
-        // the squeeze.
+        // The tail's first rank is never rejected, so its second rank has the largest rejection
+        // region and determines `squeeze`.
         let second_rank = first_rank + 1.0;
 
         Tail {

@@ -1,5 +1,5 @@
 //! Computes per-item read and write rates by popularity rank, so the sampler can tell hot items
-//! from cold ones.
+//! from cold ones. An *item* is a run of consecutive keys that are sampled together.
 
 use std::collections::BTreeMap;
 

@@ -134,8 +134,8 @@ impl<'a> CacheCapacities<'a> {
                 EvictionSpec::Fifo => f64::INFINITY,
                 EvictionSpec::Lru if residence_time > lifetime.as_secs_f64() => f64::INFINITY,
                 EvictionSpec::Lru | EvictionSpec::S3Fifo => residence_time,
-                // These policies can evict a new entry on the very next miss, so such cases aren't
-                // sampled.
+                // These policies can evict a new entry on the very next miss, so no idle time is
+                // safe. Cases that use them aren't sampled.
                 EvictionSpec::Sieve | EvictionSpec::Lfu => 0.0,
             };
             shortest = shortest.min(seconds);

@@ -41,8 +41,8 @@ pub(super) fn margin(case: &Case) -> Duration {
     margin
 }
 
-/// Returns how long the effects of a fault lasting `length` persist after it ends, before recovery
-/// can start.
+/// Returns how long a fault's direct effects (such as replica catch-up and failback) persist after
+/// it ends. `length` is the fault's duration.
 pub(super) fn recovery_delay(case: &Case, fault: &Fault, length: Duration) -> Duration {
     let effect_delay = match &fault.effect {
         FaultEffect::Clock { ahead, drift, .. } => {
@@ -123,14 +123,15 @@ fn time_to_catch_up(case: &Case, downtime: Duration) -> Duration {
     longest
 }
 
-/// Returns how long a write can keep propagating to replicas and caches, or beat later writes
-/// because of clock drift.
+/// Returns how long a write can keep propagating to replicas and caches, or winning conflicts with
+/// later writes because of clock drift.
 fn write_propagation_time(case: &Case, index: NamespaceIx) -> Duration {
     let delays = Delays::planned(case, index);
     let replication = match delays.replication {
-        // Only the policy's author knows its lag, so trust the configured warm-up to cover it.
+        // A custom policy's lag can't be predicted, so trust the configured warm-up to cover it.
         _ if case.namespaces[index].policy.has_opaque_lags() => case.warmup.since(Time::ZERO),
-        // Either replica timers keep running between windows, or the sample has no gaps.
+        // Unbounded lag, as with gossip, needs no margin: either replica timers keep running
+        // between windows, or the sample has no gaps.
         None => Duration::ZERO,
         Some(lag) => lag,
     };

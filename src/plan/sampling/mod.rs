@@ -28,9 +28,10 @@ use crate::steady_state::cache_settling_time;
 use crate::tuning::{FEW_WRITES, MIN_SPEEDUP, OPERATIONS_PER_HEDGER, SAMPLED_OPERATIONS};
 
 /// Plans a sample that costs about `operations` per trial, or more if the smallest valid sample
-/// requires it. Returns `None` if sampling would save less than half the work.
+/// requires it. Returns `None` if the whole case fits the budget or sampling would save less than
+/// half the work.
 ///
-/// The case must have no sampling blocker.
+/// The case must have no sampling obstacle (see `Case::sampling_obstacle`).
 pub(crate) fn plan(case: &Case, operations: f64) -> Option<SamplingPlan> {
     let operations = operations.max(work_for_hedges(case));
     if case.operations() <= operations {
@@ -81,7 +82,8 @@ fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
         let sampled_fraction = sampled_items / f64::from(items.count);
         let is_rare = rate * sample.measured_span().as_secs_f64() * sampled_fraction < TARGET_FLOWS;
 
-        // Thinned reads bypass the arrivals that oversampling replaces.
+        // Oversampling replaces a key's regular arrivals, so it can't apply to thinned reads, which
+        // are generated separately.
         let is_thinned = rate >= sample.namespaces[clients.namespace].thinned_read_rate
             && case.may_thin_reads(clients);
         let is_poisson = clients
@@ -178,9 +180,9 @@ impl Planner<'_> {
         Duration::from_secs_f64(operations / rate)
     }
 
-    /// Disables sampling right after a cold start, provided the unsampled keys can later be dropped
-    /// without side effects. That rules out cases where they compete for cache space or must catch
-    /// up after a fault.
+    /// Disables sampling right after a cold start with busy queues, provided the keys outside the
+    /// sample can later be dropped without side effects. That rules out cases where those keys
+    /// compete for cache space or must catch up after a fault.
     fn cover_cold_start(&self, sample: &mut SamplingPlan) {
         let case = self.case;
         let is_cold = case
@@ -208,8 +210,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Picks a paired schedule with about one period pair per write to the hottest item, budget
-    /// permitting. More pairs would shrink the key sample without capturing more writes.
+    /// Picks a schedule for oversampling rare writes, whose periods come in pairs. Aims for one
+    /// pair per write to the hottest item, budget permitting. More pairs would shrink the key
+    /// sample without capturing more writes.
     fn pairs_for_rare_writes(&self) -> Option<Schedule> {
         let rates = self
             .traffic
@@ -239,8 +242,8 @@ impl Planner<'_> {
     fn build_plan(&self, schedule: Schedule) -> Option<SamplingPlan> {
         let allocation = self.allocation(&schedule);
 
-        // The coarsest sample barely covers the long tail of cold keys, so always give them half
-        // the budget on top.
+        // The coarsest sample barely covers the long tail of cold keys, so always add at least half
+        // the budget for that tail.
         let work_with_tail = allocation.min_work() + self.operations / 2.0;
         let density = allocation.density_for(self.operations.max(work_with_tail));
         let work = allocation.work_at(density)
@@ -284,8 +287,8 @@ fn has_few_writes(case: &Case, sample: &SamplingPlan) -> bool {
     rates.any(|rate| rate * seconds < FEW_WRITES)
 }
 
-/// Returns true if a periodic writer could write twice in one window. Rare-write sampling draws at
-/// most one such write.
+/// Returns true if a periodic writer's interval is less than twice the padded sampling window. Such
+/// a writer risks writing twice in one window, but rare-write sampling draws at most one write.
 fn repeats_writes(case: &Case, sample: &SamplingPlan) -> bool {
     let window = sample
         .rare_writes

@@ -92,8 +92,8 @@ impl Calendar {
         }
     }
 
-    /// Returns the minimum window length. Below it, margins would account for more than half the
-    /// work.
+    /// Returns the minimum window length. With a shorter window, the margins would account for more
+    /// than half the work.
     pub(super) fn shortest_window(&self) -> Duration {
         self.margin + self.margin
     }
@@ -104,8 +104,9 @@ impl Calendar {
         lengths.fold(self.shortest_window(), Duration::max)
     }
 
-    /// Returns a window short enough that incidents get most of the operations and a daily curve is
-    /// nearly flat within it. The windows add up to at least `min_total`.
+    /// Returns a window length that aims to leave most operations for incidents and keep the daily
+    /// load curve nearly flat within a window. One such window per steady-state period adds up to
+    /// at least `min_total`.
     pub(super) fn window_for_dense_sample(&self, min_total: Duration) -> Duration {
         let (steady_periods, transients): (Vec<_>, Vec<_>) =
             self.periods.iter().partition(|period| period.is_steady);
@@ -155,8 +156,9 @@ impl Calendar {
         }
     }
 
-    /// Returns the candidate schedules for [`RareWrites`], fewest periods first. The list is empty
-    /// unless the trial has no transients and is much longer than the margin.
+    /// Returns the candidate schedules for [`RareWrites`], fewest periods first. Each splits the
+    /// trial into pairs of equal periods. The list is empty if the trial has transients or is too
+    /// short relative to the margin.
     pub(super) fn paired_schedules(&self, duration: Time) -> Vec<Schedule> {
         /// The minimum period length in windows, which leaves room for a gap on each side.
         const MIN_WINDOWS: u64 = 4;
@@ -207,8 +209,10 @@ fn slice_start(duration: Time, slice: usize) -> Time {
     start.min(duration)
 }
 
-/// Returns the time ranges that must be simulated in full: the warm-up, any cold start, and each
-/// incident through its recovery.
+/// Returns the time ranges that must be simulated in full: the warm-up, any cold start, the lead-up
+/// to a fault that can disrupt in-flight writes, and each incident through its recovery.
+///
+/// Returns the whole trial if the case rules out time sampling or an incident has no fixed timing.
 fn transient_ranges(case: &Case, margin: Duration) -> Vec<Range<Time>> {
     let whole_trial = Time::ZERO..case.duration;
     if !case.may_sample_time() {

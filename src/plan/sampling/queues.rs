@@ -50,8 +50,8 @@ impl QueueForecast {
                     / f64::from(case.stations[station].sharding.machines);
             }
 
-            // Check for hedge storms without headroom, which could make a storm-prone load look
-            // like a plain overload and hide the risk.
+            // Check for hedge storms (overloads caused by hedged reads) without the headroom.
+            // Adding it could make a storm-prone load look like a plain overload and hide the risk.
             let expected_load = Load {
                 busy: load.busy / HEADROOM,
                 peak_busy: load.peak_busy / HEADROOM,
@@ -99,8 +99,8 @@ fn estimated_load(case: &Case, loads: &OfferedLoads, resource: Resource, error: 
     };
 
     Load {
-        // Keep the load positive. The estimate is zero behind multiple caches, but that queue can
-        // still be disrupted.
+        // Keep the load positive. A resource behind multiple caches has an estimated load of zero,
+        // but its queue can still be disrupted.
         busy: (HEADROOM * busy).max(f64::MIN_POSITIVE),
         peak_busy: 0.0,
         // Assume exponential service times, so E(S²) / E(S) is twice the mean.

@@ -356,8 +356,8 @@ fn max_stratum_width(capacities: &CacheCapacities, namespace: NamespaceIx, item_
     (item_count / MIN_STRATA).clamp(1, capacities.widest_stratum(namespace))
 }
 
-/// Returns the reads per second that thinning must leave each cache so that a key's entry isn't
-/// evicted or expired as idle.
+/// Returns the reads per second that each cache must still receive for a key after thinning, so
+/// that the entry isn't evicted or expired as idle.
 fn min_cache_read_rate(case: &Case, capacities: &CacheCapacities, namespace: NamespaceIx) -> f64 {
     let rules = case.namespaces[namespace].first_tier_spec();
     let sliding_ttl = rules.and_then(|rules| rules.lifetimes().max_idle);

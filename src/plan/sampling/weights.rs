@@ -53,8 +53,8 @@ pub(super) fn typical_weights(traffic: &ItemTraffic, sample: &SamplingPlan) -> V
                         .floor()
                         .clamp(1.0, f64::from(sampled.max_thinning));
 
-                    // When a key is split across a pair of windows, the write-free window carries
-                    // nearly the weight of both.
+                    // Rare-write oversampling gives a key one window with a write and one without.
+                    // The write-free window carries nearly the weight of both.
                     let rare = sample.rare_writes;
                     let split =
                         rare.map_or(0.0, |plan| plan.split_probability(rates.writes, width));

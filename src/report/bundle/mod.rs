@@ -62,8 +62,7 @@ impl<'a> Bundle<'a> {
         RunSummary::new(&self.decided_run(decision), verbosity)
     }
 
-    /// Renders the threshold checks as JUnit XML. The suite fails if and only if the decision's
-    /// outcome is a failure.
+    /// Renders the threshold checks as JUnit XML that agrees with the verdict in `decision`.
     pub fn junit(&self, decision: &Decision) -> String {
         junit(&self.decided_run(decision))
     }
@@ -121,7 +120,8 @@ impl<'a> Bundle<'a> {
         Visuals::new(&self.decided_run(decision))
     }
 
-    /// Builds the visuals with a fixed set of tiles, so the layout stays stable between runs.
+    /// Builds the visuals with a fixed set of metric tiles for a single-case run, so the layout
+    /// stays stable between runs.
     pub fn builder_visuals(&self, decision: &Decision) -> Visuals {
         Visuals::with_fixed_tiles(&self.decided_run(decision))
     }

@@ -83,8 +83,8 @@ impl Axis {
         }
     }
 
-    /// Creates a log axis that covers `low..=high`, rounded outward to powers of ten. Smaller
-    /// values are clamped to the start.
+    /// Creates a log axis that covers `low..=high`, rounded outward to powers of ten. Values below
+    /// the axis range are plotted at its start.
     pub(super) fn logarithmic(quantity: AxisQuantity, low: f64, high: f64) -> Axis {
         const MAX_TICKS: i32 = 7;
 

@@ -9,8 +9,8 @@ use super::layout::{Layout, Point, Rect, rects_along};
 use super::style::{MUTED, PX, stroke};
 use super::typography::{LINE_HEIGHT, Label};
 
-/// Candidate directions from a marker to its label, in order of preference. Components are doubled
-/// to keep them integers.
+/// Candidate directions from a marker to its label, as `(right, down)`, in order of preference.
+/// Components are doubled to keep them integers.
 const DIRECTIONS: [(i32, i32); 16] = [
     (2, 0),
     (-2, 0),

@@ -84,8 +84,8 @@ pub(super) fn file(heading: Heading, plot: &impl Draw, width: i32) -> String {
     document.into_string() + "\n"
 }
 
-/// Builds the CSS for a standalone file. Dark mode uses a media query, because non-browser viewers
-/// ignore those but break on `light-dark()`.
+/// Builds the CSS for a standalone file. Dark mode uses a media query, which non-browser viewers
+/// safely ignore. Using `light-dark()` would break those viewers.
 fn file_style_sheet() -> String {
     let dark = color_rules(|_, dark| dark.to_owned());
     format!("{BASE_CSS}@media screen and (prefers-color-scheme:dark){{{dark}}}")

@@ -159,8 +159,8 @@ impl HeatmapCell {
         lines
     }
 
-    /// Picks the fill color, with opacity increasing across the range `values`. Only "never" cells
-    /// are fully opaque.
+    /// Picks the fill color, with opacity increasing across the range `values`. Only cells with
+    /// `is_never` set are fully opaque.
     fn color(&self, tone: Tone, values: Range<f64>) -> RGBAColor {
         let intensity = match self.value.as_ref().map(|value| value.number) {
             _ if self.is_never => return Tone::New.color().into(),

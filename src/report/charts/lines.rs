@@ -440,8 +440,8 @@ fn label_anchor(series: usize, paths: &[Path], frame: Rect, earlier: &[Callout])
     candidates.into_iter().step_by(step).max_by_key(clearance)
 }
 
-/// Converts a quantile to its number of nines: 1 for 0.9, 2 for 0.99, and so on up to
-/// `LAST_QUANTILE`.
+/// Converts a quantile to its number of nines: 1 for 0.9, 2 for 0.99, and so on. The input is
+/// capped at `LAST_QUANTILE`.
 fn nines(quantile: f64) -> f64 {
     -log10(1.0 - quantile.min(LAST_QUANTILE))
 }

@@ -1,5 +1,5 @@
-//! Draws a narrative as a to-scale swimlane timeline, with one lane per user or component and a
-//! label at each event.
+//! Draws a narrative, such as the events behind a stale read, as a to-scale swimlane timeline. Each
+//! user or component gets a lane, and each event gets a label.
 
 use std::cmp::Reverse;
 

@@ -16,12 +16,13 @@ use super::typography::{Font, LINE_HEIGHT};
 use super::values::{AxisQuantity, LabeledValue, Limit, SeriesPoint};
 
 const MAX_POINTS: usize = 1_000;
-/// Above this many points, the line is drawn without its regular dots. Also caps the value labels.
+/// Above this many points, only the recommended and off-scale points get markers. This also caps
+/// the number of value labels.
 const MAX_DOTS: usize = 30;
 const TOP: i32 = 28 * PX;
 const BOTTOM: i32 = 250 * PX;
-/// The y-axis extends to this multiple of the threshold. Outliers far above an upper limit go off
-/// scale, so they don't flatten the values near it.
+/// The multiple of the threshold that the y-axis normally covers. Outliers far above an upper limit
+/// may go off scale, so that they don't flatten the values near the limit.
 const HEADROOM: f64 = 1.5;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -243,8 +244,8 @@ impl SettingChart {
 }
 
 impl Dot<'_> {
-    /// Returns true if the value is above the y-axis range, or is a lower bound with no upper
-    /// bound.
+    /// Returns true if the value is above the y-axis range, or is only a lower bound ("at least")
+    /// with no confidence interval.
     fn is_off_scale(&self) -> bool {
         self.y.is_none() || (self.point.value.is_at_least && self.point.value.bounds.is_none())
     }

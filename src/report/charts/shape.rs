@@ -16,7 +16,7 @@ pub(super) enum Shape {
 }
 
 impl Shape {
-    /// Returns a filled polygon centered on `(x, y)`, sized to look like a circle of the given
+    /// Returns a polygon centered on `(x, y)` that looks about as large as a circle of the given
     /// `radius`.
     pub(super) fn at(
         self,

@@ -11,7 +11,7 @@ pub(super) const PX: i32 = 10;
 /// The default chart width. On a 390 px phone screen with 16 px margins, 15 px text scales to a
 /// still legible 12.2 px.
 pub(super) const WIDTH: i32 = 440 * PX;
-/// The width for maps and small multiples on wide screens.
+/// The width for wide charts, such as maps and small multiples, on large screens.
 pub(super) const WIDE: i32 = 860 * PX;
 
 pub(super) const PAPER: RGBColor = RGBColor(0xff, 0xff, 0xff);

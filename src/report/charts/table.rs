@@ -73,8 +73,8 @@ impl Draw for BarTable {
 }
 
 impl BarTable {
-    /// Returns the column count that splits the table evenly into the fewest blocks that fit
-    /// `width`.
+    /// Returns the number of columns per block, spreading the columns evenly over as few blocks as
+    /// `width` allows.
     fn columns_per_block(&self, width: i32) -> usize {
         let columns = self.headings.len().clamp(1, MAX_COLUMNS);
         let max_per_block = ((width - NAME_WIDTH) / MIN_COLUMN_WIDTH) as usize;

@@ -127,8 +127,8 @@ impl TradeOff {
         TOP + rows(self.cases.len().clamp(9, 18), 28 * PX)
     }
 
-    /// Builds the y-axis. If several dots are near zero, pads the bottom so labels can also go
-    /// below them.
+    /// Builds the y-axis. If three or more dots are near zero, pads the bottom to make room for
+    /// labels underneath.
     fn vertical_axis(&self, cases: &[NamedDot]) -> Axis {
         let axis = self.y.axis(cases.iter().map(|case| &case.y));
         let numbers = cases.iter().filter_map(|case| case.y.number);

@@ -31,7 +31,8 @@ pub struct LabeledValue {
     /// or vanishes after rounding.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub interval: String,
-    /// The confidence interval's endpoints. For a maximum, these are the value and its upper bound.
+    /// The confidence interval's endpoints. If the metric is a maximum, the interval runs from the
+    /// observed value to its upper bound.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bounds: Option<(f64, f64)>,
 }

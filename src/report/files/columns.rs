@@ -1,5 +1,5 @@
-//! Schemas for the CSV files in a results directory. Both the CSV headers and the guide's reference
-//! are generated from them.
+//! Schemas for the CSV files in a results directory. They supply both the header rows and the user
+//! guide's column reference.
 
 use edgelag_model::case::SweepAxis;
 

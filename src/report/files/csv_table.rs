@@ -20,7 +20,8 @@ impl CsvTable {
         CsvTable::with_axes(name, &[])
     }
 
-    /// Creates a table whose header includes one column per sweep axis.
+    /// Creates a table like `new`, but expands the schema's sweep placeholder, if any, into one
+    /// column per axis.
     pub(super) fn with_axes(name: &str, axes: &[SweepAxis]) -> CsvTable {
         let mut writer = csv::Writer::from_writer(Vec::new());
         writer.write_record(header(name, axes)).expect(CANNOT_FAIL);

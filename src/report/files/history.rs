@@ -20,7 +20,7 @@ pub enum WriteEnd {
     /// linearizability.
     #[default]
     Return,
-    /// The commit time, which precedes the response. Use this to check staleness.
+    /// The commit time, if the write committed. Use this to check staleness.
     Commit,
 }
 
@@ -104,8 +104,8 @@ fn observed_columns(case: &Case, record: &Record, write_end: WriteEnd) -> CsvRow
         .optional(has_version.then_some(version))
 }
 
-/// Formats the client as `GROUP/LOCATION/USER`, appending `.STEP` if its session starts after a
-/// flow's first step.
+/// Formats the client as `GROUP/LOCATION/USER`. If its session starts partway through a flow,
+/// appends the 1-based step number as `.STEP`.
 fn client_name(case: &Case, record: &Record) -> String {
     let client_group = &case.client_groups[record.client.client_group];
     let home = &case.locations[record.client.home].name;

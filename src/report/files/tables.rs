@@ -10,7 +10,7 @@ use super::{curves, faults, sweep, thresholds};
 use crate::contents::{Report, ResultFile};
 use crate::text::format::csv_number;
 
-/// One builder per CSV table, in listing order.
+/// One builder per CSV table, in output order.
 const TABLE_BUILDERS: [fn(&Report) -> CsvTable; 10] = [
     summary,
     thresholds::table,

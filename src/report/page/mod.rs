@@ -180,8 +180,8 @@ impl PageContent {
         }
     }
 
-    /// Returns the non-lead charts that start out collapsed, or those that don't, depending on
-    /// `is_collapsed`.
+    /// Returns the charts that don't open the report. `is_collapsed` selects either the initially
+    /// collapsed charts or the visible ones.
     fn secondary_charts(&self, is_collapsed: bool) -> impl Iterator<Item = &Chart> {
         let lead = self.illustrations.lead_charts();
         gallery::drawn_charts(&self.illustrations).filter(move |chart| {

@@ -96,7 +96,8 @@ pub(super) fn impacts_and_paths(visuals: &Visuals) -> Markup {
     }
 }
 
-/// Renders a request path as boxes joined by bands. Band thickness is proportional to request rate.
+/// Renders a request path as boxes joined by bands. Band thickness is proportional to request rate,
+/// with a 1 px minimum.
 fn request_path(path: &RequestPath) -> Markup {
     const MAX_THICKNESS_PX: f64 = 18.0;
 

@@ -73,7 +73,8 @@ fn name_column_width(table: &SummaryTable) -> usize {
     (longest.unwrap_or(0) * 8 + 36).clamp(110, 260)
 }
 
-/// Renders a header row that groups adjacent columns by period, if any column has one.
+/// Renders a header row that groups adjacent columns by time period, such as `during the fault`.
+/// Renders nothing if no column has a period.
 fn period_header(columns: &[TableColumn]) -> Markup {
     html! {
         @if columns.iter().any(|column| !column.period.is_empty()) {

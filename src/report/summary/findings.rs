@@ -1,7 +1,11 @@
 //! Picks which metrics deserve one of the summary's few lines, and phrases them.
 //!
 //! The most severe alert comes first, then the metrics listed in `show`. If the scenario requests
-//! nothing, the summary reports the metrics that differ most.
+//! nothing, the summary reports the metrics that differ most, or staleness and latency if there is
+//! nothing to compare.
+//!
+//! A *subject* is one of the cases, phases, or namespaces being compared, identified by its index
+//! in `MetricMatrix::entries`. A *series* holds one metric's value for each subject.
 
 use std::ptr;
 
@@ -22,8 +26,8 @@ const MAX_LIST_CHARS: usize = 64;
 /// The cap on `spread_ratio`. Metrics that reach it rank equally, so they stay in table order.
 const MAX_SPREAD_RATIO: f64 = 10.0;
 
-/// Returns the series that raise an alert, most severe first. Ignores cases that the decision has
-/// eliminated.
+/// Returns the series that raise an alert, most severe first. Considers only the cases still in
+/// contention (see `MetricMatrix::contenders`).
 pub(super) fn alerts<'s>(run: &DecidedRun, matrix: &'s MetricMatrix) -> Vec<&'s Series<'s>> {
     let focus = matrix.contenders(run);
     let severity = |series: &Series| {
@@ -182,7 +186,8 @@ fn describe_latency(run: &DecidedRun, matrix: &MetricMatrix) -> Option<String> {
         .or_else(|| line(MetricKey::WRITE_P50, MetricKey::WRITE_P99))
 }
 
-/// Describes up to `max_lines` metrics that vary most across subjects, in table order.
+/// Describes up to `max_lines` metrics that differ between cases, phases, or namespaces. Prefers
+/// metrics with an alert, then those with the largest spread.
 fn largest_differences(
     run: &DecidedRun,
     matrix: &MetricMatrix,
@@ -262,7 +267,8 @@ pub(super) fn spread_ratio(series: &Series, subjects: &[usize]) -> f64 {
     let metric = series.metric();
     let is_fraction = metric.unit() == Unit::Fraction;
     let values = series.ranked(subjects).into_iter().map(|(_, value)| {
-        // Compare complements: a 90% hit ratio has ten times the misses of a 99% hit ratio.
+        // For higher-is-better fractions, compare complements: a 90% hit ratio has ten times the
+        // misses of a 99% hit ratio.
         let is_complement = is_fraction && metric.polarity() == Polarity::Higher;
         if is_complement {
             1.0 - value.value()

@@ -212,7 +212,7 @@ impl DecidedRun<'_> {
     }
 
     /// Formats a value's confidence interval at the same precision as [`DecidedRun::value_text`].
-    /// May return an empty string.
+    /// Returns an empty string if there is no useful interval to show.
     pub(super) fn interval_text(&self, metric: MetricKey, value: &MetricValue) -> String {
         interval_with_digits(metric, value, self.extra_digits(metric, value))
     }

@@ -44,7 +44,7 @@ const PHASE_METRICS: [MetricKey; 7] = [
     MetricKey::UTILIZATION,
 ];
 
-/// Metrics that, like error rates, still appear when the scenario has thresholds or an objective.
+/// The default metrics for a scenario that has thresholds or an objective but no `show` list.
 const ESSENTIALS: [MetricKey; 3] = [
     MetricKey::STALE_RATE,
     MetricKey::READ_P99,
@@ -172,8 +172,8 @@ impl<'a> MetricMatrix<'a> {
         matrix
     }
 
-    /// Builds the headline metrics for a single-case run, most important first. Under a partition,
-    /// each metric reports the worse side.
+    /// Builds the headline metrics for a single-case run, most important first. Metrics that are
+    /// split by partition side report the worse side.
     pub(super) fn headline(run: &DecidedRun<'a>) -> MetricMatrix<'a> {
         let base = MetricMatrix::new(run, Verbosity::Normal);
         let notable = base.series.into_iter().filter(|series| {
@@ -232,8 +232,9 @@ impl<'a> MetricMatrix<'a> {
         matrix
     }
 
-    /// Breaks a single case down by phase if it has timed incidents, or else by namespace if
-    /// clients read from several. Returns `None` if neither applies.
+    /// Breaks a single case down by phase if it has timed incidents. Otherwise, breaks it down by
+    /// namespace if clients read from several and the default metrics are split by namespace.
+    /// Returns `None` if neither applies.
     ///
     /// `self` must come from [`MetricMatrix::new`].
     pub(super) fn breakdown(
@@ -373,7 +374,7 @@ impl<'a> MetricMatrix<'a> {
     }
 
     /// Drops default metrics that are about the same in every case, unless that would empty the
-    /// matrix.
+    /// matrix. Always keeps incident totals and metrics that trigger an alert.
     fn drop_equal_defaults(&mut self) {
         let is_informative = |series: &&Series| {
             series.role != MetricRole::Default
@@ -672,7 +673,8 @@ fn defaults(run: &DecidedRun) -> Vec<MetricKey> {
     metrics
 }
 
-/// Splits `selector` by namespace, flow, and partition side, so that no part masks another.
+/// Splits `selector` by namespace, flow, and partition side where applicable, so that an aggregate
+/// doesn't hide their differences.
 fn split(cases: &[&Case], selector: MetricSelector) -> Vec<MetricSelector> {
     let parts = split_by_namespace_or_flow(cases, selector).into_iter();
     parts.flat_map(|part| split_by_side(cases, part)).collect()

@@ -172,7 +172,8 @@ impl RunSummary {
         let tables = match verbosity {
             Verbosity::Normal => tables::standard(run, &matrix, breakdown.as_ref()),
             Verbosity::WithTradeOffs => {
-                // Omit the mechanism, since each fix's name already describes the change.
+                // The cases here are candidate fixes whose names already describe the change, so
+                // omit mechanism labels such as "strict quorum".
                 let mut matrix = MetricMatrix::new(run, verbosity);
                 for subject in &mut matrix.entries {
                     subject.mechanism.clear();

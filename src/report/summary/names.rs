@@ -87,7 +87,7 @@ pub(super) fn policy_name(namespace: &Namespace) -> &'static str {
 }
 
 /// Returns the client groups declared in the scenario, including one per flow step. Skips the
-/// synthetic writers that model change streams and fill misses.
+/// synthetic writers that model change streams and cache-aside fills.
 pub(super) fn declared_clients(case: &Case) -> impl Iterator<Item = &ClientGroup> {
     case.client_groups.iter().filter(|client_group| {
         let has_change_stream = case.namespaces[client_group.namespace]
@@ -410,8 +410,8 @@ pub(super) fn series_name(scenario: &Scenario, label: &str) -> String {
     parts.join(", ")
 }
 
-/// Returns the row label for the case at `position`. An `any_of` row represents its whole group, so
-/// it uses the group label, which omits the failed location.
+/// Returns the row label for the case at `position`. An `any_of` fault expands to one case per
+/// fault location. Those cases share a row, so they use the group label, which omits the location.
 fn row_label(scenario: &Scenario, position: usize) -> &str {
     match scenario.any_of_group(position) {
         Some(group) => &group.label,

@@ -18,7 +18,8 @@ use super::{DecidedRun, MAX_LINES};
 use crate::text::format::capitalized;
 use crate::text::numbers::{amount, number, percent};
 
-/// An outage counts as total, rather than partial, once this fraction of requests is disrupted.
+/// The minimum fraction of requests that must fail or stall for an outage to count as total rather
+/// than partial.
 const TOTAL_OUTAGE_FRACTION: f64 = 0.9;
 
 /// A location counts as hardest hit if the upper bound on its downtime reaches this fraction of the
@@ -216,7 +217,7 @@ impl CaseOutage {
             .into_iter()
             .filter_map(longest)
             .collect_vec();
-        // Leave outages under a tenth as long as the longest one to the table.
+        // Omit an outage that lasts under 10% as long as the longest one. The table still shows it.
         let longest_seconds = clauses
             .iter()
             .map(|clause| clause.downtime.value())

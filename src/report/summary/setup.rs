@@ -129,7 +129,7 @@ pub(super) fn accuracy_caveat(cases: &[&Case]) -> Option<String> {
     ))
 }
 
-/// Returns the phrases that `describe` produces for every candidate.
+/// Calls `describe` on each candidate and returns the phrases that all candidates share.
 fn common_phrases(
     candidates: &[Candidate],
     describe: impl Fn(&Candidate) -> Vec<String>,
@@ -190,7 +190,7 @@ fn systems(run: &DecidedRun) -> Vec<String> {
                 .collect()
         });
 
-        // Warn about differing placements, since they confound latency comparisons.
+        // Warn if replica locations differ between cases, since that confounds latency comparisons.
         if !phrases.iter().any(|phrase| phrase.starts_with(STORED_IN)) {
             phrases.push("replica locations differ between the cases".to_owned());
         }
@@ -309,7 +309,7 @@ pub(super) fn cache_rules(spec: &TierSpec) -> String {
     rules.join(", ")
 }
 
-/// Describes the concurrency limits that apply to a namespace, one phrase per station kind.
+/// Describes the concurrency limits that apply to a namespace, such as `concurrency 8 per replica`.
 fn concurrency_limits(case: &Case, index: NamespaceIx) -> Vec<String> {
     let mut counts: IndexMap<(&str, u32), Vec<u32>> = IndexMap::new();
     for station in case.stations.iter().filter(|station| station.serves(index)) {
@@ -798,7 +798,8 @@ fn assumptions(run: &DecidedRun) -> Vec<String> {
 }
 
 /// Returns true if an ordered replication log with random lag feeds concurrency-limited servers.
-/// The lag's autocorrelation, which its distribution doesn't specify, only matters in that setup.
+/// Only then does it matter how successive lags are correlated. The lag distribution doesn't
+/// specify that, so the model has to make an assumption.
 fn random_lag_feeds_queue(case: &Case) -> bool {
     case.namespace_indices().any(|index| {
         let Namespace {

@@ -29,7 +29,8 @@ pub struct SummaryTable {
 pub struct TableColumn {
     /// The column title, such as `Read latency p99`. May be empty.
     pub heading: String,
-    /// The period that the values cover, such as `during the fault`. Empty means the whole run.
+    /// The period that the values cover, such as `during fault`. Empty if the period needs no label
+    /// or the table's `corner` already names it.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) period: String,
     /// The column's threshold or objective, such as `< 5 s` or `minimize`. May be empty.
@@ -40,13 +41,13 @@ pub struct TableColumn {
     pub is_text: bool,
 }
 
-/// A row of values for one case or metric.
+/// A table row, typically for one case, namespace, or metric.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct TableRow {
     /// The row's verdict, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mark: Option<VerdictMark>,
-    /// The display name of the case or metric.
+    /// The label in the leading column.
     pub name: String,
     /// One cell per column.
     pub cells: Vec<TableCell>,
@@ -60,8 +61,8 @@ pub struct TableCell {
     /// The threshold verdict to show next to the value, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mark: Option<VerdictMark>,
-    /// The 95% confidence interval, such as `24–26%`. Empty if it's unknown or vanishes when
-    /// rounded.
+    /// The 95% confidence interval, such as `24–26%`. Empty if there is none to show, e.g., because
+    /// both bounds round to the same value.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) interval: String,
     /// An inline bar for the value. Only set in tables that compare cases.
@@ -75,9 +76,9 @@ pub struct TableCell {
 pub enum VerdictMark {
     /// Passes and has the best objective value.
     Best,
-    /// Passes all thresholds.
+    /// Passes the threshold or, for a whole case, all thresholds.
     Pass,
-    /// Fails a threshold, is overloaded, or is not allowed.
+    /// Fails a threshold, is overloaded, or exceeds a published limit of the modeled system.
     Fail,
     /// The trials establish neither a pass nor a failure.
     Inconclusive,

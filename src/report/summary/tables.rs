@@ -409,8 +409,9 @@ impl<'a> Layout<'a> {
                 let case = (*case)?;
                 let mut cell = self.entry_cell(series, case);
 
-                // The first grid shows each case's overall verdict, unless that could blame its
-                // threshold for another threshold's failure.
+                // The first grid shows each case's overall verdict. If any threshold doesn't pass,
+                // a cell with its own threshold keeps its own mark, so it isn't blamed for another
+                // metric's failure.
                 let tightest = self.run.candidate(case).assessment.tightest();
                 let keeps_own_mark = series.cells[case].status.is_some()
                     && tightest.is_some_and(|check| check.status != Status::Pass);
@@ -496,7 +497,8 @@ impl<'a> Layout<'a> {
         if let Ok(value) = &cell.value
             && let Some(phase) = &value.phase
         {
-            // Name the failing phase, or readers will assume it's the incident itself.
+            // Name the phase that failed, or readers will assume the failure happened during the
+            // incident.
             if cell.status == Some(Status::Fail) && phase.stage != Stage::During {
                 table_cell.text += &format!(" {}", self.run.incidents.describe_phase(phase));
             }

@@ -22,7 +22,7 @@ use crate::text::numbers::{amount_with_digits, limit, percent, range};
 const MAX_SOLUTIONS: usize = 6;
 
 /// Returns the verdict lines, most important first. Returns no lines if the run has no threshold,
-/// objective, search, or obstacle.
+/// objective, or search, and no problem (such as overload) to report.
 pub(super) fn lines(run: &DecidedRun) -> Vec<String> {
     let decision = run.decision;
     match (&decision.solutions, decision.objective) {
@@ -132,8 +132,8 @@ fn threshold_lines(run: &DecidedRun) -> Vec<String> {
     lines
 }
 
-/// Returns the fraction of its tightest threshold that `case` uses: 1 at the limit, 0 without
-/// thresholds, and infinity if the case is ruled out.
+/// Returns how close `case` is to its tightest threshold: 1 at the limit, more than 1 past it, 0
+/// without thresholds, and infinity if the case is overloaded or exceeds a system limit.
 pub(super) fn threshold_usage(run: &DecidedRun, case: usize) -> f64 {
     let assessment = &run.candidate(case).assessment;
     match assessment.tightest() {
@@ -206,7 +206,8 @@ fn unranked_line(run: &DecidedRun, objective: &Objective) -> Option<String> {
     ))
 }
 
-/// Reports the first obstacle and the cases that share it, for a comparison without a verdict.
+/// Reports the first problem that `obstacle` finds, such as overload, and lists the affected cases.
+/// Used for comparisons that have no verdict.
 fn obstacle_lines(run: &DecidedRun) -> Vec<String> {
     let cases = 0..run.decision.candidates.len();
     let obstacles: Vec<_> = cases
@@ -269,7 +270,8 @@ fn search_lines(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
         ),
     }];
 
-    // If nothing passes, lead with the disallowed value. The table already shows the nearest miss.
+    // If nothing passes, `worse_side_obstacle` is a disallowed value that might have passed. Report
+    // it first, because the table already shows the nearest miss.
     let mut attempts = [&solution.obstacle, &solution.worse_side_obstacle];
     if solution.best.is_none() {
         attempts.reverse();

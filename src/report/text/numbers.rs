@@ -39,7 +39,7 @@ pub fn seconds(value: f64) -> String {
     with_unit(Rounded::new(Unit::Seconds, value, 0), Unit::Seconds)
 }
 
-/// Formats a duration that has no sampling error, with three significant digits.
+/// Formats a duration that has no sampling error, with up to three significant digits.
 pub fn exact_time(value: f64) -> String {
     if Rounded::new(Unit::Seconds, value, 1).number >= 100.0 {
         seconds(value)
@@ -70,7 +70,8 @@ pub fn format_estimate(estimate: &IntervalEstimate, unit: Unit) -> String {
     }
 }
 
-/// Formats a metric value, prefixed with `≥` if it's only a lower bound.
+/// Formats a metric value, prefixed with `≥` if it's a finite lower bound with no known upper
+/// bound.
 pub fn format_metric_value(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
     let text = amount_with_digits(metric, value.value(), extra_digits);
     if value.is_lower_bound && value.is_unbounded() && value.value().is_finite() {
@@ -123,8 +124,9 @@ pub fn has_wide_interval(metric: MetricKey, estimate: &IntervalEstimate) -> bool
     shows_digits && high > metric.floor() && half_width > estimate.value / 2.0
 }
 
-/// Formats a value's confidence interval, such as `24–26%`. Returns an empty string if there is no
-/// two-sided interval or both ends round to the same number.
+/// Formats a value's confidence interval, such as `24–26%`. Returns an empty string if the value is
+/// a maximum or lower bound, if it has no two-sided interval, or if both ends round to the same
+/// number.
 pub fn interval(metric: MetricKey, value: &MetricValue) -> String {
     interval_with_digits(metric, value, 0)
 }

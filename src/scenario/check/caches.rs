@@ -146,9 +146,9 @@ fn check_local_tier(spec: &TierSpec, errors: &mut Vec<Diagnostic>) {
 
 /// Rejects tiers that specify no entry lifetime, or whose `refresh_ahead` conflicts with their TTL.
 ///
-/// A system's `refresh_ahead` only has to fit the TTLs that the system allows, so a TTL below
-/// `min_ttl` counts as `min_ttl` here. Such a case still runs, and its TTL is reported as a system
-/// limit violation.
+/// A preset's `refresh_ahead` only has to fit the TTLs that the real system allows, so a TTL below
+/// `min_ttl` counts as `min_ttl` here. Such a case still runs, and the system limit check flags a
+/// too-short edge TTL.
 pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut Vec<Diagnostic>) {
     for (name, namespace) in &file.namespace {
         let limits = namespace.limits.as_ref();

@@ -420,7 +420,8 @@ fn selected_streams<'c>(
 fn counts_client_operations(metric: &MetricDefinition) -> bool {
     !metric.location_stats.is_empty()
         && metric.ops[0] != OpLabel::All
-        // Staleness includes read-backs, which can start at a location with no clients.
+        // Staleness includes users reading back their own writes, which can happen at a location
+        // with no clients.
         && metric.id != MetricName::Staleness
         && !matches!(
             metric.id,

@@ -26,8 +26,8 @@ pub(crate) fn check_namespace(
         errors.push(Diagnostic::unlabeled(problem, quota.span()));
     }
 
-    // The store defines the token, but clients may not use it. Check it against the policy only if
-    // some do.
+    // Check `token` against the policy only if a client group uses it. A namespace can define a
+    // token that no client sends.
     let token_in_use = clients
         .iter()
         .any(|clients| clients.client_group.token.is_some());

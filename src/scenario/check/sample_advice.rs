@@ -16,14 +16,15 @@ use crate::text::{Diagnostic, Document, Node, Notice, SourceRange, Value};
 
 /// A sample counts as oversized once it exceeds its target size by this factor.
 const OVERSIZE_FACTOR: f64 = 10.0;
-/// Warning threshold for unsampled trials. This many operations take about a minute, and shorter
-/// trials aren't worth a warning.
+/// Operation count above which an unsampled trial triggers a warning. This many operations take
+/// about a minute to simulate.
 const LONG_TRIAL_OPERATIONS: f64 = 1e8;
-/// Small caches are blamed once the key count they require reaches this fraction of the simulated
-/// operations. The cutoff is low because each key also adds several operations.
+/// Small caches are blamed for a large sample once the number of keys they force into it reaches
+/// this fraction of the simulated operations. The cutoff is low because each key adds several
+/// operations.
 const MANY_KEYS_FRACTION: f64 = 0.01;
-/// If the busiest client group issues less than this fraction of all operations, the work comes
-/// from isolated writes instead.
+/// If the busiest client group issues less than this fraction of all operations, the work is
+/// assumed to come from `isolated_writes` rather than client traffic.
 const MIN_CLIENT_FRACTION: f64 = 0.001;
 
 /// Help text for the workarounds that leave rates, keys, and caches unchanged.

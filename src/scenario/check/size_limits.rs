@@ -5,7 +5,7 @@ use edgelag_base::limits::{ENTRIES, LIST_LIMITS, PAIRS, VALUES_PER_CASE};
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, SourceRange, Value};
 
-/// Enforces the entry limit on every list and table in `document`.
+/// Enforces the entry limits on lists and tables in `document`, except under `sweep` and `variant`.
 ///
 /// # Errors
 /// Returns one error per oversized list or table.

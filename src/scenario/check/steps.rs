@@ -417,8 +417,8 @@ fn item_count(case: &Case, step: &FlowStep) -> usize {
     key_count(case, step) / usize::from(step.key.keys_per_item)
 }
 
-/// Formats the distinct key names used by all steps with this step's origin namespace, such as
-/// "`a`, `b`, no `key`".
+/// Formats the distinct key names used by all steps on this step's namespace, such as "`a`, `b`, no
+/// `key`". A namespace fed by a change stream counts as its source namespace.
 fn key_names(case: &Case, step: &FlowStep) -> String {
     case.indexed_flows()
         .flat_map(|(_, flow)| &flow.steps)
@@ -453,8 +453,8 @@ fn incomplete_item_error(case: &Case, step: &FlowStep, span: SourceRange) -> Opt
     ))
 }
 
-/// Rejects `step` if it has a different item count than the `earlier` step it depends on. Their
-/// keys must pair up one-to-one.
+/// Rejects `step` if it has a different item count (keys per key name) than the `earlier` step it
+/// depends on. The two steps' keys must pair up one-to-one.
 fn item_count_mismatch_error(
     case: &Case,
     earlier: &FlowStep,

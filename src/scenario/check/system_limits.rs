@@ -10,8 +10,8 @@ use edgelag_model::workload::OpKind;
 
 use crate::check::warnings::{Warning, key_in};
 
-/// The fraction of writes that must fall below `min_expiry` to count as a violation. Most
-/// distributions produce a few very short samples.
+/// The fraction of writes whose expiry must fall below `min_expiry` to count as a violation. The
+/// cutoff is nonzero because most distributions produce a few very short expiries.
 const MIN_VIOLATION_FRACTION: f64 = 0.01;
 
 /// A published system limit that a namespace violates.
@@ -257,7 +257,7 @@ pub(crate) fn system_limit_warnings(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Formats a size to about three significant digits, such as `64 kB` or `25 MiB`. Uses binary units
+/// Formats a size with at most one decimal place, such as `64 kB` or `1.5 MiB`. Uses binary units
 /// for multiples of 1,024 bytes.
 fn format_bytes(bytes: Bytes) -> String {
     let bytes = bytes.as_u64();

@@ -28,8 +28,8 @@ pub(super) struct LocationLoss {
     pub(super) patch: Patch,
 }
 
-/// Expands `any_of` into one loss per location, or none if no fault uses it. Fails if the losses
-/// plus `earlier_cases` exceed the case limit.
+/// Expands `any_of` into one `LocationLoss` per location, or none if no fault uses it. Fails if the
+/// new cases plus `earlier_cases` exceed the case limit.
 pub(super) fn location_losses(
     document: &Document,
     earlier_cases: usize,

@@ -50,9 +50,9 @@ pub(super) fn resolve_cases(
     let values: Vec<SearchValue> = settings.iter().filter_map(Setting::search_value).collect();
     let scenario = resolve_with_times(scenarios, &values, policies, TrialTimes::default())?;
 
-    // Timelines must span the same period to be comparable, so resolve again with the longest times
-    // if they differ. Searches are exempt: a case must be identical in every search step,
-    // regardless of which cases are loaded with it.
+    // Timelines must span the same period to be comparable. If they don't, resolve again with the
+    // longest warm-up and duration. Searches are exempt: a case must be identical in every search
+    // step, regardless of which cases are loaded with it.
     let timelines = scenario.cases.iter().filter(|case| has_timeline(case));
     let times = timelines.map(TrialTimes::from_case);
     if scenario.search.is_some() || times.clone().all_equal() {
@@ -62,8 +62,7 @@ pub(super) fn resolve_cases(
     resolve_with_times(scenarios, &values, policies, longest)
 }
 
-/// Resolves `scenarios`, using `shared_times` as a lower bound for any trial times they leave
-/// unset.
+/// Resolves `scenarios`, using `shared_times` as a lower bound for any unset warm-up or duration.
 fn resolve_with_times(
     scenarios: &[MergedScenario],
     search_values: &[SearchValue],
@@ -115,7 +114,7 @@ struct ScenarioBuilder {
     seeds: Vec<u64>,
     /// Whether any case sets `duration`.
     has_explicit_duration: bool,
-    /// The largest case's simulated operation count and document.
+    /// The highest simulated operation count among the cases, paired with that case's document.
     largest: Option<(f64, Document)>,
     size_warning: Option<Notice>,
     warnings: Vec<Notice>,

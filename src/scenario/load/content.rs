@@ -10,8 +10,8 @@ use edgelag_model::case::Case;
 
 use crate::text::Files;
 
-/// A SHA-256 hash of the merged scenario (ignoring comments) and the files it references. Equal
-/// hashes imply equal cases.
+/// A SHA-256 hash of the merged scenario and the files it references. The hash ignores comments and
+/// the `limits` table, so equal hashes imply equal cases apart from their limits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct ContentHash(pub [u8; 32]);
 

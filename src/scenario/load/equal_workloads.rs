@@ -113,8 +113,8 @@ fn differing_paths(baseline: &MergedScenario, variant: &MergedScenario) -> Vec<S
         return Vec::new();
     }
 
-    // Test each path from both ends: replace only that value, then replace everything else. Report
-    // the path if it affects either result.
+    // Test each path two ways: replace only its value, then replace every value but that one.
+    // Report the path if it affects either result.
     let mut differences = Vec::new();
     for path in &paths {
         let has_effect = substitution.resolve_to_text(Replace::Only(path)) != unchanged

@@ -39,7 +39,7 @@ pub(super) struct MergedScenario<'f> {
 }
 
 impl MergedScenario<'_> {
-    /// Renders the scenario as self-contained TOML that loads without other files or flags.
+    /// Renders the scenario as TOML that loads without the parent files or flags.
     pub(super) fn to_toml(&self) -> String {
         let mut document = self.with_sweep();
         if varies_replicas(&self.axes) {
@@ -318,8 +318,8 @@ impl<'s> Layers<'s> {
         })
     }
 
-    /// Merges the layers into `document`, which must be empty. Returns the unexpanded variation and
-    /// any notes for the user.
+    /// Merges the layers into `document`, which must be empty. Returns the axes and placements left
+    /// to expand, plus any notes for the user.
     fn merge(
         &self,
         before_flags: &Patch,

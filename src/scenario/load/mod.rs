@@ -69,8 +69,8 @@ pub struct Scenario {
     /// The one-line question that the scenario investigates, taken from the file's header comment.
     /// May be empty.
     pub question: String,
-    /// The cases to run, in order: one per sweep point or variant, or a single case for a plain
-    /// scenario.
+    /// The cases to run, in order: one per combination of variant, sweep point, and `any_of`
+    /// location. A plain scenario has a single case.
     pub cases: Vec<Case>,
     /// The inputs for each case, parallel to `cases`.
     pub inputs: Vec<CaseInputs>,

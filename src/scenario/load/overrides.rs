@@ -181,8 +181,8 @@ fn drop_fixed_keys(axis: &mut Axis, flags: &Patch, root: &Node) -> Result<(), Di
     Ok(())
 }
 
-/// Extracts each namespace's `replicas = { choose = …, from = … }` as an axis source. Skips paths
-/// in `swept`, where the sweep overrides it like any other value.
+/// Removes each namespace's `replicas = { choose = …, from = … }` and returns it as an axis source.
+/// Skips the paths in `swept`, because the sweep overrides those values.
 fn take_chosen_replicas(swept: &BTreeSet<String>, document: &mut Document) -> Vec<AxisSource> {
     let mut sources = Vec::new();
     for path in replica_combination_paths(document) {

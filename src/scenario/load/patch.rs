@@ -169,8 +169,8 @@ fn merge_tables(lower: &mut Table, upper: Table, shape: &Shape) -> Result<(), Di
 
 /// Merges two values for `key` in place, with `upper` overriding `lower`.
 fn merge(key: &str, lower: &mut Node, mut upper: Node, shape: &Shape) -> Result<(), Diagnostic> {
-    // Expand a short form so it can merge with a long form. The exception is an overriding short
-    // form with several fields, which replaces the whole table.
+    // Expand a shorthand such as `keys = 40` so it can merge with a table. The exception is a
+    // shorthand in `upper` that sets several fields, which replaces the whole table.
     let fields = shape.shorthand_keys();
     match (shape.is_long_form(lower), shape.is_long_form(&upper)) {
         (false, true) if !fields.is_empty() => expand_short_form(lower, &fields),

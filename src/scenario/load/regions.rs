@@ -1,10 +1,11 @@
 //! Relocates a system's replicas while keeping dependent settings, such as roles and quorum sizes,
 //! consistent. Handles both `--regions` and a `replicas` key that overrides a preset.
 //!
-//! Old locations map to new ones in order, leader first and witnesses last, carrying over their
-//! node counts, roles, and lags. Extra new locations copy the last data-bearing location, and extra
-//! old ones are dropped. For example, going from 3 single-node locations to 5 copies the third
-//! twice and raises a majority quorum from 2 to 3.
+//! Old locations map to new ones in order, leader first and witnesses last. Roles and lags carry
+//! over. So do node counts, although a consensus group may be spread out or given extra nodes.
+//! Extra new locations copy the last data-bearing location, and extra old ones are dropped. For
+//! example, going from 3 single-node locations to 5 copies the third twice and raises a majority
+//! quorum from 2 to 3.
 
 use std::collections::BTreeMap;
 
@@ -103,8 +104,8 @@ pub(super) fn move_replicas(
 
 /// Adapts a preset's replication settings when the user overrides `preset_replicas`.
 ///
-/// A plain list of regions behaves like `--regions`. Any other form, such as `{ London = 5 }`,
-/// specifies exact node counts.
+/// A plain list of regions behaves like `--regions`, except that no listed region is dropped. Any
+/// other form, such as `{ London = 5 }`, specifies exact node counts.
 pub(super) fn follow_replicas(
     document: &mut Document,
     namespace: &str,
@@ -145,8 +146,8 @@ pub(super) fn follow_replicas(
         notes: IndexMap::new(),
     };
 
-    // `--regions` may drop locations because it has to fit several systems. An explicit `replicas`
-    // key must keep them all.
+    // `--regions` may drop locations because one list applies to every compared system, including
+    // single-region ones. An explicit `replicas` key must keep every location.
     let would_drop_locations = mover.regions.len() > 1 && mover.is_central(namespace);
     if listed_regions.is_some() && !would_drop_locations {
         mover.move_namespace(namespace)?;
@@ -189,8 +190,8 @@ pub(super) fn inherited_layout_paths(document: &Document, namespace: &str) -> Ve
 }
 
 fn is_placed_by_vendor(namespace: &str, document: &Document) -> bool {
-    // Identify the preset by this key's source. Every service preset sets the key, and users rarely
-    // override it.
+    // Identify the preset by checking which source set `limits.adjustable`. Every service preset
+    // sets that key, and users rarely override it.
     document
         .get(&format!("namespace.{namespace}.limits.adjustable"))
         .and_then(|adjustable| document.sources().locate(&adjustable.span))
@@ -406,7 +407,8 @@ impl Mover<'_> {
             .is_some_and(|node| !self.keeps_user_settings || self.document.is_in_preset(&node.span))
     }
 
-    /// Adjusts primary-backup settings so that writes never wait for more backups than exist.
+    /// Adjusts primary-backup settings so that writes don't wait for more backups than exist. Skips
+    /// user settings that must be preserved.
     fn adapt_backups(
         &mut self,
         path: &str,
@@ -546,8 +548,8 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// Updates a quorum's regions and sizes for the new layout. A size that meant one, a majority,
-    /// or all keeps that meaning.
+    /// Updates a quorum's regions and sizes for the new layout. A cluster-wide `r` or `w` that
+    /// meant one replica, a majority, or all replicas keeps that meaning.
     fn adapt_quorum(
         &mut self,
         path: &str,
@@ -727,8 +729,8 @@ struct ReplicaCounts {
 }
 
 impl ReplicaCounts {
-    /// Scales a quorum `size` to the new replica count, preserving one, majority, and all. Other
-    /// sizes are capped at the new count.
+    /// Scales a quorum `size` to the new replica count. A size that meant one replica, a majority,
+    /// or all replicas keeps that meaning. Other sizes are capped at the new count.
     fn scale_quorum(self, size: u32) -> u32 {
         if size == 1 || self.old == self.new {
             size

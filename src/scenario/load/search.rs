@@ -40,7 +40,7 @@ pub struct Search {
 /// The candidate values for one system, variant, or sweep point.
 #[derive(Clone, Debug)]
 pub struct SearchSeries {
-    /// The label prefix shared by this series' cases. Empty if there is only one series.
+    /// The label prefix shared by this series' cases. May be empty.
     pub label: String,
     /// The format for candidate values.
     pub scale: SettingScale,

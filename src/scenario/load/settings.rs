@@ -124,7 +124,7 @@ impl Setting {
         Some(SearchValue { series, text })
     }
 
-    /// Creates a `--regions` setting, which moves every namespace's replicas to `regions`.
+    /// Creates a `--regions` setting, which moves replicas to `regions`.
     pub fn regions(regions: &[String]) -> Setting {
         Setting {
             kind: SettingKind::Regions,

@@ -50,7 +50,7 @@ pub(super) fn full_paths(short_path: &[Segment], root: &Node) -> Result<Vec<KeyP
 }
 
 /// Returns true if `short_path` starts with an existing key, or with an unset field in an existing
-/// table.
+/// table. A user-chosen name alone doesn't count.
 pub(super) fn has_key(short_path: &[Segment], root: &Node) -> bool {
     let mut keys = Vec::new();
     collect_keys(root, &Shape::scenario(), &[], &mut keys);
@@ -160,8 +160,8 @@ fn is_set(table: &Table, key: &str) -> bool {
     table.get(key).is_some_and(|value| !value.is_off())
 }
 
-/// Returns the top-ranked matches for the first segment of `short_path`. Fields beat names. Ties
-/// are broken by how well the remaining segments match, then by key kind.
+/// Returns the top-ranked matches for the first segment of `short_path`. Schema fields outrank
+/// user-chosen names. Ties are broken by how well the remaining segments match, then by key kind.
 fn best_matches<'k>(short_path: &[Segment], keys: &'k [Key]) -> Vec<&'k Key> {
     let rank = |start: &Key| {
         let mut path = start.path.clone();

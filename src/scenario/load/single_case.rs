@@ -25,7 +25,8 @@ pub struct SingleCase {
     /// This case's name in the user's `variant` table, if it was defined there.
     variant: Option<String>,
     unmodified_systems: BTreeSet<String>,
-    /// The namespaces whose `concurrency` is a preset's assumption, which the merged text can't say.
+    /// The namespaces whose `concurrency` is a preset's assumption. The merged TOML doesn't record
+    /// provenance, so it's tracked here.
     assumed_capacities: Vec<String>,
 }
 
@@ -82,7 +83,8 @@ impl SingleCase {
         Ok(case)
     }
 
-    /// Marks capacities as assumed again, unless one of the `assignments` has replaced them.
+    /// Restores `has_assumed_capacity` after a reload, except where `assignments` set the
+    /// namespace's `system` or `concurrency`.
     fn restore_assumptions(&self, case: &mut Case, assignments: &[String]) {
         for namespace in &mut case.namespaces {
             let is_replaced = ["system", "concurrency"].iter().any(|key| {

@@ -31,7 +31,8 @@ fn missing_step_error(steps: &Node) -> Option<Diagnostic> {
         .as_table()?
         .iter()
         .filter_map(|entry| Some((entry.key.parse::<usize>().ok()?, entry)));
-    // Blame step 0 if present, and otherwise the highest number, which is out of range if any is.
+    // Steps are numbered from 1, so blame step 0 if present. Otherwise, blame the highest number,
+    // which is the most likely to be out of range.
     let (number, entry) = numbered_entries.max_by_key(|&(number, _)| (number == 0, number))?;
 
     Some(Diagnostic::new_with_help(

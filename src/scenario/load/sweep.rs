@@ -70,8 +70,8 @@ pub(super) struct AxisSource {
 /// One sweep dimension: a list of values, and the keys they are assigned to.
 #[derive(Clone)]
 pub(super) struct Axis {
-    /// The swept key's dotted path. A multi-key axis keeps the name or short key that the user
-    /// wrote.
+    /// The swept key's dotted path. A named or multi-key axis keeps the name or short key that the
+    /// user wrote.
     pub(super) path: String,
     /// The source span of `path`.
     pub(super) span: SourceRange,

@@ -21,8 +21,8 @@ pub struct SystemValue {
     pub namespace: Option<String>,
     /// The category that reports list this parameter under.
     pub topic: Topic,
-    /// Where the preset got the value. `None` if the user set any part of the value, unless another
-    /// part is still an assumption.
+    /// Where the preset got the value. `None` if the user set the value or any of its fields,
+    /// unless another field is still an assumption.
     pub provenance: Option<Provenance>,
 }
 

@@ -111,8 +111,9 @@ impl Systems {
         Ok(())
     }
 
-    /// Replaces inherited layout-dependent settings with a `system` reference to their preset. This
-    /// lets the settings keep tracking `replicas` after the document is saved and reloaded.
+    /// Replaces inherited settings that depend on the replica layout, such as quorum sizes, with a
+    /// `system` reference to their preset. This lets the settings keep tracking `replicas` after
+    /// the document is saved and reloaded.
     pub(super) fn restore_preset_references(&self, document: &mut Document) {
         for (namespace, preset) in self.presets() {
             let namespace = quoted(&namespace);
@@ -200,8 +201,9 @@ impl Systems {
         Ok(())
     }
 
-    /// Rejects cache settings in `document` for a tier that only the `other` systems have. An edit
-    /// meant to tune their cache would otherwise add a cache to these systems.
+    /// Rejects cache settings in `document` for a tier that exists in `other` but not in `self`.
+    /// Otherwise, an edit meant to tune one system's cache would add a cache to a system that lacks
+    /// it.
     pub(super) fn check_no_added_caches(
         &self,
         other: &Systems,

@@ -142,7 +142,7 @@ impl Topic {
     }
 
     /// Returns the fallback topic for a value that `for_atomic_value` doesn't match. Returns `None`
-    /// for workload settings and plain names.
+    /// for anything that isn't a system parameter, such as a workload setting or a citation.
     pub(super) fn fallback_for(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "limits", "source"] | ["site", _, "at"] => return None,

@@ -114,7 +114,8 @@ impl WarningGroup {
 fn case_warnings(scenario: &Scenario, case: &Case, mode: WarningMode) -> Vec<Warning> {
     let mut warnings = Vec::new();
     if mode == WarningMode::Check {
-        // A search may well start from an overload, such as a single machine.
+        // Skip overload warnings for a search, whose starting point (such as a single machine) may
+        // be deliberately undersized.
         if scenario.search.is_none() {
             warnings.extend(overloads(case));
         }

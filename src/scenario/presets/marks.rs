@@ -17,7 +17,7 @@ pub enum Provenance {
     /// Not determined by any publication or measurement. Marked `ASSUMPTION`. This includes
     /// distributions based only on a published bound or "typical" time.
     Assumed,
-    /// The value has no mark. Built-in presets mark every value.
+    /// The value has no provenance mark.
     Unmarked,
 }
 

@@ -92,8 +92,8 @@ impl From<InputError> for TraceError {
 
 /// Caches parsed traces from one case to the next.
 ///
-/// Only namespaces with a single trace are cached. Traces in the same namespace share a key ID
-/// space, so each one's IDs depend on the others.
+/// A trace is cached only if it's the sole trace in its namespace. Traces in the same namespace
+/// share a key ID space, so each trace's IDs depend on the earlier traces.
 #[derive(Default)]
 pub(super) struct TraceCache {
     entries: Vec<CachedTrace>,
@@ -132,8 +132,8 @@ impl TraceCache {
     ) -> Result<CheckedTrace, TraceError> {
         let is_first_in_namespace = keys.count() == 0;
         if !is_first_in_namespace {
-            // Evict the namespace's first trace. Its reference to `keys` would force `make_mut` to
-            // clone them.
+            // Evict the namespace's first trace. Its cache entry shares the `keys` allocation,
+            // which would force `make_mut` to clone.
             self.entries.retain(|entry| !Arc::ptr_eq(&entry.keys, keys));
             return read_trace(&request, files, Arc::make_mut(keys));
         }

@@ -279,8 +279,8 @@ pub(super) fn set_client_keys(
 }
 
 /// Propagates key home locations from a client group with `at_home` to other groups that use the
-/// same keys, so their popularity skew also applies per home. Otherwise, all their hot keys would
-/// belong to the first location.
+/// same keys, so that popularity skew applies within each location's keys for those groups too.
+/// Otherwise, the first location would own all their hot keys.
 pub(super) fn propagate_homes(
     file: &ScenarioFile,
     namespaces: &[Namespace],
@@ -347,8 +347,8 @@ pub(super) fn set_step_keys(
     let popularity = namespaces[first.namespace].catalog.popularity();
     for step in flow.steps[1..].iter().filter(|step| step.item_draw == 0) {
         let default_popularity = namespaces[step.namespace].catalog.popularity();
-        // If the number of keys per item differs, the namespace's popularity is the better
-        // estimate.
+        // The first step's distribution doesn't fit a namespace with a different key count, so keep
+        // that namespace's default popularity as the estimate.
         if default_popularity.count() != popularity.count() {
             continue;
         }

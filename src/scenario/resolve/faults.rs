@@ -276,7 +276,7 @@ struct EffectResolver<'a, 'spec> {
     /// Replica locations, indexed by namespace.
     replicas: &'a [&'a [LocationIx]],
     locations: &'a mut LocationTable<'spec>,
-    /// The number of leading entries in `locations` that host clients, caches, or replicas.
+    /// The length of `locations` before fault resolution. The case doesn't use any later entries.
     used_count: usize,
     errors: &'a mut Vec<Diagnostic>,
 }
@@ -345,8 +345,8 @@ impl EffectResolver<'_, '_> {
 
     /// Resolves `names`, dropping locations that the case doesn't use.
     ///
-    /// Unused locations are an error only if no others remain. This lets a scenario apply one fault
-    /// to several systems deployed in different locations.
+    /// Unused locations are an error only if `names` matches no location in use. This lets a
+    /// scenario apply one fault to several systems deployed in different locations.
     fn resolve_locations(&mut self, names: &Spanned<LocationNames>) -> Vec<LocationIx> {
         let targets = self.locations.resolve(names, self.errors);
         let (used, unused): (Vec<LocationIx>, Vec<LocationIx>) = targets
@@ -517,7 +517,8 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedu
         return Err(Diagnostic::unlabeled(message, lasting.span()));
     }
     if let Some(rate) = &spec.rate {
-        // If the duration isn't known yet, defer the occurrence limit check to the next pass.
+        // An omitted trial duration is filled in after a preliminary resolution pass. Until then,
+        // use zero so that the occurrence limit can't be exceeded.
         let end = file
             .duration
             .as_ref()

@@ -95,8 +95,8 @@ impl UnresolvedClients<'_> {
     }
 }
 
-/// Maps each origin namespace to its per-item key names. `None` is the default key, used by steps
-/// that omit `key`.
+/// The `key` names that flow steps use, grouped by the namespace where writes originate. `None` is
+/// the default key, used by steps that omit `key`.
 type KeyNames<'f> = BTreeMap<NamespaceIx, BTreeSet<Option<&'f String>>>;
 
 fn key_names(file: &ScenarioFile) -> KeyNames<'_> {
@@ -196,8 +196,8 @@ impl FlowResolver<'_, '_> {
     }
 }
 
-/// Assigns each step's [`FlowStep::item_draw`]. Steps share a draw if their namespaces have the
-/// same item count.
+/// Assigns each step's [`FlowStep::item_draw`]. Steps access the same randomly drawn item if their
+/// namespaces have the same item count.
 pub(super) fn assign_item_draws(flow: &mut Flow, namespaces: &[Namespace]) {
     let mut sizes = IndexSet::new();
     for step in &mut flow.steps {
@@ -207,7 +207,7 @@ pub(super) fn assign_item_draws(flow: &mut Flow, namespaces: &[Namespace]) {
     }
 }
 
-/// Returns whether `step` must observe the versions that earlier steps wrote or read.
+/// Returns whether `step` can be required to observe a version that an earlier step wrote or read.
 fn needs_version_check(step: &FlowStep, file: &ScenarioFile) -> bool {
     match step.kind {
         OpKind::Read => true,

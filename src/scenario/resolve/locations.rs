@@ -31,7 +31,7 @@ const MAX_SHOWN_LENGTH: usize = 80;
 enum LocationGroup {
     Edges,
     Replicas,
-    /// Every location in the case. Only valid in `Select` mode, where names must not add locations.
+    /// Every location in the case. Only recognized in `Select` mode.
     All,
     Territory(&'static Territory),
 }
@@ -486,8 +486,8 @@ impl<'a> LocationTable<'a> {
             );
         }
 
-        // A client territory must expand to just the clients' cities, even when selecting fault
-        // targets.
+        // Expand a territory to the cities that host its clients. `Select` mode would also match
+        // the territory's other locations.
         let mode = std::mem::replace(&mut self.mode, ResolveMode::Place);
         let mut locations = IndexSet::new();
         for (name, span) in self.default_edges.clone() {

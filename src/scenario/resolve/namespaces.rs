@@ -93,8 +93,8 @@ impl NamespaceLocations {
         }
     }
 
-    /// Counts the replicas and upper caches. Every location ranks them by distance, so this count
-    /// drives the case's memory use.
+    /// Counts the replicas and upper caches. Each location ranks these servers by distance, so the
+    /// count drives the case's memory use.
     pub(super) fn serving_count(&self) -> usize {
         self.replicas.len() + self.upper.len()
     }
@@ -173,7 +173,7 @@ impl<'a> NamespaceContext<'a> {
 
         Some(Namespace {
             name: self.name().to_owned(),
-            // Placeholder until `set_start` runs on the finished case.
+            // Placeholders until `StartPlan::apply` runs on the finished case.
             starts_at: Time::ZERO,
             cooldown: Duration::ZERO,
             exhausted: ExhaustedLimits::default(),
@@ -225,7 +225,8 @@ impl<'a> NamespaceContext<'a> {
         self.file.namespace_at(self.index)
     }
 
-    /// Returns the `[client.NAME]` tables that use this namespace, paired with their client groups.
+    /// Returns this namespace's client groups paired with their specs. Skips change stream groups,
+    /// which have no spec.
     fn clients(&self) -> Vec<ResolvedClients<'a>> {
         self.client_group_indices
             .iter()
@@ -433,10 +434,10 @@ fn default_list_ttl(edge: &TierSpec) -> Duration {
     }
 }
 
-/// Returns a tier's effective settings, applying any TTL cap from the tier `behind` it.
+/// Returns a tier's effective settings, applying any TTL cap from the upstream tier, `behind`.
 ///
-/// A cap, or a TTL below the service's minimum, can be shorter than `refresh_ahead`. In that case,
-/// entries are due for a refresh as soon as they're stored.
+/// The TTL can be shorter than `refresh_ahead` if it's capped or set below the modeled service's
+/// minimum. In that case, entries are due for a refresh as soon as they're stored.
 fn resolve_tier(spec: &TierSpec, behind: Option<&TierSpec>) -> TierSpec {
     let mut rules = spec.clone();
     if let Some(behind) = behind {

@@ -22,8 +22,8 @@ use crate::text::{Diagnostic, Document, Files, Node, SourceRange};
 /// guide's Network page.
 const INTRA_ZONE_RTT: Duration = Duration::from_nanos(100_000);
 
-/// RTT between two nodes in one location. This is the median RTT between a region's availability
-/// zones, from the same source as `INTRA_ZONE_RTT`.
+/// Default RTT between two nodes in one location. This is the median RTT between a region's
+/// availability zones, from the same source as `INTRA_ZONE_RTT`.
 const INTER_ZONE_RTT: Duration = Duration::from_nanos(1_550_000);
 
 /// Network model used when neither `rtt` nor `legs` is set.
@@ -189,8 +189,8 @@ fn resolve_routes(
 /// Returns routes that make requests and responses between a location and its first node
 /// instantaneous.
 ///
-/// Clients run in the first node's zone, so they should reach it as fast as they'd reach a
-/// location's only replica.
+/// Clients run in the first node's zone, so reaching that node should be as fast as reaching the
+/// replica in a single-replica location.
 fn routes_to_nodes(locations: &[Location]) -> Vec<LinkRule> {
     let instant = |from, to| LinkRule {
         from: Some(from),

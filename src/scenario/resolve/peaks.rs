@@ -114,7 +114,7 @@ fn check_clients(
     Ok(())
 }
 
-/// Adds a stream of extra traffic for each regular stream that `peak` affects.
+/// Adds a stream of extra traffic for each baseline stream that `peak` affects.
 fn add_streams(client_group: &mut ClientGroup, peak: &Arc<Peak>, duration: Time) {
     let mut added = Vec::new();
     for regular in &client_group.streams {

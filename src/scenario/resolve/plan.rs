@@ -11,8 +11,8 @@ use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document};
 
-/// Smallest allowed `sample`. Below this, the sampling margins and hottest keys alone would exceed
-/// the operation budget.
+/// Smallest allowed `sample`, in operations per trial. A smaller budget wouldn't even cover the
+/// hottest keys and the margins simulated around each sampled time window.
 const MIN_OPERATIONS: u64 = 1_000;
 
 pub(crate) const OVER_BUDGET: &str = "this traffic takes too long to simulate to a steady state";

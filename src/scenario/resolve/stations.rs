@@ -1,8 +1,9 @@
 //! Builds stations (queues with servers) from the `concurrency`, `service`, and `queue` settings on
 //! namespaces, cache tiers, and sites.
 //!
-//! A site that sets both `concurrency` and `service` gets one station per location, shared across
-//! namespaces. Otherwise, its settings act as overrides for each namespace's dedicated stations.
+//! A `[site.NAME]` table that sets both `concurrency` and `service` defines one station per
+//! location, shared across namespaces. Otherwise, its `service` overrides the service times of each
+//! namespace's dedicated stations, and its `concurrency` and `queue` apply only to replicas.
 
 use edgelag_base::{LocationIx, NamespaceIx, ReplicaIx, Spanned, StationIx};
 use edgelag_model::case::{Case, StationTable};
@@ -18,10 +19,11 @@ use crate::text::{Diagnostic, SourceRange};
 
 const MAX_CONCURRENCY: u32 = 1_000_000;
 
-/// Chosen so that multiplying by [`MAX_CONCURRENCY`] can't overflow a `u32`.
+/// Maximum `machines` per replica. Multiplying this by [`MAX_CONCURRENCY`] must not overflow a
+/// `u32`.
 const MAX_MACHINES: u32 = 4_000;
 
-/// Caps total queue memory across all replicas.
+/// Maximum machine count across a case's stations. Bounds the memory that queues use.
 const MAX_TOTAL_MACHINES: u64 = 1_000_000;
 
 /// The `concurrency`, `service`, and `queue` settings, any of which may be unset.
@@ -207,8 +209,8 @@ impl StationBuilder<'_> {
         at: LocationIx,
         settings: &ServerSettings,
     ) -> Vec<(ServiceKind, StationIx)> {
-        // This index is in bounds. Links and faults can add locations after site resolution, but
-        // those locations never host a replica or cache.
+        // This index is in bounds. Network links can add locations after site resolution, but those
+        // locations never host a replica or cache.
         let site = &self.sites[at];
         let dedicated_settings = settings.at_site(role, site);
         let mut dedicated_station = None;

@@ -39,8 +39,8 @@ pub(super) fn resolve_start(
     Ok(file.warmup.unwrap_or_default() + duration.since(earliest_end).half())
 }
 
-/// Schedules incidents that have a length but no `start` at the worst point in the daily traffic
-/// curve. They're all centered on the same instant, just as they are without a curve.
+/// Centers all incidents that have a length but no `start` on the worst time in the daily traffic
+/// curve. Skips random faults, and does nothing if there is no curve or the trial is too short.
 pub(super) fn schedule_at_worst_time(file: &mut ScenarioFile, case: &Case) {
     let mut names = Vec::new();
     let mut longest = Duration::ZERO;

@@ -1,5 +1,5 @@
-//! Turns a client group's traffic settings into arrival streams. Each location gets a base stream,
-//! plus one per flash crowd.
+//! Turns a client group's rates, schedules, trace, and flash crowds into per-location arrival
+//! streams.
 
 use std::iter::zip;
 
@@ -139,7 +139,8 @@ impl TrafficContext<'_> {
     }
 
     /// Combines `reads`, `writes`, and the other total rates into Poisson arrivals at the summed
-    /// rate, weighting the operation mix by rate. Errors point to `first`.
+    /// rate, weighting the operation mix by rate. Schedules get separate streams. Errors about the
+    /// rates as a whole point to `first`.
     fn resolve_total_rates(
         &self,
         first: &TotalRate,
@@ -176,7 +177,8 @@ impl TrafficContext<'_> {
         traffic
     }
 
-    /// Adds one stream per location for each schedule, such as `reads = "every 30s"`.
+    /// Adds a stream for each schedule, such as `reads = "every 30s"`, at every location with a
+    /// nonzero rate multiplier.
     fn add_schedules(&self, traffic: &mut ClientTraffic, errors: &mut Vec<Diagnostic>) {
         for rate in self.spec.total_rates() {
             let Some(interval) = rate.interval() else {
@@ -207,8 +209,9 @@ impl TrafficContext<'_> {
         }
     }
 
-    /// Returns an error if the client sets an option that controls key selection or timing. A
-    /// schedule already determines both.
+    /// Returns an error if the client group sets an option that conflicts with `schedule`. A
+    /// schedule already determines which keys are accessed and when, and a write schedule also
+    /// rules out `updates` and `deletes`.
     fn schedule_conflict(&self, schedule: &TotalRate) -> Option<Diagnostic> {
         let spec = self.spec;
         let is_heartbeat = schedule.kind == OpKind::Write;
@@ -324,7 +327,7 @@ impl TrafficContext<'_> {
         factors.map(move |factor| factor * traffic)
     }
 
-    /// Returns each location's portion of `rate`, in arrivals per second.
+    /// Scales `rate` by each location's multiplier, yielding arrivals per second.
     fn rates(&self, rate: Rate) -> impl Iterator<Item = f64> {
         // Keep the rate finite. Infinity would later become NaN and slip past the operation limit.
         self.rate_factors()
@@ -348,8 +351,7 @@ impl TrafficContext<'_> {
             return Err(InputError::new(message).help("choose values that give a whole number"));
         }
 
-        // The saturating cast is safe, because `u32::MAX` fails the check below for any location
-        // count.
+        // The cast can saturate, but `u32::MAX` clients still exceed the per-location limit below.
         let counts = self.split.counts(scaled.round() as u32);
         if counts.iter().any(|&count| count > MAX_CLOSED_LOOP_CLIENTS) {
             return Err(InputError::new(format!(

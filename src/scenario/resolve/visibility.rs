@@ -1,9 +1,9 @@
-//! Plans how to measure a namespace's write visibility.
+//! Plans how to measure a namespace's write visibility: how long a write takes to reach readers.
 //!
 //! Observing every write at every location would be too slow, so by default each trial samples
-//! writes to fit a budget. An *observation* is one probe, or one write tracked at one location.
-//! With 10,000 writes, 20 reader locations, and a budget of 20,000 observations, a trial tracks 10%
-//! of its writes.
+//! writes to fit a budget. An *observation* is one probe read, or one write tracked at one
+//! location. With 10,000 writes, 20 reader locations, and a budget of 20,000 observations, a trial
+//! tracks at most 10% of its writes.
 
 use std::collections::BTreeSet;
 
@@ -46,7 +46,7 @@ pub(super) struct VisibilityContext<'a> {
     /// The namespace's cache tiers.
     pub(super) tiers: Vec<&'a TierSpec>,
     pub(super) policy: &'a Policy,
-    /// Whether a request might never get a response.
+    /// Whether an operation can fail for any reason, such as a timeout, fault, or quota.
     pub(super) may_fail: bool,
     pub(super) warmup: Time,
     pub(super) duration: Time,
@@ -74,8 +74,8 @@ impl VisibilityContext<'_> {
         delays.sort_unstable();
         delays.dedup();
 
-        // Write tracking covers every metric and chart, so probes are opt-in whenever it is
-        // available.
+        // Write tracking supplies every visibility metric and chart, so probes are opt-in unless
+        // the policy rules out tracking.
         let probes_requested = spec.delays.is_some() || spec.from.is_some();
         let probed_fraction = spec.writes.unwrap_or_else(|| {
             if probes_requested || !self.can_track_writes() {
@@ -132,10 +132,10 @@ impl VisibilityContext<'_> {
         locations.into_iter().collect()
     }
 
-    /// Returns how many ordinary observations it costs to track one write at one location.
+    /// Estimates the cost of tracking one write at one location, from 1 to `MAX_COST` observations.
     ///
-    /// Each refill of the first tier triggers a check. With a 20-second TTL in front of a 9-hour one,
-    /// that adds up to 1,600 checks per write.
+    /// Each refill of the first cache tier triggers a visibility check. With a 20-second TTL in
+    /// front of a 9-hour TTL, that is about 1,600 checks per write.
     fn tracking_cost(&self) -> usize {
         const ORDINARY_REFILLS: f64 = 50.0;
         const MAX_COST: f64 = 20.0;
@@ -159,7 +159,7 @@ impl VisibilityContext<'_> {
             lifetime += tier_stale_lifetime(tier);
         }
 
-        // Stale entries never expire, so settle for what a trial can observe: half the measurement
+        // If stale entries never expire, settle for what a trial can observe: half the measurement
         // window.
         if lifetime == Duration::MAX {
             return self.duration.since(self.warmup).half();
@@ -257,8 +257,8 @@ impl VisibilityContext<'_> {
 
 /// Estimates how long `tier` keeps serving an overwritten value.
 ///
-/// A purge typically evicts the value well before its TTL: within one batch interval plus twice the
-/// mean purge delay.
+/// A purge can evict the value before it expires, so purging caps the estimate at one batch
+/// interval plus twice the mean purge delay.
 fn tier_stale_lifetime(tier: &TierSpec) -> Duration {
     let max_lifetime = tier.lifetimes().max_until_renewal();
     match &tier.purge {

@@ -83,7 +83,8 @@ fn resolve_weights(
 
 /// Expands a list such as `["US", "FRA"]` into per-location weights.
 ///
-/// A territory's cities split a total weight of 1. Every other location gets a weight of 1.
+/// The cities in a territory (such as a country) split a total weight of 1. Every other location
+/// gets a weight of 1.
 fn resolve_equal_weights(
     names: &[Spanned<String>],
     locations: &mut LocationTable,

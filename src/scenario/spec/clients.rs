@@ -117,7 +117,7 @@ impl ClientSpec {
         self.per_location.value() == Some(&true)
     }
 
-    /// Returns the spec for a client group that performs only the flow's `index`th operation. This
+    /// Returns the spec for a client group that performs only the flow operation at `index`. This
     /// lets steps reuse ordinary client validation.
     pub(crate) fn for_step(&self, index: usize) -> ClientSpec {
         let operations = self.step_operations();

@@ -101,7 +101,8 @@ fn default_keys() -> Spanned<Keys> {
 }
 
 impl NamespaceSpec {
-    /// Returns the access time for clients that don't set their own.
+    /// Returns the `access` delay for clients that don't set their own, or `None` if it is unset or
+    /// the namespace has a cache.
     pub(crate) fn default_access(&self) -> Option<&Dist<Duration>> {
         match self.cache.tiers().next() {
             Some(_) => None,

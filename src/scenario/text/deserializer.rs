@@ -260,7 +260,9 @@ struct TableAccess<'a> {
 }
 
 impl TableAccess<'_> {
-    /// Points an error at the current key if a `PeekedMap` replayed that key, which loses its span.
+    /// Points an unknown-key or unknown-variant error at the current key, unless the error already
+    /// has a path. `PeekedMap` replays a table's first key as a plain string, so errors about that
+    /// key arrive without a span.
     fn locate_unknown_key(&self, error: ReadError) -> ReadError {
         let is_unknown = matches!(
             error.kind(),

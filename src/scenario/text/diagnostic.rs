@@ -242,12 +242,13 @@ pub fn nearest<'a, C: AsRef<str>>(name: &str, candidates: &'a [C]) -> Option<&'a
 /// Returns the edit distance between `name` and `candidate`, or `None` if it is too large for a
 /// typo. `name` must be lowercase.
 ///
-/// The limit is one edit per three characters, clamped to `1..=3`.
+/// The limit is one edit per three characters of `name`, clamped to `1..=3`. The distance must also
+/// be less than the candidate's length.
 fn typo_distance(name: &str, candidate: &str) -> Option<usize> {
     let length = name.chars().count();
     let max_distance = (length / 3).clamp(1, 3);
 
-    // A cheap length check eliminates most candidates. `take` avoids scanning all of a long one.
+    // A cheap length check eliminates most candidates. `take` bounds the cost for long candidates.
     let candidate_length = candidate.chars().take(length + max_distance + 1).count();
     if candidate_length.abs_diff(length) > max_distance {
         return None;

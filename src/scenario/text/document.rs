@@ -122,7 +122,8 @@ impl Document {
         ))
     }
 
-    /// Returns the span of the last user-written store setting under `node`, ignoring `keys`.
+    /// Returns the span of the last user-written value under `node`. Ignores `keys`, which
+    /// describes the data rather than the store.
     fn last_user_value<'n>(&self, node: &'n Node) -> Option<&'n SourceRange> {
         let Some(table) = node.as_table() else {
             return (!self.is_in_preset(&node.span)).then_some(&node.span);
@@ -147,8 +148,8 @@ impl Document {
             .any(|(name, _)| name.starts_with("preset:"))
     }
 
-    /// Returns the question from the scenario's header comment, falling back to the files it
-    /// extends.
+    /// Returns the question that the scenario investigates, taken from the first source whose
+    /// header comment provides one.
     pub fn question(&self) -> Option<String> {
         self.sources.texts().find_map(question)
     }
@@ -220,7 +221,7 @@ impl Document {
         Ok(path::put(&mut self.root, &segments, value)?)
     }
 
-    /// Maps the byte range `part` within a string value to its source span.
+    /// Maps `part`, a byte range within a string value, to its source span.
     ///
     /// `text` is the parsed string, and `span` covers its literal, including quotes. Falls back to
     /// the full `span` if escape sequences keep the offsets from lining up.
@@ -348,8 +349,8 @@ fn redact(name: &str, sources: &SourceMap) -> SourceMap {
 /// The only table where key order matters, since it determines the sweep's axis order.
 const ORDERED_TABLE: &str = "sweep";
 
-/// Returns `true` if the `toml` crate would serialize `table` without reordering it. That requires
-/// plain values to precede entries with headers at every nesting level.
+/// Returns `true` if the `toml` crate would serialize `table` without reordering it. At every
+/// nesting level, plain values must precede tables and arrays of tables.
 fn is_in_toml_order(table: &Table) -> bool {
     let mut inner_tables = table.iter().filter_map(|entry| entry.node.as_table());
     table.iter().is_sorted_by_key(gets_header) && inner_tables.all(is_in_toml_order)

@@ -12,7 +12,9 @@ const MAX_NAME_CHARS: usize = 64;
 /// because names are escaped on output and never used as file names.
 ///
 /// # Errors
-/// Fails if `name` is empty, too long, a path, `*`, or visually confusable with another name.
+/// Fails if `name` is empty, too long, a path, or `*`. Also rejects leading or trailing whitespace,
+/// control characters, invisible characters, and combining accents, which can make distinct names
+/// look the same.
 pub fn check_name(name: &str) -> Result<(), InputError> {
     if name.is_empty() {
         return Err(InputError::new("a name cannot be empty"));

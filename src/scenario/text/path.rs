@@ -238,7 +238,8 @@ fn get_or_create_child<'a>(
     }
 }
 
-/// Builds the error for an invalid index `key` into `array_key`, an array with `length` elements.
+/// Builds the error for a `key` that isn't a valid index into the array named `array_key`, which
+/// has `length` elements.
 pub(crate) fn missing_element(
     array_key: &str,
     key: &str,

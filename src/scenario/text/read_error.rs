@@ -314,7 +314,7 @@ fn in_toml_terms(expected: &str) -> String {
 }
 
 /// Describes a Rust integer type's range, such as "an integer from 0 to 255" for `u8`. Returns
-/// `None` for other types and for `i64`, which fits every TOML integer.
+/// `None` for unrecognized types and for `i64`, which can hold every TOML integer.
 fn integer_range(rust_type: &str) -> Option<String> {
     let (min, max): (i64, i64) = match rust_type {
         "u8" => (0, u8::MAX.into()),

@@ -61,8 +61,8 @@ pub(super) fn deserialize<T: DeserializeOwned>(
     Err(Diagnostics::from_unsorted(diagnostics))
 }
 
-/// Returns the path of the node to skip after `error`. An invalid variant selects its whole enum,
-/// since skipping only the variant would leave an invalid empty table.
+/// Returns the path of the node to skip after `error`. For an invalid variant, that node is the
+/// whole enum, since skipping only the variant would leave an invalid empty table.
 fn path_to_skip(error: &ReadError) -> Vec<PathStep> {
     let mut path = error.path();
     while path.last().is_some_and(|step| step.is_variant) {

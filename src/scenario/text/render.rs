@@ -136,8 +136,8 @@ fn excerpts<'a>(diagnostic: &'a Diagnostic, sources: &'a SourceMap) -> Vec<Excer
             label: label.text.as_deref(),
         };
 
-        // Compare by pointer, since source names aren't unique: every command-line assignment is
-        // named `--set`.
+        // Compare by pointer, since source names aren't unique. For example, all `--set`
+        // assignments share one name.
         let same_text = excerpts
             .iter_mut()
             .find(|excerpt| std::ptr::eq(excerpt.text, text));

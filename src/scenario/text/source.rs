@@ -33,7 +33,7 @@ struct MappedSource {
 /// A span resolved to a specific source.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SourceSpan<'a> {
-    /// The source name: a file path, `preset:…`, or `--set`.
+    /// The source name, such as a file path, `preset:…`, or `--set`.
     pub name: &'a str,
     /// The full source text.
     pub text: &'a str,
@@ -95,7 +95,7 @@ impl SourceMap {
         self.sources.iter().map(|source| &*source.text)
     }
 
-    /// Iterates over `(name, text)` pairs, starting with the top layer.
+    /// Iterates over `(name, text)` pairs in insertion order.
     pub(super) fn named_texts(&self) -> impl Iterator<Item = (&str, &str)> {
         self.sources
             .iter()

@@ -22,8 +22,8 @@ pub(crate) fn json(value: &impl Serialize) -> Response {
     with_content_type("application/json", body)
 }
 
-/// Builds a plain-text error response. The reason phrase repeats the message, because Workers never
-/// see the body.
+/// Builds a plain-text error response. The message doubles as the HTTP reason phrase where valid,
+/// because a Cloudflare Worker never sees the error body.
 pub(crate) fn error_response(rejection: &Rejection) -> Response {
     let mut response = with_content_type(
         "text/plain; charset=utf-8",

@@ -77,7 +77,8 @@ fn external_client_groups(case: &Case) -> Vec<ClientGroupIx> {
     client_groups
 }
 
-/// Maps the client locations in `original` to their indices in `served`, which may differ.
+/// Returns the client locations in `original` as indices into `served`, since the two cases may
+/// number locations differently.
 fn client_locations(original: &Case, served: &Case) -> Vec<LocationIx> {
     let mut names = IndexSet::new();
     for group in &original.client_groups {

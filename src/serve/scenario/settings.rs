@@ -35,7 +35,8 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     // Sampling won't work, because an external operation can touch any key at any time.
     settings.push("sample=off".to_owned());
     if case.objective.is_some() {
-        // Like a threshold, the objective may refer to a client group that the session lacks.
+        // Disable the optimization objective. Like a threshold, it may refer to a client group that
+        // the session lacks.
         settings.extend(["minimize=off", "maximize=off"].map(str::to_owned));
     }
 

@@ -128,7 +128,8 @@ pub(super) enum StoreRequest {
     Map(EntryPoint, String, Reply<Vec<MapEntry>>),
 }
 
-/// A handle to a session's thread. Dropping a method's future cancels the request.
+/// A handle to a session's thread. Dropping a method's future abandons the request, but doesn't
+/// undo operations that have already started.
 #[derive(Clone, Debug)]
 pub(crate) struct StoreClient(Sender<StoreRequest>);
 

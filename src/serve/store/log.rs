@@ -36,7 +36,7 @@ pub(crate) struct LogEntry {
     /// The version read or written. Versions start at 1, and 0 means the key was never written. A
     /// key with a recycled key ID continues the previous key's version sequence.
     pub(crate) version: u32,
-    /// The read check result. Only successful gets have one.
+    /// Whether the get was stale, and by how much. `None` for writes and failed gets.
     #[serde(flatten)]
     pub(crate) freshness: Option<Freshness>,
 }

@@ -72,8 +72,8 @@ impl Recording {
             Err(_) => served.files.load(&served.merged_toml, &[])?,
         };
 
-        // Key IDs are assigned in trace order. Every key is first used by an external client, so
-        // external groups go first.
+        // The replay assigns key IDs in trace order. In the session, every key was first used by an
+        // external client, so external groups go first to get the same IDs.
         let mut client_groups: Vec<_> = served.case.client_groups.iter().enumerate().collect();
         client_groups.sort_by_key(|(_, group)| !group.is_external());
 

@@ -13,8 +13,8 @@ const MAX_TOTAL_VALUE_BYTES: usize = 1 << 30;
 /// The process-wide memory limit, in bytes.
 ///
 /// Keys, logs, listings, uploads, and unread responses each have their own bound, but the total
-/// grows with the number of sessions and connections. Measuring usage at the allocator catches all
-/// of them.
+/// grows with the number of sessions and connections. This limit caps that total by measuring usage
+/// at the allocator.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MemoryLimit(pub(crate) usize);
 

@@ -132,8 +132,8 @@ impl Sessions {
             });
             drop(reservation);
 
-            // Only a main session error stops the server and gets printed on exit, so report other
-            // sessions' errors here.
+            // An error in the main session stops the server and is printed on exit. Errors in other
+            // sessions would go unseen, so report them here.
             if !is_main && let Err(error) = &result {
                 error.report();
             }

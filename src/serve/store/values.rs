@@ -244,7 +244,8 @@ impl Values {
         let mut unused_ids = Vec::new();
         self.ids.retain(|_, &mut id| {
             let key = &mut self.keys[id];
-            // A per-read TTL applies at both cache tiers, so count it twice.
+            // A per-read TTL can keep a value cached beyond the grace period. Add it twice to be
+            // conservative.
             if now.since(key.checked_at) < self.grace_period + key.max_cache_ttl + key.max_cache_ttl
             {
                 return true;

@@ -19,7 +19,7 @@ use crate::http::server::Server;
 use crate::store::CompletedOp;
 
 const METADATA_HEADER: &str = "cf-kv-metadata";
-/// Maximum request body size for a bulk get. The limit is far more than the keys need.
+/// Maximum request body size for a bulk get, well above the size of the longest valid key list.
 const MAX_BULK_GET_BYTES: usize = 1 << 20;
 
 /// Routes a Worker's request to the matching KV operation.
@@ -100,8 +100,8 @@ async fn list(namespace: &KvNamespace, query: &Query) -> Result<Response, Reject
 fn with_diagnostics(mut response: Response, operation: &CompletedOp) -> Response {
     let entry = &operation.entry;
     if entry.freshness.is_some() {
-        // This is the only one of these headers that a Worker can see. `getWithMetadata` exposes it
-        // as `cacheStatus`.
+        // `cf-cache-status` is the only diagnostic header that a Worker can see. `getWithMetadata`
+        // exposes it as `cacheStatus`.
         let mut status = if operation.is_hit { "HIT" } else { "MISS" }.to_owned();
         if let Some(cause) = entry.cause() {
             status += &format!("; stale={cause}");

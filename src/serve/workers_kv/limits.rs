@@ -1,4 +1,4 @@
-//! Rejects the requests that the real service would reject.
+//! Enforces Workers KV request limits.
 //!
 //! The scenario configures request limits in `quota` and `limits`. Anything that `limits` leaves
 //! unset defaults to the Workers KV limit (developers.cloudflare.com/kv/platform/limits and the API

@@ -55,7 +55,7 @@ enum ValueType {
     Json,
 }
 
-/// The origin of a list request.
+/// The API that a list request came through.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Caller {
     Worker,

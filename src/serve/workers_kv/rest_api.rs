@@ -97,8 +97,8 @@ async fn route(server: &Server, request: Request<Incoming>) -> Result<Response, 
     }
 }
 
-/// Emulates namespace creation by returning the title as the ID. The title must resolve to a
-/// namespace that the scenario defines.
+/// Emulates namespace creation by returning the title as the ID. If the scenario defines several
+/// namespaces, the title must name one of them.
 async fn create_namespace(server: &Server, body: Incoming) -> Result<Response, Rejection> {
     #[derive(Deserialize)]
     struct NewNamespace {
@@ -253,8 +253,8 @@ fn success_with_info(result: &Value, info: &Value) -> Response {
 }
 
 fn failure(rejection: &Rejection) -> Response {
-    // Fall back to the HTTP status. The only other error code that Cloudflare documents is 10000,
-    // which makes wrangler prompt for a new login.
+    // Except for a 404, use the HTTP status as the error code. The only other code that Cloudflare
+    // documents is 10000, which makes wrangler prompt for a new login.
     let code = match rejection.status {
         StatusCode::NOT_FOUND => KEY_NOT_FOUND,
         other => other.as_u16(),

@@ -199,7 +199,8 @@ fn cache_id_in(case: &Case, cache: CacheId, namespace: NamespaceIx) -> CacheId {
     }
 }
 
-/// Maps a cache's `host` to the served location that identifies it in a [`CacheId`].
+/// Returns a location served by the cache at `host`, which is how a [`CacheId`] identifies that
+/// cache.
 fn served_by(spec: &Namespace, tier: Tier, host: LocationIx) -> LocationIx {
     CacheGroup::at(spec, tier, host)
         .and_then(|caches| served_location(spec, caches))

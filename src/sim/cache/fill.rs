@@ -233,8 +233,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Counts a successful fetch if it was a local cache's background refresh. Misses are counted
-    /// with their reads, and polls at send time.
+    /// Counts a successful fetch if it was a local cache's background refresh. A miss is counted
+    /// with its read instead, and a poll is counted when it is sent.
     #[inline]
     fn count_local_refresh(&mut self, fetch: &Fetch) {
         let Fetch { cache, lookup, .. } = fetch;

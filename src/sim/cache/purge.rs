@@ -242,8 +242,8 @@ impl CacheHandler<'_, '_> {
 
         let Ok(fault_delay) = fault_delay else { return };
         self.context.events += 1;
-        // In partitioned execution, `schedule_logged_purges` delivers the purge during the read
-        // pass instead.
+        // When writes and reads run in separate passes, `schedule_logged_purges` delivers the purge
+        // during the read pass instead.
         if self.context.scope == OpScope::Everything {
             let at = message.arrives_at(trial) + fault_delay;
             self.schedule(at, priority::PURGE, message.arrival_event());

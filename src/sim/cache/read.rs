@@ -141,8 +141,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Marks the entry as used, propagates its expiry if `waiter` is a fetch, and builds the hit's
-    /// response.
+    /// Marks the entry as used and builds the hit's response. If `waiter` is a downstream fetch,
+    /// also passes the entry's expiry time to that fetch.
     #[inline(always)]
     fn take_hit(&mut self, cache: CacheId, key: KeyId, waiter: Waiter, hit: Hit) -> ReadResponse {
         self.record_use(cache, key);
@@ -236,7 +236,7 @@ impl CacheHandler<'_, '_> {
         self.stations.is_enabled() && cache.tier != Tier::Local
     }
 
-    /// Submits `task` to the cache's station. If the queue is full, the job finishes immediately
+    /// Queues `task` for the cache's servers. If the queue is full, the job finishes immediately
     /// with an `Overloaded` failure in place of `response`.
     pub(super) fn submit(
         &mut self,

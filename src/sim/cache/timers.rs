@@ -1,7 +1,7 @@
 //! Timer-driven cache refresh (polling), which runs independently of reads.
 //!
-//! Client traffic stops when the trial ends, but timers for stale entries keep firing, unmeasured.
-//! This lets the final writes become visible like any others.
+//! Client traffic stops when the trial ends, but timers for stale entries keep firing so that the
+//! final writes still become visible. Those extra polls aren't measured.
 
 use edgelag_base::{KeyId, Time};
 use edgelag_model::cache::{CacheInput, LookupMode};

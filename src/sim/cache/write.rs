@@ -35,7 +35,8 @@ impl CacheHandler<'_, '_> {
     }
 
     /// Writes through to the writer's `tier` cache if the tier's rules call for it, using
-    /// `rng_stream` for the coin flip. The write pass only logs the write-through for replay.
+    /// `rng_stream` for the coin flip. A writes-only pass just logs the write-through for the read
+    /// pass to replay.
     #[inline]
     fn maybe_write_through(
         &mut self,

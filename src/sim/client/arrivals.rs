@@ -237,8 +237,8 @@ pub(crate) struct ArrivalStream {
     pub(crate) location: LocationIx,
     /// Index into the client group's `streams`.
     stream_index: u32,
-    /// Arrival times for the current period. Periods are split at time zero or, under sampling, at
-    /// the gaps between windows.
+    /// Arrival times for the current period. A new period starts at time zero or, under sampling,
+    /// at each sampled time window.
     current_period: ArrivalTimes,
     /// A stack of the remaining periods, with the next one on top.
     remaining_periods: Vec<ArrivalTimes>,
@@ -249,7 +249,7 @@ pub(crate) struct ArrivalStream {
     block: Vec<Arrival>,
     /// Index of the next unconsumed operation in `block`.
     next: usize,
-    /// Arrival process steps taken so far, used to pace cancellation checks.
+    /// Approximate number of arrival generator steps so far, used to pace cancellation checks.
     steps: u64,
     schedule: Option<Box<Schedule>>,
     /// Set if this stream replays a trace.

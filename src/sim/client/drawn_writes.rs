@@ -1,10 +1,10 @@
 //! Schedules the writes that sampling pregenerates per key: oversampled writes, plus the last
 //! writes in each gap between time windows.
 //!
-//! Sampling skips the gaps, but a write's effects can outlast any window margin. It may create or
-//! delete the key, set an expiry, miss a replica, or lose a conflict with the previous write.
-//! Simulating a key's last two writes in each gap lets it enter the next window as if all of them
-//! had run.
+//! Sampling skips the gaps, but a write's effects can outlast the warm-up margin before a window. A
+//! write may create or delete the key, set an expiry, miss a replica, or lose a conflict with the
+//! previous write. Simulating a key's last two writes in each gap approximates the state that the
+//! full write history would have left.
 
 use edgelag_base::dist::standard_exponential;
 use edgelag_model::case::SamplingPlan;

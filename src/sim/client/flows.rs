@@ -33,8 +33,9 @@ use crate::trial::streams::StreamLabel;
 struct VersionCheck {
     /// True if any key returned an older version than required.
     is_too_old: bool,
-    /// The longest time since any required version was superseded, which the step's `keep` must
-    /// exceed. `None` if no version was superseded or `keep` is unset.
+    /// The longest time since any required version was superseded. The flow fails if this reaches
+    /// the step's retention period (`keep`). It is `None` if no version was superseded or `keep` is
+    /// unset.
     superseded_for: Option<Duration>,
 }
 
@@ -52,8 +53,9 @@ impl<'a> ClientHandler<'_, 'a> {
 
     /// Starts a flow from the arrival `next`.
     ///
-    /// `ttls` applies to the first operation, and `closed_loop` is the client to resume when the
-    /// flow ends. The flow represents `thinning` flows on the same key.
+    /// `ttls` applies to the first step's initial attempt, and `closed_loop` is the client to
+    /// resume when the flow ends. The simulated flow represents `thinning` real flows on the same
+    /// key.
     pub(super) fn start_flow(
         &mut self,
         flow: FlowIx,
@@ -463,7 +465,7 @@ impl ClientHandler<'_, '_> {
     }
 }
 
-/// Draws [`RunningFlow::items`] for the flow that an arrival starts.
+/// Draws the items that a new flow's steps will access. See [`RunningFlow::items`].
 fn draw_items(trial: &Trial, flow: &Flow, next: &NextArrival) -> Vec<Vec<Item>> {
     let mut batches = Vec::new();
     for step in &flow.steps {

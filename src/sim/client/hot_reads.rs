@@ -24,8 +24,8 @@ use crate::priority;
 use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, NextArrival};
 
-/// The access delay quantile used as a safety margin. A read is passive only if the entry would
-/// still be fresh after that delay.
+/// The quantile of client-to-location delay used as a safety margin. A cache hit is thinned only if
+/// the entry would still be fresh after that delay.
 const ACCESS_DELAY_QUANTILE: f64 = 0.9999;
 
 /// A trial's hot read sources. Empty if the trial isn't sampled.
@@ -112,8 +112,8 @@ impl HotReads {
                 continue;
             }
 
-            // Thin all of a key's sources by the same factor, since equal weights minimize
-            // variance.
+            // Split the key's target rate in proportion to each stream's read rate, since equal
+            // weights minimize variance.
             let read_rate = |key_stream: &KeyStream| {
                 clients.streams[key_stream.index].per_second * key_stream.fraction
             };
@@ -178,8 +178,8 @@ struct KeyStream {
 
 /// Pairs each of a client group's hot keys with the streams that read it.
 ///
-/// Streams are grouped by when they are active, so a key has separate entries for regular and
-/// incident traffic.
+/// Baseline traffic, peaks, and flash crowds are active at different times, so a key gets a
+/// separate entry for each kind.
 fn streams_by_key(trial: &Trial, client_group: ClientGroupIx) -> Vec<(KeyId, Vec<KeyStream>)> {
     let clients = &trial.case.client_groups[client_group];
 
@@ -203,8 +203,8 @@ fn streams_by_key(trial: &Trial, client_group: ClientGroupIx) -> Vec<(KeyId, Vec
     by_key
 }
 
-/// Returns the fraction of a client group's reads that this module must generate. After a flow's
-/// first step, this excludes the reads that sampled flows send themselves.
+/// Returns the fraction of a client group's reads that this module must generate. If the group runs
+/// a flow step other than the first, this excludes the reads that sampled flows already send.
 fn generated_fraction(trial: &Trial, clients: &ClientGroup, location: LocationIx) -> f64 {
     match clients.step {
         Some(step) if step.index > 0 => {
@@ -317,14 +317,14 @@ impl ClientHandler<'_, '_> {
             location: source.entry.location,
         };
 
-        // This read may make the next one passive. Drawing first is still safe, because the full
-        // rate is always valid.
+        // This read may start a fetch, which would let the next read be thinned. Drawing the next
+        // read first is still safe, because unthinned arrivals are never biased.
         self.draw_hot_read(id.source, now);
         self.submit_thinned(next, thinning);
     }
 
-    /// Schedules a redraw of a hot first-tier entry's reads for the end of the current instant.
-    /// Ignores other entries.
+    /// Schedules `redraw_hot_reads` for the end of the current instant if `key` is hot and `cache`
+    /// is in the first tier.
     #[inline]
     pub(crate) fn entry_changed(&mut self, cache: CacheId, key: KeyId) {
         if self.context.trial.thins_reads(cache.namespace, key)
@@ -378,8 +378,8 @@ impl ClientHandler<'_, '_> {
             .schedule_at(next.at, priority::READ_STARTS, ClientEvent::HotRead(id));
     }
 
-    /// Returns the time until which `source`'s reads stay passive, assuming that its entry doesn't
-    /// change and no fault starts.
+    /// Returns the time until which `source`'s reads are passive (change no cache state), assuming
+    /// that its entry doesn't change and no fault starts.
     fn passive_until(&self, source: &Source, now: Time) -> Time {
         let Entry {
             namespace,

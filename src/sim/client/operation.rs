@@ -23,8 +23,8 @@ impl ClientHandler<'_, '_> {
         self.submit(next, ttls);
     }
 
-    /// Starts an operation or flow at its user's location. `ttls` holds any TTLs that the operation
-    /// sets.
+    /// Starts an operation or flow, at its user's location if it has a user. `ttls` holds any TTLs
+    /// that the operation sets.
     #[inline]
     pub(crate) fn submit(&mut self, mut next: NextArrival, ttls: Option<RowTtls>) {
         if let Some(flow) = self.flow_for(&next) {
@@ -259,8 +259,8 @@ impl Clients {
 
     /// Returns the RNG stream for `operation`'s access delays.
     ///
-    /// A flow step sends its keys as a batch, so they share a stream. Retries, hedged reads, and an
-    /// update's put each use their own.
+    /// A flow step sends its keys as a batch, so they share a stream. A retry, a hedged read, or an
+    /// update's put gets a separate stream.
     #[inline]
     fn access_stream(&self, operation: &Operation) -> RngStream {
         if let Some(record) = self.requests.for_operation(operation)

@@ -18,7 +18,8 @@ pub(crate) struct ReplayedReads {
 
 impl ReplayedReads {
     /// Indexes a client group's trace reads by location, unless `single_partition` is set. Returns
-    /// `None` if the group has no in-memory reads to replay or the trace has changed.
+    /// `None` if the group has no in-memory reads to replay or the trace has changed or is
+    /// unreadable.
     pub(crate) fn new(
         trial: &Trial,
         client_group: ClientGroupIx,

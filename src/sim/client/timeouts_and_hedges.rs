@@ -27,7 +27,8 @@ use crate::trial::streams::StreamLabel;
 pub(super) struct ClientTimers {
     /// Whether any client group uses timers. If none does, operations skip the client group lookup.
     is_enabled: bool,
-    /// The next timed attempt's sequence number, used to detect stale timer events.
+    /// The sequence number for the next attempt that arms a timer. Used to detect stale timer
+    /// events.
     next_number: u32,
     /// Observed read latencies, for client groups that hedge at a latency quantile.
     latencies: LatencyQuantiles<(ClientGroupIx, LocationIx)>,
@@ -160,8 +161,8 @@ impl Clients {
         timer.filter(|timer| timer.generation == id.number)
     }
 
-    /// Accepts or discards a response to a timed request. A winning hedge's response is rewritten
-    /// to look like the original RPC's.
+    /// Accepts or discards a response to a request that has timers. A winning hedge's response is
+    /// rewritten to look like the original RPC's.
     ///
     /// Returns `None` if another response already won, the attempt timed out, or this RPC failed
     /// while another could still succeed.

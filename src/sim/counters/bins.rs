@@ -105,8 +105,8 @@ impl AgeBins {
             .map(|(bin, &fraction)| (midpoint_secs(bin as f64), fraction))
     }
 
-    /// Yields bins like [`AgeBins::iter`], but merges neighbors to halve the resolution: 0, 1 + 2,
-    /// 3 + 4, and so on.
+    /// Yields bins like [`AgeBins::iter`], but at half the resolution. Bin 0 stands alone, and the
+    /// rest merge in pairs: 1 with 2, 3 with 4, and so on.
     pub fn pairs(&self) -> impl Iterator<Item = (f64, Fraction)> + '_ {
         let first = (midpoint_secs(0.0), self.bins[0]);
 

@@ -10,7 +10,7 @@ use edgelag_stats::{Histogram, Resolution};
 
 use super::{Merge, Segmentable, Segmented, WeightSums, merge_fields};
 
-/// Counters for one client's flows. Covers every flow that started during the measurement period,
+/// Counters for one flow definition. Covers every run that started during the measurement period,
 /// even if it ended later.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FlowCounters {

@@ -38,7 +38,8 @@ pub struct HealthBin {
     pub disrupted: u64,
     /// Reads and updates, including failed ones.
     pub reads: u64,
-    /// Stale reads, excluding those that miss a lost write, since recovery can't restore it.
+    /// Stale reads. Excludes reads that miss a permanently lost write, since they continue after
+    /// the system recovers.
     pub stale: u64,
     pub not_found: u64,
     pub origin_requests: u64,
@@ -71,8 +72,8 @@ pub struct Disruption {
     pub stalled: u64,
     /// The start time of the earliest disrupted request.
     pub from: Time,
-    /// The latest time at which a request failed or exceeded `STALL_TIME`. Using the request's
-    /// start time would understate an outage that blocks requests by one second.
+    /// The latest time at which a request failed or exceeded `STALL_TIME`. If this used start times
+    /// instead, an outage that blocks requests would appear one second too short.
     pub until: Time,
     /// The latest time at which a disrupted request received its response or error.
     pub ended: Time,

@@ -101,7 +101,8 @@ impl LocationCounters {
         &mut self.ops[kind as usize]
     }
 
-    /// Returns the number of reads that were exactly `versions` versions behind.
+    /// Returns the number of reads whose version lag equals `versions`. Lags are capped at
+    /// `MAX_VERSIONS_BEHIND`.
     pub fn behind_by(&self, versions: usize) -> u64 {
         let stale = self.by_missed_versions.get(versions).copied().unwrap_or(0);
         if versions > 0 {
@@ -113,7 +114,8 @@ impl LocationCounters {
         fresh + stale
     }
 
-    /// Returns the number of reads that were at most `versions` versions behind.
+    /// Returns the number of reads whose version lag is at most `versions`. Lags are capped at
+    /// `MAX_VERSIONS_BEHIND`.
     pub fn behind_up_to(&self, versions: usize) -> u64 {
         (0..=versions).map(|missed| self.behind_by(missed)).sum()
     }
@@ -123,7 +125,7 @@ impl LocationCounters {
         self.by_missed_versions.len().saturating_sub(1)
     }
 
-    /// Records a read, or an update's get, that started after the warm-up.
+    /// Records a read, or an update's get, that started during the measurement period.
     #[inline]
     pub(super) fn count_read(&mut self, read: &CompletedRead) {
         let op = self.op_mut(read.kind);

@@ -76,9 +76,9 @@ pub struct TrialResult {
     pub egress: Vec<Segmented<u128>>,
     /// The measured time in nanoseconds. A sampling window counts as the full period it represents.
     pub exposure: Segmented<u128>,
-    /// An order-independent checksum: the sum of a hash of each operation's response and completion
-    /// time. Compare fingerprints to check that two runs produced the same responses at the same
-    /// times.
+    /// An order-independent checksum, computed by hashing each operation's response and completion
+    /// time and summing the hashes. Compare fingerprints to check that two runs produced the same
+    /// responses at the same times.
     pub fingerprint: u64,
     /// The number of operations started and messages received, including probe traffic. This
     /// measures simulator work, so it is unweighted.
@@ -88,7 +88,7 @@ pub struct TrialResult {
     /// Names the overloaded servers if an overload aborted the trial. An aborted trial has no
     /// measurements.
     pub stopped_by: Option<String>,
-    /// A queue that sampling can't reproduce, if any.
+    /// A queue, link, or quota whose behavior sampling can't reproduce, if any.
     pub unknown_queue: Option<UnmodeledQueue>,
 }
 

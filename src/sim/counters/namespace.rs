@@ -30,8 +30,8 @@ pub struct NamespaceCounters {
     pub stale_by: Histogram,
     /// Successful client reads that found no value, across all locations.
     pub not_found: u64,
-    /// Time to visibility for sampled or isolated writes: how long after the commit a random read
-    /// becomes fresh.
+    /// Time to visibility: how long after a commit a random read must start to be fresh. The writes
+    /// are either sampled from the traffic or simulated in isolation.
     pub time_to_visibility: TimeToVisibility,
     /// A small random sample of tracked writes.
     pub spread: SpreadSample,
@@ -167,7 +167,7 @@ impl NamespaceCounters {
         &mut caches[location]
     }
 
-    /// Records a read, or an update's get, that started after the warm-up.
+    /// Records a read, or an update's get, that started during the measurement period.
     #[inline(always)]
     pub(super) fn count_measured_read(&mut self, location: LocationIx, read: &CompletedRead) {
         self.location(location).count_read(read);

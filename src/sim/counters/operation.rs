@@ -14,7 +14,7 @@ pub(crate) struct FinishedOperation {
     pub(crate) kind: OpKind,
     /// The client's intended start time.
     pub(crate) started_at: Time,
-    /// Whether the operation started after the warm-up.
+    /// Whether the operation started between the warm-up and the cooldown.
     pub(crate) measured: bool,
     /// Sampling weight: the number of operations this one represents.
     pub(crate) weight: u64,
@@ -41,7 +41,7 @@ pub(crate) struct CompletedRead {
     pub(crate) cause: Option<Cause>,
     /// End-to-end latency. `None` for an update's get, because the update hasn't finished yet.
     pub(crate) latency: Option<Duration>,
-    /// Whether the operation started after the warm-up.
+    /// Whether the operation started between the warm-up and the cooldown.
     pub(crate) measured: bool,
     /// Sampling weight: the number of operations this one represents.
     pub(crate) weight: u64,

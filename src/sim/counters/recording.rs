@@ -110,8 +110,8 @@ impl Segmented<NamespaceCounters> {
         }
     }
 
-    /// Records an operation that failed at `now` and won't be retried. A cached read also counts as
-    /// a cache miss.
+    /// Records an operation that failed at `now` and won't be retried. If `is_cached_read` is set,
+    /// the failure also counts as a cache miss.
     pub(crate) fn count_failure(
         &mut self,
         operation: FinishedOperation,
@@ -191,8 +191,8 @@ impl Segmented<NamespaceCounters> {
         Some(&mut health.bins[self.grid.bin_at(time)])
     }
 
-    /// Records a read sent to the replicas at `now`. `measured_location` is `None` during the
-    /// warm-up.
+    /// Records a read sent to the replicas at `now`. Pass `None` for `measured_location` if the
+    /// read isn't measured, such as during the warm-up.
     #[inline]
     pub(crate) fn count_origin_request(
         &mut self,
@@ -272,9 +272,9 @@ impl Segmented<NamespaceCounters> {
 
     /// Records a tracked write's staleness windows per segment, right-censored at `until`.
     ///
-    /// An incident can extend windows that are already open, so its segment is charged their full
-    /// length. The segment containing the commit records them as censored at the first incident's
-    /// start.
+    /// An incident can extend an open window. If any incidents start before the windows close, the
+    /// last incident's segment records the full windows, and the commit's segment records them as
+    /// censored at the first incident's start.
     pub(crate) fn count_windows_by_segment(
         &mut self,
         readers: &[LocationIx],

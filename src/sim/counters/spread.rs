@@ -12,9 +12,9 @@ const MAX_WRITES: usize = 32;
 /// A tracked write and its propagation times across the observed locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SpreadWrite {
-    /// Sampling rank: a draw from the write's RNG stream, divided by its weight. Keeping the lowest
-    /// ranks selects writes with probability proportional to weight (E. Ohlsson, Sequential Poisson
-    /// sampling, Journal of Official Statistics 14, 1998).
+    /// Sampling rank: a draw from the write's RNG stream, divided by the write's weight. Keeping
+    /// the lowest ranks selects writes with probability roughly proportional to weight (E. Ohlsson,
+    /// Sequential Poisson sampling, Journal of Official Statistics 14, 1998).
     pub(crate) order: u64,
     /// The key that was written.
     pub key: KeyId,

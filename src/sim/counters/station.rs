@@ -19,8 +19,9 @@ use super::{Merge, Segmentable, Segmented, merge_fields, weighted};
 pub struct StationCounters {
     /// Busy nanoseconds across all servers, including background work.
     pub busy: u128,
-    /// The sum of squared service times in µs², used to estimate the variance of `busy`. Under
-    /// sampling, each term is scaled by the squared request weight times the window weight.
+    /// The sum of squared service times in µs², used to estimate the variance of `busy`. If a
+    /// sampled request represents `n` simultaneous requests in each of `w` time windows, its term
+    /// is scaled by `n² · w`.
     pub busy_squares: u128,
     /// Maximum queue length on any machine.
     pub most_queued: u64,
@@ -51,7 +52,7 @@ pub(crate) struct LoadWeight {
 pub struct LoadBin {
     /// Time spent serving requests.
     pub busy: u128,
-    /// Time spent catching up while no request was waiting.
+    /// Time spent on background catch-up work while no request was waiting.
     pub background: u128,
     /// Offered load: the value `busy` would have with no queueing or rejections.
     pub demand: u128,

@@ -124,8 +124,8 @@ impl Timeline {
 
     /// Backfills zero-latency reads into the histograms at the end of a trial.
     ///
-    /// The hot path skips these reads, so each slice infers their count by subtracting its recorded
-    /// latency count from its total in `reads`.
+    /// The hot path skips these reads. For each slice, the missing count is the total in `reads`
+    /// minus the number of latencies already recorded.
     pub(super) fn finish(&mut self, reads: &[LocationSlice]) {
         for (slice, reads) in self.slices.iter_mut().zip(reads) {
             let immediate = reads.stale.of - slice.latency.count();

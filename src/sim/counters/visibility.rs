@@ -64,7 +64,8 @@ impl TimeToVisibility {
 }
 
 /// Staleness windows for tracked writes: how long after a commit reads could still return an older
-/// value, at one location or at any. All times are nanoseconds since the commit.
+/// value, either at one location or across all locations. All times are nanoseconds since the
+/// commit.
 ///
 /// Windows still open when the trial ends are right-censored. Traffic and faults stop then, so
 /// later behavior is unrepresentative: no read refreshes a cache entry, and no write resends a lost

@@ -13,7 +13,7 @@ use super::sorted_window::{SortedWindow, WINDOW_CAPACITY};
 
 /// A priority queue of pending events that also owns the simulation clock.
 pub struct EventQueue<E> {
-    /// Events at or before the heap's anchor.
+    /// Events at or before the heap's anchor, the key that separates the window from the heap.
     window: SortedWindow<E>,
     /// Events after the anchor.
     heap: RadixHeap<E>,

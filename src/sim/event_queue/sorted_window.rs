@@ -2,7 +2,8 @@
 
 use super::key::EventKey;
 
-/// The maximum number of events in the window. An insertion shifts about half this many keys.
+/// The maximum number of events in the window. An insertion moves up to this many keys, and
+/// typically about half.
 pub(super) const WINDOW_CAPACITY: usize = 64;
 
 // Slot indices must fit in a `u8`. That includes one extra slot, because the window overflows by

@@ -299,7 +299,7 @@ impl<'a> Faults<'a> {
     }
 
     /// Returns whether the link between `a` and `b` has just recovered: a failure ended after
-    /// `since`, and its detection time hasn't elapsed since the recovery.
+    /// `since`, and less than the fault's `detection_time` before `now`.
     pub(crate) fn is_healing(&self, a: LocationIx, b: LocationIx, since: Time, now: Time) -> bool {
         self.occurrences.iter().any(|occurrence| {
             let fault = &self.specs[usize::from(occurrence.fault)];
@@ -359,8 +359,8 @@ impl<'a> Faults<'a> {
     }
 }
 
-/// Returns the offset and drift of each clock fault in `case`. The `location` and `since` fields
-/// are placeholders.
+/// Returns the offset and drift of each clock fault in `case`. The `location` and `starts_at`
+/// fields are placeholders.
 pub(crate) fn clock_faults(case: &Case) -> impl Iterator<Item = ClockFault> + '_ {
     case.faults.iter().filter_map(|fault| match fault.effect {
         FaultEffect::Clock { ahead, drift, .. } => Some(ClockFault {

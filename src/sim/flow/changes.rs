@@ -13,8 +13,8 @@ use edgelag_model::case::{Case, FlowStep, Item, ItemKey};
 use crate::group::ReplicaGroup;
 use crate::request_record::{ChangeNumber, ChangePart};
 
-/// An ordered pair of an item's keys that a flow writes together. Lookups by link refer to versions
-/// of `key`.
+/// An ordered pair of keys that belong to one item and that a flow writes together. A lookup by
+/// link refers to versions of `key`, not `other`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Link {
     pub(crate) item: Item,

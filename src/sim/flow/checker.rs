@@ -169,9 +169,10 @@ impl FlowChecker<'_> {
 
     /// Returns how long the required version had been superseded when `read` saw a newer one.
     ///
-    /// A cached value includes the old versions that the replica retained when sending it, so the
-    /// interval normally ends then. A read by version can't rely on a cache still holding that
-    /// version, so its interval extends at least to the start of the read.
+    /// The interval normally ends when the replica served the value, because a cached copy includes
+    /// the old versions that the replica retained at that time. A `by_version` read can't rely on a
+    /// cache still holding its version, so the interval extends at least to the start of the read.
+    /// For an expired value, the interval runs from the expiration to the start of the read.
     pub(crate) fn time_since_replaced(
         &self,
         read: &Response,
@@ -186,7 +187,7 @@ impl FlowChecker<'_> {
             observed_at = observed_at.max(read.operation.started_at);
         }
 
-        // The origin knows every issued version, including uncommitted ones.
+        // The key's origin namespace tracks every issued version, including uncommitted ones.
         let origin = &self.groups[step.key.origin];
         let ledger = origin
             .commits

@@ -88,7 +88,7 @@ impl FlowLog {
 
         let mut attempts = vec![Vec::new(); instance.step() + 1];
         for part in &parts {
-            // If the step's batch is too small to include the culprit, use the flow's primary item.
+            // If the step's batch is too small to include the culprit, use the batch's first item.
             let has_item = culprit.nth < usize::from(steps[part.step].keys);
             if part.result.nth == if has_item { culprit.nth } else { 0 } {
                 attempts[part.step].push(part.record);

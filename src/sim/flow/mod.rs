@@ -52,8 +52,8 @@ pub(crate) struct RunningFlow {
     /// Sampling weight: the number of measured flows this one represents, or 0 if it isn't
     /// measured.
     pub(crate) weight: u64,
-    /// The number of flows on the same key that this one represents. Equals 1 unless sampling thins
-    /// them.
+    /// The number of flows on the same key that this one represents. Equals 1 unless sampling skips
+    /// some of that key's flows.
     pub(crate) thinning: u64,
     /// The location where the first step entered the system.
     pub(crate) entry_location: LocationIx,
@@ -65,8 +65,8 @@ pub(crate) struct RunningFlow {
     pub(crate) closed_loop: Option<ClosedLoopId>,
     /// The change number that tags this flow's writes.
     pub(crate) change: ChangeNumber,
-    /// Indexed by [`FlowStep::item_draw`]. Each list starts with the sampled item, followed by
-    /// enough items to fill its largest batch.
+    /// The items the flow accesses, indexed by [`FlowStep::item_draw`]. Each list starts with the
+    /// drawn item, followed by enough others to fill the largest batch that uses the list.
     pub(crate) items: Vec<Vec<Item>>,
     /// The versions each successful step read or wrote, in `items` order.
     pub(crate) versions: Vec<Vec<Version>>,
@@ -115,8 +115,8 @@ impl RunningFlow {
 pub(crate) struct Attempt {
     pub(crate) starts_at: Time,
     pub(crate) location: LocationIx,
-    /// The first key's RNG stream. It also determines the access delays and the serving process,
-    /// which all keys in the step share.
+    /// The RNG stream for the step's first key. It also determines the access delays and the
+    /// serving process, which all keys in the step share.
     pub(crate) rng_stream: RngStream,
     /// The first attempt's RNG stream, which seeds the next step's stream.
     pub(crate) first_stream: RngStream,

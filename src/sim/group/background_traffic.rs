@@ -29,7 +29,8 @@ const RATE_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// A namespace's background traffic state. Empty unless the trial uses sampling.
 #[derive(Default)]
 pub(crate) struct BackgroundTraffic {
-    /// Straggler models keyed by route index. The `None` key is for the network's default jitter.
+    /// Models that sample the last arrival among many messages, keyed by the network's message rule
+    /// index. The `None` key is for the default jitter.
     stragglers: FxHashMap<Option<usize>, Stragglers>,
     watermarks: FxHashMap<Subchannel, Watermark>,
     /// Computed lazily on the first message.
@@ -190,7 +191,7 @@ impl ReplicaGroup<'_> {
         let mut is_steady = true;
         for fraction in &fractions {
             let streams = &trial.case.client_groups[fraction.client_group].streams;
-            // Skip flash crowds, since their key is always sampled.
+            // Skip flash crowds, since their hot key is always in the sample.
             for stream in streams.iter().filter(|stream| stream.key().is_none()) {
                 let gets = stream.mix.fraction(OpKind::Read) + stream.mix.fraction(OpKind::Update);
                 let background_fraction =

@@ -70,8 +70,8 @@ impl Channels {
         *last
     }
 
-    /// Returns when the sender's backlog on `channel` clears, or `Time::MIN` if nothing can block
-    /// the message.
+    /// Returns when the sender's backlog on `channel` clears, or `Time::MIN` if no backlog was
+    /// recorded or `delivery` is unordered.
     pub(crate) fn busy_until(&self, channel: Channel, delivery: Delivery) -> Time {
         let until = match delivery {
             Delivery::InOrder => self.departures.get(&channel),

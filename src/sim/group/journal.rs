@@ -39,8 +39,8 @@ impl ReplicaGroup<'_> {
 
     /// Returns the writes that `replica` must apply, in order, to reach the `missed` versions.
     ///
-    /// Log-based catch-up replays every intermediate write. Without a journal, the replica gets
-    /// only the newest version of each key.
+    /// Log-based catch-up replays every intermediate write that wasn't lost. Without a journal, the
+    /// replica gets only the newest version of each key.
     pub(crate) fn writes_to_replay(
         &self,
         replica: ReplicaIx,

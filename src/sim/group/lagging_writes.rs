@@ -1,8 +1,8 @@
 //! Prevents catch-up from bypassing replication lag.
 //!
 //! Suppose a replica runs 60 s behind and restarts after a 1 s outage. If catch-up copied the
-//! latest data, the fault would make the replica fresher. So catch-up skips writes that are still
-//! waiting at the sender for a lag, poll, or repair.
+//! latest data, the fault would make the replica fresher. So catch-up skips writes that the sender
+//! is still holding until the lag elapses or the next poll or repair runs.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;

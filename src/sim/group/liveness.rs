@@ -24,8 +24,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Returns `false` if `location` is down, or if the coordinator runs on the replicas there and
-    /// all of them are down.
+    /// Returns whether `location` can coordinate requests. The location must be up. If replicas do
+    /// the coordinating and the location hosts any, at least one must also be up.
     fn can_coordinate(&self, location: LocationIx) -> bool {
         if self.membership.is_location_down(location) {
             return false;
@@ -122,7 +122,8 @@ impl ReplicaGroup<'_> {
         })
     }
 
-    /// Returns whether a read's sender already knows that too few replicas can serve it.
+    /// Returns whether a read is already known to fail: too few replicas are available, the
+    /// coordinator is down or unreachable, or the leader's lease has expired.
     pub(crate) fn is_known_unavailable(&self, context: &Context, request: Request) -> bool {
         let Some(faults) = &context.faults else {
             return false;
@@ -173,7 +174,8 @@ impl ReplicaGroup<'_> {
             return now >= since + after;
         }
 
-        // Even a leader that commits without a majority steps down after losing contact with one.
+        // A leader that doesn't need a majority to commit still steps down once it has been cut off
+        // from the majority for an election timeout.
         self.membership
             .leadership
             .without_majority_since()

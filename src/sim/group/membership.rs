@@ -167,8 +167,8 @@ pub(crate) struct ReplicaStatus {
     /// When the latest catch-up started. The replica may have missed any write sent up to this
     /// time.
     pub(crate) missed_until: Time,
-    /// When the next batch of missed writes that were still lagging is due, or [`Time::NEVER`] if
-    /// none remain.
+    /// When to fetch the next batch of missed writes that replication lag held back from catch-up,
+    /// or [`Time::NEVER`] if none remain.
     pub(crate) next_batch: Time,
     /// When link failures isolated the replica. Tracked only if the policy needs it.
     cut_off_since: Option<Time>,
@@ -184,7 +184,7 @@ pub(crate) struct CatchUpResponse {
     pub(crate) missed: Option<Vec<MissedWrite>>,
 }
 
-/// The newest version of a key that a replica is missing.
+/// A version of a key that a replica is missing.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct MissedWrite {
     pub(crate) key: KeyId,

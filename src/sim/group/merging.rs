@@ -1,7 +1,7 @@
 //! The write path for replicas that merge concurrent writes.
 //!
-//! As in a state-based CRDT, the coordinating replica merges each write locally and then sends its
-//! full state to every replica.
+//! As in a state-based CRDT, the coordinating replica merges each write locally and then replicates
+//! the key's full state.
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::conflicts::ConflictsSpec;

@@ -76,14 +76,16 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) replicas: Replicas,
     /// The number of times a fault has rolled a replica back to an older version.
     pub(crate) rollbacks: u64,
-    /// Merged states seen only by probes.
+    /// Merged replica states that only probe reads have produced. They are kept separate so that
+    /// probes don't shift the version numbers that clients see.
     pub(crate) probe_joins: ReadJoins,
     pub(crate) commits: Commits,
 
     pub(crate) channels: Channels,
     background: BackgroundTraffic,
     lags: Lags,
-    /// Populated only if replicas may need to catch up.
+    /// Writes that replication lag is holding at the sender. Populated only if replicas may need to
+    /// catch up.
     pub(crate) lagging: LaggingWrites,
     /// Present only if replicas can catch up by log replay.
     journal: Option<Journal>,

@@ -10,8 +10,8 @@ use crate::trial::streams::StreamLabel;
 impl ReplicaGroup<'_> {
     /// Returns the route for a request sent now.
     ///
-    /// No other code identifies the requester to the policy, so events, partitioned execution, and
-    /// probes all route consistently.
+    /// The event loop, partitioned execution, and probes share this method so that they route a
+    /// request the same way.
     #[inline]
     pub(crate) fn route(&self, kind: ReplicaOpKind, request: Request) -> Route<'_> {
         let requester =
@@ -44,11 +44,10 @@ impl ReplicaGroup<'_> {
         self.spec.policy.current_route(replica_op, &self.placement)
     }
 
-    /// Returns a new route if the op's coordinator is no longer responsible for it, or `None`
-    /// otherwise.
+    /// Returns the next hop if the op's coordinator must forward it, or `None` otherwise.
     #[inline]
     pub(crate) fn forwarded_route(&self, replica_op: &ReplicaOp) -> Option<Route<'_>> {
-        // Responsibility never moves without a fault.
+        // Only a fault can make forwarding necessary.
         if !self.spec.has_faults {
             return None;
         }

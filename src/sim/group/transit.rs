@@ -175,8 +175,9 @@ impl ReplicaGroup<'_> {
 
     /// Computes the transit time over the shared connection between two replicas.
     ///
-    /// A link failure stalls the connection until it resumes. Messages that exceed the sender's
-    /// retransmission limit (`retransmit_limit`) are dropped, and replicas recover them through catch-up.
+    /// A connection that survives a link failure stalls until its next retry. While the link is
+    /// down, a message that would wait longer than `retransmit_limit` is dropped, and the replica
+    /// recovers it through catch-up.
     fn stream_delay(
         &self,
         faults: &Faults,

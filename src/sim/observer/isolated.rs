@@ -26,7 +26,7 @@ const ANY_KEY: KeyId = KeyId(0);
 
 const PAIRS_PER_PROGRESS_REPORT: u64 = 1 << 14;
 
-/// The CPU cost of one fully simulated operation, measured in write-read pairs.
+/// The CPU cost of one fully simulated operation, relative to one write-read pair.
 const PAIRS_PER_OPERATION: f64 = 10.0;
 
 /// Estimates the fraction of a trial's CPU time (0 to 1) spent on traffic rather than isolated

@@ -26,8 +26,9 @@ pub(super) struct ProbedWrite {
 }
 
 impl ProbedWrite {
-    /// Returns one probe event per configured delay, or none if this partition has no probe
-    /// location. Like client arrivals, probes stop at the end of the trial or sampling window.
+    /// Returns one probe event per configured delay, or none if no probe location is currently
+    /// being simulated. Like client arrivals, probes stop at the end of the trial or sampling
+    /// window.
     pub(super) fn probe_events(
         &self,
         view: &TrialView,
@@ -95,8 +96,8 @@ impl Observers {
         }
     }
 
-    /// Sends a probe from each probe location in this partition. `delay` is an index into the
-    /// configured post-commit delays.
+    /// Sends a probe from each probe location that is currently being simulated. `delay` is an
+    /// index into the configured post-commit delays.
     pub(super) fn send_probes(&mut self, view: &TrialView, id: ProbedWriteId, delay: u16) {
         let write = self.probed_writes[id.0 as usize];
         let group = &view.groups[write.namespace];
@@ -154,7 +155,7 @@ impl Observers {
     }
 }
 
-/// Returns `true` if this partition simulates `location`. The result is the same for every
+/// Returns `true` if `location` is currently being simulated. The result is the same for every
 /// namespace, so checking the first is enough.
 fn is_simulated(view: &TrialView, location: LocationIx) -> bool {
     view.tiers

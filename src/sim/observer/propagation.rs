@@ -39,8 +39,9 @@ impl Trial<'_> {
         let readers = &namespace.visibility.readers;
         counters.total.count_windows(readers, &write, until, weight);
 
-        // A lost disk reopens the windows of all earlier writes. That counts toward the maximum,
-        // but in a phase's percentiles it would only measure how long the trial had run.
+        // A disk loss reopens the staleness windows of earlier writes. The trial totals include
+        // that, so it counts toward the maximum. Per-phase percentiles use the pre-fault window,
+        // because a reopened one only measures how long the trial had run.
         if !counters.segments.is_empty() {
             let mut pre_fault_write = write.clone();
             for (since, reader) in pre_fault_write.since.iter_mut().zip(&tracked.readers) {

@@ -17,10 +17,10 @@ impl ObservationWeight {
     /// Decides whether to observe a write, using the random `bits`. The write represents
     /// `sampling_weight` real writes, and `fraction` of those should be observed.
     ///
-    /// The weight is their product, stochastically rounded to keep it unbiased: 2.3 becomes 3 with
-    /// probability 0.3, and 2 otherwise. On average, a sampled run therefore counts as many writes
-    /// as a full run without observing more. Returns `None` if the weight rounds to zero or `now`
-    /// is outside the measurement period.
+    /// The weight is `sampling_weight * fraction`, stochastically rounded to keep it unbiased: 2.3
+    /// becomes 3 with probability 0.3, and 2 otherwise. On average, a sampled run therefore reports
+    /// the same write count as a full run, with no extra observations. Returns `None` if the weight
+    /// rounds to zero or `now` is outside the measurement period.
     pub(super) fn select(
         trial: &Trial,
         now: Time,

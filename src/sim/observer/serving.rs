@@ -29,8 +29,8 @@ pub(super) struct ServedState {
     /// When a cache entry or staleness bound next expires and may change this state, or
     /// [`Time::NEVER`] if none will.
     pub(super) next_expiry: Time,
-    /// Whether a replica update could change this state. False while unsettled caches mask the
-    /// replicas.
+    /// Whether a replica update could change this state. False while a cache holds an older version
+    /// and the client's response doesn't depend on the replicas.
     pub(super) awaits_replicas: bool,
 }
 

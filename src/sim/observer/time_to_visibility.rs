@@ -39,9 +39,9 @@ impl VisibilityCalculator {
         }
     }
 
-    /// Returns the minimum delay after a commit at which a read is fresh. A read is stale if all of
-    /// the first R responders are queried before they apply the write (PBS, section 5.1). Returns
-    /// `None` if none of them ever applies it.
+    /// Returns the minimum delay after a commit at which a read is fresh. With read quorum R, a
+    /// read is stale if the first R responders are all queried before they apply the write (Bailis
+    /// et al., PBS, section 5.1). Returns `None` if none of those replicas ever applies the write.
     ///
     /// - `at_coordinator`: when a read started at commit time reaches its coordinator.
     /// - `applied`: when each replica applies the write.

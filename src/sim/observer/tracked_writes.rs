@@ -19,7 +19,7 @@ pub(super) struct TrackedWrites {
     /// Active writes per key, as indices into `writes`. A change to a key only updates its active
     /// writes.
     active: FxHashMap<KeyId, Vec<u32>>,
-    /// Writes that have settled at every watched location, per key and oldest first. They stay
+    /// Writes that no watched location can miss anymore, per key and oldest first. They stay
     /// inactive unless an older version reappears.
     settled: FxHashMap<KeyId, Vec<u32>>,
     /// The value of [`ReplicaGroup::rollbacks`] when the settled writes were last checked.

@@ -21,7 +21,7 @@ pub(crate) struct CausalLedger {
 #[derive(Clone, Debug, Default)]
 struct ReplicaWrites {
     log: CommitLog,
-    /// Marks which writes are updates. Parallel to `log`.
+    /// Marks which writes are read-modify-write updates. Parallel to `log`.
     is_update: Vec<bool>,
 }
 

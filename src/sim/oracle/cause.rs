@@ -48,7 +48,7 @@ edgelag_base::named! {
         StaleIfError = "last_resort",
         /// The local cache held an overwritten value.
         LocalCache = "local_cache",
-        /// A disk failure destroyed the last copy of the write.
+        /// A disk failure or a resync from an empty primary destroyed the last copy of the write.
         LostWrite = "lost_write",
         /// The change stream hadn't delivered the write from its source namespace yet.
         ChangeStream = "change_stream",
@@ -86,9 +86,9 @@ impl Cause {
 /// Determines why a read was stale. `missed_at` is the earliest missed commit time, and `source` is
 /// how `first_tier` served the request.
 ///
-/// The read is attributed to a component that held the old value at read time. A cache that serves
-/// an overwritten value has already identified that component in [`ReadResponse::kept_by`]. This
-/// function reports any stale replica response as [`Cause::ReplicaBehind`], regardless of the
+/// The read is attributed to a component that held the old value at read time. If a cache has
+/// already named that component in [`ReadResponse::kept_by`], its attribution takes precedence.
+/// Otherwise, any stale replica response is reported as [`Cause::ReplicaBehind`], regardless of the
 /// underlying reason.
 pub(crate) fn cause(
     first_tier: Tier,

@@ -59,7 +59,7 @@ struct KeyCursor {
     /// The key's offset into the commit array, duplicated here so one memory access loads both
     /// fields.
     start: u32,
-    /// Search hint: the rank of the newest committed version as of the previous read.
+    /// Search hint: the 1-based position of the newest committed version as of the previous read.
     newest: u32,
 }
 

@@ -184,8 +184,9 @@ impl Ledger {
             })
     }
 
-    /// Returns the first version number that a stale read of `returned` missed, given that
-    /// version's commit time `at`. Returns `None` if the read only missed an expiration.
+    /// Returns the number of the first version that a stale read missed. `returned` is the version
+    /// that was read, and `at` is the earliest missed commit time. Returns `None` if the read only
+    /// missed an expiration.
     pub(crate) fn first_missed(&self, key: KeyId, returned: Version, at: Time) -> Option<u32> {
         let history = self.histories.get(key)?;
         let rank = history.rank(&self.order, key, returned);
@@ -420,7 +421,8 @@ mod tests {
     }
 
     /// Version 30 commits at time 5. The next two writes run from 6 to 7 and from 8 to 9, but get
-    /// skewed timestamps 20 and 10. The real-time order is therefore 30, 20, 10, 40.
+    /// skewed timestamps 20 and 10. Version 40 comes last, so the real-time order is 30, 20, 10,
+    /// 40.
     #[test]
     fn discarded_write_orders_after_earlier_commits() {
         let mut ledger = Ledger::default();
@@ -482,8 +484,8 @@ mod tests {
         }
     }
 
-    /// Versions 1 and 3 of four are freed while still pending. Committing one afterward must be
-    /// reported as a premature free.
+    /// Versions 1 and 3 are freed while still pending. Committing one afterward must be reported as
+    /// a premature free.
     #[test]
     fn frees_uncommitted_writes() {
         let mut ledger = Ledger::default();

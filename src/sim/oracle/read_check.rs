@@ -38,8 +38,8 @@ impl ReadCheck {
         self.behind > 0
     }
 
-    /// Returns how long the result had been out of date when the read started, or zero for a fresh
-    /// read.
+    /// Returns how long the returned version had been out of date when the read started, or zero
+    /// for a fresh read.
     pub(crate) fn stale_by(&self, started_at: Time) -> Duration {
         started_at.since(self.first_missed)
     }

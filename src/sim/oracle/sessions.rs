@@ -59,7 +59,7 @@ pub struct SessionOp {
     pub ended_at: Time,
 }
 
-/// The session guarantee violations found in a history, possibly by a truncated search.
+/// The session guarantee violations found in a history. May be incomplete.
 #[derive(Clone, Debug)]
 pub struct Violations {
     /// The violated guarantees per operation, indexed like the history.
@@ -159,8 +159,8 @@ fn mark_operations_behind(operations: &mut [CompactOp], keys: &mut [KeyRecord]) 
     }
 }
 
-/// Groups operations by client, preserving their order. Drops one-shot clients, which can neither
-/// observe nor cause a violation.
+/// Groups operations by client, preserving their order. Drops clients with only one operation,
+/// which can neither observe nor cause a violation.
 fn group_by_session(history: &[SessionOp], operations: Vec<CompactOp>) -> Vec<Vec<CompactOp>> {
     let mut sessions: Vec<Vec<CompactOp>> = Vec::new();
     let mut session_by_client = FxHashMap::default();
@@ -312,8 +312,8 @@ impl KeyRecord {
         }
     }
 
-    /// Checks `read` against the dependencies of every write its client has observed, ignoring
-    /// those that completed after the read started. Returns the number of comparisons made.
+    /// Checks `read` against the dependencies of every write in `seen_writes`, ignoring
+    /// dependencies that completed after the read started. Returns the number of comparisons made.
     fn check_dependencies(
         &self,
         read: &CompactOp,

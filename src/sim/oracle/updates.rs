@@ -85,7 +85,8 @@ impl Updates {
     }
 
     /// Commits a write with sampling weight `weight` and returns the resulting conflicts.
-    /// `measured_at` is `None` during warm-up. Unregistered writes are ignored.
+    /// `measured_at` is the commit time, or `None` outside the measurement window. Unregistered
+    /// writes are ignored.
     pub(crate) fn commit(
         &mut self,
         key: KeyId,
@@ -141,8 +142,9 @@ impl Updates {
         conflict
     }
 
-    /// Garbage collects writes older than `oldest`, except those that a pending write could still
-    /// overwrite. Assumes that pending writes older than `oldest` have failed.
+    /// Garbage collects writes older than `oldest`, keeping any that are still needed, such as
+    /// those a pending write could overwrite. Assumes that pending writes older than `oldest` have
+    /// failed.
     pub(crate) fn free_before(&mut self, key: KeyId, oldest: Version) {
         let Some(writes) = self.writes_by_key.get_mut(&key) else {
             return;
@@ -240,7 +242,7 @@ struct IssuedWrite {
     /// under timestamp ordering.
     is_superseded: bool,
     state: WriteState,
-    /// Whether earlier writes to the key have been garbage collected.
+    /// Whether the writes just before this one have been garbage collected.
     follows_freed: bool,
     /// The number of committed updates reflected in the base. Set when the base is freed.
     freed_ancestors: u64,
@@ -251,9 +253,9 @@ struct IssuedWrite {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum WriteState {
     Pending,
-    /// Committed during warm-up, so never reported as lost.
+    /// Committed outside the measurement window (warm-up or cooldown), so never reported as lost.
     WarmUp,
-    /// Committed at the given time, after warm-up.
+    /// Committed at the given time, inside the measurement window.
     Measured(Time),
     /// A measured update already reported as lost.
     Lost,
@@ -377,8 +379,8 @@ mod tests {
         );
     }
 
-    /// A blind write never causes a lost update on its own, but an update that overwrites one
-    /// without reading it still has an outdated base.
+    /// A blind write never causes a lost update on its own. However, an update that overwrites a
+    /// blind write without reading it still has an outdated base.
     #[test]
     fn blind_writes_are_not_updates() {
         let mut updates = Updates::default();

@@ -1,9 +1,9 @@
 //! Partitioned execution speeds up a trial by splitting it into independent partitions that can run
 //! in parallel. Results are byte-identical to sequential execution.
 //!
-//! When reads and writes are decoupled, the trial is partitioned by location (`by_location/`).
-//! Otherwise, it's partitioned into key groups (`Case::key_groups`), each running the regular event
-//! loop. Many cases have only one key group.
+//! If all writes can be simulated before any reads and their log fits in memory, the trial is
+//! partitioned by location (`by_location/`). Otherwise, it's partitioned into key groups
+//! (`Case::key_groups`), each running the regular event loop. Many cases have only one key group.
 
 mod access;
 pub(crate) mod by_location;

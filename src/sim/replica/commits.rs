@@ -1,4 +1,4 @@
-//! Commits writes. Once a write commits, any later read that misses it is stale.
+//! Commits writes. Once a write commits, any later read that returns an older version is stale.
 
 use edgelag_base::{KeyId, Time, Version};
 use edgelag_model::replication::ReplicaOp;

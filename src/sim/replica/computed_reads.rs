@@ -1,9 +1,9 @@
 //! A fast path that computes replica reads without simulating their messages.
 //!
-//! Partitioned execution simulates all writes first and has no faults, timeouts, or servers. A read
-//! therefore depends only on its network delays and the recorded replica history. Each delay is
-//! drawn from the RNG stream its message would have used, so timings match sequential execution
-//! exactly.
+//! A trial partitioned by location simulates all writes first and has no faults, timeouts, or
+//! server queues. A read therefore depends only on its network delays and the recorded replica
+//! history. Each delay is drawn from the RNG stream its message would have used, so timings match
+//! sequential execution exactly.
 
 use edgelag_base::{Duration, LocationIx, ReplicaIx, Time};
 use edgelag_model::cache::ReadResponse;

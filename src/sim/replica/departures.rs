@@ -36,8 +36,8 @@ impl ReplicaGroup<'_> {
     /// Returns a message's wait at the sender after accounting for faults, or `None` if it never
     /// leaves.
     ///
-    /// `wait` is the delay imposed by the policy. `hold_time` is the additional time the connection
-    /// buffers the message, and is excluded from the result.
+    /// `wait` is the policy's delay plus any replication lag. `hold_time` is the additional time
+    /// the connection buffers the message, and is excluded from the result.
     #[inline]
     pub(super) fn wait_at_sender(
         &mut self,

@@ -213,8 +213,9 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Delivers a message to `receiver`, which ignores it if it is down or if the message belongs
-    /// to a write from a different term.
+    /// Delivers a message to `receiver`. A replica that is catching up may buffer it. The receiver
+    /// drops messages it can't handle, for example because it is down or the write belongs to a
+    /// different term.
     pub(crate) fn deliver(&mut self, id: ReplicaOpId, receiver: Participant, message: Message) {
         let running = &mut self.replica_ops[id];
         if self

@@ -56,7 +56,8 @@ pub(crate) struct ReplicaHandler<'w, 'a> {
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Runs `step` on a replica op, then releases the hold that kept the op alive for it.
+    /// Runs `step` on a replica op, then releases `hold`, the counted reference that kept the op
+    /// alive.
     #[inline(always)]
     pub(crate) fn resume(&mut self, hold: Hold, step: impl FnOnce(&mut Self, ReplicaOpId)) {
         step(self, hold.id());
@@ -98,7 +99,7 @@ impl ReplicaHandler<'_, '_> {
 /// The in-flight replica reads and writes across all namespaces.
 #[derive(Default)]
 pub(crate) struct ReplicaOps {
-    /// A wrapping counter that includes computed reads.
+    /// The number of requests started, including computed reads. Wraps on overflow.
     request_count: u32,
     running: IdSlab<ReplicaOpId, RunningReplicaOp>,
     pub(crate) computed: ComputedReads,
@@ -114,8 +115,8 @@ impl ReplicaOps {
 
     /// Returns whether any requester is still waiting for a result.
     ///
-    /// No requester may outlive the trial. A replica op may, if a replica is waiting for a write
-    /// that never arrives.
+    /// Every requester must have its result by the end of the trial. The replica op itself may
+    /// remain in flight if a replica is waiting for a write that never arrives.
     pub(crate) fn has_waiting_requester(&self) -> bool {
         self.running.iter().any(|(_, running)| !running.has_result)
     }

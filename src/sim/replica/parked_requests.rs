@@ -31,14 +31,15 @@ impl ReplicaHandler<'_, '_> {
     /// Resends parked requests to their current coordinators, dropping any that already have a
     /// result.
     pub(super) fn resend_parked(&mut self) {
-        // Some requests arrive immediately, so move the log to the current leader first.
+        // Local requests arrive synchronously, so first update the replication log with the current
+        // leader.
         self.update_log();
 
         for hold in self.group.membership.take_parked() {
             let running = &self.replica_ops[hold.id()];
             if !running.has_result {
-                // Keep the request parked if it would go to the same dead node. It could miss a
-                // failover while in flight.
+                // Keep the request parked if it would go to the same dead node. A failover resends
+                // only parked requests, so it would miss this one in transit.
                 let coordinator = self.group.retry_route(&running.replica_op).coordinator();
                 if coordinator == running.replica_op.coordinator
                     && !self.group.is_up(Participant::Coordinator, coordinator)
@@ -60,7 +61,8 @@ impl ReplicaHandler<'_, '_> {
                 continue;
             }
 
-            // A read blocked on a fetch has already failed along with its cache.
+            // Detach the token holder even for a cache fetch. The client read waiting on that fetch
+            // already failed when the cache went down.
             running.token_holder = None;
             if matches!(
                 running.requester,

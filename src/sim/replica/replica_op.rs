@@ -21,7 +21,8 @@ use crate::trial::OpScope;
 use crate::trial::streams::StreamLabel;
 
 impl ReplicaHandler<'_, '_> {
-    /// Starts a replica read. Partitioned execution computes the result without sending messages.
+    /// Starts a replica read. A trial partitioned by location computes the result without sending
+    /// messages.
     pub(crate) fn read(&mut self, read: ReplicaRead) {
         let rank = self.next_rank();
         if !read.request.is_probe {
@@ -142,7 +143,8 @@ impl ReplicaHandler<'_, '_> {
         self.send_request(id, from, rng_stream);
     }
 
-    /// Sends a request from `sender` to its coordinator. Writes also pay the value's transfer time.
+    /// Sends a request from `sender` to its coordinator. The delay for a remote write includes the
+    /// value's transfer time.
     #[inline]
     fn send_request(&mut self, id: ReplicaOpId, sender: LocationIx, stream: RngStream) {
         let running = &self.replica_ops[id];

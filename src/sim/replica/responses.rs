@@ -98,8 +98,9 @@ impl ReplicaHandler<'_, '_> {
         match (running.replica_op.kind, delay) {
             (ReplicaOpKind::Write, None) => self.receive_response(id),
             (ReplicaOpKind::Write, Some(delay)) => self.schedule(id, delay, Event::AtRequester),
-            // Break ties by rank. Scheduling order won't do, because computed reads are scheduled
-            // earlier than simulated ones.
+            // Break ties between simultaneous responses by request order (`rank`). Scheduling order
+            // would vary by execution mode, because computed reads schedule their responses earlier
+            // than simulated reads do.
             (ReplicaOpKind::Read, _) => {
                 let at = self.context.now() + delay.unwrap_or_default();
                 let priority = running.priority();

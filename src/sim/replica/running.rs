@@ -31,7 +31,8 @@ pub(crate) struct RunningReplicaOp {
     pub(super) thinning: u32,
     pub(super) is_probe: bool,
     pub(super) holds: Holds,
-    /// Whether a coordinator has accepted the request. If so, forwarding doesn't repeat the checks.
+    /// Whether a coordinator has accepted the request. An accepted request skips the admission
+    /// checks if it is forwarded.
     pub(super) is_accepted: bool,
     /// The coordinator's response, once sent.
     pub(super) response: Option<ReadResponse>,

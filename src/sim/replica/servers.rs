@@ -74,8 +74,8 @@ impl ReplicaHandler<'_, '_> {
         })
     }
 
-    /// Handles a message arriving at `node`. The message queues for a server if it makes a replica
-    /// read or write.
+    /// Handles a message arriving at `node`. The message queues for a server if it triggers a read
+    /// or write at a replica.
     #[inline(always)]
     pub(crate) fn reach_participant(
         &mut self,
@@ -204,9 +204,9 @@ impl ReplicaHandler<'_, '_> {
 
     /// Sheds a message because the replica's queue is full.
     ///
-    /// The message is dropped as if the replica were down, with two exceptions: writes to followers
-    /// are retransmitted if the policy resends writes, and single-replica reads get an explicit
-    /// rejection.
+    /// The message is dropped as if the replica were down, with two exceptions: a `Store` is
+    /// retransmitted if the policy resends writes and the coordinator hasn't lost its disk, and
+    /// single-replica reads get an explicit rejection.
     fn shed_message(&mut self, id: ReplicaOpId, replica: ReplicaIx, message: Message) {
         let node = Participant::Replica(replica);
         let running = &mut self.replica_ops[id];
@@ -214,8 +214,8 @@ impl ReplicaHandler<'_, '_> {
         let kind = running.replica_op.kind;
 
         if message == Message::Store && spec.policy.resends_writes() {
-            // Exponential backoff: waiting for the op's current age doubles the timeout on each
-            // retry.
+            // Exponential backoff: wait as long as the op has already been running, which doubles
+            // its age on each retry. `RETRANSMISSION_TIMEOUT` is the minimum wait.
             let now = self.context.now();
             let ReplicaOp {
                 started_at,
@@ -324,7 +324,7 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Queues catch-up writes sent in `term` as background work for the replica's idle servers.
-    /// Returns the number queued, which is 0 if the replica has no write station.
+    /// Returns the number queued, which is 0 if the replica's write capacity isn't modeled.
     pub(crate) fn submit_missed(
         &mut self,
         replica: ReplicaIx,

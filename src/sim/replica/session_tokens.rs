@@ -48,7 +48,7 @@ impl ReplicaHandler<'_, '_> {
             .group
             .alternative_replica(running, requirement, lagging_replica);
 
-        // Staleness bounds are measured from when the read arrives.
+        // Measure staleness bounds from the read's arrival, not from the end of its wait.
         self.replica_ops[id].replica_op.started_at = now;
         if !requirement.was_redirected() {
             self.start_token_timeout(id, requirement);
@@ -85,7 +85,7 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Returns the serving replica and its wait condition if the replica follows a deposed primary
-    /// and has yet to apply the user's version from it.
+    /// that has the user's required version, but the replica hasn't applied that version yet.
     ///
     /// A deposed primary's writes have no log position, so the token falls back to comparing key
     /// versions.
@@ -200,7 +200,7 @@ impl ReplicaGroup<'_> {
         requirement: TokenRequirement,
         lagging_replica: ReplicaIx,
     ) -> Option<ReplicaIx> {
-        // Another redirect would overflow `tried`.
+        // Another redirect would overflow `redirects`.
         if requirement.redirects == u8::MAX {
             return None;
         }

@@ -35,7 +35,8 @@ impl ReplicaHandler<'_, '_> {
             return;
         }
 
-        // A read can own two confirmations if its member has since become the leader.
+        // A read can own two confirmations if the follower it arrived at has since become the
+        // leader.
         while let Some(waiting) = self.group.confirmations.complete(id) {
             self.start_next_confirmation(waiting);
         }

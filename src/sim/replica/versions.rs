@@ -121,7 +121,8 @@ impl ReplicaHandler<'_, '_> {
         let version = if self.group.replicas.merges() {
             self.group.write_merged(key, coordinator, value)
         } else {
-            // A client that gave up gets no ordering guarantee.
+            // If the client has already given up, `Time::MIN` drops the requirement that this write
+            // be ordered after earlier ones.
             self.group
                 .next_version(running, value, started_at.unwrap_or(Time::MIN), now)
         };

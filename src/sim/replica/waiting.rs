@@ -20,8 +20,8 @@ pub(super) enum WaitCondition {
     Log(LogTarget),
     /// The replica has at least this version of the key.
     Version(Version),
-    /// Like `Version`, but the wait also ends with the replica's term, since the version is then
-    /// lost.
+    /// Like `Version`, but the wait also ends when the replica enters a new term, which discards
+    /// the version.
     VersionOfTerm(Version),
 }
 

@@ -38,8 +38,8 @@ impl Stations<'_> {
             .map_err(|SenderDown { .. }| Dropped)
     }
 
-    /// Sends `value` as a message payload, adding the [`Stations::send_value`] time to `delay`. A
-    /// local message has a delay of `None` and bypasses the link.
+    /// Sends `value` as a message payload and adds its transfer time (see [`Stations::send_value`])
+    /// to `delay`. A local message has a delay of `None` and bypasses the link.
     #[inline]
     pub(crate) fn add_transfer(
         &mut self,

@@ -1,4 +1,5 @@
-//! Models a single station as a pool of machines, each with its own FIFO queue.
+//! Models a station (a set of servers at one location) as a pool of machines, each with its own
+//! FIFO queue.
 
 use std::collections::VecDeque;
 
@@ -317,8 +318,8 @@ impl<'a> Station<'a> {
         self.count_service(service, now);
     }
 
-    /// Draws a task's service time, including any current slowdown. Repeated calls draw the same
-    /// time.
+    /// Draws a task's service time and applies any current slowdown. The draw is the same on every
+    /// call for a given task.
     fn service_time(&self, context: &Context, task: Task) -> Duration {
         let distribution = self.spec.service.get(task.work);
         let duration =
@@ -377,8 +378,8 @@ impl Station<'_> {
             .stratum_weight(weight_key, scheduled_at, batch_size)
             .factor;
 
-        // Attribute a sampled window's work to its own period, even if a backlog pushes it into the
-        // next one.
+        // Under time sampling, count the work from when it was scheduled, so a backlog can't shift
+        // it into the period that the next sampling window represents.
         let times = if requests > batch_size {
             scheduled_at..scheduled_at + now.since(starts_at)
         } else {
@@ -421,8 +422,8 @@ impl Station<'_> {
         LoadWeight { factor, machine }
     }
 
-    /// Weights requests like [`Station::machine_weight`], but spreads a sampled request across its
-    /// stratum's machines to reduce variance.
+    /// Weights requests like [`Station::machine_weight`]. To reduce variance, spreads a sampled
+    /// request across the machines that own its stratum (the key range it represents).
     #[inline]
     fn stratum_weight(&self, weight_key: SampleWeightKey, at: Time, requests: u64) -> LoadWeight {
         let sharding = self.spec.sharding;

@@ -174,8 +174,8 @@ impl<'a> Stations<'a> {
         }))
     }
 
-    /// Checks a sampled trial's measured loads against the allowlist of queue models. Returns the
-    /// unmodeled queue that affects the most metrics, if any.
+    /// Checks whether sampling can model each queue at its measured load. Returns the unmodeled
+    /// queue that affects the most metrics, if any.
     pub(crate) fn unmodeled_queue(
         &self,
         trial: &Trial,

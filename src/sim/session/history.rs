@@ -271,13 +271,13 @@ pub struct FailedFlow {
     /// If the client retried an operation within an attempt, only the last try is kept. An update
     /// appears as its put, unless its get caused the failure.
     pub attempts: Vec<Vec<Record>>,
-    /// How much longer the required version would have had to be retained after it was replaced.
+    /// The extra time for which the required version needed to be retained after it was replaced.
     /// Set only if the flow read a version that was too new.
     pub required_retention: Option<Duration>,
     /// Whether the required value was deleted or expired, as opposed to overwritten.
     pub was_removed: bool,
-    /// The change that only one of two steps observed, if the last step is checked against an
-    /// earlier step's read of a different key.
+    /// The multi-key change that one step saw and another missed. Set only if the last step is
+    /// checked against an earlier step's read of a different key.
     pub change: Option<ChangeVersions>,
 }
 
@@ -401,9 +401,9 @@ impl History {
             violations[index] = violated;
         }
 
-        // Version order is right for writes, which violate a guarantee when replicas order them
-        // before an earlier write. Reads violate one by missing a write that is newer in real time,
-        // so recheck them if the two orders differ.
+        // A write violates a guarantee when replicas order it before an earlier write, so version
+        // order is the right check for writes. A read violates a guarantee by missing a write that
+        // is newer in real time, so recheck reads if version order and real-time order differ.
         let order = self.orders.get(namespace.index());
         if order.is_some_and(WriteOrder::has_discarded) {
             self.rank_by_ordinal(&indices, &mut operations);

@@ -6,8 +6,9 @@
 //! - Every earlier write, to satisfy *read your writes*.
 //! - Every earlier read, to satisfy *monotonic reads*.
 //!
-//! An operation is earlier if it had completed when the read started. The other two guarantees
-//! constrain write order. They aren't checked, because inclusion gives every reader the same order.
+//! An operation is earlier if it had completed when the read started. *Monotonic writes* and
+//! *writes follow reads* aren't checked: they constrain write order, and set inclusion orders
+//! versions the same way for every reader.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};

@@ -25,7 +25,7 @@ pub(crate) struct Recorder {
     /// Indexed by client group.
     scopes: Vec<RecordingScope>,
     records: Vec<Record>,
-    /// The thinning factor of each thinned read, keyed by record index. See
+    /// How many real reads each thinned read represents, keyed by record index. See
     /// `RequestRecord::thinning`.
     thinnings: FxHashMap<u32, u64>,
     pub(crate) users: Users,

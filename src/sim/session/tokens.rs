@@ -1,8 +1,8 @@
 //! Session tokens keep a user from reading state older than what they have already read or written.
 //!
-//! A log-based replica satisfies a token once it reaches the user's log position. Caches and other
-//! replicas have no log position, so they need at least the newest version of the key that the user
-//! has seen.
+//! A log-based replica satisfies a token once it reaches the user's log position. A cache, or a
+//! replica without a log, must instead hold a version of the key at least as new as any that the
+//! user has seen.
 
 use edgelag_base::{ClientGroupIx, Version};
 use edgelag_model::case::WhenBehind;

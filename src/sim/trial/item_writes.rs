@@ -19,7 +19,7 @@ use crate::trial::writers::{ExpectedArrivals, Writers, draw_weighted_index};
 /// Identifies an item (a run of keys sampled together) within a namespace group.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct GroupItem {
-    /// Index into [`SamplingPlan::strata_index`].
+    /// The namespace group's index into `SamplingPlan::items`.
     pub(super) group: usize,
     pub(super) item: Item,
 }
@@ -46,8 +46,7 @@ struct WindowedWriters<'a> {
 
 /// A Poisson process that generates one item's writes over one or more windows.
 ///
-/// A periodic writer writes at most once per window, so any further events drawn for it are
-/// discarded.
+/// A periodic writer writes each key at most once per window, so any extra events are discarded.
 pub(super) struct ItemWrites<'a> {
     sources: Vec<Source<'a>>,
 }
@@ -61,8 +60,8 @@ struct Source<'a> {
 }
 
 impl<'a> WriteWindows<'a> {
-    /// Computes the expected arrivals in each of `times`. Skips writers whose keys shift during the
-    /// day, which keep generating their own arrivals.
+    /// Computes the expected arrivals in each of `times`. Skips writers whose key popularity shifts
+    /// during the day. Those writers generate their own arrivals.
     pub(super) fn new(
         plan: &'a SamplingPlan,
         all_writers: &[Writers<'a>],

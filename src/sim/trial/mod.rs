@@ -49,7 +49,7 @@ pub type OnProgress<'a> = dyn Fn(f64) -> bool + Sync + 'a;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum OpScope {
     Everything,
-    /// Only writes. Reads must not be able to affect them.
+    /// Only writes. Valid only if reads can't affect writes.
     Writes,
     /// Only reads, which run against the recorded write log.
     Reads,
@@ -81,7 +81,8 @@ pub(crate) struct Trial<'a> {
     /// Indexed by namespace.
     pub(crate) sizes: Vec<ValueSizes<'a>>,
     pub(crate) detours: Detours,
-    /// The worst-case read latency per station. See [`read_times::slowest_reads`].
+    /// An upper bound on read latency per station, ignoring faults and the extreme tail. See
+    /// [`read_times::slowest_reads`].
     pub(crate) slowest_reads: Vec<Duration>,
     /// All fault occurrences, sorted by fault and then by time.
     pub(crate) faults: Vec<Occurrence>,
@@ -302,8 +303,8 @@ fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
     }
 
     // Extend the period so that the last operations don't see a fault heal just because the trial
-    // ends. Double the margin, since a namespace's timeout starts only once the request reaches its
-    // location.
+    // ends. Double the margin, since the namespace timeout doesn't start until a request reaches
+    // the serving location.
     let delays = case
         .namespace_indices()
         .map(|index| Delays::planned(case, index));

@@ -1,8 +1,9 @@
 //! Oversamples rare writes and lost purges, which most sampling windows would otherwise miss.
 //!
-//! Periods are paired up, and a *split* forces a write into one of the two windows while keeping
-//! the other quiet. Reweighting removes the bias: if 1% of windows really contain a write and every
-//! pair is split, the weights are scaled by 0.02 and 1.98. See [`RareWrites`] for the method.
+//! A trial is divided into periods, each with one sampling window. A *split* takes two consecutive
+//! windows, forces a write into one, and suppresses writes in the other. Reweighting removes the
+//! bias: if 1% of windows really contain a write and every pair is split, the weights are scaled by
+//! 0.02 and 1.98. See [`RareWrites`] for the method.
 
 use std::ops::Range;
 
@@ -22,7 +23,7 @@ use crate::trial::writers::draw_weighted_index;
 #[derive(Default)]
 pub(super) struct RareItems {
     items: FxHashSet<GroupItem>,
-    /// Every write to these items, except during traffic gaps.
+    /// The pre-drawn writes to these items, covering the sampling windows and their margins.
     pub(super) writes: Vec<NextArrival>,
     /// Weight overrides, keyed by item and period index.
     weights: FxHashMap<(GroupItem, usize), u64>,
@@ -134,8 +135,8 @@ impl<'a> Splitter<'a> {
         for first in (0..self.times.len()).step_by(2) {
             let mut pair = self.draw_writes(item, split_probability, first, &mut rng);
             if has_rare_losses {
-                // Use antithetic variates so that at most one window loses a purge and the pair
-                // keeps its total weight.
+                // Use antithetic variates so that oversampling forces a loss into at most one of
+                // the two windows, which keeps their combined weight stable.
                 let variate: f64 = rng.random();
                 for (draw, variate) in pair.iter_mut().zip([variate, 1.0 - variate]) {
                     losses.extend(self.draw_losses(item, draw, variate, &mut rng));
@@ -224,7 +225,8 @@ impl<'a> Splitter<'a> {
         let hazards = purges.iter().map(|purge| purge.hazard);
         let expected_losses = draw.writes.len() as f64 * hazards.clone().sum::<f64>();
 
-        // As with writes, stop oversampling once a loss's weight drops to 1.
+        // Boost the loss probability to at most 0.5, and only until a loss's time-sampling weight
+        // drops to 1. Never go below the true probability.
         let true_probability = occurrence_probability(expected_losses);
         let windows = draw.factor * self.rule.windows;
         let boosted_probability = (windows * true_probability).min(0.5).max(true_probability);

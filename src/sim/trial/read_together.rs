@@ -1,8 +1,8 @@
 //! Finds keys whose cache entries expire in phase because flows always read them together.
 //!
-//! One visitor fills both entries, so equal TTLs keep them synchronized. If we gave them
-//! independent initial ages, they would serve a mix of old and new values for the thousands of TTLs
-//! it takes to converge.
+//! One user fills both entries, so equal TTLs keep them synchronized. Entries with independent
+//! initial ages would take thousands of TTLs to synchronize, and would serve a mix of old and new
+//! values until then.
 //!
 //! The phase lock can break if the second key is slower to fetch. With a 60 s TTL and an extra 10
 //! ms per fetch, its expiry drifts through a full cycle in 6,000 TTLs.
@@ -28,12 +28,12 @@ pub(super) struct LeadingKey {
 
 impl LeadingKey {
     /// Returns the steady-state probability that the trailing key's entry in `cache` expires in
-    /// phase with this key's. Both keys get λ = `rate` reads per second.
+    /// phase with this key's entry. Both keys get λ = `rate` reads per second.
     ///
-    /// Suppose the trailing fetch takes δ longer. With probability δλ, a visitor refills only the
+    /// Suppose the trailing fetch takes δ longer. With probability δλ, a user refills only the
     /// leading key, and with roughly that probability again, the entries fail to resynchronize.
-    /// They therefore stay in phase for 1 / (δλ)² TTLs, then spend TTL / δ TTLs drifting through a
-    /// full cycle.
+    /// They therefore stay in phase for 1 / (δλ)² refills, then spend TTL / δ refills drifting
+    /// through a full cycle.
     pub(super) fn in_phase_probability(&self, case: &Case, cache: CacheId, rate: f64) -> f64 {
         let leading = CacheId {
             namespace: self.namespace,
@@ -115,8 +115,8 @@ fn constant_wait(steps: &[FlowStep]) -> Option<Duration> {
     Some(sum)
 }
 
-/// Returns true if both steps read different keys of the same item at the user's location, with
-/// equal TTLs and a single sub-cache each.
+/// Returns true if the two steps read different keys of the same item at the user's location,
+/// through caches with equal mean TTLs and a single sub-cache each.
 fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
     let ttl_for = |step: &FlowStep| {
         let rules = case.namespaces[step.namespace].tier(cache.tier)?;

@@ -44,8 +44,8 @@ struct DrawnItems {
 
 #[derive(Clone, Copy)]
 struct DrawnItem {
-    /// The number of items represented. Can be below 1 if the item's rare flow occurs in few
-    /// windows.
+    /// The number of items that this item represents. Can be below 1 if the item is forced to have
+    /// a rare flow that few real windows contain.
     weight: f64,
     /// A random offset in [0, 1) for unbiased rounding of `weight`.
     dither: f64,
@@ -82,7 +82,8 @@ impl DrawnItem {
 /// We stratify on the event: each stratum contributes one item with it and one without, weighted by
 /// probability. If 1% of 500 keys see a signup, the two items get weights 5 and 495.
 struct RareEvent<'a> {
-    /// The oversampled flow. `None` covers all other writes in flight at the start of a fault.
+    /// The oversampled flow. If `None`, the event is a write outside such flows that is in flight
+    /// when a fault starts.
     flow: Option<FlowIx>,
     times: Vec<Range<Time>>,
     arrivals: WriteWindows<'a>,
@@ -411,8 +412,8 @@ impl Trial<'_> {
         }
     }
 
-    /// Returns the factor by which models scale a key's space or time usage to account for
-    /// unsampled keys.
+    /// Returns the factor that scales a key's resource usage, such as cache space or transfer time,
+    /// to account for unsampled keys.
     ///
     /// Unlike `key_weight`, this ignores weights forced by tests, which must only affect counters.
     #[inline]
@@ -507,7 +508,7 @@ impl SampleWeightKey {
     /// effects.
     ///
     /// Reads skip the correction if their key represents only itself. That key may be hot, and
-    /// reweighting would double its load in every other window.
+    /// reweighting could nearly double its load in half of the windows.
     pub(crate) fn queue_weight(self, trial: &Trial, at: Time, is_write: bool) -> f64 {
         if let Some(sample) = &trial.sample
             && let Some(keys) = sample.split_key_weight(self.namespace, self.key, at)
@@ -555,8 +556,8 @@ impl DrawnItems {
         let mut rng = parent.substream(group as u64).rng();
         let mut drawn = DrawnItems::default();
         for (position, order) in orders.iter().enumerate() {
-            // An item appears in every ranking but must be eligible only once, so the ranking with
-            // the narrowest stratum owns it.
+            // An item appears in every ranking but must have only one opportunity to be drawn.
+            // Assign it to the ranking in which its stratum is narrowest.
             let owned_at = |rank| {
                 let item = order.item_at(rank);
                 let owner = (0..orders.len()).min_by_key(|&other| orders[other].width_at(item));

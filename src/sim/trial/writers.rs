@@ -13,7 +13,7 @@ use crate::trial::key_choice::{ClientKeys, KeyChoice};
 
 /// Diurnal rates are approximated as piecewise constant over 15-minute steps.
 const DIURNAL_STEP: Duration = Duration::from_secs(900);
-/// Caps the step count. Ranges longer than about ten days use coarser steps.
+/// Caps the step count, so time ranges longer than about ten days use coarser steps.
 const MAX_STEPS: u64 = 1_000;
 
 /// Regular client traffic that produces writes, either directly or through a flow.

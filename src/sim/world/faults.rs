@@ -45,8 +45,8 @@ impl World<'_> {
         self.adapt_to_faults();
     }
 
-    /// Crashes the caches at `location` and fails the requests waiting there. With `caches_only`,
-    /// replicas stay up, as do clients in namespaces with no edge cache.
+    /// Crashes the caches at `location` and fails the requests waiting there. If `caches_only` is
+    /// set, a namespace with no edge cache loses only its upper tier, and its clients stay up.
     fn crash_caches(&mut self, location: LocationIx, caches_only: bool) {
         for namespace in self.context.trial.case.namespace_indices() {
             let is_unavailable = !caches_only || self.groups[namespace].spec.edge.is_some();

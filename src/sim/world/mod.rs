@@ -231,8 +231,8 @@ impl World<'_> {
     #[inline(always)]
     fn next_arrival(&self) -> Option<(Time, Priority)> {
         let (at, priority) = self.clients.arrivals.peek()?;
-        // Trace rows with equal timestamps must start in row order, so don't let a write overtake
-        // the preceding read.
+        // Replayed trace rows with equal timestamps must start in row order, so don't let a write
+        // overtake the preceding read.
         if at == self.context.reads_started_at {
             return Some((at, priority::READ_STARTS));
         }
@@ -251,7 +251,8 @@ impl World<'_> {
     /// Prefetches cache entries for the latest batch of arrivals.
     fn prefetch(&mut self) {
         let arrivals = self.clients.arrivals.just_merged();
-        // The whole batch usually targets one cache, so look it up once per run.
+        // The whole batch usually targets one cache, so share the cache lookup among consecutive
+        // arrivals.
         for run in arrivals.chunk_by(NextArrival::shares_cache_with) {
             let first = &run[0];
             let namespace = self.context.trial.case.client_groups[first.client_group].namespace;

@@ -129,8 +129,8 @@ impl World<'_> {
         }
     }
 
-    /// Dispatches pending effects until none remain. This must run after every call into a
-    /// subsystem.
+    /// Dispatches pending effects until none remain. This must run after any subsystem call that
+    /// can emit effects.
     pub(crate) fn route_effects(&mut self) {
         while let Some(effect) = self.effects.pop() {
             match effect {

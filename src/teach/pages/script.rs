@@ -125,7 +125,7 @@ mod tests {
     use super::bundle;
 
     /// After scope hoisting, a function silently overrides an earlier one with the same name.
-    /// Browsers report every other name collision as an error.
+    /// Browsers already reject duplicate `let`, `const`, and `class` names.
     #[test]
     fn bundled_function_names_are_unique() {
         for entry in ["game/main.js", "play/main.js"] {

@@ -34,7 +34,7 @@ pub(crate) struct EditorDiagnostic {
     label: String,
     help: Vec<String>,
     /// Start and end offsets into the editor's text, in UTF-16 code units to match JavaScript
-    /// strings. `None` if the error is in another file.
+    /// strings. `None` if the error doesn't point into that text.
     span: Option<[usize; 2]>,
 }
 

@@ -47,10 +47,11 @@ pub(super) struct ExplainedRead {
     fixes: Vec<String>,
 }
 
-/// Records trial 0 for the replay, using the only case or the first one with a read to feature.
+/// Records trial 0 for the replay. If there are several cases, uses the first one that has a read
+/// to highlight.
 ///
-/// A lesson features the read that its narrative explains. If the student has changed the settings,
-/// the replay still covers the same key and time window.
+/// A lesson highlights the read that its narrative explains. If the student has changed the
+/// settings, the replay still covers the same key and time window.
 ///
 /// # Errors
 /// Fails if the scenario is invalid or no case yields a recording.

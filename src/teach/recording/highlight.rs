@@ -56,12 +56,12 @@ impl Highlight {
 const PREFERRED_OPERATIONS: usize = 24;
 /// A window is padded on each side by `1 / MARGIN_DIVISOR` of its length.
 const MARGIN_DIVISOR: u64 = 24;
-/// The minimum distance to search for surrounding reads. One second leaves room to show messages
+/// The minimum time span to search for surrounding reads. One second leaves room to show messages
 /// even when no read is stale.
 const MIN_SEARCH_RADIUS: Duration = Duration::from_secs(1);
 
-/// Picks a highlight around a typical stale read, falling back to the first measured write that
-/// committed. Returns `None` if there is neither.
+/// Picks a highlight around a typical stale read, falling back to the first committed write after
+/// the warm-up. Returns `None` if there is neither.
 pub(super) fn choose(history: &History) -> Option<Highlight> {
     let by_key = history
         .records
@@ -181,11 +181,13 @@ impl<'a> KeyHistory<'a> {
             .partition_point(|record| record.started_at < time)
     }
 
-    /// Computes a window from `write` to `last_stale`, extended to show one read on each side.
+    /// Computes a window from `write` to `last_stale`, extended to show up to one read on each
+    /// side.
     ///
-    /// Both reads come from `featured`'s location: the last read before the write, which probably
-    /// cached the old version, and the first fresh read after `last_stale`. The search in each
-    /// direction is limited to the staleness duration or `MIN_SEARCH_RADIUS`, whichever is longer.
+    /// These are the last read before the write, which probably cached the old version, and the
+    /// first fresh read after `last_stale`. If `featured` is set, both must come from its location.
+    /// The search in each direction is limited to the unextended window's length or
+    /// `MIN_SEARCH_RADIUS`, whichever is longer.
     fn frame(&self, write: &Record, featured: Option<&Record>, last_stale: Time) -> Frame {
         let radius = last_stale.since(write.started_at).max(MIN_SEARCH_RADIUS);
         let earliest = write.started_at.earlier_by(radius);

@@ -175,8 +175,8 @@ fn select_highlight(
     Ok(highlight)
 }
 
-/// Builds a highlight around the first read that matches `selector`. Returns `None` if no read
-/// matches or no write precedes it.
+/// Builds a highlight around the read that `edgelag why` would explain first for `selector`.
+/// Returns `None` if there is no such read or no write precedes it.
 fn highlight_for_read(history: &History, selector: &ReadSelector) -> Option<Highlight> {
     let position = match pick(history, selector) {
         SelectedReads::Stale(reads) => reads[0].record,

@@ -51,8 +51,8 @@ pub struct RecordedVersion {
     pub expires_ns: Option<i64>,
 }
 
-/// Returns every replica, plus each cache that holds the key during `period`. Initial values get
-/// `start` as their timestamp.
+/// Returns every replica, plus each cache that holds the key during `period`. Initial values are
+/// recorded as arriving at `start`.
 pub(super) fn stores(timeline: &KeyTimeline, start: Time, period: Period) -> Vec<Store> {
     let mut stores: Vec<Store> = timeline
         .nodes

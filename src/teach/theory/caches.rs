@@ -63,7 +63,7 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
 
     match caches.clients.read_backs()[..] {
         [] => Some(predict_independent_reads(&caches)),
-        // A read-back is correlated with its write, so it doesn't see time averages and needs a
+        // A read-back follows its own write instead of arriving at a random time, so it needs a
         // separate formula.
         [flow] => Some(vec![predict_missed_writes(&caches, flow)?]),
         _ => None,
@@ -111,8 +111,7 @@ fn predict_independent_reads(caches: &EdgeCaches) -> Vec<Expected> {
     ]
 }
 
-/// Returns the fraction of each cycle spent in a state, averaged over `cycles` and weighted by read
-/// rate.
+/// Averages `time_in_state` divided by cycle length over `cycles`, weighting by read rate.
 fn read_weighted_fraction(cycles: &[Cycle], time_in_state: fn(&Cycle) -> f64) -> f64 {
     let mut weighted_sum = 0.0;
     let mut total_reads = 0.0;

@@ -24,7 +24,8 @@ pub(super) struct Readers {
 
 impl<'a> PoissonClients<'a> {
     /// Validates the clients of namespace `index`. Returns `None` if there are none, if any aren't
-    /// Poisson, or if their operations can fail, wait, or be retried.
+    /// Poisson, or if they use a feature that the formulas ignore, such as faults, timeouts, or
+    /// retries.
     pub(super) fn new(case: &'a Case, index: NamespaceIx) -> Option<PoissonClients<'a>> {
         if !is_undisturbed(&case.namespaces[index]) {
             return None;

@@ -79,8 +79,9 @@ impl Cycle {
         // A read can also be stale if it coalesces onto a fetch that has already read the replica.
         let stale_while_fetching = inbound - decay_integral(self.write_rate, 0.0, inbound);
 
-        // Until `young_until`, less than one purge delay has passed since the replica read. Only
-        // the in-flight purges for writes after that read indicate a stale entry.
+        // An entry is fresh if no write since the replica read has a lost or in-flight purge. Until
+        // `young_until`, the read is less than one purge delay old, so the window for in-flight
+        // purges is the time since the read. After that, it's the full purge delay.
         let purge_delay = self.purge.map_or(0.0, |purge| purge.delay);
         let young_until = (purge_delay - inbound).clamp(0.0, self.ttl);
         let fresh_while_young = exp(-(purge_rate + loss_rate) * inbound)
@@ -264,7 +265,7 @@ fn is_plain(tier: &TierSpec) -> bool {
         stale_while_revalidate,
         write_through,
         ref purge,
-        // Callers check for stations and capacity limits separately.
+        // Callers check for queueing and capacity limits separately.
         capacity: _,
         service: _,
         concurrency: _,

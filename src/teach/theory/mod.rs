@@ -36,8 +36,8 @@ pub struct TheoryRow {
     pub simulated: SummaryRow,
     /// The predicted value, in the same unit as the estimate.
     pub theory: f64,
-    /// The z-score, `(estimate - theory) / standard error`, or `None` if the standard error is
-    /// unknown.
+    /// The z-score, `(estimate - theory) / standard error`, or `None` if the standard error is zero
+    /// or unknown.
     pub deviation: Option<f64>,
     /// The formula that produced `theory`.
     pub(crate) formula: Formula,

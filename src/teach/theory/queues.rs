@@ -90,8 +90,8 @@ pub(super) fn expected(case: &Case) -> Option<Vec<Expected>> {
     ])
 }
 
-/// Returns the replica's station, provided it's unsharded, has an unbounded queue, and is the only
-/// point where requests can wait.
+/// Returns the replica's station (its servers and queue), provided it's unsharded, has an unbounded
+/// queue, and is the only point where requests can wait.
 fn only_station(case: &Case) -> Option<&StationSpec> {
     let [station] = &case.stations[..] else {
         return None;

@@ -49,7 +49,8 @@ pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>>
     let mut values = latencies(namespace, OpKind::Read, model.read_latency());
     values.extend(latencies(namespace, OpKind::Write, model.write_latency()));
 
-    // The formula only holds for isolated writes, and client writes can overlap.
+    // The visibility formulas only hold for isolated writes, which are simulated with no other
+    // traffic. Client writes can overlap.
     if namespace.visibility.isolated_writes > 0 {
         values.extend(visibility(namespace, &model)?);
     }

@@ -157,8 +157,8 @@ fn subcommands(help: &str) -> Vec<&str> {
         .collect()
 }
 
-/// Fails if a new command writes a file but is missing from `WRITERS`, which drives the tests
-/// below.
+/// Fails if a command has an output option but is missing from `WRITERS`, which drives the tests
+/// below. Commands that write a results directory are exempt.
 #[test]
 fn writer_list_is_complete() {
     let dir = TestDir::empty();

@@ -114,8 +114,8 @@ fn long_run(dir: &TestDir) -> Edgelag {
 #[test]
 fn rejects_concurrent_run_in_same_dir() {
     let dir = TestDir::with_small();
-    // This run must not complete a trial, or the final run would set that trial aside in an extra
-    // file.
+    // This run must not complete a trial, because a saved trial would interfere with the final run
+    // below.
     let endless = dir.edgelag("run small.toml -o out --threads 1 --set sample=off --trials 1");
     let mut first = endless.set("duration=1000000s").cpu_limit(20).spawn();
     wait_until("the lock", || dir.join("out/.edgelag.lock").exists());

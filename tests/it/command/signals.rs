@@ -188,8 +188,7 @@ fn interrupted_export_leaves_no_partial_file() {
     }
 }
 
-/// With 20,000 trials, `why` would spend many seconds on its ranking, which leaves time to
-/// interrupt it.
+/// With 20,000 trials, `why` runs for many seconds, which leaves time to interrupt it.
 #[test]
 #[ignore = "slow"]
 fn interrupted_why_leaves_no_files() {

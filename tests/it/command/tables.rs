@@ -67,9 +67,9 @@ impl Tables {
     }
 }
 
-/// A flat diurnal curve leaves the arrival rate unchanged, as does splitting twice the rate evenly
-/// between two locations, so the results must be byte-identical. A flash crowd with factor 1 adds
-/// phases, so only its timeline has to match.
+/// Results must be byte-identical with a flat diurnal curve, or with twice the per-location rate
+/// split evenly between the two locations. A flash crowd with factor 1 adds before, during, and
+/// after phases to the results, so only the timeline has to match.
 #[test]
 fn rate_neutral_settings_do_not_change_results() {
     let baseline = Tables::new("3/s", "");

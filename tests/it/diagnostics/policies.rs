@@ -129,7 +129,8 @@ fn error_transcript(cases: &[(String, String)]) -> Transcript {
     messages
 }
 
-/// Updates require a policy in which one replica orders the writes.
+/// Both `at-owner` and `compare-and-set` updates require a policy in which one replica orders all
+/// writes.
 #[test]
 fn rejects_updates_without_write_ordering() {
     let cases = [

@@ -35,8 +35,8 @@ fn reports_all_error_kinds_together() {
     assert_text(errors, stored("diagnostics/together/errors_of_all_kinds"));
 }
 
-/// Covers an enum setting with two variants selected, a variant with no payload, and type
-/// mismatches.
+/// Covers a setting with two mutually exclusive choices selected, a choice that is missing its
+/// value, and type mismatches.
 #[test]
 fn reports_invalid_choices_together() {
     let namespaces = indoc! {r#"

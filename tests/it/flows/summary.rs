@@ -110,8 +110,9 @@ arrivals.poisson = "3/s"
 steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
 "#;
 
-/// Deciding a 0.1% threshold takes 3,000 lag episodes. At 1 to 6 s per episode, that means 25 to
-/// 150 trials, and the scenario has only 5.
+/// Flows that hit the same lag spike count as one sample, and passing a 0.1% threshold takes 3,000
+/// samples (the rule of three). At 1 to 6 s per sample, that means 25 to 150 trials, and the
+/// scenario has only 5.
 #[test]
 #[ignore = "slow"]
 fn flows_within_lag_episode_are_correlated() {

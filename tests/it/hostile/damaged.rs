@@ -56,7 +56,7 @@ const SETUP_COMMANDS: [&str; 3] = [
 /// The only entries allowed in the working directory after a command runs.
 const EXPECTED_ENTRIES: [&str; 5] = ["plan.toml", "secret", "results", "shares", "merged"];
 
-/// The highest exit code that doesn't indicate a crash. `report` uses it to signal that it skipped
+/// The highest acceptable exit code. `report` uses it to signal partial results after skipping
 /// corrupted trials.
 const MAX_EXIT_CODE: i32 = 5;
 

@@ -29,8 +29,8 @@ fn run(parts: &[&str], options: &str) -> Run {
     Run::new(&parts.join("\n"), options)
 }
 
-/// All writes fail until a backup is promoted. The detected phase can overshoot the promotion by up
-/// to 25%.
+/// All writes fail until a backup is promoted. A permanent fault has no scheduled end, so edgelag
+/// infers the `during` phase's length from the results, and can overestimate it by up to 25%.
 #[test]
 fn trial_length_does_not_dilute_permanent_fault_failover() {
     let fault = "fault.crash = { what.replica-down.at = 'IAD', start = '60s' }";
@@ -201,8 +201,9 @@ fn peak_does_not_hide_slow_recovery() {
     }
 }
 
-/// The miss ratio decays as e^(−t / 20 s), and reaches its steady state of 20 / 320 after about 55
-/// s.
+/// With 5,000 keys and 250 reads/s, each key is read every 20 s on average, so the miss ratio
+/// decays as e^(−t / 20 s). After about 55 s, it reaches the steady state for a 300 s TTL, which is
+/// 20 / 320.
 #[test]
 fn expiry_waves_do_not_affect_cold_start_recovery() {
     for duration in ["10min", "13min", "30min"] {

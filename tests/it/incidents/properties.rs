@@ -88,8 +88,8 @@ fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
 }
 
 /// Tripling the trial length would dilute a whole-trial average threefold. The tolerance for
-/// sampling noise is the sum of both interval widths, plus 25% where noise can shift a detected
-/// phase boundary by one step.
+/// sampling noise is the sum of both confidence interval widths. A phase whose end is inferred from
+/// the results gets another 25%, because noise can shift that end by one time step.
 #[test]
 #[ignore = "slow"]
 fn before_release_extra_steady_state_does_not_change_metrics() {
@@ -124,8 +124,9 @@ fn before_release_extra_steady_state_does_not_change_metrics() {
     assert!(comparisons > 500, "only {comparisons} values");
 }
 
-/// A 0.1% peak only moves the phase boundaries. Regardless of its timing, it must not hide errors
-/// or change an incident's totals. The tolerance is the sum of both interval widths, plus 25%.
+/// A peak that adds 0.1% more traffic only moves the phase boundaries. Regardless of its timing, it
+/// must not hide errors or change an incident's totals. The tolerance is the sum of both confidence
+/// interval widths, plus 25%.
 #[test]
 #[ignore = "slow"]
 fn before_release_harmless_peak_does_not_change_damage() {

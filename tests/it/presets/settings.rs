@@ -1,4 +1,5 @@
-//! Tests presets with non-default settings. `tools/conformance.py` covers their availability.
+//! Tests presets with non-default settings. `tools/conformance.py` checks which failures each
+//! preset survives.
 
 use edgelag_scenario::presets;
 
@@ -110,9 +111,9 @@ fn fitted_delays_apply_to_any_workload() {
     );
 }
 
-/// Each key gets 0.01 writes/s per writer. With no other writer, the replica is stale only during
-/// each write's 0.11 s return trip. Because it syncs on every write, once a second, it sees a
-/// peer's writes after about 1 s instead of half the sync interval.
+/// Each key gets 0.01 writes/s per writer. With no other writer, the embedded replica is stale only
+/// during each write's 0.11 s return trip. The app writes once a second and each write triggers a
+/// sync, so a peer's writes show up after about 1 s instead of half the sync interval.
 #[test]
 fn embedded_replica_syncs_on_write() {
     let scenario = "

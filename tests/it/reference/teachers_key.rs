@@ -44,7 +44,8 @@ fn section(number: usize, lesson: &Lesson) -> String {
     )
 }
 
-/// Formats the lesson's result, preceded by the correct option if the question is multiple choice.
+/// Formats the lesson's result. For a multiple-choice question, prepends the correct option unless
+/// it would repeat the result.
 fn answer(lesson: &Lesson) -> String {
     let result = &lesson.result;
     let sentence = format!("{} {}", result.text(), result.label);

@@ -270,7 +270,8 @@ fn malicious_manifest_cannot_inject_markup() {
     }
 }
 
-/// The Content Security Policy must block network requests and allow only the inline stylesheet.
+/// The Content Security Policy must block network requests and allow only the inline stylesheet and
+/// `data:` images.
 #[test]
 fn page_blocks_external_content() {
     let page = run_small().text("out/report.html");

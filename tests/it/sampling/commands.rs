@@ -24,7 +24,8 @@ const CACHED: &str = r#"
     write_keys.shuffled = false
 "#;
 
-/// Adds servers at 80% utilization, which forces each trial to run in multiple passes.
+/// Adds servers at 80% utilization, so each sampled trial needs multiple passes to model their
+/// queue.
 const SERVERS: &str = r#"
     [site.store]
     at = "FRA"
@@ -72,8 +73,8 @@ fn output_is_identical_after_interruption() {
 }
 
 /// `validate` uses the sample size to decide which differences are significant, so it must count
-/// only simulated reads. Four trials simulate 80,000 operations. A third of those are in Frankfurt,
-/// and the window margins exclude some more.
+/// only simulated reads. Four trials simulate 80,000 operations. Frankfurt issues a third of them,
+/// and only reads inside a measurement window count.
 #[test]
 fn prediction_sample_size_counts_only_simulated_reads() {
     let measurements = "location,operation,count,p50_ms,p99_ms\nFRA,read,50000,1,2\n";

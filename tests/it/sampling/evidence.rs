@@ -9,8 +9,8 @@ use crate::edgelag::TestDir;
 use crate::report::page;
 use crate::summaries::{cell, run_summary, setup, stored_summary};
 
-/// A scenario that reads each key once every 10 s. That's too rare to trigger thinning, so all
-/// reads have roughly equal weight.
+/// A scenario that reads each key every 10 s on average. That's too rare to trigger hot-key read
+/// sampling, so all reads have roughly equal weight.
 const UNIFORM: &str = r#"
     duration = "1h"
     trials = 4
@@ -106,8 +106,8 @@ fn summary_says_sampling_varies_by_case() {
 
 /// With clock skew, staleness outside the sample is unbounded, so the summary can give only a lower
 /// bound. With exponential lag, the slowest write overall takes far longer than any sampled write,
-/// so the summary adds an upper bound. Both bounds result from sampling, not from the run ending
-/// too soon.
+/// so the summary adds an upper bound. In both cases, the uncertainty comes from sampling, not from
+/// a short run.
 #[test]
 fn sampled_max_staleness_reports_bounds() {
     let with_clocks = CACHED.replace(

@@ -49,8 +49,8 @@ fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
         .status_code
 }
 
-/// Asserts that exactly `count` values fit. Writes one per session, then expects a 507 for one more
-/// in the session named `further`.
+/// Asserts that exactly `count` values fit. Writes each value to its own session, then expects a
+/// 507 for one more write in the session named `further`.
 #[track_caller]
 fn assert_capacity(server: &Server, count: usize, bytes: usize) {
     for session in 0..count {
@@ -158,7 +158,8 @@ fn stalled_uploads_do_not_block_other_puts() {
     }
 }
 
-/// Stored values get half the memory limit. Here that's 50 MiB, which holds twelve 4 MiB values.
+/// Stored values get half the memory limit, up to 1 GiB. Here that's 50 MiB, which holds twelve 4
+/// MiB values.
 #[test]
 fn sessions_share_value_budget() {
     let server = server_with_memory("100MiB");

@@ -18,9 +18,9 @@ fn advance_session(server: &Server, session: &str, seconds: u32) -> f64 {
     clock["now"].as_f64().unwrap().round()
 }
 
-/// The scenario's single namespace backs every namespace name that clients use. The replay must
-/// keep their keys separate too, so it should report that the last read missed its key's first
-/// version.
+/// The scenario's single namespace backs every namespace name that clients use, but each name has
+/// its own keys. The replay behind `why` must also keep them separate, so it should blame the last
+/// read on a cached "not found" instead of an old value.
 #[test]
 fn namespace_names_have_separate_keys() {
     let server = Server::start(MANUAL);

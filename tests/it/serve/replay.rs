@@ -48,8 +48,8 @@ fn paris_user_ops(text: &str, trace: &str) -> Vec<String> {
         .collect()
 }
 
-/// The replay must reproduce the live versions and read checks. Background reads keep caches warm,
-/// so the recording has to include them.
+/// The replay must reproduce the live session's stale reads. Background reads keep caches warm, so
+/// the recording has to include them.
 #[test]
 #[ignore = "slow"]
 fn replay_matches_with_and_without_background_traffic() {
@@ -61,8 +61,8 @@ fn replay_matches_with_and_without_background_traffic() {
     );
 }
 
-/// Runs a session and checks its last three stale reads against their replayed explanations.
-/// Returns each operation's version and latency.
+/// Runs a session and checks that `why` reproduces the timestamps of the last three stale reads
+/// that returned a value. Returns each operation's version and latency.
 fn assert_replay_matches(options: &str) -> Vec<(Value, Value)> {
     let server = busy_session(options);
     let log = json(&server.call("GET", "/edgelag/log"));

@@ -62,8 +62,9 @@ fn unused_revalidation_window_needs_no_warmup() {
     assert_covers(metric(&results, "stale_rate"), 0.395);
 }
 
-/// Each key gets 5 reads/s and 0.002 purges/s, from its own writes and one other key's. A single
-/// cache therefore has a miss ratio of 0.002 / 5.002. TTL expiry adds under 1% to the miss count.
+/// Each key gets 5 reads/s and 0.002 purges/s, half from its own writes and half from writes to
+/// another key with the same tag. A single cache therefore has a miss ratio of 0.002 / 5.002. TTL
+/// expiry adds under 1% to the miss count.
 #[test]
 #[ignore = "slow"]
 fn sampling_preserves_cross_key_purges() {
@@ -158,7 +159,8 @@ fn busy_namespace_does_not_mask_quiet_namespace_failure() {
 }
 
 /// The flow generates all the writes. It fails if Tokyo cached the key less than 60 s before the
-/// final read, which has probability 50 / 120. Other clients' reads are negligible.
+/// final read, which has probability 50 / 120. Other clients' reads have a negligible effect on
+/// that probability.
 #[test]
 #[ignore = "slow"]
 fn oversampling_preserves_flow_rate_and_failure_rate() {
@@ -354,8 +356,8 @@ fn failed_run_does_not_suggest_more_effort() {
     );
 }
 
-/// Only 1% of elections take over 19 s. Pooled across trials, their error rate would be too low to
-/// count as an outage.
+/// Only 1% of elections take over 19 s. If trials were pooled, the error rate after 19 s would be
+/// too low to count as an outage.
 #[test]
 #[ignore = "slow"]
 fn more_trials_do_not_hide_slowest_election() {

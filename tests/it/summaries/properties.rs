@@ -9,7 +9,7 @@ use edgelag_test_support::generator::{GeneratedScenario, Scenarios};
 use super::stored_summary;
 use crate::edgelag::{TableRow, TestDir};
 
-/// The alerts that the design requires, as `(metric, label, lowest value that must be reported)`.
+/// The problems that a summary must flag, as `(metric, label, lowest value that must be reported)`.
 const ALERTS: [(&str, &str, f64); 6] = [
     ("error_rate", "errors", 0.01),
     ("not_found", "not-found reads", 0.01),
@@ -60,8 +60,8 @@ fn expected_alerts(rows: &[TableRow]) -> Vec<&'static str> {
 /// Extracts the metric values from a summary line. Skips case names (before the first colon) and
 /// limits, intervals, bounds, and factors (in parentheses).
 fn reported_values(line: &str) -> Vec<String> {
-    // The table shows only an outage's duration, because its rate and count cover just the affected
-    // locations.
+    // For an outage, extract only the duration. The line's rate and count cover just the affected
+    // locations, so they don't appear in the table.
     if let Some((_, duration)) = ["down for ", "fail for ", "stall for "]
         .iter()
         .find_map(|verb| line.split_once(verb))
@@ -86,9 +86,9 @@ fn reported_values(line: &str) -> Vec<String> {
         .collect()
 }
 
-/// Shrinks timeouts for trials that last only nanoseconds, or returns `None` if no timeout needs
-/// it. Such a trial would otherwise keep issuing billions of requests per second until its last
-/// retry, many seconds later.
+/// Sets any namespace timeout over 1,000 times the trial duration to 1 µs, or returns `None` if
+/// there is none. A trial that lasts only nanoseconds would otherwise keep issuing billions of
+/// requests per second until its last retry, many seconds later.
 fn with_scaled_timeouts(scenario: &GeneratedScenario) -> Option<GeneratedScenario> {
     let case = scenario.case();
     let mut scaled: Option<GeneratedScenario> = None;

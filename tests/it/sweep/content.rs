@@ -61,7 +61,8 @@ fn formatting_does_not_change_content_hash() {
         assert!(commented != text);
         assert_eq!(load_scenario(&commented, &[]).content, content, "{title}");
 
-        // Skip variants: they aren't sweep points, so their trials are never saved.
+        // Skip scenarios with variants. Each variant has its own merged TOML, so `merged_toml` is
+        // empty.
         if variants.is_empty() {
             assert_eq!(load_scenario(&merged_toml, &[]).content, content, "{title}");
             assert_eq!(
@@ -78,8 +79,8 @@ fn formatting_does_not_change_content_hash() {
     }
 }
 
-/// A sweep with an upper cache tier. The tier's source position must not leak into the content
-/// hash.
+/// A sweep with an upper cache tier. The tier's position in the TOML text must not leak into the
+/// content hash.
 const UPPER_TIER_SWEEP: &str = r#"seed = 1
 trials = 2
 duration = "10s"

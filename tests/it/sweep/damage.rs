@@ -23,8 +23,8 @@ fn killed_sweep() -> TestDir {
     dir
 }
 
-/// A record consists of a magic marker, a length, a checksum, and a payload. Corrupting any of them
-/// reruns that trial.
+/// A journal record consists of a magic marker, a length, a checksum, and a payload. If any field
+/// is corrupt, the sweep must rerun that trial.
 #[test]
 #[ignore = "slow"]
 fn reruns_corrupt_trials() {

@@ -12,8 +12,8 @@ use crate::edgelag::{CommandOutput, TestDir};
 
 const PANIC_EXIT_CODE: i32 = 101;
 
-/// Commands that cover listings, errors, and results for the bundled scenarios. The runs are short
-/// because only the text layout matters.
+/// Commands that cover listings, errors, and results. `@` marks a bundled scenario. The runs are
+/// short because only the text layout matters.
 const COMMANDS: [&str; 26] = [
     "list metrics",
     "list presets",

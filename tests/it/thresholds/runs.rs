@@ -47,8 +47,8 @@ fn summary_omits_staleness_without_writes() {
     );
 }
 
-/// The frequent reads observe the full 10 s outage. The sparse writes observe less, and the gaps
-/// between them can hide up to 10 s.
+/// Reads are frequent enough to measure the full 10 s outage. Writes are so sparse that most or all
+/// of the outage can fall between two of them.
 #[test]
 fn longest_outage_is_independent_of_limit() {
     let text = with_rare_writes()
@@ -72,7 +72,7 @@ fn longest_outage_is_independent_of_limit() {
 }
 
 /// No write commits during the outage, so reads that wait it out are fresh and dilute the overall
-/// stale rate. The rest of the time, each key gets 0.8 writes/s and is cached for 0.3 s.
+/// stale rate. Outside the outage, each key gets 0.8 writes/s and is cached for 0.3 s.
 #[test]
 fn outage_does_not_mask_stale_reads() {
     let outage = indoc! {"

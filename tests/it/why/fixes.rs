@@ -188,7 +188,8 @@ fn ttl_fix_matches_closed_form() {
     };
 
     let fixes = Fixes::with_options(&text, "--trials 80");
-    // In a single location, write-through matches a purge on freshness and adds no cache misses.
+    // In a single location, write-through keeps reads as fresh as purging does, without the extra
+    // cache misses.
     fixes.assert_best("write-through");
     fixes.assert_close("no change", "stale_rate", stale_fraction(300.0));
     fixes.assert_close("TTL 30 s", "stale_rate", stale_fraction(30.0));
@@ -457,8 +458,8 @@ fn suggests_only_customer_adjustable_settings() {
     assert!(locked.names().is_empty() && locked.json["results"].is_null());
 }
 
-/// Both presets count time spent in the upper tier against the TTL, so staleness barely exceeds the
-/// TTL that the tiers share. Neither system supports purging.
+/// Both presets count time spent in the upper tier against the TTL, so staleness barely exceeds one
+/// TTL. Neither system supports purging.
 #[test]
 #[ignore = "slow"]
 fn ttl_fix_applies_to_both_service_tiers() {
@@ -600,8 +601,8 @@ fn suggests_fix_for_each_change_stream_failure_mode() {
     assert!(fixes.ratio_to_baseline("compare versions", "stale_rate") < 0.9);
 }
 
-/// A replica misses a delete, and the tombstone expires before anti-entropy repairs it, which
-/// resurrects the value. The `hand_computed` tests use the same setup.
+/// A replica misses a delete, and the tombstone expires before anti-entropy reaches that replica,
+/// so the deleted value comes back. The `hand_computed` tests use the same setup.
 #[test]
 fn keeping_tombstones_prevents_resurrection() {
     let text = indoc! {"

@@ -56,7 +56,7 @@ fn suggests_writing_referenced_key_first() {
 }
 
 /// An asset can be missing, stale in its cache, or newer than the cached page, and each cause needs
-/// its own change. The suggested settings must work when pasted verbatim, even in a scenario with
+/// its own fix. The suggested settings must work when pasted verbatim, even in a scenario with
 /// variants.
 #[test]
 #[ignore = "slow"]
@@ -136,7 +136,7 @@ fn second_device_gets_no_session_dependent_fixes() {
     }
 }
 
-/// The first read caches the old row for 30 s, so retries keep hitting it until it expires.
+/// The first read caches the old row, so retries keep getting that row until the 30 s TTL expires.
 /// Delaying the read past the replication lag keeps the old row out of the cache.
 #[test]
 #[ignore = "slow"]

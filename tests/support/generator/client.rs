@@ -12,7 +12,8 @@ use super::{Clock, Context, Feature, Scenarios, namespace, policy};
 
 pub(super) const TRACE_FILE: &str = "trace.csv";
 
-/// Generates the client groups for `namespace`. The first group for `kv` is named `users`.
+/// Generates the client groups for `namespace`. The first group is named after the namespace,
+/// except in `kv`, where it is named `users`.
 pub(super) fn clients(
     namespace: &str,
     scenarios: &Scenarios,
@@ -211,7 +212,7 @@ fn poisson(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// Generates a burst of a few dozen extra reads on a single key.
+/// Generates a burst of extra reads on a single key.
 fn flash_crowd(context: &Context) -> SettingsStrategy {
     all([
         set("key", 0),

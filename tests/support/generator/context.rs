@@ -2,7 +2,7 @@
 //! front.
 //!
 //! Strategies specify times in ticks: 20 ms under [`Clock::Seconds`], and 1 ms or 1 ns under
-//! [`Clock::Coarse`]. A trial lasts at most 600 ticks at every scale.
+//! [`Clock::Coarse`]. By default, a trial lasts at most 600 ticks.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -20,7 +20,7 @@ pub(super) const CITIES: [&str; 9] = [
 
 const MILLISECOND: u64 = 1_000_000;
 
-/// A tick count that outlasts any trial (20 s under [`Clock::Seconds`]).
+/// A tick count that outlasts a default-length trial. Equals 20 s under [`Clock::Seconds`].
 pub(super) const FOREVER: u64 = 1_000;
 
 const FAULTS: &[Feature] = &[Feature::Outages, Feature::Faults, Feature::StaleIfError];
@@ -172,7 +172,8 @@ impl Context {
         }
     }
 
-    /// Includes `settings` with probability `percent`, provided [`Feature::Rarities`] is enabled.
+    /// Includes `settings` with probability `percent` / 100, provided [`Feature::Rarities`] is
+    /// enabled.
     pub(super) fn rarity(&self, percent: u32, settings: SettingsStrategy) -> SettingsStrategy {
         self.feature(Feature::Rarities, maybe(percent, settings))
     }
@@ -254,7 +255,7 @@ impl Context {
         }))
     }
 
-    /// Generates a distribution of short to medium delays.
+    /// Generates a delay distribution whose values are mostly short or medium.
     pub(super) fn delay(&self) -> SettingsStrategy {
         if !self.has_random_delays {
             return one_of([self.short(), self.medium()]);

@@ -48,8 +48,8 @@ impl Key {
     }
 }
 
-/// Generates the `changes` and `visitors` client groups. Both are dropped if a namespace they use
-/// is missing or can't distinguish versions.
+/// Generates the `changes` and `visitors` client groups. Their settings are optional, because the
+/// loader rejects a flow whose namespace is missing or can't distinguish versions.
 pub(super) fn flows(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     let copied = Key {
         read_from: "copy",

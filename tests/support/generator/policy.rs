@@ -9,7 +9,7 @@ use super::{Clock, Context, Feature};
 /// A function that builds the strategy for a namespace's replication settings.
 pub type PolicyStrategy = fn(&Context) -> SettingsStrategy;
 
-/// The full policy mix. Policies with many options appear twice to double their weight.
+/// The full policy mix. Policies with many options appear twice, so they are picked twice as often.
 pub const ALL: &[PolicyStrategy] = &[
     multi_primary,
     stores,
@@ -198,8 +198,8 @@ fn fan_out(context: &Context, branching_factors: &[u32]) -> SettingsStrategy {
     let lag = maybe(60, set("lag", lag(context)));
     let period = context.ticks(&[3, 10, 25, 35, 60, 200]);
 
-    // Tree fan-out and `pull_on_write` are both specific to primary-backup, so one check covers
-    // both.
+    // Only primary-backup supports `pull_on_write`, and it is also the only policy that passes
+    // branching factors.
     let on_write = maybe(
         if branching_factors.is_empty() { 0 } else { 30 },
         set("pull_on_write", true),
@@ -343,7 +343,7 @@ pub fn primary_backup_with(
     set("replication.primary-backup", settings)
 }
 
-/// Generates the promotion and fencing settings that apply after a primary failure.
+/// Generates the promotion and fencing settings for primary failover.
 fn failover(context: &Context) -> SettingsStrategy {
     let promote_after = set("promote_after", context.ticks(&[3, 10, 30, 50]));
     if context.replicas.len() == 1 {

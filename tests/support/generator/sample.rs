@@ -47,7 +47,7 @@ impl GeneratedScenario {
     }
 
     /// Drops rejected optional settings until the scenario loads, so the generator doesn't have to
-    /// duplicate the loader's validation rules. Fails if no rejected setting is optional.
+    /// duplicate the loader's validation rules. Fails if the loader rejects only required settings.
     ///
     /// Also switches to a cold start if reaching steady state would take too long.
     pub(super) fn repaired(mut self) -> Result<GeneratedScenario, Rejection> {
@@ -143,8 +143,8 @@ fn settles_slowly(case: &Case) -> bool {
         .any(|settling_time| settling_time.as_nanos() > MAX_DURATIONS * case.duration.as_nanos())
 }
 
-/// Caps each cooldown at half the trial duration. Generated delays can be hours long, and no
-/// property depends on the cooldown length.
+/// Caps each cooldown (the time clients keep running after measurement ends) at half the trial
+/// duration. Generated delays can be hours long, and no property depends on the cooldown length.
 fn with_short_cooldown(mut scenario: Scenario) -> Scenario {
     for case in &mut scenario.cases {
         let limit = case.duration.since(Time::ZERO).half();
@@ -233,8 +233,8 @@ impl GeneratedScenario {
         list.iter().filter_map(Value::as_str).collect()
     }
 
-    /// Returns the number of operations `users` starts per trial, after warm-up, under
-    /// [`super::Scenarios::with_regular_arrivals`].
+    /// Returns how many operations the `users` client group starts per trial after warm-up. Only
+    /// valid with [`super::Scenarios::with_regular_arrivals`].
     pub fn regular_operations(&self) -> u64 {
         100 * self.locations("locations.edges").len() as u64
     }

@@ -70,7 +70,7 @@ impl Settings {
         self.0.len()
     }
 
-    /// Nests every setting under `key`. A bare value takes `key` as its own.
+    /// Nests every setting under `key`. A bare value is assigned to `key` itself.
     pub(super) fn under(mut self, key: &str) -> Settings {
         for setting in &mut self.0 {
             if !setting.key.is_empty() {

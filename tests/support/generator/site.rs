@@ -7,8 +7,8 @@ use super::part::{SettingsStrategy, all, fields, instead, maybe, one_of, set};
 use super::{Clock, Context, Feature};
 
 pub(super) fn sites(context: &Context) -> SettingsStrategy {
-    // Unlike this explicit list, the "replicas" group also covers any namespaces that a property
-    // adds.
+    // List the replica locations explicitly by default, because the "replicas" group would also
+    // cover any namespaces that a property test adds.
     let mut replicas = SettingsStrategy::from(context.replicas.clone());
     let mut edges = SettingsStrategy::from("edges");
     if context.allows(Feature::Rarities) {

@@ -12,7 +12,8 @@ use edgelag_fuzz_support::{Input, Mutator, check_load, check_run, for_each_seed,
 const RUN_BUDGET: Duration = Duration::from_secs(10);
 const HANG_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// Runs the oracles on `input`. Panics with the input text if one fails or hangs.
+/// Runs the fuzz oracles on `input`. Panics with the input text if an oracle fails or the check
+/// hangs.
 fn check(input: Input) {
     /// Serializes checks, because the oracles measure process-wide CPU time and memory.
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());

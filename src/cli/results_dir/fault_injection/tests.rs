@@ -70,8 +70,8 @@ impl FaultInjector {
         Ok(if is_short_write { bytes / 2 } else { bytes })
     }
 
-    /// Delays a torn write's error by one step, so that the next write is short and the follow-up
-    /// write fails. Returns `false` if no torn write is due.
+    /// Delays a torn write's error by one step, so that the current write is partial and the next
+    /// one fails. Returns `false` if no torn write is due.
     fn postpone_failure(&self) -> bool {
         let mut state = self.state();
         let next_step = state.steps.len();

@@ -1,5 +1,5 @@
-//! Makes a journal self-describing. Its first entry is a header with enough information to reload
-//! the run's cases on any machine and to determine which trials belong in the file.
+//! Makes a journal self-describing. The first entry is a header with enough information to reload
+//! the run's cases and determine which trials belong in the file.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -109,8 +109,8 @@ impl JournalHeader {
         })
     }
 
-    /// Reloads the scenario and verifies that its case IDs match the header. `origin` identifies
-    /// the header in error messages.
+    /// Reloads the scenario and verifies that its case IDs match the header. `origin` is the
+    /// header's label in error messages, such as "the task".
     pub(crate) fn load(&self, origin: &str) -> Result<LoadedScenario, CliError> {
         let mut loaded = self.request()?.load()?;
         loaded.name.clone_from(&self.scenario);

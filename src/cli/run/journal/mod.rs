@@ -1,7 +1,7 @@
 //! Checkpoints finished trials so that an interrupted run doesn't have to start over.
 //!
-//! The journal is an append-only log, so a crash loses only the trials in flight. Recovery skips
-//! corrupt entries, and the run repeats those trials.
+//! The journal is an append-only log, so a process crash loses only the trials in flight. Recovery
+//! skips corrupt entries, and the run repeats those trials.
 
 mod entries;
 mod header;

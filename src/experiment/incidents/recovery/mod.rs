@@ -33,13 +33,14 @@ const STANDARD_ERRORS: f64 = 4.0;
 /// margin.
 const CONFIRMATION_MARGIN: Duration = Duration::from_secs(30);
 
-/// The baseline window under a daily traffic curve. Older traffic isn't comparable.
+/// The maximum baseline length under a daily traffic curve. Older traffic isn't comparable.
 const DAILY_BASELINE_WINDOW: Duration = Duration::from_secs(2 * 3_600);
 
 /// Caps the baseline size to keep scenarios with thousands of bursts cheap to analyze.
 const MAX_BASELINE_BINS: usize = 512;
 
-/// The recovery analysis for one episode.
+/// The recovery analysis for one episode: a period with active incidents, plus the calm period
+/// until the next episode or the trial's end.
 pub(crate) struct Aftermath {
     /// The steady-state bins before the episode. Empty if the episode starts with the trial.
     pub(crate) baseline: Vec<usize>,
@@ -57,7 +58,7 @@ pub(crate) struct Recovery {
     /// The recovery time in seconds. If the calm period ends first, the estimate is right-censored:
     /// the value is infinite, and the lower bound is the period's length.
     pub(crate) time: IntervalEstimate,
-    /// The time at which errors returned to baseline, or `None` if the calm period ended first.
+    /// The time by which errors were back to baseline, or `None` if the calm period ended first.
     pub(crate) errors_end: Option<Time>,
 }
 
@@ -460,7 +461,7 @@ struct Scan<'a> {
     episode: &'a Episode,
     baseline: &'a [usize],
     end_state: &'a [usize],
-    /// Whether the episode includes a fault.
+    /// Whether a fault just ended, so the leader may have changed.
     may_fail_over: bool,
     /// Whether a drop below the baseline also counts as abnormal.
     is_two_sided: bool,
@@ -633,8 +634,8 @@ impl Scan<'_> {
             let counts = signal.counts_in(bin, omitted);
             observed = observed + counts;
 
-            // Don't carry over a quiet bin's unused tolerance, which could mask a late catch-up
-            // burst.
+            // Credit each bin with only the tolerance it uses. Otherwise, quiet bins would build up
+            // enough slack to mask a late catch-up burst.
             let needed = baseline.excess(counts).abs().max(signal.weight);
             negligible += needed.min(signal.floor * counts.exposure);
 

@@ -1,6 +1,6 @@
 //! Measures recovery from an incident that ends while another fault is still active.
 //!
-//! Either one could be causing any later degradation. Suppose a slowdown ends at 120 s, another
+//! Later degradation could come from either incident. Suppose a slowdown ends at 120 s, another
 //! fault ends at 200 s, and the backlog clears at 210 s. Attribution depends on the backlog's trend
 //! just before 200 s:
 //!
@@ -144,7 +144,7 @@ fn keep_longer(time: &mut IntervalEstimate, mut other: IntervalEstimate) {
     raise_upper_bound(time, other);
 }
 
-/// Raises `time`'s upper confidence bound to `other`'s, if that is higher.
+/// Raises the upper confidence bound in `time` to at least the one in `other`.
 fn raise_upper_bound(time: &mut IntervalEstimate, other: IntervalEstimate) {
     if let (Some((_, high)), Some((_, other_high))) = (&mut time.interval, other.interval) {
         *high = high.max(other_high);

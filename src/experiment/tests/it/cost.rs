@@ -48,8 +48,8 @@ const CUSTOM_PRICED: &str = indoc! {"
     storage = { each_gb = 0.02, each_region = true }
 "};
 
-/// A month is 2,592 × 1,000 s, which gives 25.92 million reads, 2.592 million writes, and 259,200
-/// deletes.
+/// A month is 2,592 times the 1,000 s measurement period, which gives 25.92 million reads, 2.592
+/// million writes, and 259,200 deletes.
 ///
 /// - `listed` gets 10 million reads, 1 million writes, 1 million deletes, and 1 of its 3 GB free.
 ///   Overage costs 0.50 per million reads, 5.00 per million writes, and 0.50 per GB.

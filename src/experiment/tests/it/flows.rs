@@ -99,9 +99,9 @@ fn flow_time_is_missing_when_all_flows_fail() {
     );
 }
 
-/// With no failures and an effective sample size of n, the upper bound is 1 − 0.05^(1/n). For the
-/// cached site, n counts the 4 × 5 deployments rather than the 10,000 visits. All 4 × 200 signups
-/// count, since each tests its own write.
+/// With no failures and an effective sample size of n, the upper bound is 1 − 0.05^(1/n). For
+/// `CACHED_SITE`, n counts the 20 deployments (4 trials × 5) rather than the 10,000 visits. For
+/// `SIGNUP`, all 800 flows (4 trials × 200) count, since each reads back its own write.
 #[test]
 fn zero_failure_bound_depends_on_change_count() {
     for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
@@ -124,8 +124,8 @@ fn zero_failure_bound_depends_on_change_count() {
     );
 }
 
-/// Versions created by standalone single-key writes aren't part of any deployment, so the count
-/// stays at 20.
+/// Standalone single-key writes aren't part of any deployment, so the change count stays at 20 (4
+/// trials × 5 deployments).
 #[test]
 fn standalone_writes_do_not_count_as_changes() {
     let editors = indoc! {"
@@ -180,8 +180,8 @@ fn flow_without_changes_is_untested_despite_other_flows() {
     assert_eq!(other_flow_check.status, Status::Pass);
 }
 
-/// Pages are cached for a day but old versions are dropped after 5 h, so most visits fail. Those
-/// hours elapse before measurement starts.
+/// Pages are cached for a day, but the asset versions they reference are dropped after 5 h, so most
+/// visits fail. A short run sees the failures because the 5 h elapse before measurement starts.
 #[test]
 #[ignore = "slow"]
 fn short_run_detects_versions_dropped_after_hours() {

@@ -46,8 +46,8 @@ fn geo_profile_is_reported_only_when_used() {
 
 /// A write waits for two 30 s batch timers whose phases are drawn once per trial. The delay is a
 /// sum of two uniforms, so its p99 is 60 s − 30 s · √0.02 = 55.76 s. Averaging per-trial p99s would
-/// give 44.7 s. The longer duration gives each trial the 1,000 samples that used to trigger such
-/// averaging.
+/// give 44.7 s. The estimator used to do that once each trial had 1,000 samples, so the longer
+/// duration guards against a regression.
 #[test]
 #[ignore = "slow"]
 fn percentile_is_independent_of_duration() {

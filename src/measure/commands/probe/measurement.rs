@@ -21,7 +21,7 @@ use super::process::{Output, Process, ProcessError};
 use super::process_tag::ProcessTag;
 use crate::args::{ProbeArgs, StoreCommand};
 
-/// The maximum number of concurrent reads per location.
+/// The maximum number of concurrent reads per `--get` command.
 pub(super) const READERS: u32 = 8;
 /// How often a sleeping thread checks for signals.
 const SIGNAL_POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -40,8 +40,8 @@ pub(super) struct Probe<'a> {
     next_command_id: AtomicU64,
 }
 
-/// The schedule shared by one location's reader threads. Read `n` is due at `n` times
-/// `--read-every`.
+/// The schedule shared by one `--get` command's reader threads. Read `n` is due `n * read_every`
+/// after the start.
 struct ReadSchedule<'a> {
     get: &'a StoreCommand,
     /// The index of the next unclaimed read.

@@ -20,8 +20,8 @@ pub(super) struct TimedOperation<'a> {
 /// The value that an operation wrote or read.
 pub(super) enum Value {
     Version(u64),
-    /// The read succeeded but returned none of the probe's values, which implies that the store
-    /// lost the key.
+    /// The read succeeded but returned none of the probe's values. Either the store lost the key,
+    /// or the command reported an error with exit code 0.
     Missing {
         /// The command's output, truncated.
         output: String,

@@ -152,7 +152,7 @@ impl Drop for Process {
 fn read_in_background(stdout: ChildStdout) -> io::Result<Receiver<io::Result<Output>>> {
     let (sender, receiver) = mpsc::channel();
     thread::Builder::new().spawn(move || {
-        // The receiver is gone if the command timed out.
+        // The receiver is gone if the command timed out or was interrupted.
         let _ = sender.send(read_output(stdout));
     })?;
     Ok(receiver)

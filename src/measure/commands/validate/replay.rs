@@ -120,8 +120,8 @@ impl Replay<'_, '_> {
         Ok(trace)
     }
 
-    /// Returns a duration that covers both the last operation's start and the scenario's original
-    /// duration, which may contain scheduled faults.
+    /// Returns a duration long enough to include the last operation's start. It is never shorter
+    /// than the scenario's own duration, so scheduled faults stay within the run.
     fn duration_in_seconds(&self, history: &MeasuredHistory) -> u64 {
         let mut end = self.scenario.cases[0].duration.as_nanos();
         for operation in &history.operations {

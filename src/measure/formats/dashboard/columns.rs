@@ -23,8 +23,9 @@ pub(super) enum Column {
     /// The row's timestamp.
     Date,
     Requests(CountUnit),
-    /// A latency statistic. `unit` converts unitless cells to nanoseconds. `operation` is set if
-    /// the header names one, as in `GET p99`.
+    /// A latency statistic. If the header names a time unit, `unit` is its length in nanoseconds
+    /// and applies to unitless cells. If the header names an operation, as in `GET p99`, then
+    /// `operation` is set.
     Latency {
         metric: DashboardMetric,
         operation: Option<Operation>,
@@ -103,8 +104,9 @@ impl Column {
         })
     }
 
-    /// Parses a request volume header such as `cache hit ratio (%)` or `requests/min`. An optional
-    /// subset name comes first, followed by the unit.
+    /// Parses a request volume header such as `cache hit ratio (%)` or `requests/min`. The header
+    /// may start with a request subset (hits, stale reads, errors, or origin requests) and may end
+    /// with a unit.
     fn parse_requests(words: &[&str]) -> Option<Column> {
         let (subset, rest) = match words {
             ["cache", "hit" | "hits", rest @ ..] | ["hit" | "hits", rest @ ..] => {

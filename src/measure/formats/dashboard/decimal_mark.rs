@@ -3,7 +3,7 @@
 
 use crate::text::{SkipReason, excerpt};
 
-/// The decimal separator. Whichever character is not the decimal mark separates thousands.
+/// The decimal separator, either `.` or `,`. The other character separates thousands.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DecimalMark {
     Point,

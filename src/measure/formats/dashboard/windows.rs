@@ -1,7 +1,8 @@
 //! Turns dashboard rows into measurements. Each row covers a time window, an instance, or both.
 //!
-//! Calibration averages the rows, while validation compares each row separately. Request rates are
-//! summed across instances: two servers that each report 50/s for the same timestamp total 100/s.
+//! Calibration averages the rows, while validation compares each row with the simulation. Request
+//! rates are summed across instances: if two servers each report 50/s for the same timestamp, the
+//! total is 100/s.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -80,7 +81,8 @@ pub(super) struct Window {
     pub(super) method: String,
     pub(super) values: BTreeMap<DashboardMetric, f64>,
     pub(super) weight: Weight,
-    /// Whether another window from the same row already counts this weight as traffic.
+    /// Whether another window from the same row already accounts for these requests. If so, this
+    /// window adds nothing to the request rate.
     pub(super) repeats_traffic: bool,
 }
 
@@ -170,8 +172,8 @@ impl Windows {
             }
 
             let mut rate = rates.iter().sum::<f64>() / rates.len().max(1) as f64;
-            // Total rows include reads and writes. Those groups sort first and are already counted,
-            // so subtract them.
+            // Rows for `Operation::Any` include reads and writes. The read and write groups sort
+            // first and are already counted, so subtract their rates.
             if group.operation == Operation::Any
                 && let Some(counts) = traffic.by_location.get(&group.location_name)
             {
@@ -315,8 +317,9 @@ struct WeightedSum {
 
 /// Averages the windows' latency statistics and records the result.
 ///
-/// The average is weighted by request volume only if every window reports one. Otherwise the
-/// weights are equal, since a default weight of 1 would be negligible next to real volumes.
+/// The average is weighted by request volume only if every window has a request count or rate.
+/// Otherwise, all windows count equally, since giving the unknown ones a weight of 1 would make
+/// them negligible next to the rest.
 fn add_averages(group: RequestGroup, windows: &[Window], measurements: &mut Measurements) {
     let warning = format!(
         "the values of {} rows are averaged; for percentiles, that is an approximation",

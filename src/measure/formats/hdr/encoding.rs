@@ -22,8 +22,8 @@ pub(super) struct Decoder {
 }
 
 impl Decoder {
-    /// Creates a decoder whose budget scales with the file size. Real histograms expand only about
-    /// 3x, well within the limit.
+    /// Creates a decoder whose budget is 16 times the file size, and at least 1 MiB. Real
+    /// histograms expand only about 3x.
     pub(super) fn for_file(bytes: usize) -> Decoder {
         const MAX_EXPANSION: usize = 16;
         const MIN_BUDGET: usize = 1 << 20;
@@ -141,7 +141,8 @@ impl Bytes<'_> {
     }
 
     /// Reads a ZigZag-encoded LEB128 varint. Each byte carries seven bits, least significant first,
-    /// except that the ninth carries eight. The lowest bit holds the sign.
+    /// except that the ninth byte carries eight. The lowest bit of the assembled number holds the
+    /// sign.
     fn zigzag(&mut self) -> Result<i64, SkipReason> {
         let mut number = 0u64;
         for group in 0..9 {

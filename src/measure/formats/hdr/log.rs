@@ -107,7 +107,7 @@ fn read(input: &Input) -> ParsedFile {
     ParsedFile::new(lines, measurements)
 }
 
-/// Groups consecutive intervals by start time. Each group has one interval per tag.
+/// Groups consecutive intervals that share a start time, typically one per tag.
 fn group_by_start(intervals: &[Interval]) -> impl Iterator<Item = &[Interval]> {
     intervals.chunk_by(|a, b| a.start == b.start)
 }

@@ -144,8 +144,8 @@ impl Export {
         }
     }
 
-    /// Records the data points if `metric` is the selected latency metric, and returns whether it
-    /// is.
+    /// Records the data points and returns `true` if `metric` is the selected latency metric. The
+    /// first histogram with a time unit is the one selected.
     fn add_metric(
         &mut self,
         metric: &Metric,

@@ -41,8 +41,8 @@ impl Lfu {
         &mut self.groups[index as usize]
     }
 
-    /// Returns the group for the count `uses`, creating it if needed. `lower` is its predecessor in
-    /// the frequency list, or `None` if it belongs at the head.
+    /// Returns the group with use count `uses`, creating it if needed. The group follows `lower` in
+    /// the frequency list, or is the head if `lower` is `None`.
     fn find_or_create_group(&mut self, lower: Option<GroupIx>, uses: u64) -> GroupIx {
         let higher = match lower {
             Some(lower) => self.group_mut(lower).higher,

@@ -43,7 +43,8 @@ edgelag_base::named! {
 }
 
 impl EvictionSpec {
-    /// Instantiates the policy for a cache that holds a total weight of `limit`.
+    /// Instantiates the policy for a cache with capacity `limit`, in the same unit as object
+    /// weights.
     pub(super) fn create_policy(self, limit: u64) -> Box<dyn EvictionPolicy> {
         match self {
             EvictionSpec::Fifo => Box::new(Queue::fifo()),
@@ -70,7 +71,8 @@ pub(super) trait EvictionPolicy: Debug + Send {
     /// Selects the next victim. The cache must not be empty.
     fn select_victim(&mut self, arena: &mut Arena) -> Slot;
 
-    /// Evicts the selected victim. Unlike `remove`, this may leave a ghost entry behind.
+    /// Evicts the selected victim. Unlike `remove`, this may leave a ghost entry so that the policy
+    /// can recognize the object if it's reinserted.
     fn evict(&mut self, arena: &mut Arena, slot: Slot) {
         self.remove(arena, slot);
     }

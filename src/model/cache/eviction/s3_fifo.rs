@@ -33,7 +33,7 @@ pub(super) struct S3Fifo {
     ghost_limit: u64,
     /// Whether `prepare_insert` found the incoming object in the ghost queue.
     was_ghost: bool,
-    /// Whether the cache has ever been full.
+    /// Whether the cache has ever needed to evict an object.
     has_evicted: bool,
 }
 

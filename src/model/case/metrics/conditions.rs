@@ -31,7 +31,7 @@ pub enum Prerequisite {
     WriteLoss,
     /// A location with servers.
     Servers,
-    /// A location with servers or a link.
+    /// A location with servers or a bandwidth-limited link.
     ServersOrLink,
     /// A flow with a failure mode that the metric counts.
     FlowFailures,
@@ -67,8 +67,8 @@ impl TestedBy {
         }
     }
 
-    /// Returns true if testing the metric requires a hazard, so that missing rows mean it's
-    /// untested.
+    /// Returns true if the metric is tested only when a workload or fault threatens its guarantee.
+    /// For such a metric, a run with no rows counts as untested.
     pub fn needs_hazards(self) -> bool {
         match self {
             TestedBy::Hazards | TestedBy::WritesAndHazards => true,

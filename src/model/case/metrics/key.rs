@@ -230,7 +230,7 @@ impl MetricKey {
         self.definition().alert_level
     }
 
-    /// Returns the value below which differences between cases are negligible, in the key's unit.
+    /// Returns the noise floor, in the key's unit. Reports treat smaller values as negligible.
     pub fn floor(self) -> f64 {
         const ONE_MILLISECOND: f64 = 0.001;
 
@@ -257,7 +257,7 @@ impl MetricKey {
     }
 
     /// Returns true if the key averages over time, and so has no whole-run value in a case with
-    /// incidents. Maximums are exempt because calm periods can't dilute them.
+    /// incidents. Maximums are exempt because incident-free time can't dilute them.
     pub fn is_time_average(self) -> bool {
         matches!(
             self.coverage(),

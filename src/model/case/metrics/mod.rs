@@ -19,7 +19,8 @@ pub const EACH_LOCATION: &str = "each";
 /// The time span that each value of a metric covers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum TimeCoverage {
-    /// One value per phase, because an average across phases would depend on the trial length.
+    /// One value per phase (such as normal operation or an incident), because an average across
+    /// phases would depend on the trial length.
     Phase,
     /// One value per incident, including its recovery.
     Incident,
@@ -51,8 +52,8 @@ pub enum Aggregation {
     Sum,
 }
 
-/// The level at which a metric raises an alert. Summaries always report alerts, even for metrics
-/// that the user didn't request.
+/// The level at which summaries flag a metric, even if the user didn't request it. A threshold on
+/// the metric takes precedence.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AlertLevel {
     /// Alerts on any occurrence.

@@ -271,8 +271,8 @@ impl MetricDefinition {
 /// Generates the `METRICS` table and the matching `MetricName` enum.
 ///
 /// Every entry must call `.labeled`, `.means`, `.requires`, and `.tested_by` first, in that order.
-/// The `.means` text and the unit become the variant's docs. The last two calls are mandatory
-/// because a wrong default would let an untested threshold pass.
+/// The last two are mandatory because a wrong default would let an untested threshold pass. The
+/// `.means` text and the unit become the variant's docs.
 macro_rules! metrics {
     ($(
         $Variant:ident = $constructor:ident($name:expr, $unit:ident, $($argument:expr),*)

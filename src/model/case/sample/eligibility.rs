@@ -24,15 +24,15 @@ const MAX_LAG_QUANTILE: f64 = 0.9999;
 /// A staleness bound can be ignored if lag almost always stays within this fraction of it.
 const SAFE_LAG_FRACTION: f64 = 0.5;
 
-/// The spacing at which periodic writes count as independent. A write can reset an entry's refresh
-/// cycle, which adds or removes at most half a fetch before the next write. Over 50 TTLs, that is a
-/// 1% error.
+/// The minimum spacing, in TTLs, at which periodic writes count as independent. A write can reset a
+/// cache entry's refresh cycle, which adds or removes at most half a fetch before the next write.
+/// Over 50 TTLs, that is a 1% error.
 const MIN_TTLS_BETWEEN_WRITES: f64 = 50.0;
 
 /// The most keys we can afford to simulate in a namespace where [`Case::needs_every_key`] holds.
 const MAX_UNSAMPLED_KEYS: usize = 10_000;
 
-/// A user-facing explanation of why a case can't be sampled along some dimension.
+/// A user-facing explanation of why a sampling technique can't be applied to a case.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SamplingObstacle {
     /// The cause, phrased as a clause to embed in a message.
@@ -269,8 +269,9 @@ impl Case {
             && !steps[1..].iter().any(uses_cache)
     }
 
-    /// Returns true if `clients` is write-only and its periodic writes are far enough apart to be
-    /// independent. Each window can then draw a fresh phase and ignore writes between windows.
+    /// Returns true if `clients` is write-only, its periodic writes are far enough apart to be
+    /// independent, and the case has no faults or missing values. Each sampling window can then
+    /// draw a new timer offset and ignore writes between windows.
     fn has_isolated_writes(&self, clients: &ClientGroup) -> bool {
         let only_writes = match clients.step {
             Some(step) => self.flows[step.flow]
@@ -328,7 +329,8 @@ impl Case {
         let latency_depends_on_key = namespace.policy.copies_per_key(placement) < placement.count();
 
         match blocker {
-            // Strata contain whole items, but a shuffle permutes individual keys.
+            // Sampling keeps runs of consecutive keys together, but a shuffle permutes individual
+            // keys.
             SamplingBlocker::ShuffledItems => {
                 let mut steps = self.flows.iter().flat_map(|flow| &flow.steps);
                 let quota = namespace.quota.filter(QuotaSpec::has_partition_limits);
@@ -342,7 +344,7 @@ impl Case {
             }
             SamplingBlocker::RetryBudget => namespace.may_fail,
             // Background traffic can replace the skipped log reads, but only if their rate is
-            // known.
+            // known. Behind a cache, that rate depends on the hit ratio.
             SamplingBlocker::ReadsInLog => {
                 dimension == SamplingDimension::HotReads || namespace.has_caches()
             }
@@ -356,11 +358,13 @@ impl Case {
                 dimension == SamplingDimension::QuietTime || self.has_biased_gap_writes(index)
             }
             SamplingBlocker::HybridClocks => self.hybrid_clocks_can_jump(namespace),
-            // A hedge can fill a second cache, and the hedging quantile underweights thinned reads.
+            // A hedge can fill a second cache. Thinned reads are also underrepresented in the
+            // latency quantile that triggers hedges.
             SamplingBlocker::HedgedReads => first_rules.is_some() || latency_depends_on_key,
             SamplingBlocker::MeasuredHedges => first_rules.is_none() && latency_depends_on_key,
             SamplingBlocker::AccessDelay => first_rules.is_some_and(|rules| rules.purge.is_some()),
-            // With a cache in front, we know how long hits will keep returning a value.
+            // With a cache in front, hits can be thinned: we know how long they will keep returning
+            // a value, and so won't trigger a write.
             SamplingBlocker::WritesOnMiss => {
                 dimension == SamplingDimension::Time || first_rules.is_none()
             }
@@ -438,10 +442,11 @@ impl Case {
         error * spread > NEGLIGIBLE_ERROR * round_trip
     }
 
-    /// Returns the median one-way delay from the leader to the replica it waits on: either the
-    /// nearest relay or the voter that completes a majority.
+    /// Estimates the median one-way delay from the leader to the replica it waits on. With
+    /// elections and no relays, that replica is the one that completes a majority. Otherwise, it's
+    /// the nearest one.
     ///
-    /// Returns `None` if the leader doesn't wait on another replica.
+    /// Returns `None` if the leader alone is a majority or there is no such replica.
     fn critical_replica_delay(&self, namespace: &Namespace) -> Option<Duration> {
         let policy = &namespace.policy;
         let rank = match policy.election() {
@@ -495,7 +500,7 @@ impl Case {
             return Duration::MAX;
         }
 
-        // Capping random lag at zero leaves just the transfer interval.
+        // Capping random lag at zero leaves just the polling or gossip delay.
         let interval = policy.typical_lag(namespace.placement.count(), Duration::ZERO);
         let mut lag = interval + policy.commit_notice_delay();
         for distribution in policy.lags().map_or(&[][..], ReplicaLags::distributions) {

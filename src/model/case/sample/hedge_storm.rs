@@ -39,7 +39,8 @@ impl Case {
     /// Estimates the probability that queueing delay triggers enough hedges to exhaust the
     /// station's spare capacity.
     ///
-    /// Returns `None` if hedging can't tip the station into overload.
+    /// Returns `None` if the namespace doesn't hedge at a latency quantile, or if hedging can't tip
+    /// the station into overload.
     fn storm_risk(&self, namespace: &Namespace, station: &StationSpec, load: Load) -> Option<f64> {
         let HedgeAfter::Quantile(quantile) = namespace.policy.hedge()? else {
             return None;

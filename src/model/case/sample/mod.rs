@@ -76,8 +76,8 @@ pub struct SamplingPlan {
 
 impl SamplingPlan {
     /// The maximum number of writes simulated per key in a gap between windows. Only the latest
-    /// writes are kept. Two are enough, because a key that goes a whole margin without a write
-    /// rarely has three concurrent ones.
+    /// writes are kept. Two are enough, because a key that is written less than once per `margin`
+    /// rarely has three concurrent writes.
     pub const MAX_WRITES_PER_GAP: u64 = 2;
 
     /// Returns the total length of a trial's sampling windows, including warm-up.

@@ -1,9 +1,9 @@
 //! Decides which queues, links, and quotas can be modeled accurately under sampling.
 //!
 //! The sampled queue model assumes independent arrivals, so this module acts as an allowlist.
-//! Servers qualify at any load, links only at steady load, and quotas only if they never throttle.
-//! Any other resource is *unmodeled* unless it has practically no queueing, and the metrics it
-//! affects are omitted from the results.
+//! Servers can qualify at any load, links only at a steady load below capacity, and quotas only if
+//! they practically never throttle. Any other resource is *unmodeled* unless it has practically no
+//! queueing, and the metrics it affects are omitted from the results.
 //!
 //! Validate a feature with `benches/audit/sampled_vs_full.py` before allowing it here.
 
@@ -40,8 +40,8 @@ const HEADROOM_SIGMAS: f64 = 8.0;
 /// How far load must exceed capacity to count as overload, in standard errors.
 const OVERLOAD_SIGMAS: f64 = 4.0;
 
-/// The largest burst we ignore, as a fraction of the normal fluctuation in busy servers
-/// (√concurrency).
+/// The largest burst we ignore at a link or quota, as a fraction of the normal fluctuation in
+/// requests in service (√concurrency).
 const NEGLIGIBLE_BURST: f64 = 0.1;
 /// The longest wait we ignore, as a fraction of the one-way delay between replicas.
 const NEGLIGIBLE_WAIT: f64 = 0.03;
@@ -49,7 +49,7 @@ const NEGLIGIBLE_WAIT: f64 = 0.03;
 /// A capacity-limited resource that requests contend for across keys.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Resource {
-    /// A station with limited concurrency.
+    /// A station (server pool) with limited concurrency.
     Servers(StationIx),
     /// A location's bandwidth-limited egress link.
     Link(LocationIx),
@@ -74,7 +74,7 @@ pub struct Load {
 /// How a [`Resource`] is modeled under sampling.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum QueueModel {
-    /// Requests are never queued or rejected.
+    /// Queueing and rejections are rare enough to ignore.
     Uncontended,
     /// Requests see the same queueing delay as under full traffic.
     Busy,
@@ -181,7 +181,7 @@ impl Congestion {
 pub struct QueueRules<'a> {
     case: &'a Case,
     constraints: ExecutionConstraints,
-    /// The highest peak-to-mean rate ratio of any traffic stream, at least 1.
+    /// The peak-to-mean traffic ratio, combining scheduled peaks and daily cycles. At least 1.
     peak_to_mean: f64,
 }
 
@@ -309,8 +309,8 @@ impl<'a> QueueRules<'a> {
         /// Queues with at least this many slots fill up only under overload, and then stay full
         /// regardless of retry timing.
         const SHORT_QUEUE: u32 = 100;
-        /// How long a full queue takes to recover, in drain times. New arrivals keep refilling the
-        /// queue as it drains.
+        /// How long a full queue takes to recover, as a multiple of the time it would take to drain
+        /// with no new arrivals.
         const RECOVERY_DRAIN_TIMES: f64 = 5.0;
 
         let Some(slots) = size.slots.filter(|&slots| slots < SHORT_QUEUE) else {
@@ -495,8 +495,8 @@ impl Case {
         }
     }
 
-    /// Returns an upper bound on the load against a quota `limit` when `reads` reads per second
-    /// reach the namespace's replicas.
+    /// Returns an upper bound on the load against a quota `limit`. The namespace's replicas receive
+    /// `reads` read requests per second.
     ///
     /// Keys are assigned to partitions round-robin, so a partition gets at most the hottest key's
     /// traffic plus an even split of the rest.
@@ -580,7 +580,7 @@ impl Case {
         let spread =
             |lag: &Dist<Duration>| lag.tail_bound(DRAWS).as_secs_f64() - lag.median().as_secs_f64();
 
-        // Capping random lag at zero leaves just the transfer interval.
+        // Capping random lag at zero leaves just the polling or gossip delay.
         let mut seconds = policy
             .typical_lag(placement.count(), Duration::ZERO)
             .as_secs_f64();

@@ -13,8 +13,8 @@ use edgelag_base::math::{exp_m1, ln_1p};
 
 use crate::case::{CacheGroup, Case};
 
-/// The expected count per padded window below which an event is rare. Above it, about 40% or more
-/// of windows contain the event without oversampling.
+/// An event is rare if its expected count per sampling window, including margins, is below this
+/// value. At this value, about 40% of windows contain the event without oversampling.
 const RARE_BELOW: f64 = 0.5;
 
 /// Parameters for oversampling rare writes. Requires equal-length periods with no incidents.
@@ -33,7 +33,8 @@ impl RareWrites {
         rate > 0.0 && rate * self.padded_window < RARE_BELOW
     }
 
-    /// Returns the probability of splitting a key across a pair of periods.
+    /// Returns the probability of splitting a key across a pair of periods, which forces a write in
+    /// one period's window and none in the other's. Returns 0 unless writes are rare.
     ///
     /// The key gets `rate` writes per second and represents `stratum_size` keys. The probability is
     /// just high enough to bring each write's weight down to 1, where possible.

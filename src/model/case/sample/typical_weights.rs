@@ -10,8 +10,9 @@ use crate::workload::OpKind;
 
 /// Two averages of one sampling weight factor (read, write, or time).
 ///
-/// Read and write weights exclude the time weight. An oversampled write can weigh less than 1, but
-/// its product with the time weight is at least 1.
+/// Read and write weights exclude the time weight, which is the number of windows that each sampled
+/// window represents. An oversampled write can weigh less than 1, but its product with the time
+/// weight is at least 1.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct WeightMeans {
     /// The mean weight per simulated operation, Σw / n.
@@ -47,7 +48,8 @@ pub struct TypicalWeights {
     pub reads: WeightMeans,
     /// Weights for writes, updates, and deletes.
     pub writes: WeightMeans,
-    /// Sampling window weights, which multiply both the read and the write weights.
+    /// How many time windows each sampled window represents. This factor multiplies both the read
+    /// and the write weights.
     pub time: WeightMeans,
 }
 

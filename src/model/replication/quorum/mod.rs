@@ -1,5 +1,5 @@
-//! Leaderless quorum replication, as in Dynamo (DeCandia et al., SOSP 2007) and the PBS model
-//! (Bailis et al., VLDB 2012).
+//! Leaderless quorum replication, as in Dynamo (DeCandia et al., SOSP 2007) and the
+//! Probabilistically Bounded Staleness model (Bailis et al., VLDB 2012).
 //!
 //! Each key lives on N *home replicas*. A read waits for R responses, and a write commits once the
 //! coordinator has W acknowledgments from within the [`QuorumScope`]. With N = 3, R = W = 2 makes
@@ -127,8 +127,8 @@ impl Quorum {
         spec.check_hedge()?;
         spec.check_repair(n, replica_count)?;
 
-        // Hedging and read repair are configured cluster-wide but are no-ops at some consistency
-        // levels.
+        // Turn off options that have no effect at this R. Hedging needs a replica beyond the first
+        // R, and blocking read repair needs at least two responses to compare.
         let has_spare_replica = r < regions.as_ref().map_or(n, Regions::smallest_size);
         let read_repair = match spec.read_repair {
             ReadRepair::Blocking if r == 1 => ReadRepair::None,
@@ -176,8 +176,8 @@ impl Quorum {
 
     /// Returns N, R, and W if the textbook quorum formulas apply, or `None` otherwise.
     ///
-    /// The formulas assume that each operation is coordinated at its entry location, goes to all
-    /// replicas, and has no side effects such as read repair.
+    /// The formulas assume that each operation is coordinated at the requester's location, goes to
+    /// all N replicas, and has no side effects such as read repair.
     pub fn classical_sizes(&self) -> Option<QuorumSizes> {
         let is_classical = self.coordinator == ResolvedCoordinator::Local
             && self.reads_to == ReadsTo::All
@@ -193,7 +193,8 @@ impl Quorum {
         self.sizes()
     }
 
-    /// Returns whether read and write quorums must overlap: R + W > N, counted cluster-wide.
+    /// Returns whether R + W > N, counted cluster-wide. Unless the quorum is sloppy, this
+    /// guarantees that read and write quorums overlap.
     fn is_strict(&self) -> bool {
         self.pool.regions.is_none() && self.r + self.w > self.pool.n
     }
@@ -224,8 +225,9 @@ impl Quorum {
             .is_some_and(GossipScheduleSpec::expires_tombstones)
     }
 
-    /// Returns whether a write can be computed in isolation. Writes must go to all replicas and
-    /// commit on any W acknowledgments, and reads must take a single round trip.
+    /// Returns whether write timing has a closed form. That requires single-round-trip reads and
+    /// rules out regions, a ring, and anti-entropy. The caller must check separately that writes go
+    /// to all replicas.
     pub(super) fn is_isolable(&self) -> bool {
         self.read_plan().path() == ReadPath::Collected
             && self.pool.regions.is_none()
@@ -318,8 +320,9 @@ impl Quorum {
         }
     }
 
-    /// Creates hints for home replicas that missed the acknowledgment timeout. The coordinator
-    /// holds the hints, except in a sloppy quorum, where the stand-ins do.
+    /// Creates hints for home replicas that missed the acknowledgment timeout and are within the
+    /// hint window. The coordinator holds the hints, except in a sloppy quorum, where the stand-ins
+    /// do.
     fn store_hints(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         let Some(hints) = &self.hints else {
             return;

@@ -280,8 +280,8 @@ mod tests {
         Time::ZERO + millis(time)
     }
 
-    /// Computed by hand: the third of four tied rows moves by half of the 1 s period. The 10 s
-    /// period is cut short by the next row.
+    /// Computed by hand: the third of four tied rows moves by half of the 1 s period. In the second
+    /// assertion, the row at 3 s cuts the 10 s period short.
     #[test]
     fn spreads_tied_rows_in_order() {
         assert_eq!(

@@ -139,8 +139,8 @@ impl FirstLine<'_> {
     /// Resolves the scenario's `columns.<setting>` key, whose value is `selector`, to a field
     /// index.
     ///
-    /// An explicit selector must match a column. If the key is unset, the lookup falls back to the
-    /// column named `setting` and returns `None` if there isn't one.
+    /// An explicit selector must match a column. If the key is unset, the lookup searches the
+    /// header for the name in `setting`, and returns `None` if there is no header or no match.
     fn find(
         &self,
         selector: Option<&ColumnRef>,

@@ -29,7 +29,7 @@ pub(super) struct LoggedRequest {
     pub(super) time: u64,
     /// The one-based line number.
     pub(super) line: u64,
-    /// The CDN's cache key.
+    /// The cache key, derived from the request URL.
     pub(super) key: Vec<u8>,
     /// The point of presence (PoP) code, or empty if not logged.
     pub(super) location: Vec<u8>,
@@ -102,11 +102,11 @@ impl HttpLog {
         }
     }
 
-    /// Refills the reorder buffer and pops the earliest request. Returns a malformed line as soon
-    /// as it is read, and `None` once the log is exhausted.
+    /// Refills the reorder buffer and pops the earliest request. Returns a `BadRow` as soon as a
+    /// malformed line is read, and `None` once the log is exhausted.
     ///
     /// # Errors
-    /// Fails if reading the file fails.
+    /// Fails on an I/O error or an overlong line.
     pub(super) fn read(
         &mut self,
         lines: &mut LineReader,
@@ -266,8 +266,8 @@ impl CloudflareLine<IgnoredAny> {
 /// Parses a date string or Unix timestamp into nanoseconds since the epoch. Logs don't record an
 /// integer's unit, so it is inferred from the magnitude: only one unit yields a recent date.
 fn parse_timestamp(value: &Value) -> Option<u64> {
-    /// A cutoff in March 1973. A timestamp read in too fine a unit is at least 1,000 times too
-    /// small and falls below it.
+    /// The earliest plausible timestamp (March 1973). Reading a recent timestamp in too fine a unit
+    /// makes it at least 1,000 times too small, which puts it before this cutoff.
     const EARLIEST_NANOS: u64 = 100_000_000_000_000_000;
 
     if let Some(text) = value.as_str() {

@@ -193,8 +193,8 @@ pub struct RowBlock {
 /// A row waiting for its key ID.
 #[derive(Debug)]
 struct PendingRow {
-    /// The row with its `key` cleared. The key is copied to [`RowBlock::names`] because it borrowed
-    /// from a line buffer that gets reused.
+    /// The row with its `key` cleared. The original key borrows from a line buffer that gets
+    /// reused, so it is copied to [`RowBlock::names`].
     row: TraceRow<'static>,
     /// The key's end offset in [`RowBlock::names`].
     name_end: usize,

@@ -17,7 +17,7 @@ const BUFFER_BYTES: usize = 1 << 16;
 pub struct BadRow {
     /// The one-based line number.
     pub line: u64,
-    /// A single-line error message, identical for rows that fail in the same way.
+    /// A single-line error message. It omits the line number so that repeated errors compare equal.
     pub problem: String,
 }
 

@@ -100,8 +100,8 @@ impl TraceReader {
         self.spec.resolution
     }
 
-    /// Parses a trace timestamp into trial time, given the trace time `start` at which trials
-    /// start. Returns `None` if the timestamp is malformed or precedes `start`.
+    /// Parses a trace timestamp into an offset from `start`, the trial's start time in nanoseconds
+    /// on the trace's clock. Returns `None` if the timestamp is malformed or precedes `start`.
     pub(crate) fn parse_trial_time(&self, text: &str, start: u64) -> Option<Time> {
         let time = self.parse_time(text.trim().as_bytes())?;
         let since_start = time.checked_sub(start)?;

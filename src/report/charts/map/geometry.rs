@@ -41,7 +41,7 @@ impl Projection {
         let center = (west.midpoint(east), south.midpoint(north));
 
         // The standard parallel (where shapes are undistorted) is the center latitude, clamped to
-        // the band that holds most of the world's land.
+        // between 30° and 60° north or south, where much of the world's land lies.
         let aspect = cos(center.1.abs().clamp(30.0, 60.0).to_radians());
         let to_fit_width = 0.82 * f64::from(width) / ((east - west) * aspect).max(MIN_DEGREES);
         let scale = to_fit_width
@@ -165,8 +165,8 @@ pub(super) fn separate(points: &mut [&mut Point], radii: &[i32]) {
     }
 }
 
-/// Returns points along a shallow quadratic Bézier curve. Straight links between three collinear
-/// markers would overlap.
+/// Returns points along a shallow quadratic Bézier curve. Links are curved so that they don't
+/// overlap when three markers are collinear.
 pub(super) fn arc(from: Point, to: Point) -> Vec<Point> {
     const STEPS: i32 = 12;
 

@@ -159,8 +159,9 @@ impl Map {
         columns
     }
 
-    /// Positions a marker for each location. If there are too many to label, the most important
-    /// location in each area keeps its full marker and the rest shrink to dots.
+    /// Positions a marker for each location. If there are too many to label, some shrink to dots.
+    /// Full markers go to the top-ranked locations with a replica or fault, and to those with
+    /// enough room, up to a limit.
     fn markers(&self, frame: Rect) -> Vec<Marker<'_>> {
         let points = match self.projection(frame.width()) {
             Some(projection) => {

@@ -81,8 +81,8 @@ fn bar_cell(cell: &TableCell) -> BarCell {
     }
 }
 
-/// Appends any mark other than a pass to `text` in words, because the PNG font lacks the verdict
-/// symbols.
+/// Appends the verdict to `text` unless it's a plain pass. Uses words because the PNG font lacks
+/// the verdict symbols.
 fn with_verdict(text: &str, mark: Option<VerdictMark>) -> String {
     match mark {
         None | Some(VerdictMark::Pass) => with_nbsp(text),

@@ -63,8 +63,8 @@ impl<'a> ChartData<'a> {
         self.run.candidate(case).assessment.is_forbidden()
     }
 
-    /// Picks up to `count` evenly spaced cases from the table, including the best one. Skips
-    /// forbidden cases unless there are no others.
+    /// Picks up to `count` evenly spaced cases from the table, including the first chosen case.
+    /// Skips cases that exceed a system limit, unless every case does.
     pub(super) fn representative_cases(&self, count: usize) -> Vec<usize> {
         let mut cases = self.rows.clone();
         if !cases.iter().all(|&case| self.is_forbidden(case)) {
@@ -198,8 +198,8 @@ impl<'a> ChartData<'a> {
             }
     }
 
-    /// Builds a `case, namespace` label, omitting either part if there is only one. The label may
-    /// be empty.
+    /// Builds a `case, namespace` label. Omits the case if the run has only one, and likewise the
+    /// namespace, so the label may be empty.
     pub(super) fn name(&self, case: usize, namespace: &str) -> String {
         let case_name = (!self.run.is_single_case()).then(|| self.run.names.name(case));
         let namespace_name = (self.case(case).namespaces.len() > 1).then(|| escape(namespace));

@@ -60,7 +60,8 @@ pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
 }
 
 /// Ranks the metrics that distinguish `cases`: the objective, the most frequently failed
-/// thresholds, alerts, and then any other metric that varies.
+/// thresholds, metrics that reach their alert level, and then the rest. Skips metrics that neither
+/// vary nor fail.
 ///
 /// Falls back to the first metric with a value, since "no difference" is also a result.
 pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<&'s Series<'s>> {

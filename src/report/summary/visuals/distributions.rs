@@ -111,8 +111,8 @@ fn survival_curve(propagation: &[CurvePoint]) -> Vec<SeriesPoint> {
 
 /// Plots latency by quantile. Returns `None` if no request succeeded.
 ///
-/// A lone namespace gets one line per operation kind. Otherwise, each case or namespace gets one
-/// line for its reads, or for its writes if nothing is read.
+/// A run with one case and one namespace gets one line per operation kind. Otherwise, each plotted
+/// case or namespace gets one line for its reads, or for its writes if nothing is read.
 pub(super) fn latency(data: &ChartData) -> Option<Chart> {
     let mut overlays = select_overlays(data, MetricKey::READ_P50);
     let mut title = "Read latency distribution";
@@ -148,8 +148,8 @@ pub(super) fn latency(data: &ChartData) -> Option<Chart> {
     })
 }
 
-/// Selects the curves to plot: one per namespace for a single case, or else the worst namespace in
-/// each of a few cases. Skips namespaces with no value for `metric`.
+/// Selects up to `MAX_SERIES` curves to plot: one per namespace in a single-case run, or else each
+/// case's worst namespace. Skips namespaces with no value for `metric`.
 fn select_overlays<'a>(data: &ChartData<'a>, metric: MetricKey) -> Vec<Overlay<'a>> {
     let mut overlays = Vec::new();
     for case in data.representative_cases(MAX_SERIES) {

@@ -94,14 +94,15 @@ struct Exposure<'a> {
 
 /// A metric's degradation at one location during a fault.
 struct Degradation {
-    /// The increase, as a fraction of requests or of the latency during the fault.
+    /// The increase over the baseline. For a rate, this is the plain difference. For latency, it's
+    /// relative to the latency during the fault.
     amount: f64,
     /// Whether the increase stands out from noise.
     is_significant: bool,
 }
 
-/// Builds impact tables for up to `MAX_FAULTS` fixed-time faults, highest error rate first. Each
-/// `any_of` location counts as a separate fault.
+/// Builds impact tables for up to `MAX_FAULTS` faults, highest error rate first. Each `any_of`
+/// location counts as a separate fault.
 pub(super) fn impacts(data: &ChartData) -> Vec<Impact> {
     let mut faults: IndexMap<(String, String), Vec<Exposure>> = IndexMap::new();
     for candidate in data.representative_cases(MAX_FACETS) {

@@ -18,8 +18,8 @@ use crate::summary::matrix::MetricMatrix;
 use crate::text::format::capitalized;
 use crate::text::names::city;
 
-/// Two values count as different only if their confidence intervals are more than this factor
-/// apart. The margin absorbs noise in maxima, which have no interval.
+/// The factor by which two confidence intervals must be separated to count as a change. The margin
+/// absorbs noise in maxima, which have no interval.
 const MIN_CHANGE_FACTOR: f64 = 1.05;
 
 const FIXED_TILES: [MetricKey; 10] = [
@@ -48,7 +48,8 @@ impl Visuals {
 
             let (data, matrix) = (ChartData::new(run), MetricMatrix::fixed(run, &metrics));
             visuals.tiles = matrix_tiles(&data, &matrix);
-            // Don't name the worst phase, because the "was" value may come from another one.
+            // Omit the worst incident phase from each label, because the tile also shows the
+            // previous run's value, which may come from a different phase.
             for (tile, series) in visuals.tiles.iter_mut().zip(&matrix.series) {
                 tile.label = data.title(&series.cells[0].selector);
             }

@@ -25,8 +25,8 @@ pub(super) const NAME: &str = "map";
 /// which has room for individual nodes.
 const REGION_KM: f64 = 200.0;
 
-/// The number of nearest neighbors to link each replica to. Leaderless replicas form a full mesh,
-/// but drawing every link would obscure the map.
+/// The number of nearest neighbors to link each replica to in a mesh. Leaderless replicas form a
+/// full mesh, but drawing every link would obscure the map.
 const MAX_PEERS: usize = 4;
 
 /// Accumulates map markers and links from one or more cases.
@@ -79,9 +79,9 @@ pub(super) fn with_results(data: &ChartData) -> Chart {
     map.into_chart(sentences.join(" "))
 }
 
-/// Picks the metric to show at each location. Prefers a per-location threshold or objective, or an
-/// error rate with an alert. Falls back to p99 latency, reads first, since read latency depends
-/// most on geography.
+/// Picks the metric to show at each location. Prefers a non-default per-location metric, such as a
+/// threshold or objective, or an error rate that reaches its alert level. Falls back to p99
+/// latency, reads first, since read latency depends most on geography.
 fn mapped_metric(data: &ChartData, case: usize) -> Option<MetricSelector> {
     let notable_series = data.matrix.series.iter().filter(|series| {
         let is_by_location =
@@ -302,7 +302,7 @@ impl MapBuilder {
         let placement = &namespace.placement;
 
         for client_group in declared_clients(case).filter(|group| group.namespace == index) {
-            // Writes bypass caches, so only groups that read get them.
+            // Writes bypass caches, so draw caches only for client groups that read.
             let has_reads = client_group
                 .streams
                 .iter()
@@ -320,7 +320,8 @@ impl MapBuilder {
                     sender = cache;
                 }
 
-                // Requests are spread across all nodes at the nearest replica location.
+                // Link to every non-arbiter node at the nearest replica location, since requests
+                // are spread across nodes.
                 let replicas = placement.nearest[sender.0].iter().copied();
                 let stores = replicas.filter(|&replica| !namespace.policy.is_arbiter(replica));
                 let location = stores

@@ -60,7 +60,7 @@ pub struct Visuals {
     pub(crate) impacts: Vec<Impact>,
     pub(crate) tiles: Vec<Tile>,
     pub(crate) request_paths: Vec<RequestPath>,
-    /// The main metrics per location. Only set for single-case runs.
+    /// The main metrics per location. Set only for single-case runs.
     pub(crate) by_location: Option<SummaryTable>,
 }
 

@@ -38,7 +38,7 @@ const LOAD_METRICS: [MetricPair; 3] = [
     (MetricKey::READ_P99, TimelineMetric::ReadLatencyP99),
 ];
 
-/// Builds up to two timelines: errors and stale reads if any occur, and load if it varies. Load
+/// Builds up to two timelines: one for errors and stale reads, if any occur, and one for load. Load
 /// comes first for peaks, cold starts, and capacity plans.
 pub(super) fn charts(data: &ChartData) -> Vec<Chart> {
     let is_plan = is_capacity_plan(data);

@@ -18,8 +18,8 @@ pub(super) const NAME: &str = "trade-off";
 /// With only two cases, the summary table is easier to read than a plot.
 const MIN_CASES: usize = 3;
 
-/// Fallback axis metrics, in order of preference. Read p50 precedes p99 because p99 measures miss
-/// latency, which makes every cache look slow.
+/// Fallback axis metrics, in order of preference. Read p50 precedes p99 because p99 usually
+/// reflects cache misses, which makes every cache look slow.
 const FALLBACK_METRICS: [MetricKey; 5] = [
     MetricKey::STALE_RATE,
     MetricKey::READ_P50,

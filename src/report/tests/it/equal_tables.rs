@@ -8,7 +8,7 @@ use edgelag_test_support::generator::{
 };
 use edgelag_test_support::repository::has_extension;
 
-/// Runs the scenario and returns every CSV file except `faults.csv`.
+/// Runs the scenario and returns every CSV table except `faults.csv`.
 fn tables(sample: &GeneratedScenario) -> Vec<(String, Vec<u8>)> {
     let trials = sample.run(1);
     let results = ExperimentResults::new(&trials);

@@ -76,8 +76,8 @@ fn keys_contend_for_shared_servers() {
     );
 }
 
-/// At this rate, some operations from one client group start in the same nanosecond. Both
-/// executions must break the tie the same way: writes before reads.
+/// At 400,000 ops/s, some operations from one client group start in the same nanosecond. Both
+/// execution modes must break the tie the same way: writes before reads.
 #[test]
 #[ignore = "slow"]
 fn executions_agree_on_simultaneous_operations() {

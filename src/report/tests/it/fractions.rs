@@ -80,9 +80,9 @@ fn fractions_and_intervals_stay_in_range() {
     assert!(fractions > 10_000, "{fractions}");
 }
 
-/// Regression test for fractions above 100%. One bug reported 413% of increments kept when writes
-/// reached only one of two replicas. Another counted lost updates that had committed during
-/// warm-up.
+/// Regression test for fractions above 100%. One bug reported that 413% of increments were
+/// preserved when writes reached only one of two replicas. Another counted lost updates that had
+/// committed during warm-up.
 #[test]
 fn fractions_stay_in_range_in_regression_scenarios() {
     let uncommitted = r#"
@@ -154,8 +154,8 @@ fn fractions_stay_in_range_in_regression_scenarios() {
 }
 
 /// The summary's error rates must match the history. In the first set of scenarios, a read fails
-/// only if its replica takes over 100 ms to catch up to its token. The second set covers faults,
-/// timeouts, and quotas.
+/// only if the replica takes over 100 ms to catch up to the session token. The second set covers
+/// faults, timeouts, and quotas.
 #[test]
 #[ignore = "slow"]
 fn every_operation_succeeds_or_fails() {

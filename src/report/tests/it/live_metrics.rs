@@ -65,7 +65,7 @@ fn estimates_are_updated_after_each_trial() {
 }
 
 /// Confidence intervals appear once two trials have finished. The test is single-threaded because
-/// their formatting depends on which trials finish first.
+/// interval formatting depends on which trials finish first.
 #[test]
 fn live_table_shows_intervals_within_line_limit() {
     let scenario = lab::load(SMALL);

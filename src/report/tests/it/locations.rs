@@ -108,8 +108,8 @@ fn assert_distributions_add_up(
     comparisons
 }
 
-/// Covers stale reads by cause and staleness, reads and probes by age, read and latency timelines,
-/// write propagation, and operation counts.
+/// Per-location rows must sum to the overall rows for stale read causes, staleness distributions,
+/// read and probe freshness, write propagation, timelines, and operation counts.
 #[test]
 #[ignore = "slow"]
 fn locations_sum_to_total() {

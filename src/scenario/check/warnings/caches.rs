@@ -199,8 +199,8 @@ struct UncacheableKey {
     response: &'static str,
 }
 
-/// Returns the most popular key with an uncacheable response, or `None` if the tier can cache every
-/// response.
+/// Estimates which key with an uncacheable response is the most popular. Returns `None` if the tier
+/// can cache every response.
 fn hottest_uncacheable_key(rules: &TierSpec, namespace: &Namespace) -> Option<UncacheableKey> {
     // The version numbers are arbitrary. Cacheability depends only on whether the version is a
     // tombstone.
@@ -233,8 +233,8 @@ fn can_share_fetch(rules: &TierSpec, version: Version) -> bool {
 /// Warns when a scenario changes the edge TTL but leaves a longer upper-tier TTL in place. The
 /// edges just refetch stale values from the upper tier, so the change has little effect.
 ///
-/// The change may be between cases or relative to a preset.
-/// `changes_only_edge(case_index, namespace_name)` detects the latter.
+/// The edge TTL may vary between cases or override a preset. To detect an override, this function
+/// calls `changes_only_edge(case_index, namespace_name)`.
 pub(crate) fn limiting_upper_ttls(
     cases: &[Case],
     changes_only_edge: impl Fn(usize, &str) -> bool,

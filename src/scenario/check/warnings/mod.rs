@@ -17,8 +17,8 @@ use crate::text::{Document, Notice, quoted};
 pub enum WarningMode {
     /// Emit all warnings, since the scenario won't be run.
     Check,
-    /// Omit overload, limit violations, and impossible thresholds, since the run itself reports
-    /// them.
+    /// Omit overloads, system limit violations, and thresholds that no case can evaluate, since the
+    /// run itself reports them.
     Run,
 }
 

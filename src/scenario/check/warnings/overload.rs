@@ -10,7 +10,7 @@ use edgelag_plan::offered_load::{FULL_LOAD, OfferedLoad, estimate_loads};
 
 use super::{Warning, key_in};
 
-/// Warns about servers and links whose offered load reaches their capacity at any point in a trial.
+/// Warns about servers and links whose highest estimated load reaches their capacity.
 pub(crate) fn overloads(case: &Case) -> Vec<Warning> {
     if case.limited_stations().next().is_none() && case.bandwidths.is_empty() {
         return Vec::new();
@@ -126,7 +126,7 @@ fn server_warning(
     ))
 }
 
-/// Warns if a slowdown fault pushes a station into overload.
+/// Warns if a slowdown fault overloads the server pool `station`.
 fn slow_server_warning(
     case: &Case,
     station: StationIx,

@@ -18,8 +18,9 @@ pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns if caches refresh in lockstep and a threshold or the objective depends on the resulting
-/// staleness. Sampling loses this effect because each window starts with desynchronized caches.
+/// Warns if a fault or cold start may make caches refresh in lockstep, and a threshold or the
+/// objective depends on the resulting staleness. Sampling loses this effect because each sampled
+/// time window starts with desynchronized caches.
 fn lockstep_refresh_warning(case: &Case, index: NamespaceIx) -> Option<Warning> {
     let namespace = &case.namespaces[index];
     if !namespace.has_caches() || !targets_typical_staleness(case) {

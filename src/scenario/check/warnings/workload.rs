@@ -54,8 +54,9 @@ fn hot_writes_warning(case: &Case, clients: &ClientGroup) -> Option<Warning> {
     })
 }
 
-/// Returns the key distribution that this group's writes implicitly share with reads, or `None` if
-/// `write_keys` is set explicitly or no reads use that distribution.
+/// Returns the key distribution that this group's writes implicitly share with reads. Returns
+/// `None` if the group sets `write_keys` or `at_home`, replays a trace, or shares its distribution
+/// with no reads.
 fn shared_popularity<'c>(case: &'c Case, clients: &'c ClientGroup) -> Option<&'c Popularity> {
     match (&clients.read_keys, &clients.write_keys) {
         (None, None) if clients.trace.is_none() => {
@@ -108,8 +109,8 @@ pub(crate) fn partial_day_cost_warnings(case: &Case) -> Vec<Warning> {
     warnings
 }
 
-/// Warns if a peak starts during warm-up, and about closed-loop and trace clients, which peaks
-/// don't affect.
+/// Warns about a peak that starts during warm-up. Also warns that peaks don't affect closed-loop or
+/// trace clients.
 pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
     let Some(first) = case.peaks.first() else {
         return Vec::new();

@@ -37,7 +37,7 @@ pub(super) struct CaseBudget {
 }
 
 /// Expands a combinations table into location lists, each starting with the `plus` locations. The
-/// order of `from` determines both the list order and the order within each list.
+/// lists, and the chosen locations within each list, follow the order of `from`.
 pub(super) fn expand_combinations(
     node: &Node,
     budget: CaseBudget,

@@ -335,7 +335,8 @@ impl NumberRange {
             .find(|numbers| self.is_strictly_monotonic(numbers))
     }
 
-    /// Generates the values, rounding all but the endpoints to `digits` significant digits.
+    /// Generates the values, rounding all but the endpoints to `digits` significant digits. Integer
+    /// ranges also round to whole numbers, and linear integer ranges ignore `digits`.
     fn rounded_numbers(&self, digits: usize) -> Vec<f64> {
         let intervals = self.steps - 1;
 

@@ -244,8 +244,8 @@ fn resolve_time_filter(
     }
 }
 
-/// Builds a "the scenario has no `kind` ..." error that suggests the closest candidate, or lists
-/// the candidates if none is close.
+/// Builds the error for a label value that isn't among `candidates`. The help suggests the closest
+/// candidate, or lists the candidates if none is close.
 fn unknown_name_error(label: &LabelMatcher, kind: &str, candidates: &[&str]) -> ThresholdError {
     let help = if let Some(similar) = nearest(&label.value, candidates) {
         format!("did you mean `{similar}`?")

@@ -1,8 +1,8 @@
 //! Parses a threshold's *subject*: the metric selector to the left of the operator.
 //!
-//! The syntax is `OPERATION.METRIC{LABELS}.STATISTIC`, as in `read.error_rate.timed_out`.
-//! Everything but the metric is optional. After an operation, the metric defaults to `latency`, so
-//! `read.p99` works.
+//! The syntax is `OPERATION.METRIC{LABELS}.STATISTIC`, as in `read.error_rate.timed_out`. The
+//! operation and labels are optional, and most metrics have a default statistic. After an
+//! operation, the metric defaults to `latency`, so `read.p99` works.
 
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{

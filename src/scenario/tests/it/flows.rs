@@ -174,8 +174,8 @@ fn warns_about_misspelled_key_name() {
     );
 }
 
-/// A flow that reads and writes the same key says nothing about read popularity, so it must not
-/// trigger the warning.
+/// The warning reports that writes mostly hit the most-read keys. A flow that reads and writes the
+/// same key overlaps by design, so it must not trigger the warning.
 #[test]
 fn hot_write_warning_appears_once_and_only_if_actionable() {
     let skewed = UNCACHED_SITE.replace(
@@ -212,7 +212,8 @@ fn flow_burst_is_one_incident() {
 }
 
 /// Flows start before time zero, so a step delayed by half the trial still runs at the full 5/s
-/// instead of averaging 2.5/s. The standard error is √600 / 120 = 0.2.
+/// instead of averaging 2.5/s. With 600 expected reads in 120 s, the standard error is √600 / 120 =
+/// 0.2/s.
 #[test]
 fn flows_are_in_steady_state_at_time_zero() {
     // `reads` counts only the first namespace, so the delayed step has to read `pages`.
@@ -224,8 +225,8 @@ fn flows_are_in_steady_state_at_time_zero() {
     assert!((rate - 5.0).abs() < 0.8, "{rate}");
 }
 
-/// The expected lead time is either the step's delay or the TTL plus 1 s for lag. Network latency
-/// adds less than a second, which the test rounds off.
+/// A flow's namespaces start before time zero by either the step's delay or the TTL plus 1 s for
+/// lag. Network latency adds less than a second, so the test rounds down.
 #[test]
 fn only_flow_namespaces_share_start_time() {
     let text = formatdoc! {"

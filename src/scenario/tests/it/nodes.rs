@@ -92,8 +92,8 @@ fn clients_share_zone_with_first_node() {
     }
 }
 
-/// Write latency is the client's round trip to the leader plus the leader's round trip to the
-/// third-nearest of the five members.
+/// Write latency is the client's round trip to the leader plus the leader's round trip to its
+/// second-nearest follower, which completes the 3-of-5 majority.
 #[test]
 fn commit_crosses_locations_only_with_minority_leader() {
     let led_by = |leader: &str| format!("consensus.leader = '{leader}'");

@@ -69,7 +69,7 @@ fn every_preset_runs() {
 }
 
 /// Overriding the lag with a different distribution type discards the preset's distribution, which
-/// tops out at 6 ms. A write should reach the last replica 1 s after commit, plus under 200 ms of
+/// stays under 6 ms. A write should reach the last replica 1 s after commit, plus under 200 ms of
 /// network delay.
 #[test]
 fn override_replaces_preset_distribution() {
@@ -84,7 +84,7 @@ fn override_replaces_preset_distribution() {
     assert!((1.0..1.2).contains(&staleness), "{staleness} s");
 }
 
-/// Maps each system in the published-configurations table to the presets that model it.
+/// Maps each real-world system to the presets that model it.
 const SYSTEMS: &[(&str, &[&str])] = &[
     ("Workers KV 2025", &["workers-kv"]),
     ("Workers KV Instant", &["workers-kv-instant"]),
@@ -150,8 +150,9 @@ fn every_system_has_preset() {
     );
 }
 
-/// Checks the p99 time until the last location serves a write. Each limit is in seconds and comes
-/// from a TTL measured from the origin, a sync interval, or a published bound.
+/// Checks the p99 time until a write is visible at every location. Each limit is in seconds and
+/// comes from a sync interval, a published bound, or a TTL that starts when the value leaves the
+/// origin server.
 #[test]
 #[ignore = "slow"]
 fn writes_are_visible_everywhere_within_published_limits() {

@@ -267,8 +267,8 @@ fn region_notes_are_deduplicated() {
     );
 }
 
-/// `IAD` and `aws:us-east-1` are the same location, but each system uses only one of the names. A
-/// fault triggers a warning unless it lists both.
+/// `IAD` and `aws:us-east-1` are the same location, but each of these two systems uses a different
+/// name for it. A fault there triggers a warning unless it lists both names.
 #[test]
 fn warns_when_fault_omits_region_alias() {
     for (at, expected) in [("'IAD'", 1), ("['IAD', 'aws:us-east-1']", 0)] {

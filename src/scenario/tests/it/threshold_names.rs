@@ -125,7 +125,7 @@ fn name_selects_operations_and_statistic() {
 }
 
 /// A threshold on updates must count only updates. Otherwise, the many successful writes would mask
-/// their failures.
+/// the failed updates.
 #[test]
 fn update_threshold_excludes_other_writes() {
     let mixed = EXACT.replace("write = 0.1", "write = 0.09, update = 0.01");

@@ -1,5 +1,5 @@
-//! A toy schema that exercises everything the deserializer supports: structs, maps, lists, unit and
-//! data-carrying enum variants, spanned values, and custom validation.
+//! A toy schema that exercises the deserializer with structs, maps, lists, unit and data-carrying
+//! enum variants, spanned values, and custom validation.
 
 use std::collections::BTreeMap;
 

@@ -43,7 +43,7 @@ pub(super) struct Simulation<'s> {
     in_progress: Vec<Batch>,
     /// Pending clock advances, sorted by target time.
     advances: Vec<Advance>,
-    /// Puts that are still waiting for a version.
+    /// Values from puts that the simulator hasn't yet assigned a version.
     pending_values: Vec<PendingValue>,
     /// Record indices of each key's recent puts and deletes, newest first.
     recent_writes: BTreeMap<(NamespaceIx, KeyId), VecDeque<usize>>,

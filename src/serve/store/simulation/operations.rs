@@ -15,8 +15,8 @@ use crate::store::error::StoreError;
 use crate::store::log::{Freshness, LogEntry};
 use crate::store::values::{Content, KeyName};
 
-/// Number of recent writes per key that a get is compared against. Anything older was overwritten
-/// long ago.
+/// Number of recent writes to keep per key for finding its newest committed version. Older writes
+/// are assumed to be overwritten.
 const MAX_RECENT_WRITES: usize = 1_000;
 
 /// An operation that has passed admission control.

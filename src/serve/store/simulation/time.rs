@@ -11,9 +11,9 @@ use crate::clock::ClockMode;
 use crate::store::client::{ClockState, Reply};
 use crate::store::error::StoreError;
 
-/// Maximum wall-clock time the simulation may lag a running clock while no operation is in flight.
+/// Maximum wall-clock time the session thread sleeps before catching up with a running clock.
 const MAX_IDLE: StdDuration = StdDuration::from_millis(100);
-/// How far each step runs past the next event.
+/// How much simulated time each `catch_up` step runs past the next event.
 const STEP: Duration = Duration::from_millis(10);
 /// Maximum number of steps to run before handling the next request.
 const STEPS_BETWEEN_REQUESTS: u32 = 100;

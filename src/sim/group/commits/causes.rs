@@ -74,8 +74,8 @@ impl ReplicaGroup<'_> {
         match self.commits.lost_writes.loss_after(key, before_missed) {
             Some(LossCause::Promotion) => Cause::Promotion,
             Some(LossCause::Disk | LossCause::Wipe) => Cause::LostWrite,
-            // A historical read waits out any lag beyond the staleness it requested, so the replica
-            // isn't to blame.
+            // A historical read waits for the replica to catch up to its snapshot time, so the
+            // cause is the snapshot's age rather than replication lag.
             None if self.spec.policy.coupling() == Some(Coupling::Past) => Cause::PastRead,
             None => Cause::ReplicaBehind,
         }

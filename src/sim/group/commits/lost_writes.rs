@@ -24,9 +24,9 @@ use crate::trial::{OpScope, Trial};
 #[derive(Debug, Default)]
 pub(crate) struct LostWrites {
     by_key: FxHashMap<KeyId, BTreeMap<u32, LostVersion>>,
-    /// Versions that the ledger considers discarded but replicas keep, because the superseding
-    /// write was lost or belongs to another term. Maps the key and version number to the commit
-    /// time, if the commit was measured.
+    /// Versions that the ledger considers discarded due to clock skew, but that replicas keep
+    /// because the superseding write was lost or belongs to another term. Maps the key and version
+    /// number to the commit time, if the commit was measured.
     kept: BTreeMap<(KeyId, u32), Option<Time>>,
     /// Whether the lost-write count depends on versions that the ledger may have freed.
     pub(crate) needs_freed: bool,
@@ -175,8 +175,8 @@ impl ReplicaGroup<'_> {
         });
     }
 
-    /// Resets a replica to the trial's initial data and takes it down until it has rebuilt.
-    /// Versions with no other copy are lost.
+    /// Resets a replica to its initial contents and takes it down until it has rebuilt. Versions
+    /// that survive on no other replica and in no voter's log are lost.
     pub(crate) fn lose_disk(&mut self, context: &mut Context, replica: ReplicaIx) {
         if !self.spec.has_faults {
             return;
@@ -223,7 +223,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// Returns whether every committed write is guaranteed to survive in some voter's log. That
-    /// holds as long as fewer voters than a write quorum have lost their disks.
+    /// requires a policy with elections, and fewer lost voter disks than the write quorum size.
     fn committed_log_survives(&self) -> bool {
         let Some(rules) = self.spec.policy.election() else {
             return false;
@@ -238,6 +238,8 @@ impl ReplicaGroup<'_> {
     }
 
     /// Marks a new write as lost right away if its coordinator still follows a deposed primary.
+    /// Unless clocks are modeled, this skips a write whose version the current leader has already
+    /// reached.
     #[inline]
     pub(crate) fn lose_if_deposed(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if let Some(old) = self.terms.old_at(coordinator)
@@ -327,8 +329,8 @@ impl ReplicaGroup<'_> {
             }
         });
 
-        // Stop the clock when traffic ends. After the last sampled window, no write could have
-        // repaired the key.
+        // Measure staleness only until traffic ends, since no write can repair the key after the
+        // last sampling window.
         let end = trial.traffic_until(trial.case.duration);
         for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_all(key);

@@ -58,7 +58,7 @@ impl RetentionRules {
         let case = trial.case;
 
         // Flow requirements look up when a version was replaced, and trace rows can set arbitrary
-        // TTLs.
+        // TTLs, so either one may need any old version.
         let mut steps = case.flows.iter().flat_map(|flow| &flow.steps);
         let needs_full_history =
             steps.any(|step| step.requirement.is_some()) || case.trace_clients().next().is_some();

@@ -61,7 +61,7 @@ impl ReadWorker<'_> {
     }
 
     /// Serves leading reads from one cache entry, stopping at `holds_until`, the next event, or a
-    /// read on a different route. Returns the number served.
+    /// read with a different cache or arrival stream. Returns the number served.
     fn serve_hits(
         &mut self,
         route: ReadRoute,
@@ -101,8 +101,8 @@ impl ReadWorker<'_> {
     }
 
     /// Tries to serve a cache miss inline from the replicas. Returns false if the fetch would
-    /// overlap the `next` read or a pending event, the key is tracked, or the cache has an upstream
-    /// tier.
+    /// overlap the `next` read or a pending event, write visibility is being tracked for the key,
+    /// or the cache has an upstream tier.
     fn try_serve_miss(
         &mut self,
         route: ReadRoute,

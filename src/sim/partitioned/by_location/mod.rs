@@ -1,8 +1,9 @@
-//! Partitions a trial by location when its reads and writes are decoupled.
+//! Partitions a trial by location when its writes can all be simulated before its reads.
 //!
 //! The write pass simulates all writes and logs their effects. The read pass then runs each
-//! location group against that log for the full trial duration. Groups are independent, and one
-//! group's working set fits in the CPU cache.
+//! location group (locations connected by shared caches) against that log for the full trial
+//! duration. Groups are independent, and one group's working set is more likely to fit in the CPU
+//! cache.
 
 mod by_key;
 mod drawn_reads;
@@ -81,7 +82,7 @@ pub(crate) fn run(
 /// The effects recorded by the write pass, for the read pass to replay.
 struct TrialLog {
     namespaces: Vec<NamespaceLog>,
-    /// Probed and tracked writes.
+    /// The writes that are probed or tracked to measure when they become visible.
     observed_writes: ObservedWrites,
 }
 

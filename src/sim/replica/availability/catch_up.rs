@@ -77,8 +77,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Returns `true` if `replica` serves catch-up requests, either as the leader or under a
-    /// leaderless policy.
+    /// Returns `true` if `replica` serves catch-up requests. Only a leader does, unless the policy
+    /// is leaderless.
     fn is_source(&self, replica: ReplicaIx) -> bool {
         self.leader_for_replica(replica)
             .is_none_or(|leader| leader == replica)
@@ -113,8 +113,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Sends a catch-up request from `replica` to its source. Does nothing if no source is
-    /// reachable.
+    /// Sends a catch-up request from `replica` to its source. Does nothing if `replica` is down, is
+    /// its own source, or can't reach a source.
     fn request_missed(
         &mut self,
         context: &mut Context,

@@ -15,7 +15,7 @@ use crate::trace::{ReplicaChange, StepKind};
 
 impl ReplicaHandler<'_, '_> {
     /// Completes an election once a majority has voted or the promotion timeout has expired. Starts
-    /// over if the candidate can no longer lead.
+    /// over if there is no winner.
     pub(super) fn complete_election(&mut self, candidate: ReplicaIx, election: u16) {
         if !self.group.membership.leadership.is_in_progress(election) {
             return;
@@ -158,8 +158,8 @@ impl ReplicaGroup<'_> {
         status.is_up() && status.cut_off_since().is_none() && !self.lacks_majority(context, replica)
     }
 
-    /// Returns `true` if `replica` can't reach a voting majority. Policies without voting always
-    /// get `false`.
+    /// Returns `true` if the policy elects leaders by vote and `replica` can't reach a majority of
+    /// voters.
     fn lacks_majority(&self, context: &Context, replica: ReplicaIx) -> bool {
         match self.spec.policy.election() {
             Some(rules) if !rules.is_promotion() => {

@@ -1,8 +1,9 @@
-//! Returns leadership to the preferred location after a failover.
+//! Returns leadership to the preferred location (the initial leader's) after a failover.
 //!
 //! Unlike an election, the handoff is graceful, as with Raft's leadership transfer (Ongaro's
-//! dissertation, section 3.10). The leader stops taking requests, finishes those in flight, and
-//! only then steps down, so clients see a pause of about one round trip and no errors.
+//! dissertation, section 3.10). The leader stops taking requests, drains those in flight for up to
+//! one election timeout, and then steps down. Clients normally see a pause of about one round trip
+//! and no errors.
 
 use edgelag_base::{Duration, ReplicaIx};
 
@@ -76,7 +77,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Returns an up-to-date replica in the preferred location, if a leader elsewhere can reach it.
+    /// Returns a caught-up, electable replica in the preferred location that can reach the leader.
+    /// Returns `None` if the leader is already in that location or can no longer lead.
     fn preferred_successor(&self, context: &Context) -> Option<ReplicaIx> {
         let electable = self.spec.policy.election()?.electable;
         let preferred = self

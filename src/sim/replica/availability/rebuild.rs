@@ -40,8 +40,9 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Returns the rebuild time: one round trip to the nearest reachable peer with intact data, or
-    /// zero if no copy survives. Returns `None` if `replica` must wait for a source.
+    /// Returns the rebuild time: one round trip to the nearest reachable peer with intact data.
+    /// Without such a peer, returns zero if no copy survives or traffic has ended, and `None` if
+    /// `replica` must wait for a source.
     fn rebuild_duration(&self, context: &Context, replica: ReplicaIx) -> Option<Duration> {
         let location = self.placement.at[replica];
         let mut has_surviving_copy = false;

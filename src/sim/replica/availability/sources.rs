@@ -82,9 +82,9 @@ impl ReplicaGroup<'_> {
 
     /// Returns the writes that `leader` must apply before it takes over.
     ///
-    /// A promoted backup inherits only from reachable replicas. An elected leader also has every
-    /// committed write in its log (leader completeness). Log contents aren't simulated, so we
-    /// approximate them with the writes that any replica has applied.
+    /// The leader inherits from reachable replicas. If the election rules can't lose writes, it
+    /// also has every committed write in its log (leader completeness). Log contents aren't
+    /// simulated, so we approximate them with the writes that any replica has received.
     pub(super) fn inherit(&mut self, context: &Context, leader: ReplicaIx) -> Vec<MissedWrite> {
         let sources = self.reachable_replicas(context, leader);
         let mut inherited = self.missing_from(leader, &sources);

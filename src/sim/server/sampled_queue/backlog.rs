@@ -14,8 +14,8 @@ const SUSPECT_QUANTA: f64 = 10.0;
 /// The backlog depth, in quanta, above which an overload is likely.
 const CONVINCING_QUANTA: f64 = 30.0;
 
-/// The minimum overload depth under steady load. A real backlog keeps growing in that case, so
-/// detection can afford to wait.
+/// The minimum backlog depth, in quanta, that counts as an overload under steady load. A real
+/// backlog keeps growing in that case, so detection can afford to wait.
 const STEADY_QUANTA: f64 = 50.0;
 
 /// The minimum queue capacity, in quanta, that the fluid model can resolve.
@@ -112,8 +112,8 @@ impl Backlog {
         (self.seconds < self.limit).then_some(self.seconds)
     }
 
-    /// Returns the utilization at which to run the shadow queue. It exceeds 1 only during an
-    /// overload of a queue that is too short for the fluid model.
+    /// Returns the utilization at which to run the shadow queue. The result exceeds 1 only if the
+    /// queue is overloaded and its capacity is too small for the fluid model.
     pub(super) fn shadow_utilization(&self) -> f64 {
         let ceiling = if self.is_real && self.is_too_short() {
             f64::INFINITY

@@ -10,8 +10,8 @@ use std::ops::AddAssign;
 /// The number of requests between change-point tests.
 const BUCKET_REQUESTS: u64 = 16;
 
-/// The number of buckets to keep at each size. Older buckets merge pairwise, forming an exponential
-/// histogram.
+/// The number of buckets left at a given size after the two oldest merge. The merges form an
+/// exponential histogram.
 const BUCKETS_PER_SIZE: usize = 4;
 
 /// The z-score above which a change is significant. False positives occur about once in millions of
@@ -90,7 +90,8 @@ pub(super) struct LoadEstimator {
 }
 
 impl LoadEstimator {
-    /// Records a request that arrives `exposure` after the previous one.
+    /// Records a request. `exposure` is the time since the previous one in seconds, scaled by the
+    /// traffic multiplier.
     pub(super) fn record(&mut self, exposure: f64, work: f64) {
         let request = Totals {
             requests: u64::from(work > 0.0),

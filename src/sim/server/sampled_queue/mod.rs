@@ -45,7 +45,7 @@ pub(super) struct SampledQueue<'a> {
     mix: ServiceMix<'a>,
     slowdowns: Slowdowns,
     /// The largest burst, in requests, that a replication log or purge can enqueue ahead of an
-    /// arrival. Zero in optimistic trials.
+    /// arrival. Zero in optimistic trials, on links, and if the burst is too large to model.
     max_burst: f64,
     /// The catch-up write in service, if any.
     pub(super) background: Option<Service<'a>>,
@@ -62,8 +62,8 @@ pub(super) struct SampledQueue<'a> {
 struct MachineGroup {
     machines: Range<u32>,
     backlog: Backlog,
-    /// One queue per machine, up to the number that the step budget can run at full speed. Never
-    /// empty.
+    /// One queue per machine at most. Machines share queues if the step budget can't keep that many
+    /// in sync with simulated time, or above `MAX_SHADOWS`. Never empty.
     shadows: Vec<ShadowQueue>,
 }
 
@@ -175,8 +175,8 @@ impl<'a> SampledQueue<'a> {
         service: Service,
         weight_key: SampleWeightKey,
     ) -> Duration {
-        /// A floor that keeps a request started during an overload from running long after the
-        /// overload ends.
+        /// A floor on spare capacity. Without it, a request that starts during an overload would
+        /// run long after the overload ends.
         const MIN_SPARE_CAPACITY: f64 = 0.02;
 
         let MachineGroup {
@@ -312,7 +312,8 @@ impl<'a> SampledQueue<'a> {
 }
 
 impl MachineGroup {
-    /// Groups the machines by load. With hot keys, the groups have 1, 1, 2, 4, … machines.
+    /// Groups the machines by load. `Balance::Ranked` yields groups of 1, 1, 2, 4, … machines, and
+    /// any other balance yields a single group.
     fn partition(trial: &Trial, size: QueueSize) -> Vec<MachineGroup> {
         const MAX_SHADOWS: u32 = 64;
 

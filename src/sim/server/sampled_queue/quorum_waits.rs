@@ -3,7 +3,7 @@
 //! Replicas that serve the same requests are busy at the same time, so independent queues would
 //! overstate the benefit of taking the fastest of three responses. The true correlation lies
 //! between two extremes: optimistic trials use independent waits, and pessimistic trials use
-//! identical ones.
+//! identical waits at similarly loaded replicas.
 
 use rustc_hash::FxHashMap;
 
@@ -18,7 +18,7 @@ const MAX_AGE: Duration = Duration::from_millis(500);
 /// Two replicas share a wait only if their utilizations differ by at most this much.
 const UTILIZATION_TOLERANCE: f64 = 0.03;
 
-/// The most recent shadow queue wait per key.
+/// A recent shadow queue wait per key, for other replicas to reuse.
 #[derive(Default)]
 pub(in crate::server) struct QuorumWaits(FxHashMap<(NamespaceIx, KeyId), RandomWait>);
 

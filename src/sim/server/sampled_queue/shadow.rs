@@ -17,7 +17,7 @@ use edgelag_base::{Duration, Rng, Time};
 pub(super) const STEPS_PER_VISIT: f64 = 12.0;
 
 /// A utilization change larger than this grants extra steps, so that the queue can reach its new
-/// steady state.
+/// steady state. Above a utilization of 1, the threshold is relative.
 const SETTLING_THRESHOLD: f64 = 0.05;
 const SETTLING_STEPS_PER_SLOT: f64 = 20.0;
 const MAX_STEP_BUDGET: f64 = 100_000.0;

@@ -47,9 +47,9 @@ fn stream_at<'c>(case: &'c Case, name: &str) -> &'c TrafficStream {
         .expect("clients are there")
 }
 
-/// Each hour of local solar time should match the sinusoid's average over that hour. A night level
-/// of 0.2 gives an amplitude of 2/3, and the cosine integrates to 12/π · (sin(π(h+1−20)/12) −
-/// sin(π(h−20)/12)) from hour h to h + 1.
+/// The arrival rate in each hour of local solar time should match the sinusoid's average over that
+/// hour. A night level of 0.2 gives an amplitude of 2/3, and the cosine integrates to 12/π ·
+/// (sin(π(h+1−20)/12) − sin(π(h−20)/12)) from hour h to h + 1.
 #[test]
 fn daily_traffic_follows_local_solar_time() {
     let scenario = load(&three_cities(

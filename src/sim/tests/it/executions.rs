@@ -126,7 +126,8 @@ fn instant_read_precedes_write_in_next_row() {
     }
 }
 
-/// See "Threads" in `docs/src/model/execution.md` for the expected group counts.
+/// Keys are split across threads only if they share no state. See "Threads" in
+/// `docs/src/model/execution.md`.
 #[test]
 fn only_independent_keys_are_partitioned() {
     let groups = |quorum: &str, extra: &str| {
@@ -254,8 +255,8 @@ fn executions_agree_on_retry_order() {
     assert_executions_agree(&load(text).cases[0]);
 }
 
-/// The simulator processes a location group key by key if it has few reads, and chronologically
-/// otherwise. That choice must not affect the results.
+/// Partitioned execution simulates a location group's reads key by key if the group has few reads,
+/// and chronologically otherwise. That choice must not affect the results.
 #[test]
 #[ignore = "slow"]
 fn key_order_matches_time_order() {

@@ -61,8 +61,9 @@ fn old_commits_are_freed() {
     }
 }
 
-/// Failover loses the latest writes, and others fail, leaving 2,500 fewer commits. The fault also
-/// extends retention by 5 s, so up to 16,000 commits remain.
+/// Failover loses the latest writes, and other writes fail during the partition, leaving 2,500
+/// fewer commits than the usual 150,000. The fault also extends retention by 5 s, so up to 16,000
+/// commits remain.
 #[test]
 #[ignore = "slow"]
 fn old_commits_are_freed_after_fault() {
@@ -103,8 +104,8 @@ fn assert_gc_preserves_results(scenarios: &Scenarios, cases: usize, min_per_path
     let mut safe_trials = 0;
     let mut premature_trials = 0;
     scenarios.check(cases, |sample| {
-        // Skip sub-microsecond cases. Some resend hints every few nanoseconds until a multi-second
-        // timeout.
+        // Skip cases shorter than a microsecond, where hinted handoff can retry every few
+        // nanoseconds until a multi-second timeout.
         let case = sample.case();
         if case.duration.as_nanos() < 1_000 {
             return;

@@ -109,8 +109,9 @@ fn versions_behind(records: &[Record]) -> Vec<u32> {
     missed
 }
 
-/// Hinted handoff times out after 1 s and then retries every 4 s. Replica `b` recovers at 17.5 s,
-/// so the write at 10 s misses it at 15 s and lands at 19 s. The write at 13 s lands at 18 s.
+/// Hinted handoff first resends a write after 1 s and then retries every 4 s. Replica `b` recovers
+/// at 17.5 s, so the hint for the write at 10 s fails at 15 s and arrives at 19 s. The hint for the
+/// write at 13 s arrives at 18 s.
 #[test]
 fn hint_is_delivered_on_first_retry_after_recovery() {
     let hints = indoc! {"
@@ -464,8 +465,8 @@ fn backoff_grows_as_configured() {
 }
 
 /// The retry budget is a token bucket that holds 10 retries, starts full, and gains 0.5 per
-/// operation. The first rejected write drains it, and the next 20 writes earn 10 more. The 40 reads
-/// then hit the cap, leaving only 10 for the final write.
+/// operation. The first rejected write drains it, and the next 20 writes earn and spend 10 more.
+/// The 40 reads would earn 20, but the cap leaves only 10 for the final write.
 #[test]
 fn retry_budget_is_capped_at_ten() {
     let text = throttled_scenario("0.0002/s", "retries = 100, backoff = '0s', budget = 0.5");

@@ -1,5 +1,6 @@
-//! Isolated writes are sampled directly from the delay distributions and the policy. These tests
-//! check that, for every policy, this shortcut matches a full simulation of widely spaced writes.
+//! With `isolated_writes`, the simulator samples each write's time to visibility directly from the
+//! delay distributions and the policy. These tests check that shortcut against closed forms and a
+//! full simulation of widely spaced writes.
 
 use std::sync::Mutex;
 
@@ -75,7 +76,7 @@ fn sample_count(result: &CaseResult) -> u64 {
         .sum()
 }
 
-/// Tracked writes from the full simulation serve as the reference.
+/// The reference values come from tracking when each write becomes visible in a full simulation.
 #[test]
 #[ignore = "slow"]
 fn isolated_writes_match_tracked_writes() {

@@ -30,8 +30,8 @@ fn merge_scenarios() -> Scenarios {
         .without("namespace.kv.replication.quorum.writes_to")
 }
 
-/// With R + W > N, every committed write appears in at least one of the R responses. The merged
-/// result therefore can't miss a committed write or anything the session has already seen.
+/// With R + W > N, every committed write appears in at least one of the R responses, so the merged
+/// result can't miss it.
 #[test]
 #[ignore = "slow"]
 fn merging_strict_quorum_is_never_stale() {
@@ -49,8 +49,9 @@ fn merging_strict_quorum_is_never_stale() {
             let (kept, total) = counters.updates_kept.as_fraction();
             assert_eq!(kept, total);
 
-            // Session guarantees follow: completed writes are committed, and so are read results
-            // unless the read was ahead of the commit.
+            // Read-your-writes (index 0) holds because a completed write is committed. Monotonic
+            // reads holds only if the earlier read returned no uncommitted write, so it isn't
+            // checked.
             let sessions = counters.all.sessions.reads;
             assert_eq!(sessions.violated[0], 0);
             checked += sessions.checked[0];

@@ -3,9 +3,9 @@
 //! sections 3.1 and 5.3 to 5.6.
 //!
 //! The expected values come from an independent Monte Carlo run of the paper's model with more
-//! trials, and match the published values within the paper's sampling error. YMMR only matches with
-//! a shape of 3.5 rather than the 3.35 in Table 3 (see the scenario file). All times are in
-//! milliseconds.
+//! trials, and match the published values within the paper's sampling error. The YMMR (Yammer)
+//! results match only if the write delay has a Pareto shape of 3.5 rather than the 3.35 in Table 3
+//! (see the scenario file). All times are in milliseconds.
 
 use std::collections::BTreeMap;
 
@@ -213,9 +213,9 @@ fn assert_metric(label: &str, result: &CaseResult, metric: &str, expected: f64) 
     }
 }
 
-/// Asserts that a percentile is within four standard errors of `expected`, plus 1% for sampling
-/// noise in the reference, capped at 3%. If the tail has too few samples for a confidence interval,
-/// only the cap applies.
+/// Asserts that a percentile is close to `expected`. The tolerance is four standard errors plus 1%
+/// for sampling noise in the reference, but at most 3% in total. If the tail has too few samples
+/// for a confidence interval, the tolerance is 3%.
 fn assert_percentile_near(label: &str, actual: IntervalEstimate, expected: f64) {
     let error = actual
         .interval

@@ -44,7 +44,7 @@ pub struct PlayArgs {
     /// server
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub(crate) engine: Option<PathBuf>,
-    /// Answer one request of the server, from standard input
+    /// Handle one server request from standard input
     #[arg(long, hide = true)]
     pub(crate) answer: bool,
 }

@@ -7,8 +7,9 @@ use flate2::Compression;
 use flate2::bufread::ZlibEncoder;
 use maud::{Markup, PreEscaped, html};
 
-/// The zlib compression level (0 to 9). Level 9 is five times slower and only 2% smaller. The zlib
-/// format, which browsers call `deflate`, contains no timestamp.
+/// The zlib compression level (0 to 9). Level 9 is five times slower, and its output is only 2%
+/// smaller. The zlib format, which browsers call `deflate`, has no timestamp, so the page is
+/// reproducible.
 const COMPRESSION_LEVEL: Compression = Compression::new(5);
 
 /// Renders an element from which the page's JavaScript can recover `bytes` exactly.

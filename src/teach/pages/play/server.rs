@@ -120,8 +120,8 @@ async fn accept_loop(listener: TcpListener, state: Arc<ServerState>) {
             Ok((stream, _)) => {
                 tokio::spawn(serve_connection(stream, Arc::clone(&state)));
             }
-            // The process ran out of file descriptors or the client disconnected. Back off and
-            // retry.
+            // Typically, the process ran out of file descriptors or the client disconnected. Back
+            // off and retry.
             Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
         }
     }

@@ -133,7 +133,7 @@ impl Design {
         })
     }
 
-    /// Sets a field from user input. Empty input restores the default.
+    /// Sets a field from user input. Empty input restores the default, if the field has one.
     pub(super) fn set_field(&mut self, field: Field, text: &str) {
         if !text.is_empty() || field.default_text().is_none() {
             self.values.insert(field, field.parse(text));
@@ -314,8 +314,8 @@ impl Policy {
 }
 
 impl Fault {
-    /// Lists the available faults: an outage for each replica, and a partition isolating each
-    /// continent.
+    /// Lists the available faults: an outage for each replica and, if the case's built-in locations
+    /// span several continents, a partition isolating each continent.
     pub(super) fn all(case: &Case) -> Vec<Fault> {
         let replicas = case.namespaces[0]
             .placement

@@ -33,9 +33,9 @@ const CITIES: [&str; 10] = [
     "SJC", "IAD", "GRU", "LHR", "FRA", "JNB", "BOM", "SIN", "NRT", "SYD",
 ];
 
-/// Trial cap for each candidate value in a search. Without it, candidates near the SLO limit
-/// exhaust their trial budget and the search takes minutes. The cap biases the result toward values
-/// that clearly pass.
+/// The fixed trial count for each candidate value in a search. With an adaptive count, candidates
+/// near the SLO limit exhaust their trial budget and the search takes minutes. The low count biases
+/// the result toward values that clearly pass.
 const SEARCH_TRIALS: u32 = 10;
 
 /// A request to change one control's value.
@@ -123,7 +123,8 @@ pub(super) fn apply_change(change: &Change) -> Result<ChangeResult, RequestError
     Ok(ChangeResult { text })
 }
 
-/// Searches for the longest TTL or the fewest machines, as `maximize` and `minimize` do.
+/// Searches for the longest TTL or the fewest machines that meet the SLO, using the `maximize` or
+/// `minimize` run option.
 ///
 /// # Errors
 /// Fails if the button doesn't exist, there's no SLO, or the run fails.

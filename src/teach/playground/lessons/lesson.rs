@@ -16,7 +16,7 @@ pub struct Lesson {
     /// The lesson's directory name, such as `05-what-a-ttl-costs`.
     #[serde(skip_deserializing)]
     pub name: &'static str,
-    /// The scenario TOML, stripped of comments that would spoil the result.
+    /// The scenario TOML without its header comment, which would spoil the result.
     #[serde(skip_deserializing)]
     pub scenario: &'static str,
     /// A one-line heading for lesson lists and slides.
@@ -54,8 +54,8 @@ pub struct Lesson {
     pub guarantee: String,
     /// Introduces the key shown on the map and relates the map's terms to the story.
     pub map_subject: Option<String>,
-    /// The map narration: three moments, each starting with a timestamp. If `None`, the lesson has
-    /// no map.
+    /// The map narration: three paragraphs, each starting with a timestamp. If `None`, the lesson
+    /// has no map.
     pub moments: Option<String>,
     /// Teacher notes, with background and discussion ideas.
     pub teacher: String,

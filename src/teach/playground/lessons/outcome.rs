@@ -144,7 +144,7 @@ fn lesson_status(check: &Check) -> Status {
 /// Runs the lesson's scenario with `KEY=VALUE` overrides.
 ///
 /// # Errors
-/// Fails if an override is invalid for the scenario.
+/// Fails if an override is invalid for the scenario or the simulation fails.
 fn run(lesson: &Lesson, settings: Vec<String>) -> Result<Results, edgelag_api::Error> {
     let mut options = Options::new().name(lesson.name);
     for setting in settings {

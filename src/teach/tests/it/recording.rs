@@ -1,4 +1,4 @@
-//! Checks single-key recordings against the trial's trace and read checks.
+//! Checks single-key recordings against hand calculations and the trial's trace and counters.
 
 use indoc::indoc;
 

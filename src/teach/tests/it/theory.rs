@@ -81,8 +81,8 @@ fn caches_with_zipf_keys() {
     assert_formula(&rows, "read origin_requests rate", 32.832_199_055_806_726);
 }
 
-/// The expected value was summed over a million keys in Python: Σ p · 200pT / (1 + 200pT), with p ∝
-/// k^(−0.99) and T = 10.
+/// The expected value was summed over a million keys in Python: Σ p · 200pT / (1 + 200pT), with TTL
+/// T = 10 s and popularity p ∝ k^(−0.99) at rank k.
 #[test]
 fn formulas_hold_for_many_keys() {
     let text = cache_scenario("ttl = '10s'")
@@ -128,8 +128,8 @@ fn bounded_caches_with_slow_fetches() {
     }
 }
 
-/// Expected values come from `closed_forms/purge.rs`, for nonexpiring entries with λ = 2, μ = 0.2,
-/// and a 1 s purge delay.
+/// Expected values come from `closed_forms/purge.rs`, for nonexpiring entries with read rate λ = 2,
+/// write rate μ = 0.2, and a 1 s purge delay.
 #[test]
 fn caches_with_purges() {
     for (loss, stale, hit_ratio) in [
@@ -139,19 +139,22 @@ fn caches_with_purges() {
         let purge = format!("purge = {{ delay.constant = '1s', lease = true, loss = '{loss}' }}");
         let text =
             cache_scenario(&format!("ttl = '10000000s', {purge}")).top_level("start = 'cold'");
-        // With an effectively infinite TTL, a cold cache takes time to reach steady state.
+        // With an effectively infinite TTL, a cold cache takes time to reach steady state, so no
+        // formula applies.
         let rows = theory(&text.readers("edge", "2/s").writers("origin", "0.2/s"));
         assert_eq!(rows, []);
 
         let text = cache_scenario(&format!("ttl = '100s', {purge}"));
         let rows = theory(&text.readers("edge", "2/s").writers("origin", "0.2/s"));
-        // An entry expires before it is purged with probability e^(−20), far below the tolerance.
+        // An entry expires before it is purged with probability at most e^(−18), far below the
+        // tolerance.
         assert_formula(&rows, "read stale_rate rate", stale);
         assert_formula(&rows, "read hit_ratio rate", hit_ratio);
     }
 }
 
-/// Uses read rate λ = 0.5 (including read-backs), TTL T = 60, and read-back delay d = 10.
+/// Users read their own writes back after d = 10 s. The total read rate is λ = 0.5/s, and the TTL
+/// is T = 60 s.
 #[test]
 fn read_your_writes_with_ttl_cache() {
     let steps = "steps = [{ write = 'store' }, { read = 'store', at = 'edge', after = '10s' }]";

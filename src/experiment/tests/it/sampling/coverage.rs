@@ -24,8 +24,8 @@ fn estimate_metrics(case: &Case) -> [IntervalEstimate; 3] {
     METRICS.map(|metric| metrics.get(metric).expect("it is measured").estimate)
 }
 
-/// Asserts that at least 92% of sampled runs cover each of `true_values`, given in [`METRICS`]
-/// order.
+/// Asserts that the confidence interval covers the true value in at least 92% of sampled runs, for
+/// each metric. `true_values` is in [`METRICS`] order.
 #[track_caller]
 fn assert_covered(text: &str, sample: u32, true_values: [f64; 3]) {
     let settings = ["trials=5".to_owned(), format!("sample={sample}")];
@@ -151,9 +151,10 @@ fn intervals_cover_unsampled_values() {
     assert_covered(text, 5_000, true_values.map(|estimate| estimate.value));
 }
 
-/// A quota of one write per second acts like a counter with dead time: a key with write rate m
-/// rejects a fraction m / (1 + m) of its writes. The hottest read keys are always sampled and see a
-/// few rejections. Most rejections hit the long tail, where the sample observes none.
+/// With a quota of one write per second, each accepted write blocks its key for 1 s (dead time), so
+/// a key with m writes/s rejects a fraction m / (1 + m) of them. The most-read keys are always
+/// sampled and see a few rejections. Most rejections hit the long tail, where the sample observes
+/// none.
 #[test]
 #[ignore = "slow: 125 trials"]
 fn rare_event_interval_accounts_for_unsampled_keys() {

@@ -36,9 +36,9 @@ fn exact_values_pass_or_fail() {
     );
 }
 
-/// One trial gives no confidence interval, apart from the upper bound on unobserved events. It can
-/// still exceed a maximum, and a threshold guaranteed by the configuration passes regardless of
-/// trial count.
+/// One trial gives no confidence interval, apart from the upper bound on unobserved events.
+/// However, a single observation can fail a `max` threshold, and a threshold guaranteed by the
+/// configuration passes regardless of trial count.
 #[test]
 fn one_trial_decides_only_by_bounds() {
     let text = EXACT.replace("trials = 3", "trials = 1");
@@ -132,8 +132,8 @@ fn infallible_operations_need_no_samples() {
 
 /// A 40 s trial completes 16,000 reads with no errors or stale values, but that proves little. The
 /// daily 10 s fault never fires. Counting the 5 s timeout, only two such faults fit in the trial,
-/// so the lower bound on availability is 0.05^(1/2) = 22%. No writes occur either, so no read could
-/// be stale.
+/// so it counts as two independent samples and the lower bound on availability is 0.05^(1/2) = 22%.
+/// No writes occur either, so no read could be stale.
 #[test]
 fn uneventful_trial_proves_neither_availability_nor_freshness() {
     let writers = indoc! {"
@@ -418,7 +418,8 @@ start = "30s"
 "#;
 
 /// Real systems lose writes when they fail over from a partitioned primary. Redis Sentinel lost 56%
-/// in Jepsen's test, and GitHub lost 43 s of writes in its October 2018 incident.
+/// of acknowledged writes in Jepsen's test, and a 43 s partition left writes unreplicated in
+/// GitHub's October 2018 incident.
 #[test]
 fn partitioned_primary_fails_lost_writes_threshold() {
     for (location, status) in [("IAD", Status::Fail), ("FRA", Status::Inconclusive)] {

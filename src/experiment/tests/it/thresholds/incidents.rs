@@ -46,8 +46,8 @@ fn failures_are_measured_during_fault() {
     assert_eq!(checks[4].status, Status::Pass);
 }
 
-/// The slow link causes no errors, so pooling both faults would dilute the error rate to 55/660 =
-/// 8%.
+/// The slow link causes no errors, so pooling both faults would dilute the error rate to 8% (55 s
+/// of errors in 660 s).
 #[test]
 #[ignore = "slow"]
 fn threshold_defaults_to_worst_fault() {
@@ -111,7 +111,7 @@ fn hit_ratio_is_checked_during_fault() {
     assert_between(&hits, 0.37, 0.49);
 }
 
-/// The one-minute outage fails every read but covers less than 1% of the run.
+/// The one-minute outage fails most reads while it lasts, but it covers less than 1% of the run.
 #[test]
 fn location_threshold_is_checked_during_fault() {
     let during_fault = check("error_rate{location=FRA} < 2%", OUTAGE);

@@ -135,8 +135,8 @@ fn untriggered_random_fault_is_inconclusive() {
 
 /// The clients' location is down for 30 s. At 95% confidence, 5 of 100 seeds may wrongly pass
 /// `longest_outage < 30s`, and three standard deviations raise the allowance to 11. The 70 s
-/// threshold must always pass, because gaps between requests can't hide more downtime than the
-/// fault's duration.
+/// threshold must always pass, because gaps between requests can hide at most another 30 s of
+/// downtime (the fault's duration).
 #[test]
 #[ignore = "slow"]
 fn sparse_traffic_does_not_understate_outage() {

@@ -126,9 +126,9 @@ fn explain_typical(text: &str, settings: &[&str]) -> ExplainedFlow {
     explanations.remove(0)
 }
 
-/// Visits start failing 10 s after the new assets commit and keep failing until the old page
-/// expires. The old page was cached before the new page committed, 5 s after the assets, so the
-/// window closes within 65 s plus network delay.
+/// Visits start failing 10 s after the new assets commit and keep failing until the cached page
+/// expires. The new page commits 5 s after the assets and the TTL is 60 s, so failures end within
+/// 65 s of the asset commit, plus network delay.
 #[test]
 fn stale_page_requires_deleted_assets() {
     let ExplainedFlow { flow, text, chart } = explain_typical(DEPLOYMENT, &[]);
@@ -311,7 +311,7 @@ impl Variant {
 }
 
 /// Returns scenarios that cover every failure cause, as well as multi-key steps, overlapping
-/// changes, and sessions.
+/// deployments, and sessions.
 fn variants() -> Vec<Variant> {
     let several_keys = vec![
         "client.visitors.steps.1.keys=2",
@@ -357,7 +357,8 @@ fn recorded_failures_match_counters() {
     }
 }
 
-/// Exactly one of the two steps sees the decisive write, unless changes overlap.
+/// Of the two conflicting steps, one must see the write that explains the failure and the other
+/// must miss it, unless deployments overlap.
 #[test]
 #[ignore = "slow"]
 fn decisive_write_separates_steps() {

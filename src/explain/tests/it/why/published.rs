@@ -6,7 +6,7 @@
 //! - The next fresh read.
 //!
 //! Cache entries, replica responses and acks, purges, and outages appear only in the trace. The
-//! handwritten `known` tests cover some of those.
+//! handwritten tests in the top-level `tests/it/why/known.rs` cover some of those.
 
 use std::fs;
 

@@ -5,8 +5,8 @@
 //!
 //! - Every line is parsed or reported as skipped.
 //! - Arrival rates stay within 20%, unless a new warning appears.
-//! - If the corruption is detectable, the same rule applies to per-operation rates and typical
-//!   latencies.
+//! - If the corrupted lines are visibly malformed, the 20% rule also applies to per-operation rates
+//!   and typical latencies.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -311,7 +311,7 @@ fn corruption_is_harmless_or_reported() {
 fn log_with_junk_lines_still_calibrates() {
     let mut files_with_rates = 0;
     for (name, text) in specimens() {
-        // Skip multiline JSON documents, since parsing them is all or nothing.
+        // Skip short files. Also skip single JSON documents, since parsing them is all or nothing.
         let is_document = serde_json::from_str::<serde_json::Value>(&text).is_ok();
         if is_document || text.lines().count() < 50 {
             continue;

@@ -150,8 +150,8 @@ fn percentile_table() -> String {
     table
 }
 
-/// Summary files produce percentile tables. If a file lacks a value, the fragment omits it and says
-/// so.
+/// Summary files hold statistics rather than raw samples. The fragment uses whichever statistics a
+/// file provides and notes what is missing.
 #[test]
 fn summaries_yield_available_statistics() {
     let mut fragments = Transcript::default();

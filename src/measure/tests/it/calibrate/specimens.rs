@@ -14,7 +14,7 @@ use edgelag_test_support::measurement_files::{lines, samples};
 /// The first timestamp, in seconds since the Unix epoch.
 const START: usize = 1_800_000_000;
 
-/// Returns a `(name, contents)` pair for every layout of every format.
+/// Returns a `(name, contents)` pair for each sample file. Every format has at least one.
 pub(super) fn specimens() -> Vec<(&'static str, String)> {
     let mut files = samples();
     files.extend([

@@ -195,8 +195,8 @@ fn merges_hosts_and_declares_unknown_locations() {
     );
 }
 
-/// Builds a 10,000-sample histogram with cumulative counts of 1,000 at `low` and `below_high` at
-/// `high`.
+/// Builds a 10,000-sample histogram. The bucket with bound `low` holds 1,000 samples, and
+/// `below_high` is the cumulative count up to the bound `high`.
 fn two_buckets(name: &str, low: &str, high: &str, below_high: &str) -> String {
     let low = format!(r#"{name}"le":"{low}""#);
     let high = format!(r#"{name}"le":"{high}""#);

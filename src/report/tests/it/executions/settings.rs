@@ -13,8 +13,8 @@ use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
 use super::run;
 
-/// Adds the settings that only refine other settings, with 50% probability. Returns `None` if
-/// nothing was added or the result is invalid.
+/// With 50% probability, adds `token.covers` and a per-replica lag if the scenario has their parent
+/// settings. Returns `None` if nothing was added or the result is invalid.
 fn with_refinements(sample: &GeneratedScenario) -> Option<GeneratedScenario> {
     let mut fields = Vec::new();
     if sample.has("namespace.kv.token") && !sample.has("namespace.kv.token.covers") {
@@ -96,8 +96,9 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Generate
     );
 }
 
-/// Runs the [`assert_agreement`] check with weighted sampling, which needs longer trials and more
-/// traffic. Hot reads depend on cache state, so they expose any divergence in it.
+/// Asserts that both executions agree under weighted sampling, which needs longer trials and more
+/// traffic. Hot-key reads are sampled based on cache state, so they expose any difference between
+/// the two executions' caches.
 fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
     let scenarios = Scenarios::read_heavy()
         // Sampling rarely pays off for short, low-traffic trials.

@@ -19,7 +19,7 @@ const MIXES: &[&str] = &[
 
 fn linearizable_policy(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
-        // With only one replica, every policy is linearizable.
+        // With only one replica, even weakly consistent policies are linearizable.
         return one_of([
             // `replay_lag` deliberately delays a replica's own writes, which causes stale reads.
             policy::multi_primary(context).without("replication.multi-primary.replay_lag"),
@@ -145,8 +145,8 @@ fn weak_policies_are_not_linearizable() {
     }
 }
 
-/// A replica or cache may serve a read that carries a token only once it has caught up with the
-/// user's earlier reads and writes.
+/// A replica or cache must catch up with a user's earlier reads and writes before serving a read
+/// that carries the user's session token.
 #[test]
 #[ignore = "slow"]
 fn tokens_guarantee_read_your_writes_and_monotonic_reads() {

@@ -47,7 +47,7 @@ impl Tables {
         Tables::with_changes(text, contents, |_, _| {})
     }
 
-    /// Returns tables whose curves cover all phases.
+    /// Returns tables whose curves cover the whole measurement period, including any incidents.
     pub(crate) fn for_whole_trials(text: &str) -> Tables {
         Tables::with_changes(text, "", |results, cases| {
             results.curves = cases.iter().flat_map(experiment::curves).collect();

@@ -1,5 +1,5 @@
-//! Tests the warnings for scenarios that would produce misleading results. Each warning is paired
-//! with a similar scenario that must not trigger it.
+//! Tests the warnings for scenarios that would produce misleading results. Each warning test also
+//! checks a similar scenario that must not trigger the warning.
 
 use snapbox::str;
 

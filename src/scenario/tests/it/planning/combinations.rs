@@ -21,7 +21,8 @@ fn replicas(case: &Case) -> String {
     names.join(" ")
 }
 
-/// The built-in locations include 20 AWS regions and four Japanese cities.
+/// The built-in locations include 20 AWS regions and four Japanese cities. Pinning Virginia leaves
+/// 19 regions to choose from, and four cities form six pairs.
 #[test]
 fn providers_and_territories_expand_to_locations() {
     let cases =
@@ -52,8 +53,8 @@ fn combinations_expand_in_list_order() {
         assert_eq!(actual, expected);
         assert_eq!(scenario.cases[1].label, "replicas=[SIN,GRU]");
 
-        // The merged TOML must round-trip, because it's reloaded from results directories and by
-        // `why`.
+        // The merged TOML must round-trip, because `why` and other readers of a results directory
+        // reload it.
         assert_eq!(load(&scenario.merged_toml).cases.len(), expected.len());
         let extracted = scenario.single_case(4);
         let case = extracted.load_with(&[], &|_| Err(String::new())).unwrap();

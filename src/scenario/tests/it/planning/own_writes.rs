@@ -89,8 +89,8 @@ fn unexercised_guarantee_has_no_row() {
     assert!(!metrics.iter().any(|name| name.ends_with("_violations")));
 }
 
-/// Returns whether `earlier` makes it possible for `later` to violate `guarantee`, per the table in
-/// the guide.
+/// Returns whether the operation `earlier` makes it possible for `later` to violate `guarantee`.
+/// See `docs/src/model/sessions.md` for the guarantees.
 fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
     let precedes = earlier.client == later.client
         && earlier.status() == OpStatus::Done

@@ -69,9 +69,9 @@ fn totals_and_arrivals_produce_identical_trials() {
     }
 }
 
-/// Overrides `keys` in `base`'s `client.users` table through each mechanism: `extends`, settings, a
-/// sweep, and variants. Returns each scenario's last case twice, once extracted with `single_case`
-/// and once as loaded.
+/// Applies the overrides in `keys` to the `client.users` table through each mechanism: `extends`,
+/// command-line settings, a sweep, and variants. Returns each scenario's last case twice, once
+/// extracted with `single_case` and once as loaded.
 fn cases_with_overrides(base: &str, keys: &[(&str, &str)]) -> Vec<Case> {
     let mut table = String::new();
     let mut paths = String::new();

@@ -37,8 +37,8 @@ fn cosmos_eventual_reads_can_be_stale_in_region() {
 }
 
 /// Microsoft's consistency level docs put median read latency at 4 ms or less. That's server-side
-/// time, so it must carry over to other clients. With 6,000 reads, the median has a standard error
-/// of 0.03 ms.
+/// time, so it must also apply to a custom workload. With 6,000 reads, the median has a standard
+/// error of 0.03 ms.
 #[test]
 fn cosmos_read_latency_applies_to_any_workload() {
     for level in ["eventual", "session", "strong"] {
@@ -71,13 +71,13 @@ fn spanner_witness_serves_no_reads() {
 }
 
 /// The leader is down for the entire 30 s measurement window, and writes fail until a new leader
-/// takes over. Each expected range comes from the system's timers, minus up to 1 s that a write can
-/// wait before timing out.
+/// takes over. Each expected range comes from the system's timers, minus up to 1 s because a write
+/// still succeeds if failover finishes within its timeout.
 #[test]
 #[ignore = "slow"]
 fn leader_failover_matches_published_timers() {
     let systems = [
-        // Every group has a leader once the 10 s leases expire.
+        // Every Paxos group has a leader once the 10 s leases expire.
         ("spanner", "gcp:us-east4", 4.0..10.0),
         // Failover takes six missed 500 ms heartbeats, plus up to another 3 s.
         ("yugabytedb-follower", "aws:us-east-2", 2.0..6.0),

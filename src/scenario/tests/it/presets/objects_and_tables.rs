@@ -37,8 +37,8 @@ fn durable_object_availability(object_count: u32) -> f64 {
 }
 
 /// Per Cloudflare's limits page, one object handles about 1,000 requests/s, but a namespace can
-/// hold any number of objects. A single object therefore serves 25% of the 40,000 reads, with a
-/// standard deviation of 0.25 × 0.5%.
+/// hold any number of objects. At 4,000 reads/s, a single object therefore serves 25% of the reads.
+/// Over 40,000 reads, that fraction has a relative standard error of 0.5%.
 #[test]
 fn durable_object_throughput_limit_is_per_object() {
     let availability = durable_object_availability(1);
@@ -115,8 +115,8 @@ fn cassandra_uses_default_timeouts_and_retries() {
     }
 }
 
-/// A system's timeouts apply unless the workload file overrides them. They don't carry over when
-/// the workload switches to another system.
+/// A system's timeouts apply unless the workload file overrides them. Switching to another system
+/// drops the first system's timeouts.
 #[test]
 fn timeouts_follow_selected_system() {
     let seconds = |count: u64| Some(Duration::from_secs(count));
@@ -165,7 +165,7 @@ fn missed_write_fraction(name: &str, delay: &str, extra_settings: &[&str]) -> f6
     result.missed_own_writes().value
 }
 
-/// The expected stale rates come from A. DeBrie's measurements of 5,000 reads each. The tolerance
+/// The expected stale rates come from A. DeBrie, who measured each over 5,000 reads. The tolerance
 /// is four standard errors of the simulated rate. We assume that each region of a global table
 /// behaves like a standalone table.
 #[test]

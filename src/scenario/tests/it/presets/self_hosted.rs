@@ -7,8 +7,8 @@ use edgelag_test_support::lab::{self, CaseResult};
 
 use super::{find, load, run_preset};
 
-/// Returns whether `check` reports an overload when `preset` receives `rate` reads per second at
-/// `location`.
+/// Returns whether the loader warns of an overload when `preset` receives `rate` reads per second
+/// at `location`.
 fn is_overloaded(preset: &str, location: &str, rate: u32) -> bool {
     let at = format!("client.users.at=['{location}']");
     let arrivals = format!("client.users.arrivals.poisson='{rate}/s'");
@@ -78,8 +78,10 @@ fn mean_failover_secs(preset: &str, leader: &str) -> f64 {
 /// CockroachDB picks a new leaseholder in 2.5 to 6.2 s. Patroni's 30 s lease was last renewed up to
 /// 10 s before the failure, and promotion adds a few seconds.
 ///
-/// The minimum of two uniform draws from T to 2T has density 1.41 / T at its median, so the median
-/// of 200 MongoDB failovers has a standard error of 0.21 s.
+/// An election starts when the first of two followers times out. With timeouts uniform from T to
+/// 2T, that time has density 1.41 / T at its median, so the median of 200 MongoDB failovers has a
+/// standard error of 0.21 s. This is only a rough guide to the noise, since the test checks the
+/// mean.
 #[test]
 #[ignore = "slow"]
 fn failover_times_match_published_values() {
@@ -117,10 +119,11 @@ fn run_mongodb_secondary(setting: &str) -> CaseResult {
     "})
 }
 
-/// A secondary receives a write 100 ms before it commits and learns of the commit 100 ms afterward.
-/// With one write per key per second, each window catches 1 − exp(−0.1) = 9.5% of reads. For
-/// comparison, MongoDB 8.3 returned no stale reads and 14% uncommitted reads with read concern
-/// "local", and 8.3 ± 0.8% stale reads with "majority".
+/// A secondary receives a write 100 ms before the commit and learns of the commit 100 ms after it.
+/// Read concern "local" returns uncommitted values in the first window, and "majority" returns
+/// stale values in the second. With one write per key per second, each window catches 1 − exp(−0.1)
+/// = 9.5% of reads. For comparison, MongoDB 8.3 returned no stale reads and 14% uncommitted reads
+/// with "local", and 8.3 ± 0.8% stale reads with "majority".
 ///
 /// With 28,800 reads and 9,600 writes, the standard error is 0.2 percentage points. The tolerance
 /// is four standard errors, plus 0.4 points for storage latency.

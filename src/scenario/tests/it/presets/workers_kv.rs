@@ -9,16 +9,16 @@ use edgelag_test_support::lab::{self, CaseResult};
 
 use super::run_preset;
 
-/// A write-only workload with 48,000 writes across all trials, spread over enough keys that almost
-/// none are rejected.
+/// A write-only workload with 48,000 writes across all trials, spread over enough keys that the
+/// per-key write quota rejects almost none.
 const WRITE_ONLY: [&str; 3] = [
     "namespace.kv.keys={ count = 100_000 }",
     "client.users.arrivals={ poisson = '2/s' }",
     "client.users.mix={ write = 1 }",
 ];
 
-/// Asserts that `seconds` is within 20% of the published time. The preset cards use the same
-/// tolerance.
+/// Asserts that `seconds` is within 20% of the published time. The preset accuracy reports in
+/// `tools/cards` use the same tolerance.
 #[track_caller]
 fn assert_near(label: &str, seconds: f64, published_ms: f64) {
     let deviation = seconds * 1e3 / published_ms - 1.0;
@@ -84,7 +84,7 @@ fn hit_latency_applies_to_custom_workload() {
     assert_near("p99", read_latency(&result, "p99"), 160.0);
 }
 
-/// Hit latency also applies to clients outside the preset's edge locations.
+/// Hit latency also applies to clients in a city that isn't listed in `locations.edges`.
 #[test]
 fn hit_latency_applies_in_any_city() {
     let result = run_preset("workers-kv", &["client.users.at=['CDG']"]);

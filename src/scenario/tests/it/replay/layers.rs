@@ -44,8 +44,8 @@ fn has_trace(case: &Case) -> bool {
     case.client_groups[0].trace.is_some()
 }
 
-/// `trace` overrides inherited `arrivals`, `mix`, and `day` settings, and `arrivals` overrides an
-/// inherited `trace`. Setting both in one file is an error.
+/// A trace overrides inherited `arrivals`, `mix`, and `day` settings, and `arrivals` overrides an
+/// inherited trace. Setting both `trace` and `arrivals` in the same table is an error.
 #[test]
 fn trace_overrides_inherited_arrivals() {
     let base = format!("{NAMESPACE}{ARRIVALS}");
@@ -84,8 +84,8 @@ error: `arrivals` and `trace` cannot be combined: a trace sets the times of oper
 }
 
 /// Sweep points share one parsed trace unless the swept setting changes which rows are replayed, as
-/// `duration` does. That sweep opens the file four times: cases with different timing are resolved
-/// twice so that they agree on default times.
+/// `duration` does. Sweeping two durations opens the file four times, because the loader resolves
+/// each case a second time to give all cases the same default times.
 #[test]
 fn sweep_reads_trace_once() {
     let text = trace_scenario();

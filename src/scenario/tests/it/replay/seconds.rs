@@ -4,7 +4,8 @@ use indoc::indoc;
 
 use edgelag_test_support::lab::load_with_file;
 
-/// No traffic precedes a trace, so the trace itself must be long enough to warm the caches.
+/// No traffic precedes a trace, so unless `start = 'cold'`, the trace itself must be long enough to
+/// warm the caches.
 #[test]
 fn trace_must_cover_cache_warmup() {
     let text = indoc! {r#"

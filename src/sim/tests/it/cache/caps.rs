@@ -47,8 +47,9 @@ fn max_stale_secs_with_editors(edge: &str, mix: &str) -> f64 {
     max_stale_secs(&run(&text.text()))
 }
 
-/// Two processes each cache their own writes, which mask the other's later writes until they
-/// expire. The next tier caps a cached value at its TTL and a cached delete at its negative TTL.
+/// Two processes each cache their own writes, so neither sees the other's later writes until the
+/// local entry expires. The edge tier's `ttl` caps a cached value's lifetime, and its
+/// `negative_ttl` caps a cached delete's.
 #[test]
 fn positive_and_negative_entries_have_separate_caps() {
     for (edge, mix) in [

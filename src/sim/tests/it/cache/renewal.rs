@@ -9,9 +9,9 @@ fn two_tiers(edge: &str, upper: &str) -> ScenarioText {
     twenty_keys(&caches, 1.0, 0.05, 200).visibility("delays = [], writes = 1")
 }
 
-/// Staleness is bounded by the edge's retention time plus the delay that the upper tier adds. That
-/// delay is zero with one edge cache. With n edge caches, it is one refresh interval or n sliding
-/// TTLs.
+/// Staleness is bounded by the edge's TTL or refresh interval plus the delay that the upper tier
+/// adds. In these cases, that delay is zero with one edge cache. With n > 1 edge caches, it is at
+/// most one refresh interval (under `refresh_with_edge`) or n times the upper tier's sliding TTL.
 #[test]
 #[ignore = "slow"]
 fn edge_tier_can_bound_staleness() {

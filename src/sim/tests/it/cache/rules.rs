@@ -249,9 +249,9 @@ fn run_node_and_resolver(ttl_capped: bool) -> CaseResult {
     run(&twenty_keys(&format!("{node}, {resolver}"), 5.0, 0.2, 120).text())
 }
 
-/// A node caches responses for 5 s, capped by what remains of its resolver's 30 s TTL. Each
-/// resolver cycle has 5 × 30 + 1 reads and six node misses, for a 96.0% hit ratio. The cap bounds
-/// staleness at 30 s rather than 35 s.
+/// As in DNS, a node (the edge tier) caches responses for 5 s, capped by what remains of the 30 s
+/// TTL at its resolver (the upper tier). Each resolver cycle has 5/s × 30 s + 1 reads and six node
+/// misses, for a 96.0% hit ratio. The cap bounds staleness at 30 s rather than 35 s.
 #[test]
 fn capped_entry_expires_with_upstream_entry() {
     let with_cap = run_node_and_resolver(true);
@@ -268,8 +268,8 @@ fn capped_entry_expires_with_upstream_entry() {
 }
 
 /// After a purge, the first tier refills from the second, which can serve the old value for up to
-/// 60 s. Once the second tier's entry expires, the first tier takes the blame. With a one-hour TTL,
-/// that covers about 95% of stale reads.
+/// 60 s. Once the second tier's entry expires, stale reads are attributed to the first tier. With a
+/// one-hour TTL, the first tier accounts for about 95% of stale reads.
 #[test]
 #[ignore = "slow"]
 fn cause_moves_downstream_after_upstream_expiry() {
@@ -337,7 +337,8 @@ fn run_tier_with_editors(tier: &str, rules: &str) -> CaseResult {
     run(&text)
 }
 
-/// Local and edge caches are equivalent as long as the scenario has no servers or faults.
+/// Without servers or faults, a local cache has the same hits, fetches, and stale rate as an edge
+/// cache with the same rules.
 #[test]
 fn lone_local_cache_matches_edge_cache() {
     for rules in [

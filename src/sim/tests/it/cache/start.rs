@@ -122,8 +122,8 @@ fn replica_lag_starts_in_steady_state() {
 }
 
 /// The steady-state formulas from `closed_forms` must already hold in the first 10 s, even for much
-/// longer TTLs. The hit ratio is λT/(1 + λT), and the stale rate is λ(T − (1 − exp(−μT))/μ)/(1 +
-/// λT).
+/// longer TTLs. With TTL T and per-key read and write rates λ and μ, the hit ratio is λT/(1 + λT),
+/// and the stale rate is λ(T − (1 − exp(−μT))/μ)/(1 + λT).
 #[test]
 #[ignore = "slow"]
 fn closed_forms_hold_from_start() {
@@ -226,9 +226,9 @@ fn settling_time(clients: &str, capacity: &str, extra: &str) -> f64 {
     Time::ZERO.since(starts_at).as_secs_f64()
 }
 
-/// A small cache can settle in less than one TTL, but its turnover time is estimated from mean
-/// sizes, nominal rates, and the namespace's key popularity. Workloads that break those assumptions
-/// must fall back to settling for a full TTL.
+/// A small cache can reach steady state in less than one TTL, but its turnover time is estimated
+/// from mean sizes, nominal rates, and the namespace's key popularity. Workloads that break those
+/// assumptions must start at least a full TTL before time zero.
 #[test]
 fn only_simple_lru_workloads_shorten_settling_time() {
     let poisson = "arrivals.poisson = '200/s'";

@@ -10,8 +10,8 @@ use edgelag_test_support::scenario_text::{ScenarioText, scenario};
 
 use super::blind_updates;
 
-/// The probability that an update conflicts with another: 1 − exp(−LD), for L = 2 updates/s and D =
-/// 0.3 s from read to commit.
+/// The probability that another update commits during the D = 0.3 s between an update's read and
+/// its commit: 1 − exp(−LD), for L = 2 updates/s.
 const CONFLICT_PROBABILITY: f64 = 0.451_188_363_905_973_6;
 
 /// Builds a scenario in which clients increment one counter by read-modify-write, taking 0.3 s from

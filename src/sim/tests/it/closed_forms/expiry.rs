@@ -71,9 +71,10 @@ fn write_once_scenario() -> Scenario {
 
 /// Caches know each value's expiry time, so only the write causes stale reads.
 ///
-/// When the write lands, the key is cached with probability λT/(1 + λT). The entry's remaining TTL
-/// is uniform on [0, T), so it serves λT/2 more hits on average. That gives λ²T²/(2(1 + λT)) stale
-/// reads per key, or a stale rate of T²λ/(2(1 + λT)H).
+/// With per-key read rate λ and TTL T, the key is cached with probability λT/(1 + λT) when the
+/// write lands. The entry's remaining TTL is uniform on [0, T), so it serves λT/2 more hits on
+/// average. That gives λ²T²/(2(1 + λT)) stale reads per key, or a stale rate of T²λ/(2(1 + λT)H)
+/// over a trial of duration H.
 #[test]
 fn caches_do_not_serve_expired_values() {
     let result = run_all(&write_once_scenario()).remove(0);

@@ -267,11 +267,11 @@ fn censored_recovery_fails_only_shorter_threshold() {
 }
 
 /// A client reads once per second through a cache with a 10 s TTL. The origin fails at 100 s, just
-/// before a refetch. Three fetches time out in a row, each blocking five reads for 5, 4, 3, 2, and
-/// 1 s before they fall back to the expired entry. The cache detects the fault at 115 s and stops
-/// blocking, so the 300 reads wait 45 s in total.
+/// before a refetch. Three fetches time out in a row. Each blocks five reads, which wait 5, 4, 3,
+/// 2, and 1 s before falling back to the expired entry. The cache detects the fault at 115 s and
+/// stops blocking, so the 300 reads wait 45 s in total.
 ///
-/// An empty upper cache propagates the failure immediately and adds no delay.
+/// A zero-TTL upper cache propagates the failure immediately and adds no delay.
 #[test]
 fn stale_if_error_skips_wait_after_outage_detection() {
     for fault in [

@@ -111,8 +111,8 @@ fn blind_puts_accumulate_siblings() {
 ///
 /// On the left, the set is nonempty if the last add arrived after the last clear, which has
 /// probability 1/2. On the right, add-wins semantics keep it nonempty unless a clear was issued at
-/// least δ after the last add and at least δ before the read. That gives 1 − exp(−2λδ) +
-/// exp(−2λδ)/2.
+/// least δ after the last add and at least δ before the read. A read there finds a nonempty set
+/// with probability 1 − exp(−2λδ)/2.
 #[test]
 #[ignore = "slow"]
 fn additions_win_over_concurrent_removals() {

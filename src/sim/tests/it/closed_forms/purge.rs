@@ -160,10 +160,12 @@ fn soft_purged_upper_cache_refills_edge_with_stale_value() {
 /// A write every 100 s purges the edge immediately and the upper cache δ = 0.7 s later. Reads
 /// arrive at 1/s.
 ///
-/// Stale reads require a populated upper cache at commit time. The upper cache is only refilled
-/// after its purge if no read fell in the previous δ window, which has probability q = exp(−δ).
-/// Reads in the current window are then blamed on the upper cache. Any such read also refills the
-/// edge, which takes the blame until the next write.
+/// If the upper cache holds the old value, reads between the two purges are stale and blamed on the
+/// upper cache. Any such read also refills the edge, which takes the blame until the next write.
+///
+/// An edge refilled between the purges stops fetching, which leaves the upper cache empty. The
+/// upper cache therefore holds a value at commit time only if no read fell between the previous
+/// write's purges, which has probability q = exp(−δ).
 #[test]
 #[ignore = "slow"]
 fn stale_read_is_attributed_to_tier_holding_old_value() {

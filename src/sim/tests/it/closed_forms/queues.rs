@@ -1,4 +1,4 @@
-//! Checks stations against textbook queueing theory.
+//! Checks stations (server pools with a request queue) against textbook queueing theory.
 //!
 //! Clients are colocated with a single replica, so latency is just queueing delay plus service
 //! time. Times are in milliseconds, and the mean service time is 1 ms unless a test overrides it.

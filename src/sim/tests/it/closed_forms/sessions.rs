@@ -9,9 +9,9 @@ use edgelag_test_support::scenario_text::scenario;
 
 use super::{edge_and_origin, random_quorums};
 
-/// A user writes at the origin and reads back d later through an edge cache with TTL T = 60 s and
-/// total read rate λ = 0.5. The read misses the write if a live entry is older than d. The
-/// probability is:
+/// A user writes at the origin and, after a delay d, reads the key back through an edge cache with
+/// TTL T = 60 s and total read rate λ = 0.5. The read misses the write if a live entry is older
+/// than d. The probability is:
 ///
 /// - λ(T − d)/(1 + λT) for a constant d = 10 s.
 /// - λ(T − (1 − e^(−θT))/θ)/(1 + λT) for an exponential d with rate θ = 0.1.
@@ -49,9 +49,10 @@ fn ttl_cache_violates_read_your_writes() {
     }
 }
 
-/// If g writes land between a user's write and read, the read misses all 1 + g with probability
-/// (C(N−W, R)/C(N, R))^(1+g). This is k-staleness for non-expanding quorums from the PBS paper,
-/// with k = 1 + g. The user writes every 4 s, and other clients write every second.
+/// If g writes land between a user's write and read, the read misses all 1 + g writes with
+/// probability (C(N−W, R)/C(N, R))^(1+g). This is k-staleness for non-expanding quorums from the
+/// Probabilistically Bounded Staleness (PBS) paper, with k = 1 + g. The user writes every 4 s, and
+/// other clients write every second.
 #[test]
 #[ignore = "slow"]
 fn random_quorums_violate_read_your_writes() {

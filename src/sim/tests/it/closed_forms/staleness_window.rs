@@ -136,8 +136,9 @@ fn percentiles_are_independent_of_trial_duration() {
     }
 }
 
-/// Many soft-purged keys are never read again in a four-minute trial. Their windows are
-/// right-censored, and are no evidence for the full 25 h that the cache could serve them.
+/// Many soft-purged keys are never read again in a four-minute trial. Their staleness windows are
+/// right-censored, and must not be reported as the full 25 h for which the cache could serve the
+/// entries.
 #[test]
 #[ignore = "slow"]
 fn unread_soft_purged_entries_yield_lower_bound() {
@@ -239,7 +240,8 @@ fn censored_windows_yield_lower_bounds() {
     assert!(last.estimate.value < 0.35, "{last:?}");
 }
 
-/// With no tracked writes, the maximum comes entirely from observed stale reads.
+/// With no writes sampled for visibility tracking, the maximum comes entirely from observed stale
+/// reads.
 #[test]
 fn stale_reads_alone_yield_max() {
     let run_untracked = |edge: &str| {
@@ -426,8 +428,8 @@ fn late_fault_yields_lower_bound() {
     assert_lower_bound_between(staleness.at(Some("FRA"), Stat::Max), 28.0, 34.0);
 }
 
-/// Both scenarios allow a window as long as the TTL, but fewer than one write in a million triggers
-/// it, so the trials never observe the true maximum.
+/// Both scenarios allow a staleness window as long as the TTL, but fewer than one write in a
+/// million leaves a stale entry behind, so the trials never observe the true maximum.
 #[test]
 fn unobserved_worst_case_yields_lower_bound() {
     let lossy = "ttl = '30s', purge = { lease = true, loss = 1e-7 }";
@@ -651,9 +653,9 @@ fn window_covers_reads_bypassing_upper_tier() {
     assert!((median - 5.001).abs() < 0.01, "{median}");
 }
 
-/// Only LHR lags, and FRA redirects a read there when it is missing a write the token requires. For
-/// FRA to have the tracked write but lack an earlier one, replication must be able to reorder
-/// writes.
+/// Only LHR lags. With `other-replica`, FRA redirects a read to LHR when FRA lacks a write that the
+/// session token requires. That extends a write's staleness window only if FRA can have the write
+/// while missing an earlier one. `per-key` replication allows such reordering, but `log` doesn't.
 #[test]
 fn window_covers_token_redirects() {
     for (fan_out, when_behind, expected) in [

@@ -87,10 +87,10 @@ fn edge_cutoff(read_at: u32) -> u32 {
     }
 }
 
-/// A read 9i + 3j + k seconds into a cycle is stale if any write has committed during the cycle.
-/// The first such write determines the cause: the upper cache for the first 9i seconds, the edge
-/// cache for the next 3j, and the local cache for the last k. That write falls between x and y with
-/// probability exp(−μx) − exp(−μy).
+/// A read 9i + 3j + k seconds into a cycle is stale if any write has committed earlier in the
+/// cycle. The first such write determines the cause: the upper cache for the first 9i seconds, the
+/// edge cache for the next 3j, and the local cache for the last k. At write rate μ, that write
+/// falls between seconds x and y with probability exp(−μx) − exp(−μy).
 ///
 /// Blame shifts to another tier once an entry expires, which happens at second 20 for the upper
 /// cache and 7 s after each fetch for the edge.

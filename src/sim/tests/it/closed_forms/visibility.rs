@@ -57,9 +57,9 @@ fn k_staleness_with_two_of_five_quorums() {
     }
 }
 
-/// Simulates the WARS model (write, ack, read, response) on three replicas. All four legs are
-/// exponential, with mean `mean_write_delay` for W and 1 ms for the rest. Writes are 1 s apart so
-/// they don't overlap.
+/// Simulates the WARS model (write, ack, read, response) on three replicas. All four delays are
+/// exponential, with mean `mean_write_delay` for the write request and 1 ms for the rest. Writes
+/// are 1 s apart so they don't overlap.
 fn run_wars(r: u32, w: u32, mean_write_delay: &str, writes: u32, visibility: &str) -> CaseResult {
     let legs = format!(
         "legs = {{ write_request.exponential.mean = '{mean_write_delay}', \
@@ -80,7 +80,7 @@ fn run_wars(r: u32, w: u32, mean_write_delay: &str, writes: u32, visibility: &st
 }
 
 /// Runs the WARS model twice, measuring visibility first on workload writes and then on isolated
-/// writes.
+/// writes, which are simulated with no other traffic.
 fn run_wars_tracked_and_isolated(r: u32, w: u32, mean_write_delay: &str) -> [CaseResult; 2] {
     let isolated = "delays = [], isolated_writes = 500_000";
     [
@@ -102,12 +102,12 @@ fn stale_after(millis: f64, probability: f64) -> StalePoint {
     }
 }
 
-/// Checks `result` against the closed form for WARS with exponential legs (Bailis et al., PVLDB
+/// Checks `result` against the closed form for WARS with exponential delays (Bailis et al., PVLDB
 /// 5(8), 2012, §5.1).
 ///
-/// A read at time t after the commit is stale with probability exp(−Rwt) · E exp(−Rwc) · E
-/// exp(−ws). Here w is the write leg's rate, c is the commit time, and s sums the read request
-/// delays to the R fastest responders.
+/// A read at time t after the commit is stale with probability
+/// `exp(−Rλt) · E[exp(−Rλc)] · E[exp(−λs)]`. Here 1/λ is the mean write request delay, c is the
+/// commit latency, and s sums the read request delays to the R fastest responders.
 ///
 /// `expected` must start with the points for 0 ms and 1 ms.
 fn assert_matches_wars(
@@ -225,8 +225,8 @@ fn probes_match_time_to_visibility() {
 }
 
 /// A cached read 10 s after a remote write finds an entry that predates the write with probability
-/// λ(T − 10)/(1 + λT), where λ = 0.5 and T = 60 s. The test uses probes for these reads because
-/// probes don't modify the cache.
+/// λ(T − 10)/(1 + λT), given a read rate of λ = 0.5/s and a TTL of T = 60 s. The test uses probes
+/// for these reads because probes don't modify the cache.
 #[test]
 fn remote_cache_hides_new_write() {
     let text = edge_and_origin("300000s", "ttl = '60s'")
@@ -295,8 +295,8 @@ fn broadcast_ends_at_slowest_backup() {
         .find(|point| point.at >= 0.01)
         .expect("some take longer");
 
-    // Each backup receives the write by time t with probability 1 − exp(−t / 20 ms). Curve points
-    // sit slightly off round values, where the histogram counts are exact.
+    // Each backup receives the write by time t with probability 1 − exp(−t / 20 ms). Histogram
+    // counts are exact only at bucket boundaries, so this curve point isn't at exactly 10 ms.
     assert!(near_10_ms.at < 0.0101, "{}", near_10_ms.at);
     agrees_within_resolution(
         "within 10 ms",

@@ -97,8 +97,8 @@ fn partial_quorum_without_repair_warns() {
     ));
 }
 
-/// Returns the start times, in milliseconds, of reads that miss every write from the follower's
-/// outage. Asserts that all other reads miss only in-flight writes.
+/// Returns the start times, in milliseconds, of reads that miss every write made during the
+/// follower's outage. Asserts that all other reads miss only in-flight writes.
 fn outdated_read_times(policy: &str, serves: bool) -> Vec<u64> {
     let text = scenario()
         .trials(1)

@@ -64,10 +64,10 @@ fn hints_stop_after_hint_window() {
     assert_eq!(versions_behind(""), [0, 0]);
 }
 
-/// The reader's replica is down from 1 s to 6 s. Reads fail, which doesn't count as stale, until
-/// the reader fails over to the primary at 1.5 s. After restarting, the replica needs five 40 ms
-/// round trips to catch up. If it serves reads in the meantime, the write disappears again until
-/// 6.2 s.
+/// The reader's replica is down from 1 s to 6 s. Reads fail until the reader fails over to the
+/// primary at 1.5 s, but failed reads don't count as stale. After restarting, the replica needs
+/// five 40 ms round trips to catch up. If it serves reads in the meantime, they are stale until 6.2
+/// s.
 #[test]
 fn staleness_tracks_serving_replica() {
     for (written, serves, seconds) in [
@@ -106,8 +106,8 @@ fn staleness_tracks_serving_replica() {
 }
 
 /// The write at 2 s reaches the reader's replica in 20 ms. That replica loses its disk at 5 s,
-/// while the write is still propagating to Tokyo. It serves no reads until it has resynced, so
-/// staleness stays at 20 ms.
+/// while the write is still propagating to Tokyo. The wiped replica serves no reads until it has
+/// resynced, so staleness stays at 20 ms.
 #[test]
 fn disk_loss_adds_no_staleness() {
     let text = indoc! {r#"

@@ -109,7 +109,8 @@ fn phase_metrics_show_burst_overload() {
             MetricKey::rate(Read, metric),
         )
     };
-    // The 100 reads still queued when the burst ends count toward it, since they started during it.
+    // Reads are attributed by start time, so the burst's throughput includes the 100 still queued
+    // when it ends.
     assert_near(during(MetricName::Throughput), 200.0 + 100.0 / 60.0, 0.2);
     assert_near(during(MetricName::OriginRequests), 400.0, 6.0);
     assert_near(
@@ -185,8 +186,8 @@ fn warns_about_overload_after_failover() {
 }
 
 /// Guards against selection bias. Under a steady load, the true peak equals the mean of 0.25, and
-/// the confidence interval must cover it. Simply taking the busiest time slice would report 0.25 +
-/// 2.3 × 0.012.
+/// the confidence interval must cover it in most runs. Simply taking the busiest time slice would
+/// overestimate the peak by about 2.3 standard deviations (0.012 each).
 #[test]
 #[ignore = "slow"]
 fn steady_load_has_no_spurious_peak() {
@@ -371,9 +372,9 @@ fn recovery_phase_shows_retry_storm() {
     );
 }
 
-/// Writes stall rather than fail during an election, which takes one to two election timeouts. Only
-/// the mean outage is sure to fall in that range, since the fastest elections stall writes for less
-/// than a second.
+/// Writes stall rather than fail during an election, which takes one to two election timeouts. The
+/// test checks only the mean outage against that range, since the fastest elections delay writes by
+/// less than the 1 s that counts as downtime.
 #[test]
 #[ignore = "slow"]
 fn election_counts_as_outage_without_errors() {
@@ -418,7 +419,7 @@ fn short_censored_outage_still_gives_lower_bound() {
     assert!(longest.is_lower_bound(), "{longest:?}");
 }
 
-/// Asserts that the segments partition the trial's measured requests and time. Returns how many
+/// Asserts that the counters for `grid`'s time segments sum to the trial's totals. Returns how many
 /// requests started during incidents.
 #[track_caller]
 fn assert_phases_add_up(trial: &TrialResult, grid: &TimeGrid) -> u64 {

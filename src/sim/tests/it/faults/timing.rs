@@ -27,9 +27,9 @@ fn incident_without_start_is_centered_in_measurement_window() {
     assert_eq!(case.peaks[0].from, second(125));
 }
 
-/// An untimed fault must behave like one that started 99 s before measurement, long enough for
-/// detection and failover to finish. That steady state applies from time zero, even without a
-/// warm-up.
+/// A fault with neither `start` nor `for` must behave like one that started 99 s before
+/// measurement, long enough for detection and failover to finish. That steady state applies from
+/// time zero, even without a warm-up.
 #[test]
 fn untimed_fault_is_steady_state() {
     for policy in [

@@ -57,7 +57,7 @@ fn scenario(warmup: u32, duration: u32, tables: &[String]) -> String {
         {tables}"}
 }
 
-/// Counts the changes deployed in a trial. The `deploy` flow must be the scenario's first.
+/// Returns how many times the `deploy` flow ran. That flow must be the scenario's first.
 fn change_count(trial: &TrialResult) -> u64 {
     trial.flows[0].outcomes().count()
 }
@@ -72,8 +72,8 @@ fn expected_stale_reads(rate: f64, ttl: f64, grace_period: f64) -> f64 {
     (rate * (ttl - grace_period)).powi(2) / (2.0 * (1.0 + rate * ttl))
 }
 
-/// Runs trials of 200 changes each. A change writes `first` and then `second`, and visitors read
-/// them in reverse order.
+/// Runs trials of 200 deploys each. A deploy writes two namespaces, configured by `first` and
+/// `second`, and visitors read them in reverse order.
 fn run_two_keys(first: &str, second: &str, rate: f64, read: &str) -> Vec<TrialResult> {
     let change = "{ write = 'first' }, { write = 'second' }";
     let visit = format!("{{ read = 'second' }}, {{ read = 'first', {read} }}");
@@ -157,8 +157,8 @@ fn readers_for(name: &str) -> String {
 /// A view mixes versions if the page changed between the two cache fills. With m changes per TTL
 /// and independent, uniform entry ages, the probability is 1 - 2 (m - 1 + e^-m) / m².
 ///
-/// At 21 reads per TTL, each key also misses with probability q = 1/22. A miss has age 0, so it
-/// disagrees with the other, cached key with probability 1 - (1 - e^-m) / m.
+/// At 21 reads per TTL, each key also misses with probability q = 1/22. If only one key misses, its
+/// entry has age 0, and the versions differ with probability 1 - (1 - e^-m) / m.
 #[test]
 #[ignore = "slow"]
 fn independently_cached_keys_mix_versions() {
@@ -202,7 +202,7 @@ fn keys_read_together_never_mix_versions() {
     assert_eq!(pooled_last_step(&trials).failed, [0; 4]);
 }
 
-/// A key count large enough that flows almost never collide.
+/// A key count large enough that two flows almost never pick the same key.
 const MANY_KEYS: u32 = 500_000;
 
 /// Returns the probability that a write still hasn't reached NRT after `millis`, given an
@@ -313,9 +313,9 @@ fn assert_too_old_per_change(trials: &[TrialResult], expected: f64) {
     });
 }
 
-/// Take two writes g apart, with independent exponential lags of mean L. The second is visible
-/// without the first for an expected (L/2) e^(-g/L). Multiplying by the visit rate gives the
-/// failures per change. Only a shared log prevents this reordering, and a log can't span
+/// Suppose two writes are g seconds apart, with independent exponential lags of mean L. On average,
+/// the second is visible without the first for (L/2) e^(-g/L) seconds. Multiplying by the visit
+/// rate gives the failures per deploy. A shared log prevents this reordering, but a log can't span
 /// namespaces.
 #[test]
 #[ignore = "slow"]
@@ -327,7 +327,8 @@ fn writes_reorder_without_shared_log() {
     let one_item = run_visits(lagging_store("db", 2, lag), archive, index, 0.0);
     assert_too_old_per_change(&one_item, 0.5);
 
-    // Six keys form three items, so only a third of the visitors read the item that changed.
+    // Six keys form three archive/index pairs, so only a third of the visitors read the pair that
+    // changed.
     let gap = 0.5;
     let three_items = run_visits(lagging_store("db", 6, lag), archive, index, gap);
     assert_too_old_per_change(&three_items, 0.5 * f64::exp(-gap) / 3.0);

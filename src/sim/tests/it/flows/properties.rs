@@ -21,7 +21,7 @@ fn with_flow(sample: &GeneratedScenario, steps: &str) -> GeneratedScenario {
     with_clients(sample, "visitors", &settings)
 }
 
-/// Generates scenarios with caches, faults, and impatient clients.
+/// Generates scenarios that may include caches, faults, client timeouts, hedging, and retries.
 fn faulty_scenarios() -> Scenarios {
     Scenarios::any_policy()
         .allow(&[
@@ -65,9 +65,9 @@ fn consensus_with_follower_reads(context: &Context) -> SettingsStrategy {
         .without("replication.consensus.arbiters")
 }
 
-/// Checks consistent prefix reads. A single writer makes changes serially and replicas apply the
-/// log in order, so a reader that sees a change's second write also sees its first. As a control,
-/// removing the log must cause violations.
+/// Checks consistent prefix reads. A single writer alternates between keys `a` and `b`, and
+/// replicas apply the log in order, so a reader that sees a write to `b` also sees the preceding
+/// write to `a`. As a control, removing the log must cause violations.
 #[test]
 #[ignore = "slow"]
 fn shared_log_gives_consistent_prefix() {

@@ -26,8 +26,8 @@ fn visitors(second: &str) -> String {
     client("visitors", "poisson = '10/s'", &steps)
 }
 
-/// Every change writes `b` before `a` and reads are always fresh, so `b` is never too old, even if
-/// changes finish out of order.
+/// Every deploy writes `b` before `a`, and reads are always fresh, so `b` is never too old, even if
+/// deploys finish out of order.
 #[test]
 fn reordered_changes_cause_no_too_old_failures() {
     let steps = "{ read = 'a' }, { write = 'b', after.exponential.mean = '5s' }, { write = 'a' }";
@@ -37,7 +37,8 @@ fn reordered_changes_cause_no_too_old_failures() {
 }
 
 /// `b` is absent for 45 s of every minute, so the failure rate is (45 − `keep`) / 60. The tolerance
-/// allows for the wait until the first change, which can take a minute of the 10-minute trial.
+/// allows for the wait until the first deploy, which can take up to a minute of the 10-minute
+/// trial.
 #[test]
 #[ignore = "slow"]
 fn deleted_key_fails_reads_after_keep_expires() {
@@ -60,8 +61,9 @@ fn expired_value_satisfies_at_least_but_not_same() {
     }
 }
 
-/// With no caching or network delay, readers always see matching versions of keys written by the
-/// same change.
+/// Each deploy writes one key in `a` and 20 in `b`. The 19 extra writes have no counterpart in `a`,
+/// so they must not count as version mismatches. With no caching or network delay, the remaining
+/// pair always matches.
 #[test]
 #[ignore = "slow"]
 fn change_links_only_items_written_by_both_steps() {

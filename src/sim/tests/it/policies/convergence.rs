@@ -6,8 +6,8 @@ use edgelag_test_support::generator::{Feature, Scenarios};
 
 use super::fault_scenarios;
 
-/// These policies send every write to every replica and redeliver after an outage, so all replicas
-/// must end the trial on the same version, with no newer one committed.
+/// Under these policies, every write eventually reaches every replica, even after an outage. All
+/// replicas must therefore end the trial on the same version, with no newer one committed.
 #[test]
 #[ignore = "slow"]
 fn replicas_converge_to_newest_version() {

@@ -1,7 +1,7 @@
 //! Checks the guarantees derived from a case's configuration against simulated trials.
 //!
-//! A threshold that limits a maximum or requires a zero passes on these guarantees alone, so an
-//! unsound guarantee means a false pass.
+//! A threshold such as "no stale reads" or a limit on maximum staleness can pass on these
+//! guarantees alone, so an unsound guarantee means a false pass.
 
 use edgelag_base::Duration;
 use edgelag_experiment::{self as experiment, CaseTrials, Scope, SummaryRow};

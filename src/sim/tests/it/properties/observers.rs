@@ -1,5 +1,5 @@
-//! Guards against the observer effect: clients must get identical results with all observers
-//! enabled and with none.
+//! Guards against the observer effect: clients must get identical results with and without
+//! observers (probes, write tracking, and tracing).
 
 use indoc::indoc;
 
@@ -11,7 +11,8 @@ use edgelag_sim::{Execution, run_trial};
 use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab::load;
 
-/// Generates scenarios that draw on every feature through which reads and writes can interact.
+/// Generates scenarios with features that make operations affect each other, such as caches,
+/// quotas, and queues.
 pub(super) fn coupled() -> Scenarios {
     Scenarios::any_policy()
         .sometimes(Feature::Caches, 70)
@@ -41,7 +42,8 @@ fn with_visibility(sample: &GeneratedScenario, visibility: &str) -> GeneratedSce
 }
 
 /// Formats `trial` for comparison with `baseline`, masking the observer counters by copying them
-/// from `baseline`. Segments are masked too, since they only break down the totals.
+/// from `baseline`. Per-segment counters are masked too, since they only break down the totals by
+/// time.
 fn format_masked(mut trial: TrialResult, baseline: &TrialResult) -> String {
     trial.events = baseline.events;
     for (target, source) in trial.namespaces.iter_mut().zip(&baseline.namespaces) {

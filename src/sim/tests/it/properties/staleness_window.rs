@@ -73,8 +73,9 @@ fn check_windows(sample: &GeneratedScenario) -> usize {
 
         for write in trial.namespaces[namespace].spread.by_propagation_time() {
             for read in &history.records {
-                // Windows are right-censored when the trial ends. After that, only a lost write can
-                // reopen one.
+                // Staleness windows are right-censored when the trial ends. A read still in flight
+                // at that point is checked only if it missed a lost write, since only data loss can
+                // still reopen a window.
                 let is_loss = read.cause().is_some_and(Cause::is_loss);
                 if read.started_at >= case.duration
                     || (read.ended_at() >= case.duration && !is_loss)

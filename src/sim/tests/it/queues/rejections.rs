@@ -26,8 +26,8 @@ backup = { at = "there", concurrency = 1, queue = 0, service.write = "250ms" }
 /// - Write 1 arrives at 1.05 s and is stored at 1.3 s.
 /// - Write 2 is rejected at 1.15 s, resent at 1.35 s, and stored at 1.6 s.
 /// - Write 3 is rejected at 1.4 s and resent at 1.6 s, racing with write 2's completion. If it's
-///   rejected again, it backs off by its age and is resent at 1.85 s. It's stored at either 1.85 s
-///   or 2.1 s.
+///   rejected again, the backoff equals the write's age (0.25 s), so it's resent at 1.85 s. It's
+///   stored at either 1.85 s or 2.1 s.
 #[test]
 fn writes_rejected_by_full_backup_are_resent() {
     let trace = indoc! {"

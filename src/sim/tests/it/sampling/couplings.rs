@@ -8,8 +8,8 @@ use edgelag_base::{Duration, RngStream};
 use edgelag_test_support::lab::{load, try_load};
 use edgelag_test_support::sample_comparison::SamplingComparison;
 
-/// Allows for a percentile shifting by one histogram bucket, and for the cache capacity that wide
-/// strata leave unused.
+/// Relative tolerance. Allows for a percentile shifting by one histogram bucket, and for cache
+/// capacity left unused when one sampled entry represents many keys.
 const TOLERANCE: f64 = 0.01;
 
 /// Checks the median time of the last arrival against its closed form.
@@ -136,8 +136,8 @@ fn lru_and_fifo_scale_with_sample() {
 #[test]
 #[ignore = "slow: a cache in full"]
 fn s3_fifo_scales_with_sample() {
-    // S3-FIFO's small queue requires narrow strata, so sampling only pays off at a higher read
-    // rate.
+    // S3-FIFO's small queue limits how many keys one sampled key can represent, so sampling only
+    // pays off at a higher read rate.
     let text = bounded_cache_scenario(r#"entries = 10_000, eviction = "s3-fifo""#);
     assert_same_hit_ratio("s3-fifo", &text.replace("8000/s", "24000/s"));
 }
@@ -154,7 +154,8 @@ fn rejects_lfu_and_sieve_eviction() {
     }
 }
 
-/// When replicas are close together, bunched acknowledgments add 2% to write latency.
+/// Head-of-line blocking releases acknowledgments in bursts, which sampling can't model. When
+/// replicas are close together, those bursts add 2% to write latency.
 #[test]
 fn rejects_consensus_with_high_relative_jitter() {
     let far = log_scenario(r#"consensus.leader = "FRA""#);

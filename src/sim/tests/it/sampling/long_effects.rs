@@ -192,8 +192,8 @@ fn each_location_learns_hedge_delay() {
     assert!((hedges.value - 0.1).abs() < 0.005, "{hedges:?}");
 }
 
-/// The six-day slice containing the fault uses most of the sample budget. The windows for the rest
-/// of the year must still get some operations.
+/// The six-day timeline slice containing the fault uses most of the sample budget. The sampling
+/// windows for the rest of the year must still get some operations.
 #[test]
 #[ignore = "slow"]
 fn fault_does_not_starve_other_windows() {

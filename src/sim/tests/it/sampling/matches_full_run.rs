@@ -23,14 +23,14 @@ const FULL_TRIALS: u32 = 6;
 const SAMPLED_TRIALS: u32 = 20;
 /// Fraction of operations to sample when the scenario doesn't set a sample size.
 const SAMPLE_FRACTION: f64 = 0.1;
-/// Maximum ratio of planned to requested sample size. To cover cold keys, the planner adds up to
-/// half the requested size to the coarsest sample.
+/// Maximum ratio of planned to requested sample size. The planner can exceed the requested size by
+/// half to cover cold keys.
 const MAX_SIZE_RATIO: f64 = 1.5;
 /// Largest difference we attribute to noise, in combined margins of error (just over five standard
 /// errors).
 const MAX_DISTANCE: f64 = 2.5;
-/// Approximate number of metrics that miss their intervals together, such as the overall,
-/// per-phase, and per-location hit ratios.
+/// Approximate number of correlated metrics that exceed their margins of error together, such as
+/// the overall, per-phase, and per-location hit ratios.
 const CORRELATED_METRICS: f64 = 3.0;
 /// Relative underestimate allowed for a maximum that isn't reported as a lower bound.
 const MAXIMUM_TOLERANCE: f64 = 0.2;
@@ -84,8 +84,8 @@ fn plausible_range(value: &MetricValue) -> RangeInclusive<f64> {
     }
 }
 
-/// Returns labeled selectors for each metric: overall, per incident phase, and at the first client
-/// group's last location.
+/// Returns labeled selectors for each compared metric: in normal operation (overall and at the
+/// first client group's last location) and per incident phase.
 fn selectors(case: &Case) -> Vec<(String, MetricSelector)> {
     let last = case.client_groups[0]
         .at
@@ -240,8 +240,8 @@ impl Findings {
         sampled: Result<MetricValue, MissingReason>,
     ) {
         match (full, sampled) {
-            // Skip identical values, such as a zero error rate, since they would dilute the miss
-            // rate.
+            // Skip identical values, such as a zero error rate, since they would dilute the
+            // fraction of pairs that disagree.
             (Ok(full), Ok(sampled)) if full.value() == sampled.value() => {}
             (Ok(full), Ok(sampled)) => self.pairs.push(MetricPair {
                 name,
@@ -261,9 +261,10 @@ impl Findings {
 
 /// Asserts that sampled and full runs agree across the scenarios in `group`.
 ///
-/// With n comparisons at 95% confidence, we expect 0.05 n misses. The variance is the binomial
-/// 0.0475 n, inflated by `CORRELATED_METRICS`. The miss count may exceed its mean by three standard
-/// deviations, but no pair may exceed `MAX_DISTANCE`.
+/// A *miss* is a pair of values that differ by more than their combined 95% margin of error. With n
+/// pairs, we expect 0.05 n misses. The variance is the binomial 0.0475 n, inflated by
+/// `CORRELATED_METRICS`. The miss count may exceed its mean by three standard deviations, but no
+/// pair may exceed `MAX_DISTANCE`.
 fn assert_group_agrees(group: &str) {
     let path = repository::root().join("src/sim/tests/it/sampling/beside_full.toml");
     let text = std::fs::read_to_string(path).expect("it is there");

@@ -307,7 +307,7 @@ fn quiet_queues_need_burst_headroom() {
 }
 
 /// With 100,000 Zipf-distributed keys, the hottest gets 1 / H = 8% of reads, or 250/s (H is the
-/// harmonic number).
+/// 100,000th harmonic number).
 #[test]
 #[ignore = "slow"]
 fn quota_needs_headroom_for_hottest_partition() {

@@ -29,7 +29,8 @@ fn weighted_trial(case: &Case, weight: u64) -> Option<TrialResult> {
     result.events = 0;
     result.fingerprint = 0;
 
-    // Observers do their own sampling. They're tested separately, as are stations and links.
+    // Visibility measurements do their own sampling. They're tested separately, as are server
+    // queues and links.
     result.stations.clear();
     result.egress.clear();
 
@@ -73,8 +74,8 @@ fn weighted_trial(case: &Case, weight: u64) -> Option<TrialResult> {
     Some(result)
 }
 
-/// Drops counters left empty after clearing observer data. Counters are empty if merging them with
-/// themselves changes nothing.
+/// Drops counters left empty after clearing the visibility measurements. Counters are empty if
+/// doubling them changes nothing.
 fn remove_empty<T: Merge + Clone + std::fmt::Debug>(slots: &mut [Option<Box<T>>]) {
     for slot in slots {
         slot.take_if(|counters| {
@@ -203,8 +204,8 @@ const ISOLATED_WRITES: &str = r#"
     mix = { read = 0.5, write = 0.5 }
 "#;
 
-/// Catches a metric that is declared but never counted or reported. It also keeps the next test
-/// honest, because a count of zero is right with any weight.
+/// Catches a metric that is declared but never counted or reported. Such a metric would pass
+/// `weight_scales_all_metrics` trivially, because a count of zero is right with any weight.
 #[test]
 fn every_metric_has_nonzero_row() {
     let mut missing: BTreeSet<MetricName> = MetricName::ALL.iter().copied().collect();

@@ -197,8 +197,9 @@ fn fallback_replica_starts_empty() {
     }
 }
 
-/// Failover finishes within 5 s, but clients take 30 s to detect it. Given the 1 s timeout, only
-/// requests from the last second survive until then. Under a partition, those fail too.
+/// Failover finishes within 5 s, but clients take 30 s to detect the fault. With a 1 s timeout,
+/// only requests sent in the last of those 30 s reach the new primary. Under a partition, those
+/// requests fail too.
 #[test]
 fn clients_switch_after_detection_time() {
     for policy in ["primary-backup.promote_after = '5s'", "consensus = {}"] {
@@ -329,8 +330,9 @@ fn jobs(policy: &str, read: &str) -> String {
     )
 }
 
-/// A read falls back if the lag exceeds the 10 ms delay plus a backoff of 50 to 200 ms. The
-/// probability is e^(−1/6) × 60 × (e^(−50/60) − e^(−200/60)) / 150 = 13.5%.
+/// A read falls back if the lag exceeds 10 ms (the read's delay minus 0.5 ms of write transit) plus
+/// a backoff of 50 to 200 ms. The probability is e^(−1/6) × 60 × (e^(−50/60) − e^(−200/60)) / 150 =
+/// 13.5%.
 #[test]
 fn read_falls_back_to_primary() {
     let text = jobs(
@@ -375,9 +377,9 @@ fn default_reads_can_be_stale_in_leader_region() {
     }
 }
 
-/// Checks negative caching. A client requests a file 2 s before it replicates, then retries 1, 3,
-/// and 7 s later. It succeeds only if every tier has dropped the 404 by then. Other versions have
-/// different file names, so they don't interfere.
+/// Checks negative caching. A client requests a file 2 s before the file replicates, then retries
+/// 1, 3, and 7 s later. A retry succeeds only if every tier has dropped the cached 404. Other
+/// versions have different file names, so they don't interfere.
 #[test]
 fn versioned_name_hits_negative_cache() {
     for keys in ["{ count = 1_000_000, existing = 0 }", "1"] {
@@ -459,8 +461,9 @@ fn cache_aside_writes_after_each_miss() {
     }
 }
 
-/// Each key is accessed every 50 s on average. It holds a value with probability 60/110 if only
-/// misses write it, or 1 − e^(−60/50) if every access does.
+/// Each key is accessed every 50 s on average, and values expire after 60 s. A key holds a value
+/// with probability 60/110 if it's written only on a miss, or 1 − e^(−60/50) if every access is a
+/// write.
 #[test]
 fn expiring_values_consume_storage() {
     let text = |client: &str| {

@@ -95,8 +95,8 @@ fn partition_strands_lagging_writes() {
     assert_agrees("lost", lost_write_rate(&result), 70.0 / 190.0);
 }
 
-/// An election puts durability to the test, so `lost_writes` is reported. It's zero because every
-/// committed write is on a majority.
+/// The scenario includes an election, so `lost_writes` is reported. The rate is zero because a
+/// majority stores every committed write.
 #[test]
 fn election_loses_no_writes() {
     let text = scenario()
@@ -153,7 +153,7 @@ fn failovers_can_overlap() {
 }
 
 /// Checks three faults that must not trigger a failover: repeated partitions that are each shorter
-/// than `promote_after`, a single link failure, and a partition that names the backup in a
+/// than `promote_after`, a single link failure, and a partition that targets the backup in a
 /// two-replica cluster.
 #[test]
 fn failover_requires_sustained_primary_isolation() {

@@ -25,8 +25,8 @@ fn tracked_writes(policy: &str, write_rate: &str, duration: &str) -> ScenarioTex
         .readers("r", "0.01/s")
 }
 
-/// Asserts that `fraction` of writes are still invisible at `r` `millis` ms after commit. The
-/// tolerance is four standard errors and must be under 25% of `fraction`.
+/// Asserts that `fraction` of writes take more than `millis` ms after commit to become visible at
+/// `r`. The estimate must be within four standard errors and within 25% of `fraction`.
 #[track_caller]
 fn assert_lag_tail(result: &CaseResult, label: &str, millis: f64, fraction: f64) {
     agrees_within(0.25, label, result.stale_after(millis), fraction, 0.0);
@@ -51,8 +51,8 @@ fn lag_percentiles_hold_at_any_write_rate() {
     }
 }
 
-/// Policy templates for every way to replicate to `r` in order, with `LAG` as a placeholder. Under
-/// consensus, `r` is a learner, so the leader commits alone and then notifies it.
+/// Policy templates that replicate to `r` in order, with `LAG` as a placeholder. Under consensus,
+/// `r` is a learner, so the leader commits alone and then notifies `r`.
 const ORDERED_POLICIES: [&str; 7] = [
     "primary-backup = { primary = 'p', fan_out = 'log', lag = LAG }",
     "primary-backup = { primary = 'p', fan_out.tree = 1, lag = LAG }",
@@ -158,11 +158,12 @@ fn read_back_at_standby(settings: &str) -> CaseResult {
     run(&text.text())
 }
 
-/// If the standby acks on receipt, a write takes one 1 ms round trip, and every read-back beats the
-/// replay at 20.5 ms. If it acks after applying, a write takes 21 ms, and every read-back is fresh.
+/// If the standby acks on receipt, a write takes one 1 ms round trip, and every read-back arrives
+/// before the replay at 20.5 ms. If the standby acks after applying, a write takes 21 ms, and every
+/// read-back is fresh.
 ///
-/// Measurements on PostgreSQL 15 gave 1.0 ms and 199/200 stale reads with `on`, and 23.9 ms and
-/// 0/200 with `remote_apply`.
+/// Measurements on PostgreSQL 15 gave 1.0 ms and 199/200 stale reads with
+/// `synchronous_commit = on`, and 23.9 ms and 0/200 with `remote_apply`.
 #[test]
 fn backup_acks_on_receipt_or_after_apply() {
     for (settings, seconds, stale) in [
@@ -194,8 +195,8 @@ fn isolated_writes_are_received_and_then_applied() {
     }
 }
 
-/// Builds a single-key scenario with an 80 ms RTT, where `a` writes every 500 ms and clients at
-/// `reader` read.
+/// Builds a single-key scenario with an 80 ms RTT, a write at `a` every 500 ms, and readers at
+/// location `reader`.
 fn periodic_writes(policy: &str, reader: &str) -> ScenarioText {
     scenario()
         .times("2s", "42s")

@@ -33,7 +33,7 @@ fn users(settings: &str) -> String {
         {settings}"}
 }
 
-/// An operation that doesn't target a home key picks from all keys, half of which are remote. Only
+/// With probability 1 − `at_home`, an operation picks from all keys, half of which are remote. Only
 /// remote keys cost a round trip.
 #[test]
 #[ignore = "slow"]

@@ -185,7 +185,7 @@ fn bounded_read_waits_for_position_fixed_on_arrival() {
     }
 }
 
-/// A throttled write only waits on writes that the primary applied before it arrived, and those
+/// A throttled write waits only for earlier writes that the primary has already applied, and those
 /// reach the backups within 1.04 s.
 #[test]
 fn throttled_writers_do_not_starve() {

@@ -7,8 +7,8 @@ use edgelag_stats::IntervalEstimate;
 use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab::{self, CaseResult, TRIALS, agrees_within};
 
-/// Asserts that `estimate` is within four standard errors of `expected`. The extra 6% cap keeps a
-/// noisy estimate from passing trivially.
+/// Asserts that `estimate` is within four standard errors of `expected`. Unless `expected` is below
+/// 0.01, the relative error is also capped at 6%, so a noisy estimate can't pass trivially.
 #[track_caller]
 fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
     agrees_within(0.06, label, estimate, expected, 0.0);
@@ -200,8 +200,8 @@ fn reads_stick_to_primary_after_write() {
 }
 
 /// Each of 20 users writes 0.5 times per second, so a read falls within 2 s of its user's last
-/// write with probability 1 − e⁻¹. Those reads bypass the caches regardless of key. The caches
-/// absorb the rest.
+/// write with probability 1 − e⁻¹. Those reads bypass the caches and go to the primary, regardless
+/// of key. No other read reaches the primary.
 #[test]
 #[ignore = "slow"]
 fn recent_writer_bypasses_caches() {

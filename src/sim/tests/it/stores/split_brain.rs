@@ -57,9 +57,10 @@ fn partition(seconds: u32) -> String {
     "}
 }
 
-/// Writes keep replicating from `a` to `b` in 100 ms regardless of the other side, so token reads
-/// see their user's write before timing out. Only reads still waiting when the partition heals at
-/// the end of the trial miss their write. Those span the last 90 ms of 100 s.
+/// The partition doesn't stop `a` from replicating to `b` in 100 ms, so token reads see their
+/// user's write before timing out. A read misses that write only if it's still waiting when the
+/// partition heals at the end of the trial. That affects the last 90 ms of 100 s, or 0.09% of
+/// reads.
 #[test]
 fn token_holds_on_old_primary_side() {
     let users = indoc! {"
@@ -109,8 +110,8 @@ fn token_does_not_wait_for_lost_write() {
     }
 }
 
-/// `b` stays connected to `a` and receives its writes in 0.5 ms. It can't see writes across the
-/// partition, so it never blocks a read.
+/// `b` stays connected to `a` and receives its writes in 0.5 ms. Writes across the partition don't
+/// count against the staleness bound at `b`, so no read blocks.
 #[test]
 #[ignore = "slow"]
 fn backup_on_old_primary_side_stays_within_bounds() {

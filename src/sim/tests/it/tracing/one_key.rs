@@ -1,5 +1,5 @@
-//! Tracing a single key skips reads of other keys. These tests check that the shortcut gives the
-//! same results as a full trial.
+//! When keys are independent, tracing a single key skips reads of other keys. These tests check
+//! that the shortcut gives the same results as a full trial.
 
 use edgelag_sim::inspect::trace_trial;
 use edgelag_sim::{Record, StepKind, TraceStep, trace_key};
@@ -61,7 +61,8 @@ fn assert_matches_full_trial(sample: &GeneratedScenario) -> usize {
     }
 }
 
-/// Covers random cache configurations with many simultaneous events and no updates.
+/// Covers random cache configurations with many simultaneous events and no read-modify-write
+/// updates.
 #[test]
 #[ignore = "slow"]
 fn single_key_matches_full_trial_for_any_cache() {

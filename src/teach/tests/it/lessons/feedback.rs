@@ -23,7 +23,8 @@ fn grades_predictions_by_closeness() {
         (2, 66.0, "Too low"),
         (7, 120.0, "Right"),
         (7, 90.0, "Too low"),
-        // 90% looks close to 80%, but it halves how often the user sees her change.
+        // A 90% failure rate looks close to 80%, but users would see their own writes half as
+        // often.
         (8, 90.0, "Too high"),
         (8, 100.0, "Too high"),
         (9, 62.5, "Right"),

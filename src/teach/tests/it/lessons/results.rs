@@ -15,7 +15,7 @@ use super::{lesson, run};
 #[track_caller]
 fn result_row<'a>(results: &'a Results, lesson: &Lesson) -> &'a SummaryRow {
     let result = &lesson.result;
-    // Lesson 12 measures only during its partition.
+    // Lesson 12's result covers only the time during the partition.
     let partition = Scope::for_namespace("bookings").in_phase(Phase::for_all(Stage::During));
     let is_result_row = |row: &&SummaryRow| {
         let is_in_scope = if lesson.name == "12-majority" {
@@ -191,9 +191,9 @@ fn lesson_13_failover_loss_is_proportional_to_lag() {
     assert_eq!(lost_orders(&["lag=20ms"]), 2.0);
 }
 
-/// Of 360 visits per hour, λ²(T − R)² / (2(1 + λT)) fail, with λ = 0.1/s, TTL T, and retention R.
-/// Evaluating by hand gives 23.9 for (T, R) = (600 s, 60 s), 7.38 for (600 s, 300 s), and 1.38 for
-/// (120 s, 60 s).
+/// Visits arrive at λ = 0.1/s, or 360 per hour. With TTL T and old scripts retained for R, λ²(T −
+/// R)² / (2(1 + λT)) of those 360 fail. Evaluating by hand gives 23.9 for (T, R) = (600 s, 60 s),
+/// 7.38 for (600 s, 300 s), and 1.38 for (120 s, 60 s).
 #[test]
 #[ignore = "slow"]
 fn lesson_6_blank_pages_match_closed_form() {

@@ -36,8 +36,8 @@ fn tasks_start_unsolved_and_are_solvable() {
             assert_ne!(start["chart"], solution["chart"], "{}", lesson.name);
         }
 
-        // Thresholds must use the lesson's labels, and the first must not contradict the lesson's
-        // result.
+        // Thresholds must use the lesson's labels. Except in lessons 1 and 11, the first threshold
+        // must also show the lesson's result.
         let thresholds = start["thresholds"].as_array().unwrap();
         assert_eq!(thresholds.len(), lesson.thresholds.len(), "{}", lesson.name);
         for threshold in thresholds {

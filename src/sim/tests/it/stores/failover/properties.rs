@@ -124,8 +124,8 @@ fn is_slowdown(effect: &FaultEffect) -> bool {
 }
 
 /// Each write's parent is the version its primary held at the time. Following parents back from the
-/// final version gives the surviving history. A commit must count as lost if and only if it is off
-/// that chain.
+/// final version gives the surviving history. A measured commit must count as lost if and only if
+/// it is off that chain.
 #[test]
 #[ignore = "slow"]
 fn lost_writes_match_commits_outside_surviving_history() {
@@ -182,11 +182,13 @@ fn lost_writes_match_commits_outside_surviving_history() {
     assert!(losses > 30 && promotions > 100, "{losses}, {promotions}");
 }
 
-/// Under any policy, a commit that is newer than every replica's final version must count as lost.
+/// Under any policy, a commit after warm-up must count as lost if it is newer than every replica's
+/// final version.
 #[test]
 #[ignore = "slow"]
 fn write_missing_from_all_replicas_is_lost() {
-    // Write only at the last replica to fail, so that later writes can't mask the loss.
+    // Write only at the replica that loses its disk at the end, so that later writes elsewhere
+    // can't mask the loss.
     let scenarios = failure_scenarios()
         .mixes(&["read = 1"])
         .with_in_context(|context| {
