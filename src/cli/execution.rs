@@ -4,15 +4,15 @@ use std::io;
 use std::num::NonZero;
 
 use edgelag_base::parallel::Pool;
-use edgelag_experiment::TrialPlan;
+use edgelag_experiment::ExperimentPlan;
 use edgelag_scenario::Scenario;
 
 use crate::args::ExecutionArgs;
 use crate::failure::CliError;
 
 /// Builds a trial plan that runs every case in the requested execution mode.
-pub fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> TrialPlan<'a> {
-    TrialPlan {
+pub fn plan<'a>(args: &ExecutionArgs, scenario: &'a Scenario) -> ExperimentPlan<'a> {
+    ExperimentPlan {
         cases: &scenario.cases,
         execution: args.execution.unwrap_or_default(),
     }

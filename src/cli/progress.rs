@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use console::Term;
 use indicatif::{HumanDuration, ProgressBar, ProgressState, ProgressStyle};
 
-use edgelag_experiment::{CaseTrials, TrialId, TrialPlan};
+use edgelag_experiment::{CaseTrials, ExperimentPlan, TrialId};
 use edgelag_report::live_metrics;
 use edgelag_sim::counters::TrialResult;
 
@@ -163,7 +163,7 @@ struct LiveState<'a> {
 impl<'a> LiveTable<'a> {
     /// Creates an empty table. Returns `None` if the progress bar is hidden or the plan has too
     /// many cases.
-    pub(crate) fn new(progress: &'a Progress, plan: &TrialPlan<'a>) -> Option<LiveTable<'a>> {
+    pub(crate) fn new(progress: &'a Progress, plan: &ExperimentPlan<'a>) -> Option<LiveTable<'a>> {
         if progress.bar.is_hidden() || plan.cases.len() > MAX_LIVE_CASES {
             return None;
         }

@@ -1,7 +1,7 @@
 //! Runs trials in parallel, estimates metrics with confidence intervals, and checks them against
 //! thresholds.
 //!
-//! - `TrialPlan` specifies the cases to run and their execution mode.
+//! - `ExperimentPlan` specifies the cases to run and their execution mode.
 //! - `CaseTrials` holds one case's raw trial results.
 //! - `ExperimentResults` reduces those trials to estimates, curves, and threshold checks.
 //! - `Decision` gives the verdict across all cases.
@@ -47,6 +47,6 @@ pub use summary::{
 };
 pub use trials::per_trial;
 pub use trials::{
-    CaseId, CaseTrials, DecodedTrial, RunError, TrialId, TrialPlan, decode, encode, for_each_trial,
-    matches_case,
+    CaseId, CaseTrials, DecodedTrial, ExperimentPlan, RunError, TrialId, decode, encode,
+    for_each_trial, matches_case,
 };

@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use edgelag_model::case::Case;
 use edgelag_sim::{Execution, OnProgress};
 
-use crate::trials::{CaseTrials, RunError, TrialId, TrialPlan, for_each_trial};
+use crate::trials::{CaseTrials, ExperimentPlan, RunError, TrialId, for_each_trial};
 
 /// Runs each case's first round of trials on `threads` threads.
 ///
@@ -21,7 +21,7 @@ pub fn run<'a>(
     execution: Execution,
     on_progress: &OnProgress,
 ) -> Result<Vec<CaseTrials<'a>>, RunError> {
-    let plan = TrialPlan { cases, execution };
+    let plan = ExperimentPlan { cases, execution };
     let empty_cases = cases.iter().map(|case| CaseTrials::new(case, &plan));
     let case_trials: Mutex<Vec<CaseTrials>> = Mutex::new(empty_cases.collect());
 

@@ -13,7 +13,8 @@ use crate::sampling::min_operations;
 use crate::sampling::queues::QueueForecast;
 use crate::steady_state::{backlog_factor, time_scale, trace_warmup};
 use crate::tuning::{
-    MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, TARGET_FAULTS, TARGET_OPERATIONS,
+    MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, TARGET_FAULTS,
+    TARGET_OPERATIONS_PER_KIND,
 };
 
 /// A placeholder duration (100 years) that a case uses until [`choose_duration`] picks the real
@@ -155,7 +156,7 @@ fn time_for_rare_events(case: &Case) -> f64 {
         .filter(|&rate| rate > 0.0)
         .fold(f64::INFINITY, f64::min);
 
-    let mut seconds = TARGET_OPERATIONS / min_rate;
+    let mut seconds = TARGET_OPERATIONS_PER_KIND / min_rate;
 
     for fault in &case.faults {
         if let FaultSchedule::Random { rate, duration } = &fault.schedule {

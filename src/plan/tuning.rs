@@ -42,7 +42,7 @@ pub(crate) const MIN_OPERATIONS: f64 = 15_000.0;
 
 /// The target number of times that each kind of operation, and each random fault, occurs per trial.
 /// Reaching these counts keeps the variance between trials low.
-pub(crate) const TARGET_OPERATIONS: f64 = 20.0;
+pub(crate) const TARGET_OPERATIONS_PER_KIND: f64 = 20.0;
 pub(crate) const TARGET_FAULTS: f64 = 3.0;
 
 /// The number of requests each closed-loop client must send before the clients' synchronized start

@@ -5,7 +5,7 @@
     unreachable_pub,
     reason = "the tests use only the policy of the example"
 )]
-#[path = "../../examples/own_policy.rs"]
+#[path = "../../examples/custom_policy.rs"]
 mod example;
 
 use std::sync::Arc;

@@ -19,7 +19,7 @@ mod store;
 use std::sync::Arc;
 
 use edgelag_base::parallel::Pool;
-use edgelag_experiment::{RunError, TrialPlan};
+use edgelag_experiment::{ExperimentPlan, RunError};
 use edgelag_model::case::{LocationFilter, MetricSelector};
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
@@ -35,7 +35,7 @@ pub(crate) use store::{MemoryStore, MemoryTrials};
 /// Schedules and analyzes the trials for one scenario.
 pub struct Pipeline<'a> {
     scenario: &'a Scenario,
-    plan: TrialPlan<'a>,
+    plan: ExperimentPlan<'a>,
     pool: Arc<Pool>,
     /// Set for search steps, which need verdicts but not precise estimates.
     verdicts_only: bool,
@@ -67,7 +67,7 @@ impl<'a> Pipeline<'a> {
     ) -> Result<Pipeline<'a>, Error> {
         Ok(Pipeline {
             scenario,
-            plan: TrialPlan {
+            plan: ExperimentPlan {
                 cases: &scenario.cases,
                 execution,
             },
@@ -81,7 +81,7 @@ impl<'a> Pipeline<'a> {
     pub fn for_step<'s>(&self, step: &'s Scenario) -> Pipeline<'s> {
         Pipeline {
             scenario: step,
-            plan: TrialPlan {
+            plan: ExperimentPlan {
                 cases: &step.cases,
                 execution: self.plan.execution,
             },
@@ -105,7 +105,7 @@ impl<'a> Pipeline<'a> {
     }
 
     /// Returns the trial plan, which holds the cases and the execution mode.
-    pub fn plan(&self) -> TrialPlan<'a> {
+    pub fn plan(&self) -> ExperimentPlan<'a> {
         self.plan
     }
 

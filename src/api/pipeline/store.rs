@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use edgelag_experiment::{CaseId, RunError, TrialId, TrialPlan, for_each_trial};
+use edgelag_experiment::{CaseId, ExperimentPlan, RunError, TrialId, for_each_trial};
 use edgelag_scenario::Scenario;
 use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, OnProgress};
@@ -43,7 +43,7 @@ pub(crate) type MemoryTrials = Mutex<BTreeMap<(CaseId, u32), TrialResult>>;
 
 /// A store that runs trials in-process and keeps the results in memory.
 pub(crate) struct MemoryStore<'a> {
-    plan: TrialPlan<'a>,
+    plan: ExperimentPlan<'a>,
     case_ids: Vec<CaseId>,
     threads: usize,
     on_progress: &'a OnProgress<'a>,
@@ -64,7 +64,7 @@ impl<'a> MemoryStore<'a> {
         on_progress: &'a OnProgress<'a>,
     ) -> MemoryStore<'a> {
         MemoryStore {
-            plan: TrialPlan {
+            plan: ExperimentPlan {
                 cases: &scenario.cases,
                 execution: Execution::Partitioned,
             },

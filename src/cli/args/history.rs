@@ -34,7 +34,7 @@ pub struct ExportArgs {
     /// and linearizability
     #[arg(long, value_enum, default_value_t = WriteEndArg::Return, value_name = "WHICH")]
     pub(crate) write_end: WriteEndArg,
-    /// Add columns computed by edgelag: behind, stale_by_ns, and broken (violated session
+    /// Add columns computed by edgelag: behind, stale_by_ns, and violations (of session
     /// guarantees)
     #[arg(long)]
     pub(crate) verdicts: bool,

@@ -10,7 +10,7 @@ use itertools::Itertools;
 
 use edgelag_api::Edits;
 use edgelag_api::pipeline::{Pipeline, TrialStore};
-use edgelag_experiment::{TrialId, TrialPlan};
+use edgelag_experiment::{ExperimentPlan, TrialId};
 use edgelag_model::case::Case;
 use edgelag_scenario::Scenario;
 use edgelag_scenario::text::escape;
@@ -173,7 +173,7 @@ impl TrialStore for SavedTrials<'_> {
 
 /// Formats a hint on how to run the missing trials. Shard numbers use job array syntax, such as
 /// `2,7`.
-fn resume_hint(first: &Journal, plan: &TrialPlan, store: &SavedTrials) -> String {
+fn resume_hint(first: &Journal, plan: &ExperimentPlan, store: &SavedTrials) -> String {
     let Some(Shard { count, .. }) = first.header().shard else {
         return format!("  = help: resume the run: {}", first.header().command);
     };

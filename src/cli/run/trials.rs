@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use edgelag_api::Edits;
 use edgelag_api::pipeline::{Pipeline, TrialStore};
-use edgelag_experiment::{TrialId, TrialPlan, for_each_trial};
+use edgelag_experiment::{ExperimentPlan, TrialId, for_each_trial};
 use edgelag_model::case::Case;
 use edgelag_sim::OnProgress;
 use edgelag_sim::counters::TrialResult;
@@ -59,7 +59,7 @@ impl From<edgelag_api::Error> for StopReason {
 
 /// A journal-backed `TrialStore` that runs missing trials on demand.
 pub(super) struct TrialRunner<'a> {
-    pub(super) plan: TrialPlan<'a>,
+    pub(super) plan: ExperimentPlan<'a>,
     pub(super) journal: &'a mut Journal,
     pub(super) backend: TrialBackend,
     pub(super) signals: &'a Signals,
@@ -168,7 +168,7 @@ impl TrialStore for TrialRunner<'_> {
 
 /// Runs `trials` in-process and passes each result to `save`.
 pub(super) fn simulate(
-    plan: &TrialPlan,
+    plan: &ExperimentPlan,
     trials: &[TrialId],
     threads: usize,
     on_progress: &OnProgress,

@@ -9,7 +9,7 @@ use edgelag_sim::Execution;
 use edgelag_sim::counters::{LocationCounters, NamespaceCounters, StationCounters, TrialResult};
 use edgelag_stats::InterimAnalyses;
 
-use super::plan::TrialPlan;
+use super::plan::ExperimentPlan;
 use crate::trials::saved::empty_trial;
 
 /// One case's completed trials, sorted by trial number.
@@ -27,7 +27,7 @@ pub struct CaseTrials<'a> {
 
 impl<'a> CaseTrials<'a> {
     /// Creates an empty collection for one of the cases in `plan`.
-    pub fn new(case: &'a Case, plan: &TrialPlan) -> CaseTrials<'a> {
+    pub fn new(case: &'a Case, plan: &ExperimentPlan) -> CaseTrials<'a> {
         CaseTrials {
             case,
             execution: plan.execution,

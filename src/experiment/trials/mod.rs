@@ -13,6 +13,6 @@ pub use case_trials::per_trial;
 pub(crate) use effective_sample::{EffectiveSample, min_idle_fraction};
 pub(crate) use flow_changes::changes_per_trial;
 pub(crate) use longest_stale::MaxStaleness;
-pub use plan::{TrialId, TrialPlan};
+pub use plan::{ExperimentPlan, TrialId};
 pub use running::{RunError, for_each_trial};
 pub use saved::{CaseId, DecodedTrial, decode, encode, matches_case};

@@ -5,7 +5,7 @@ use edgelag_sim::Execution;
 
 /// The cases to simulate and their execution strategy.
 #[derive(Clone, Copy, Debug)]
-pub struct TrialPlan<'a> {
+pub struct ExperimentPlan<'a> {
     /// One case per sweep point or variant, or a single case if there are none.
     pub cases: &'a [Case],
     /// The execution strategy, which never affects results.
@@ -21,7 +21,7 @@ pub struct TrialId {
     pub trial: u32,
 }
 
-impl TrialPlan<'_> {
+impl ExperimentPlan<'_> {
     /// Yields the first round's trials, ordered by case.
     pub fn first_round(&self) -> impl Iterator<Item = TrialId> {
         self.cases.iter().enumerate().flat_map(|(position, case)| {

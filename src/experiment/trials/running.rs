@@ -9,7 +9,7 @@ use edgelag_model::case::Case;
 use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, OnProgress, Overrun, TrialError, run_trial};
 
-use super::plan::{TrialId, TrialPlan};
+use super::plan::{ExperimentPlan, TrialId};
 use super::saved::empty_trial;
 
 /// An error that aborts a run.
@@ -30,7 +30,7 @@ pub enum RunError {
 /// Fails if the worker threads can't start or a trial exceeds a resource limit. Server overload is
 /// reported in the result's `stopped_by` instead, unless the plan is a single case with incidents.
 pub fn for_each_trial(
-    plan: &TrialPlan,
+    plan: &ExperimentPlan,
     jobs: &[TrialId],
     threads: usize,
     on_progress: &OnProgress,

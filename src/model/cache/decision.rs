@@ -89,13 +89,13 @@ pub struct Hit {
     /// The cached response.
     pub response: ReadResponse,
     /// How close the entry is to expiry.
-    pub freshness: Freshness,
+    pub freshness: ExpiryState,
 }
 
 /// How close an entry is to TTL expiry. This is independent of staleness: a fresh entry can hold an
 /// outdated value.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Freshness {
+pub enum ExpiryState {
     /// The remaining TTL exceeds `refresh_ahead`.
     Fresh,
     /// The entry hasn't expired but is due for a refresh.

@@ -18,7 +18,7 @@ mod ttl_cache;
 
 pub use capacity::{BoundedCache, Capacity, CapacityLimit};
 pub use decision::{
-    CacheAction, CacheChange, CacheDecision, CacheInput, EntryChange, Fill, Freshness, Hit,
+    CacheAction, CacheChange, CacheDecision, CacheInput, EntryChange, ExpiryState, Fill, Hit,
     LookupMode, VersionName, WarmStart,
 };
 pub use eviction::{EvictionSpec, Object};

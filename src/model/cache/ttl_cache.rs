@@ -10,7 +10,7 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{Duration, GarbageCollection, KeyId, RngStream, Time, Version};
 
 use super::decision::{
-    CacheAction, CacheChange, CacheDecision, CacheInput, EntryChange, Fill, Freshness, Hit,
+    CacheAction, CacheChange, CacheDecision, CacheInput, EntryChange, ExpiryState, Fill, Hit,
     LookupMode, VersionName,
 };
 use super::entries::EntryTable;
@@ -81,11 +81,11 @@ impl<F: Copy + PartialEq> Cache<F> {
             && clock.is_before(self.idle_at(key))
         {
             let freshness = if clock.is_before(expires.earlier_by(rules.refresh_ahead)) {
-                Some(Freshness::Fresh)
+                Some(ExpiryState::Fresh)
             } else if clock.is_before(expires) {
-                Some(Freshness::Expiring)
+                Some(ExpiryState::Expiring)
             } else if clock.is_before(expires + rules.stale_while_revalidate) {
-                Some(Freshness::Expired)
+                Some(ExpiryState::Expired)
             } else {
                 None
             };
@@ -133,7 +133,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         if let Some(entry) = self.missing_name(key, name, now) {
             return CacheAction::Serve(Hit {
                 response: entry.response,
-                freshness: Freshness::Fresh,
+                freshness: ExpiryState::Fresh,
             });
         }
 
@@ -164,7 +164,7 @@ impl<F: Copy + PartialEq> Cache<F> {
     #[inline]
     fn action(&self, key: KeyId, hit: Option<Hit>) -> CacheAction<F> {
         if let Some(hit) = hit
-            && hit.freshness == Freshness::Fresh
+            && hit.freshness == ExpiryState::Fresh
         {
             return CacheAction::Serve(hit);
         }
@@ -624,7 +624,7 @@ impl<F: Copy + PartialEq> Cache<F> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Freshness::{Expired, Fresh};
+    use ExpiryState::{Expired, Fresh};
 
     const KEY: KeyId = KeyId(3);
 
@@ -673,7 +673,7 @@ mod tests {
         let _ = cache.apply(KEY, CacheInput::Fetched(fill), now);
     }
 
-    fn served(cache: &Cache<u32>, now: Time) -> Option<(ReadResponse, Freshness)> {
+    fn served(cache: &Cache<u32>, now: Time) -> Option<(ReadResponse, ExpiryState)> {
         let hit = cache.decide(KEY, LookupMode::Any, now).action.hit()?;
         Some((hit.response, hit.freshness))
     }

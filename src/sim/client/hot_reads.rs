@@ -12,7 +12,7 @@ use std::ops::Range;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{ClientGroupIx, Duration, KeyId, LocationIx, NamespaceIx, RngStream, Time};
-use edgelag_model::cache::{CacheAction, Freshness, LookupMode};
+use edgelag_model::cache::{CacheAction, ExpiryState, LookupMode};
 use edgelag_model::case::{ClientGroup, SampledNamespace, TrafficStream};
 use edgelag_model::workload::OpKind;
 
@@ -403,7 +403,7 @@ impl ClientHandler<'_, '_> {
         let first = decide(now);
         match first.action {
             _ if !first.is_passive => return now,
-            CacheAction::Serve(hit) if hit.freshness == Freshness::Fresh => {
+            CacheAction::Serve(hit) if hit.freshness == ExpiryState::Fresh => {
                 let version = hit.response.version;
                 let until = match clients.miss_writers {
                     None => first.holds_until,

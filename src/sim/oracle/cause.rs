@@ -1,7 +1,7 @@
 //! Attributes each stale read to exactly one root cause.
 
 use edgelag_base::Time;
-use edgelag_model::cache::{Freshness, Hit, KeptBy, ReadResponse, Tier};
+use edgelag_model::cache::{ExpiryState, Hit, KeptBy, ReadResponse, Tier};
 
 /// How the first cache tier served a request. Always `Fetched` if there are no caches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,8 +22,8 @@ impl From<Hit> for ResponseSource {
     #[inline]
     fn from(hit: Hit) -> ResponseSource {
         match hit.freshness {
-            Freshness::Fresh | Freshness::Expiring => ResponseSource::Hit,
-            Freshness::Expired => ResponseSource::Revalidating,
+            ExpiryState::Fresh | ExpiryState::Expiring => ResponseSource::Hit,
+            ExpiryState::Expired => ResponseSource::Revalidating,
         }
     }
 }

@@ -50,7 +50,7 @@ fn stylesheets_use_only_defined_variables() {
             "src/teach/pages/play",
             "src/teach/pages/playback",
         ],
-        &["src/teach/pages/catch"],
+        &["src/teach/pages/game"],
     ];
 
     let mut violations = Vec::new();

@@ -17,7 +17,7 @@ fn run_and_observe<T: Send>(
     observe: impl Fn(&[CaseTrials]) -> T + Sync,
 ) -> (Vec<T>, Vec<CaseTrials<'_>>) {
     let updates = Mutex::new(Vec::new());
-    let plan = experiment::TrialPlan {
+    let plan = experiment::ExperimentPlan {
         cases: &scenario.cases,
         execution: Execution::Partitioned,
     };

@@ -3,7 +3,7 @@
 use indoc::formatdoc;
 
 use edgelag_experiment::{
-    Assessment, CaseTrials, InterimResult, MissingReason, Status, TrialPlan, next_round,
+    Assessment, CaseTrials, ExperimentPlan, InterimResult, MissingReason, Status, next_round,
 };
 use edgelag_sim::{Execution, run_trial};
 use edgelag_stats::InterimAnalyses;
@@ -15,7 +15,7 @@ fn search(thresholds: &[&str], text: &str) -> Vec<Assessment> {
     let scenario = lab::load(&with_thresholds(thresholds, text));
     let cases = &scenario.cases;
     let execution = Execution::Partitioned;
-    let plan = TrialPlan { cases, execution };
+    let plan = ExperimentPlan { cases, execution };
     let mut all_trials: Vec<_> = cases
         .iter()
         .map(|case| CaseTrials::new(case, &plan))

@@ -1,7 +1,7 @@
 //! Finds the longest TTL that keeps the stale rate under 5% by rerunning a scenario with different
 //! settings.
 //!
-//! Run with `cargo run --example own_sweep`.
+//! Run with `cargo run --example custom_sweep`.
 
 use edgelag::{Error, Metric, Op, Options};
 

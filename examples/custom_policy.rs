@@ -1,7 +1,7 @@
 //! Implements chain replication (van Renesse and Schneider, OSDI 2004) as a custom policy and
 //! compares it to a majority quorum.
 //!
-//! Run with `cargo run --example own_policy`.
+//! Run with `cargo run --example custom_policy`.
 
 use edgelag::{Error, Metric, Op, Operation, Options, ReadQuorum, ReplicationPolicy, Stat};
 
