@@ -294,6 +294,11 @@ impl Policy {
         matches!(self.kind, PolicyKind::Stores(_))
     }
 
+    /// Returns how long the policy deliberately delays each commit.
+    pub fn commit_wait(&self) -> Duration {
+        self.extra_commit_time(Duration::ZERO)
+    }
+
     /// Returns the time a commit may need beyond one `round_trip` to the replicas.
     pub(crate) fn extra_commit_time(&self, round_trip: Duration) -> Duration {
         match &self.kind {

@@ -409,10 +409,12 @@ impl ClientHandler<'_, '_> {
 
     /// Summarizes a finished operation for the counters.
     pub(super) fn summarize(&self, operation: &Operation) -> FinishedOperation {
+        let policy = &self.context.trial.case.namespaces[operation.namespace].policy;
         FinishedOperation {
             location: operation.location,
             kind: operation.client.kind,
             started_at: self.clients.requests.latency_start(operation),
+            commit_wait: policy.commit_wait(),
             measured: operation.client.measured,
             weight: self.operations().weight(operation),
         }

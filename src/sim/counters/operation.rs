@@ -14,6 +14,8 @@ pub(crate) struct FinishedOperation {
     pub(crate) kind: OpKind,
     /// The client's intended start time.
     pub(crate) started_at: Time,
+    /// The part of the latency that's by design, and so doesn't count toward a stall.
+    pub(crate) commit_wait: Duration,
     /// Whether the operation started between the warm-up and the cooldown.
     pub(crate) measured: bool,
     /// Sampling weight: the number of operations this one represents.

@@ -79,6 +79,7 @@ impl Segmented<NamespaceCounters> {
             location,
             kind: read.kind,
             started_at: read.started_at,
+            commit_wait: Duration::ZERO,
             measured: true,
             weight: read.weight,
         };
@@ -160,7 +161,7 @@ impl Segmented<NamespaceCounters> {
         let Some(health) = &mut self.total.health else {
             return started_at;
         };
-        if failure.is_none() && now.since(started_at) <= STALL_TIME {
+        if failure.is_none() && now.since(started_at) <= STALL_TIME + request.commit_wait {
             health.count_request(self.grid.bin_at(started_at), request, None);
             return started_at;
         }

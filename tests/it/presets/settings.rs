@@ -329,3 +329,14 @@ fn hot_dynamodb_item_never_passes() {
         }
     }
 }
+
+/// From Sydney, the 800 ms commit wait leaves a write just under a second. The new leader is
+/// farther away, but that isn't an outage.
+#[test]
+fn commit_wait_is_not_downtime() {
+    let scenario = app_scenario(
+        "system = 'cockroachdb-global', replicas = ['SJC', 'FRA', 'LHR']",
+        "SYD",
+    ) + &format!("fault.outage = {{ what.replica-down.at = 'SJC', {OUTAGE} }}");
+    assert_passes(&scenario, "", &["write.longest_outage < 15s"]);
+}
