@@ -325,9 +325,10 @@ pub struct SystemLimits {
     pub max_regions: Option<usize>,
     /// Maximum combined rate of writes, updates, and deletes across all clients; default unlimited.
     pub writes: Option<Rate>,
-    /// Maximum rate of writes to one key; default unlimited.
+    /// Maximum rate of writes to one key; default unlimited. A write counts once per billed `unit`.
     pub writes_per_key: Option<Rate>,
-    /// Maximum rate of reads of one key in one region, if there's no cache; default unlimited.
+    /// Maximum rate of reads of one key in one region, if there's no cache; default unlimited. A
+    /// read counts once per billed `unit`.
     pub reads_per_key: Option<Rate>,
     /// Minimum TTL for edge caches and for the `ttl` column in traces; default none.
     pub min_ttl: Option<Duration>,

@@ -6,6 +6,7 @@ use itertools::Itertools;
 
 use edgelag_base::{Bytes, Duration, KeyId, NamespaceIx, Rate, Time};
 use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, Namespace, TrafficStream};
+use edgelag_model::price::CostItem;
 use edgelag_model::workload::OpKind;
 
 use crate::check::warnings::{Warning, key_in};
@@ -117,7 +118,8 @@ fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceeded
         ("writes_per_key", OpKind::Write, limits.writes_per_key),
     ];
     for (key, kind, limit) in per_key_limits {
-        if let Some(limit) = limit.map(Rate::as_per_second)
+        if let Some(limit) =
+            limit.map(|limit| limit.as_per_second() / billing_units(namespace, kind))
             && let rate = hottest_key_rate(case, index, kind)
             && rate > limit
         {
@@ -200,27 +202,35 @@ fn highest_write_rate(case: &Case, index: NamespaceIx) -> f64 {
         .sum()
 }
 
-/// Returns the peak rate of reads or writes for the most popular key, in the busiest region.
+/// Returns the peak rate of reads or writes for the busiest key and region.
 ///
 /// Writes replicate to every region, whereas reads go to the nearest one. A cache absorbs a hot
 /// key's reads.
 fn hottest_key_rate(case: &Case, index: NamespaceIx, kind: OpKind) -> f64 {
     let namespace = &case.namespaces[index];
-    if kind == OpKind::Read && namespace.has_caches() {
+    if kind == OpKind::Read && namespace.tiers().any(|tier| tier.ttl.mean > Duration::ZERO) {
         return 0.0;
     }
 
     let placement = &namespace.placement;
-    let mut by_region = BTreeMap::new();
+    let busiest_hour = case.busiest_hour();
+    let mut rates = BTreeMap::new();
     for clients in case.clients(index) {
         let popularity = clients
             .keys_for(kind)
             .map_or(namespace.catalog.popularity(), |keys| &keys.popularity);
         for stream in &clients.streams {
-            let rate = match stream.key() {
-                Some(_) => stream.process.max_rate(),
-                None => peak_rate(case, stream) * popularity.fraction(KeyId(0), Time::ZERO),
+            let key = stream.key().unwrap_or(KeyId(0));
+            let rate = if stream.key().is_some() {
+                stream.process.max_rate()
+            } else {
+                let daily_peak = busiest_hour
+                    .iter()
+                    .map(|hour| stream.process.rate_at(hour.start));
+                daily_peak.fold(peak_rate(case, stream), f64::max)
+                    * popularity.fraction(key, Time::ZERO)
             };
+
             let (region, fraction) = if kind == OpKind::Read {
                 let nearest = placement.nearest[stream.location][0];
                 (
@@ -230,10 +240,23 @@ fn hottest_key_rate(case: &Case, index: NamespaceIx, kind: OpKind) -> f64 {
             } else {
                 (None, stream.mix.write_fraction())
             };
-            *by_region.entry(region).or_insert(0.0) += rate * fraction;
+            *rates.entry((key, region)).or_insert(0.0) += rate * fraction;
         }
     }
-    by_region.into_values().fold(0.0, f64::max)
+    rates.into_values().fold(0.0, f64::max)
+}
+
+/// Returns how many small, eventually consistent requests one request is billed as.
+fn billing_units(namespace: &Namespace, kind: OpKind) -> f64 {
+    let Some(price) = &namespace.price else {
+        return 1.0;
+    };
+    let bytes = namespace.catalog.mean_size() as u64;
+    if kind == OpKind::Read {
+        price.read_units(bytes, namespace.policy.reads_are_fresh()) as f64
+    } else {
+        1.0 + price.extra_units(CostItem::Writes, bytes) as f64
+    }
 }
 
 fn peak_rate(case: &Case, stream: &TrafficStream) -> f64 {

@@ -340,3 +340,27 @@ fn commit_wait_is_not_downtime() {
     ) + &format!("fault.outage = {{ what.replica-down.at = 'SJC', {OUTAGE} }}");
     assert_passes(&scenario, "", &["write.longest_outage < 15s"]);
 }
+
+#[test]
+fn hot_item_limit_follows_size_consistency_and_time() {
+    for (setting, is_allowed) in [
+        ("seed=2", true),
+        ("keys.size=2KiB", false),
+        ("read_from=primary", false),
+        ("client.app.day.sine={peak='20h',night=0.1}", false),
+    ] {
+        let scenario = "
+            namespace.kv = { keys = 1, system = 'dynamodb' }
+            client.app = { at = 'us-east-1', reads = '5000/s', writes = '900/s' }";
+        let run = TestDir::empty()
+            .file("app.toml", scenario)
+            .edgelag(&format!("check app.toml --set {setting}"))
+            .run();
+        assert_eq!(
+            !run.stderr().contains("for one key"),
+            is_allowed,
+            "{setting}: {}",
+            run.stderr()
+        );
+    }
+}
