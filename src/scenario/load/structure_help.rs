@@ -1,7 +1,6 @@
 //! Adds help for mistakes in a scenario's structure: misplaced keys and malformed faults.
 
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
 
 use itertools::Itertools;
 
@@ -9,71 +8,46 @@ use super::shape::Shape;
 use crate::spec::faults::FaultSpec;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, nearest, quoted};
 
-const FAULT_EXAMPLE: &str =
-    "a complete fault: fault.outage = { what.replica-down.at = \"Frankfurt\", for = \"60s\" }";
+const FAULT_EXAMPLE: &str = "a complete fault is a [fault.outage] table with \
+                             what.replica-down.at = \"Frankfurt\" and for = \"60s\"";
 
-/// Stands in for a name that the user chooses.
-const NAME: &str = "NAME";
+/// The tables that a misplaced key is looked up in, most likely first. Searching the whole schema
+/// would find unrelated keys with the same name, such as a trace's `ttl` column.
+const COMMON_TABLES: [&str; 8] = [
+    "namespace.NAME",
+    "client.NAME",
+    "namespace.NAME.cache.edge",
+    "namespace.NAME.keys",
+    "namespace.NAME.replication.primary-backup",
+    "namespace.NAME.replication.quorum",
+    "namespace.NAME.replication.consensus",
+    "fault.NAME",
+];
 
-/// The length of a path such as `namespace.NAME.cache.edge`. Deeper tables mostly have generic
-/// keys, such as `min`.
-const MAX_DEPTH: usize = 4;
-
-/// A key that's valid in more tables than this is too ambiguous for a suggestion.
-const MAX_SUGGESTIONS: usize = 3;
-
-/// The tables in the schema, shallowest first.
-static TABLES: LazyLock<Vec<SchemaTable>> = LazyLock::new(|| {
-    let mut tables = vec![SchemaTable::root()];
-    let mut next = 0;
-    while let Some(table) = tables.get(next)
-        && table.path.len() < MAX_DEPTH
-    {
-        let keys = table.shape.fields().unique().chain([NAME]);
-        let children = keys.map(|key| table.child(key)).collect_vec();
-        tables.extend(children);
-        next += 1;
-    }
-    tables
-});
-
-struct SchemaTable {
-    path: Vec<&'static str>,
-    shape: Shape,
-}
-
-impl SchemaTable {
-    fn root() -> SchemaTable {
-        SchemaTable {
-            path: Vec::new(),
-            shape: Shape::scenario(),
-        }
-    }
-
-    fn child(&self, key: &str) -> SchemaTable {
-        let segment = self
-            .shape
-            .fields()
-            .find(|&field| field == key)
-            .unwrap_or(NAME);
-        SchemaTable {
-            path: [&self.path[..], &[segment]].concat(),
-            shape: self.shape.child(key),
-        }
-    }
-}
+/// Keys that are more often a guess at another key's name than misplaced.
+const GENERIC_KEYS: [&str; 9] = [
+    "at",
+    "client",
+    "count",
+    "namespace",
+    "peak",
+    "rate",
+    "regions",
+    "site",
+    "start",
+];
 
 pub(super) fn add_structure_help(errors: Diagnostics, document: &Document) -> Diagnostics {
     let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
-    explain_misplaced_keys(document.root(), &SchemaTable::root(), &mut errors);
+    explain_misplaced_keys(document.root(), &Shape::scenario(), &mut errors);
     if let Some(error) = first_malformed_fault(document, &mut errors) {
         error.help.push(FAULT_EXAMPLE.to_owned());
     }
     Diagnostics::check(errors).expect_err("there was at least one error")
 }
 
-fn explain_misplaced_keys(node: &Node, table: &SchemaTable, errors: &mut [Diagnostic]) {
-    let fields = table.shape.fields().collect_vec();
+fn explain_misplaced_keys(node: &Node, table: &Shape, errors: &mut [Diagnostic]) {
+    let fields = table.fields().collect_vec();
     for entry in node.as_table().into_iter().flatten() {
         if fields.is_empty() || fields.contains(&entry.key.as_str()) {
             explain_misplaced_keys(&entry.node, &table.child(&entry.key), errors);
@@ -88,11 +62,18 @@ fn explain_misplaced_keys(node: &Node, table: &SchemaTable, errors: &mut [Diagno
     }
 }
 
-/// Names the shallowest tables that accept `key`, preferring those inside the `current` one.
-fn where_key_belongs(key: &str, current: &SchemaTable) -> Option<String> {
-    // Moving this key to the top level would silently change the trial length instead.
-    if key == "duration" && current.shape.has_field("for") {
-        return Some("did you mean `for`?".to_owned());
+fn where_key_belongs(key: &str, current: &Shape) -> Option<String> {
+    if GENERIC_KEYS.contains(&key) {
+        return None;
+    }
+    // Moving this key to the top level may not do what the user meant.
+    if key == "duration" {
+        let help = if current.has_field("for") {
+            "did you mean `for`?"
+        } else {
+            "to set the trial length, move `duration` above the first table"
+        };
+        return Some(help.to_owned());
     }
     if Shape::scenario().has_field(key) {
         return Some(format!(
@@ -100,17 +81,13 @@ fn where_key_belongs(key: &str, current: &SchemaTable) -> Option<String> {
         ));
     }
 
-    let homes = TABLES
-        .iter()
-        .filter(|table| table.shape.has_field(key))
-        .min_set_by_key(|table| (!table.path.starts_with(&current.path), table.path.len()));
-    let paths = homes
-        .iter()
-        .map(|table| format!("`{}`", table.path.join(".")))
-        .join(" or ");
-    (1..=MAX_SUGGESTIONS)
-        .contains(&homes.len())
-        .then(|| format!("`{key}` belongs in {paths}"))
+    let home = COMMON_TABLES.iter().find(|path| {
+        let table = path
+            .split('.')
+            .fold(Shape::scenario(), |shape, key| shape.child(key));
+        table.has_field(key)
+    })?;
+    Some(format!("`{key}` belongs in `{home}`"))
 }
 
 /// Returns the first error in the first fault that doesn't deserialize.

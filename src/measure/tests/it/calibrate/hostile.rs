@@ -54,7 +54,7 @@ fn wrong_export_names_the_right_one() {
             "/api/v1/query",
         ),
     ] {
-        let result = calibrate("export", text);
+        let result = try_calibrate("export", text).err().unwrap().to_string();
         assert!(result.contains(export), "{result}");
     }
 }
