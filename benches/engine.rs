@@ -88,8 +88,8 @@ impl Queue {
     }
 }
 
-/// Checks the mean sojourn time against the theoretical 1 / (μ − λ) = 5 ms. The observed error over
-/// two million jobs was under 1%.
+/// Checks the mean time in the system against the theoretical 1 / (μ − λ) = 5 ms. The observed
+/// error over two million jobs was under 1%.
 fn check_mean_sojourn_time() {
     let jobs = 2_000_000;
     let mean = Queue::new(0, jobs).run().seconds_in_system / jobs as f64;

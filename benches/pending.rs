@@ -14,7 +14,8 @@ fn main() {
     divan::main();
 }
 
-/// A dummy payload the same size as a real event. `sim` asserts that size.
+/// A dummy payload the same size as a real simulator event. An assertion in `sim` pins the real
+/// event's size.
 type Event = [u64; 3];
 
 /// Must be a power of two, so that wrapping the index doesn't add a division to the measurement.
@@ -59,7 +60,7 @@ fn hold_at(bencher: Bencher, size: usize) {
     for number in 0..size {
         pending.schedule_after(delays.next(), Priority(0), [number as u64; 3]);
     }
-    // Warm up so that the remaining delays reach their steady-state distribution.
+    // Warm up until the pending events' remaining delays reach their steady-state distribution.
     for _ in 0..2 * size {
         hold(&mut pending, &mut delays);
     }

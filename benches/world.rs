@@ -58,8 +58,7 @@ fn hits(bencher: Bencher, execution: Execution) {
     bench_trial(bencher, &load(HITS, &[]), execution);
 }
 
-/// Benchmarks the global scenario, scaled down from 300 locations for 60 s to 30 locations for 10
-/// s.
+/// Benchmarks a scaled-down global scenario: 30 locations for 10 s instead of 300 for 60 s.
 #[divan::bench(args = EXECUTION_MODES, sample_count = 10, sample_size = 1)]
 fn global_kv(bencher: Bencher, execution: Execution) {
     const EDGES: &str = "locations.edges=[\"AKL\", \"AMS\", \"ARN\", \"ATH\", \"BOM\", \"CDG\", \

@@ -2,9 +2,9 @@
 """Checks every preset against its vendor's promises, and writes the conformance matrix.
 
 The promises come from each preset's header; docs/src/reference/presets.md defines their terms. A
-preset runs in several layouts: first without faults, then with each node crashed, each region down,
-and each region partitioned. It must survive what its vendor says it survives, and must fail
-otherwise, because an outage that doesn't show up would be a false pass.
+preset runs in several replica layouts. Each is tested without faults, then with each node crashed,
+each region down, and each region partitioned. It must survive what its vendor says it survives, and
+must fail otherwise, because an outage that doesn't show up would be a false pass.
 """
 
 import argparse

@@ -40,7 +40,7 @@ pub struct Edits {
     pub effort: Option<String>,
     /// Values to try in the current search step. This field has no CLI flag.
     pub search_values: Vec<SearchValue>,
-    /// Replica placements that the placement search selected to run as cases. This field has no CLI
+    /// The finalists from the replica placement search, to be run as cases. This field has no CLI
     /// flag.
     pub shortlist: Shortlist,
 }

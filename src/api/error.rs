@@ -22,12 +22,12 @@ pub enum Error {
         /// The underlying error message.
         reason: String,
     },
-    /// No case has a value for the metric to minimize or maximize.
+    /// The objective uses a metric that no case can produce.
     #[error("no case has a value for the objective `{objective}`: {reason}")]
     Objective {
         /// The objective's source text.
         objective: String,
-        /// The reason the first case has no value.
+        /// Why the first case can't produce the metric.
         reason: String,
     },
     /// A threshold uses a metric that no case can produce.
@@ -35,7 +35,7 @@ pub enum Error {
     Threshold {
         /// The threshold's source text.
         threshold: String,
-        /// The reason the first case has no value.
+        /// Why the first case can't produce the metric.
         reason: String,
     },
     /// A trial exceeded a resource limit, such as `waiting` or `timers` under `[limits]`.

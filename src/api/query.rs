@@ -156,8 +156,8 @@ impl<'r> Query<'r> {
             .map_or_else(|| key.row_keys(), |op| vec![key.with_op(op)])
     }
 
-    /// Builds the error for an empty result. Retries each filter in isolation and blames the first
-    /// one that matches nothing, or else their combination.
+    /// Builds the error for a query with no matches. Tries each filter alone and reports the first
+    /// that matches nothing. If every filter matches something, reports the combination.
     fn no_match_error(&self) -> Error {
         let metric = self.selector.metric.name;
         let base_query = || Query::new(self.cases, self.summary, metric);

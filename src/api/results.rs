@@ -114,7 +114,7 @@ impl Results {
     }
 
     /// Returns the search result for each system, variant, or sweep point. The list is empty unless
-    /// the objective is a setting.
+    /// the objective minimizes or maximizes a setting, such as `ttl`.
     pub fn solved(&self) -> Vec<SolvedValue> {
         self.output.results.decide(&self.scenario).solved_values()
     }

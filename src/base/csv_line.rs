@@ -9,7 +9,8 @@ use csv::{ByteRecord, Terminator};
 
 use crate::InputError;
 
-/// Guesses the delimiter from a header line: a tab, semicolon, or vertical bar, or else a comma.
+/// Guesses the delimiter from a header line. Recognizes tabs, semicolons, and pipes, and defaults
+/// to a comma.
 pub fn detect_delimiter(header: &[u8]) -> u8 {
     [b'\t', b';', b'|']
         .into_iter()
@@ -78,7 +79,7 @@ fn new_csv_reader(delimiter: u8) -> csv::Reader<VecDeque<u8>> {
 
 /// Builds an error that points at an unclosed quote. `content` is the unescaped text after it.
 fn unclosed_quote(line: &[u8], content: &[u8]) -> InputError {
-    // CSV escapes a quote by doubling it, so each one takes two bytes in `line`.
+    // CSV escapes a quote by doubling it, so each quote in `content` takes two bytes in `line`.
     let written_length: usize = content
         .iter()
         .map(|&byte| if byte == b'"' { 2 } else { 1 })
@@ -97,7 +98,8 @@ fn unclosed_quote(line: &[u8], content: &[u8]) -> InputError {
 mod tests {
     use super::*;
 
-    /// A quote only opens at the start of a field, and an unclosed one doesn't affect the next line.
+    /// Checks that a quote in the middle of an unquoted field is literal, and that an unclosed
+    /// quote is an error that doesn't affect the next line.
     #[test]
     fn quotes_end_with_their_line() {
         let mut splitter = FieldSplitter::new(b',');
@@ -124,7 +126,7 @@ mod tests {
         }
     }
 
-    /// The line is longer than the CSV reader's buffer.
+    /// Checks quote handling on lines longer than the CSV reader's buffer.
     #[test]
     fn splits_long_lines() {
         let mut splitter = FieldSplitter::new(b',');

@@ -11,9 +11,9 @@ crate::named! {
         Throttled = "throttled",
         /// A read-modify-write lost a race with another write.
         Conflict = "conflict",
-        /// Either a location or server handling the operation was down, or the coordinator rejected
-        /// the operation (for lack of available replicas, for example). In the first case, a write
-        /// may still take effect.
+        /// A location or server handling the operation was down, in which case a write may still
+        /// take effect. Also covers rejection by the coordinator, such as when too few replicas are
+        /// available.
         Unavailable = "unavailable",
         /// The operation was shed because a queue was full.
         Overloaded = "overloaded",

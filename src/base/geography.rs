@@ -135,8 +135,8 @@ mod tests {
         );
     }
 
-    /// Expected values are computed by hand with R = 6371.0088: π/2 · R for a quarter circle, π · R
-    /// for a half circle, and π/180 · R for one degree.
+    /// Checks distances against arc lengths computed by hand with R = 6371.0088 km: π/2 · R for a
+    /// quarter circle, π · R for a half circle, and π/180 · R for one degree.
     #[test]
     fn distances_match_known_arcs() {
         assert_distance(at(0.0, 0.0), at(0.0, 90.0), 10_007.557);
@@ -146,7 +146,8 @@ mod tests {
         assert_distance(at(47.3, 8.5), at(-47.3, -171.5), 20_015.115);
     }
 
-    /// The standard latitude and longitude ranges are inclusive at both ends.
+    /// Checks that coordinates must fall within the standard latitude and longitude ranges,
+    /// endpoints included.
     #[test]
     fn rejects_out_of_range_coordinates() {
         assert!(Coordinates::new(-90.0, 180.0).is_ok());

@@ -100,8 +100,8 @@ impl Version {
     /// A sentinel that is newer than any written version.
     pub const MAX: Version = Version(u32::MAX);
 
-    /// The version held by a replica that has never seen the key. Replicas special-case it so that
-    /// every other version supersedes it, even the initial value, which sorts lower.
+    /// The version held by a replica that has never seen the key. It sorts above a key's initial
+    /// value, so replicas special-case it to lose to every other version.
     pub const NONE: Version = Version::absent(0);
 
     /// The tombstone flag. It takes the low bit and the sequence number takes the rest, which keeps

@@ -2,9 +2,9 @@
 
 use super::{KeyId, Probability, RngStream, Version};
 
-/// Keeps a key's existence independent of its size by giving each a separate RNG substream. The
-/// size substream is labeled with the bare 32-bit key ID, and the existence label also sets this
-/// bit.
+/// A bit that is ORed into the 32-bit key ID to label the RNG substream that decides whether the
+/// key exists. The key's size is drawn using the bare ID, so this bit keeps the two draws
+/// independent.
 const EXISTENCE_STREAM: u64 = 1 << 32;
 
 /// The state of a namespace's keys at the start of a trial. Each key's state is drawn on demand, so

@@ -9,7 +9,7 @@ use rustc_hash::FxHashMap;
 
 use super::KeyId;
 
-/// The approximate cap on dense array slots per key inserted into a [`KeyRows`].
+/// Limits the dense array in [`KeyRows`] to roughly this many slots per inserted key.
 const SLOTS_PER_KEY: usize = 64;
 
 /// Caps the dense array at 4 MB. Keys are usually numbered by popularity, so the array still serves
@@ -21,9 +21,9 @@ const MAX_SLOTS: usize = 1 << 20;
 /// Low key IDs index directly into an array. The rest fall back to a hash map.
 #[derive(Clone, Debug, Default)]
 pub struct KeyRows {
-    /// One-based rows for low keys, indexed by key ID.
+    /// Row numbers (stored as `row + 1`) for low key IDs, indexed by ID.
     dense: Vec<Option<NonZeroU32>>,
-    /// One-based rows for keys past the end of `dense`.
+    /// Row numbers (stored as `row + 1`) for key IDs past the end of `dense`.
     sparse: FxHashMap<KeyId, NonZeroU32>,
     count: usize,
     /// One past the highest key ID inserted.
@@ -138,7 +138,8 @@ mod tests {
     use super::*;
     use crate::RngStream;
 
-    /// The keys span many orders of magnitude to exercise migration from the hash map to the array.
+    /// Checks `KeyMap` against a `BTreeMap`. The keys span many orders of magnitude to exercise
+    /// migration from the hash map to the array.
     #[test]
     fn matches_btree_map() {
         let mut map = KeyMap::default();

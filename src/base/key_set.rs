@@ -113,7 +113,8 @@ fn bit_mask(key: KeyId) -> u64 {
 mod tests {
     use super::*;
 
-    /// Cubes start dense and thin out, so they exercise both the bitmap and the overflow list.
+    /// Checks that each member's rank is its index in sorted order. The keys are perfect cubes,
+    /// which start dense and thin out, so they exercise both the bitmap and the overflow list.
     #[test]
     fn rank_matches_sorted_position() {
         let cubes: Vec<KeyId> = (0..400).map(|root| KeyId(root * root * root)).collect();

@@ -44,7 +44,7 @@ pub(crate) const DELAYS: usize = 1_000;
 /// message type, and the network indexes all its distributions with a `u16`.
 pub const LINKS: usize = 1_000;
 
-/// Maximum total number of location pairs that links can configure.
+/// Maximum number of location pairs matched by `network.link` entries, summed over all entries.
 pub const LINKED_PAIRS: usize = 20_000_000;
 
 /// Maximum number of (location, replica) and (location, upper-tier cache) pairs across all
@@ -77,8 +77,8 @@ pub const CLIENT_LOCATIONS: usize = 4_000_000;
 /// Maximum number of entries in a scenario list or table that has no specific limit.
 pub const ENTRIES: usize = 5_000;
 
-/// Per-case TOML value budget, which bounds a sweep's memory use. A sweep can hold up to
-/// `VALUES_PER_CASE * limits.cases` values in total.
+/// Maximum number of TOML values per case, which bounds a sweep's memory use. The limit applies to
+/// the sweep as a whole, which can hold `VALUES_PER_CASE * limits.cases` values.
 pub const VALUES_PER_CASE: usize = 1_000;
 
 /// Overrides [`ENTRIES`] for a specific scenario list or table.

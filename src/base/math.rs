@@ -24,7 +24,7 @@ pub fn normalize_zero(number: f64) -> f64 {
 mod tests {
     use super::*;
 
-    /// Uses `std`'s correctly rounded float parser as the reference.
+    /// Checks `pow10` against `std`'s correctly rounded float parser.
     #[test]
     fn pow10_is_correctly_rounded() {
         for k in -22..=22 {

@@ -29,8 +29,8 @@ trait Parse: Sized {
 
     fn parse(text: &str) -> Result<Self, InputError>;
 
-    /// Converts a bare TOML number, which is an error by default. `literal` is the text to quote in
-    /// error messages.
+    /// Converts a bare TOML number. The default implementation returns a missing-unit error.
+    /// `literal` is the text to quote in error messages.
     fn from_number(_number: f64, literal: &str) -> Result<Self, InputError> {
         Err(missing_unit::<Self>(literal))
     }

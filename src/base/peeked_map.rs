@@ -2,7 +2,7 @@
 
 use serde::de::{DeserializeSeed, IntoDeserializer, MapAccess};
 
-/// A [`MapAccess`] that has read its first key ahead of time, and replays it.
+/// A [`MapAccess`] adapter that lets callers peek at the first key without consuming it.
 pub struct PeekedMap<A> {
     map: A,
     first_key: Option<String>,
@@ -23,7 +23,7 @@ impl<'de, A: MapAccess<'de>> PeekedMap<A> {
         })
     }
 
-    /// Returns the first key, unless the map is empty or the key has been replayed.
+    /// Returns the first key, or `None` if the map is empty or the key has already been consumed.
     pub fn first_key(&self) -> Option<&str> {
         self.first_key.as_deref()
     }

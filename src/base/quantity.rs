@@ -52,7 +52,8 @@ impl Rate {
 pub enum RateOrSchedule {
     /// Random arrivals at this aggregate rate.
     Rate(Rate),
-    /// One operation per key and location in every interval. The interval is nonzero.
+    /// Periodic arrivals: each location issues one operation per key at this interval, which is
+    /// nonzero.
     Every(Duration),
 }
 

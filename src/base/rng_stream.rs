@@ -101,8 +101,8 @@ mod tests {
     use super::*;
     use rand::{Rng as _, RngExt};
 
-    /// The test vector for seed 1234567 comes from Rosetta Code, "Pseudo-random
-    /// numbers/Splitmix64."
+    /// Checks the generator against the test vector for seed 1234567 from Rosetta Code,
+    /// "Pseudo-random numbers/Splitmix64."
     #[test]
     fn matches_splitmix64_reference() {
         let mut rng = Rng(1_234_567);

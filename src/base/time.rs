@@ -262,7 +262,7 @@ impl AddAssign for Duration {
 impl Sub for Duration {
     type Output = Duration;
 
-    /// Returns zero if `other` is longer.
+    /// Subtracts `other`, saturating at zero.
     fn sub(self, other: Duration) -> Duration {
         Duration(self.0.saturating_sub(other.0))
     }

@@ -48,7 +48,8 @@ fn needs_escape(c: char) -> bool {
 mod tests {
     use super::*;
 
-    /// U+202E is the right-to-left override, and U+E0041 is an invisible tag character.
+    /// Checks that hidden characters are escaped, including the right-to-left override (U+202E) and
+    /// an invisible tag character (U+E0041).
     #[test]
     fn escapes_hidden_characters() {
         assert_eq!(

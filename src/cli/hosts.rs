@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use clap::Args;
 
 const LOCALHOST: &str = "localhost";
-/// Hostnames that are always safe because nobody can register them. workerd uses `fake-host` in KV
-/// namespace requests.
+/// Hostnames that are always safe because nobody can register them. workerd, the Cloudflare Workers
+/// runtime, uses `fake-host` in KV namespace requests.
 const RESERVED_NAMES: [&str; 2] = [LOCALHOST, "fake-host"];
 
 /// The hostname allowlist for a local server.
@@ -110,8 +110,9 @@ fn strip_port(host: &str) -> &str {
     }
 }
 
-/// Returns `true` if `name` is an IP address that is neither unspecified nor IPv4-mapped. Aliases
-/// such as `0.0.0.0` reach this machine too, but browsers omit the fetch metadata headers for them.
+/// Returns `true` if `name` is an IP address that is neither unspecified (`0.0.0.0`) nor
+/// IPv4-mapped. Both forms can reach this machine, but browsers don't send them the fetch metadata
+/// headers that reveal a cross-site request.
 fn is_canonical_ip(name: &str) -> bool {
     let Ok(address) = name.trim_matches(['[', ']']).parse::<IpAddr>() else {
         return false;

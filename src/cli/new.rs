@@ -38,8 +38,8 @@ fn find_system(name: &str) -> Result<&'static Preset, CliError> {
     find_preset(name)
 }
 
-/// Writes the JSON Schema next to `scenario`, whose first line references it. Leaves an existing
-/// schema file alone.
+/// Writes the JSON Schema that the scenario's first line references, in the same directory as
+/// `scenario`. Leaves an existing schema file alone.
 fn add_schema(scenario: &Path) -> Result<(), CliError> {
     let path = scenario.with_file_name("scenario.schema.json");
     if path.symlink_metadata().is_err() {

@@ -20,10 +20,11 @@ use edgelag_sim::counters::TrialResult;
 
 use crate::output::print_message;
 
-/// The progress bar's resolution.
+/// Number of steps in a full progress bar.
 const BAR_STEPS: f64 = 1_000.0;
 const LOG_INTERVAL: Duration = Duration::from_mins(1);
-/// Minimum time between live table redraws. A run that finishes sooner never shows the table.
+/// Minimum time between redraws of the live metrics table. A run shorter than this never shows the
+/// table.
 const DRAW_INTERVAL: Duration = Duration::from_millis(400);
 /// Terminal rows set aside for the progress bar, the command line, and padding.
 const RESERVED_ROWS: usize = 4;

@@ -31,8 +31,8 @@ pub(super) fn report(args: &ReportArgs) -> Result<ExitCode, CliError> {
 
 /// Rebuilds a results directory's HTML report from `run.json`.
 fn rebuild_page(path: &Path, args: &OutputArgs) -> Result<(), CliError> {
-    // Validate the manifest before locking the directory. We reread it under the lock, when no
-    // other run can replace it.
+    // Validate the manifest before locking the directory. We reread it under the lock, since
+    // another run could replace it in the meantime.
     read_manifest(&open(path)?)?;
     if args.needs_trials() {
         return Err(CliError::user(format!(

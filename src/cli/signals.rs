@@ -96,8 +96,8 @@ fn wait_for_exit(caller: rustix::process::Pid) {
     let is_zombie = || process_status(id, "State").is_some_and(|state| state.starts_with('Z'));
     let has_exited = || test_kill_process(caller) == Err(Errno::SRCH) || is_zombie();
 
-    // Reparenting is a portable sign that the parent exited, but the parent may already be gone, or
-    // may be a wrapper script. Poll `caller` as well to cover those cases.
+    // A change in parent PID is a portable sign that the parent exited. Poll `caller` too, since it
+    // may have exited before this point or launched this process through a wrapper script.
     let parent = getppid();
     while getppid() == parent && !has_exited() {
         thread::sleep(POLL_INTERVAL);
@@ -165,8 +165,8 @@ fn install_handlers() -> io::Result<()> {
         flag::register_usize(signal, Arc::clone(&LAST_SIGNAL), signal as usize)?;
     }
 
-    // Ignore a spawn failure, since graceful shutdown works without this thread. A command that
-    // needs threads will report the error itself.
+    // Ignore a failure to spawn the force-exit thread, since graceful shutdown works without it. A
+    // command that needs threads will report its own spawn error.
     let mut interrupts = signal_hook::iterator::Signals::new([SIGINT])?;
     let _ = thread::Builder::new().spawn(move || {
         for _ in &mut interrupts {
@@ -188,8 +188,8 @@ fn is_ignored(signal: std::ffi::c_int) -> bool {
         return ignored & (1 << (signal - 1)) != 0;
     }
 
-    // Querying `sigaction` requires unsafe code, so fall back on a heuristic: `nohup` also
-    // redirects output away from the terminal.
+    // Querying `sigaction` requires unsafe code, so fall back on a heuristic: if stderr isn't a
+    // terminal, assume that `nohup` redirected it.
     signal == signal::SIGHUP && !io::stderr().is_terminal()
 }
 

@@ -26,8 +26,8 @@ use destination::Destination;
 /// Fails if the source is unreadable or invalid, the arguments select something that isn't in it,
 /// the trial fails, or the output can't be written.
 pub(crate) fn why(args: &WhyArgs) -> Result<ExitCode, CliError> {
-    // Don't override the trial count for a results directory, or the scenario would no longer match
-    // its results. Let `--trials 0` through so that validation rejects it.
+    // For a results directory, keep the saved trial count so that the scenario still matches its
+    // results. Let `--trials 0` through so that validation rejects it.
     let mut edits = args.edits();
     if args.source.is_dir() && edits.trials != Some(0) {
         edits.trials = None;

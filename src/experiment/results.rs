@@ -83,8 +83,8 @@ impl ExperimentResults {
         results
     }
 
-    /// Aggregates a single case's trials. `failure_metrics` must cover the whole run so that every
-    /// case reports the same metrics.
+    /// Aggregates a single case's trials. Build `failure_metrics` from all cases in the run, so
+    /// that they all report the same metrics.
     pub fn from_case(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> ExperimentResults {
         let case_summary = CaseSummary::new(trials, failure_metrics);
         let assessment = Assessment::new(trials, &case_summary);

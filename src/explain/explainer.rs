@@ -70,7 +70,7 @@ impl ExplainerOutput<'_> {
         ))
     }
 
-    /// Builds the report behind the JSON, file, and HTML output.
+    /// Builds the report used for JSON, file, and HTML output.
     pub fn report<'w>(&'w self, fixes: Option<&'w FixComparison>) -> WhyReport<'w> {
         WhyReport {
             scenario: self.explainer.name,

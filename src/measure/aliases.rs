@@ -7,7 +7,8 @@ use std::path::Path;
 use edgelag_model::topology::locations_named;
 use edgelag_scenario::text::check_name;
 
-/// A user-supplied mapping from file names, or names that appear in files, to locations.
+/// User-supplied location aliases. Each key is a measurement file's name, or a name that appears in
+/// the file, such as a hostname.
 pub type LocationAliases = BTreeMap<String, String>;
 
 /// The fallback name for the host that measured the round trips.
@@ -96,8 +97,8 @@ impl<'p> FilePath<'p> {
             .or_else(|| self.location_codes().first().copied())
     }
 
-    /// Infers the endpoints for `host` in a file that covers multiple hosts. The file name can't
-    /// list them all, so it supplies only the source.
+    /// Infers the endpoints for `host` in a file that covers multiple hosts. A file name can't list
+    /// every destination, so only the source is taken from it.
     pub(crate) fn multi_host_endpoints(self, host: &str) -> Endpoints {
         let from = self.location_codes().first().copied();
         Endpoints {

@@ -23,8 +23,8 @@ pub struct MeasurementFile {
 }
 
 impl MeasurementFile {
-    /// Parses `bytes`, detecting the format from the contents. `path` appears in messages and
-    /// supplies locations that the contents omit, as in `ping-fra-sin.txt`.
+    /// Parses `bytes`, detecting the format from the contents. `path` appears in messages. If the
+    /// contents name no locations, they come from the file name, as in `ping-fra-sin.txt`.
     ///
     /// # Errors
     /// Fails if the file is empty, is malformed, has an unknown format, or has too many unreadable
@@ -181,7 +181,8 @@ pub(crate) fn sources(
 
 /// Combines `files`, which must not be empty, into one source.
 fn build_source(mut files: Vec<MeasurementFile>, purpose: ReadPurpose) -> MeasurementSource {
-    // Sort logs with latencies first, so deduplication keeps their copy of a request.
+    // Put logs that record latencies first, so deduplication keeps the copy of a request that has a
+    // latency.
     files.sort_by_key(|file| !file.log_segment().is_some_and(RequestLog::has_latencies));
 
     let mut measurements = std::mem::take(&mut files[0].contents.measurements);

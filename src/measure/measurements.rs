@@ -189,7 +189,7 @@ pub(crate) struct RoundTrips {
     pub(crate) values: Distribution,
 }
 
-/// Request counts per location over a common period.
+/// Request counts per location, all covering the same period.
 #[derive(Clone, Debug)]
 pub(crate) struct Traffic {
     /// The period length, or `None` if the file reports rates, in which case the counts are per

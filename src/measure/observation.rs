@@ -17,8 +17,8 @@ pub struct Observation {
     pub metric: &'static str,
     /// The statistic, such as `p50`, `mean`, or `rate`.
     pub stat: String,
-    /// A row label (timestamp, instance, or row number), set when a table has multiple rows for the
-    /// same request group.
+    /// The source row's label (timestamp, instance, or row number). Set only when a table has
+    /// multiple rows for the same location and operation.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub row: Option<String>,
     /// The value, in the metric's unit. The confidence interval is absent if the sample size is
@@ -57,8 +57,9 @@ impl Observation {
     }
 }
 
-/// Estimates a proportion of `count` requests. If `count` is known, attaches a 95% Wilson score
-/// interval (Wilson, JASA 22, 1927), which remains valid near 0 and 1.
+/// Estimates a proportion, given the `fraction` observed in a sample of `count` requests. If
+/// `count` is known, attaches a 95% Wilson score interval (Wilson, JASA 22, 1927), which remains
+/// valid near 0 and 1.
 pub(crate) fn proportion_estimate(fraction: f64, count: Option<f64>) -> IntervalEstimate {
     let mut estimate = point_estimate(fraction, count);
     if let Some(count) = count {

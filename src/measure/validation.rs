@@ -46,7 +46,8 @@ impl ValidationStatus {
 const RELATIVE_TOLERANCE: f64 = 0.05;
 const FRACTION_TOLERANCE: f64 = 0.005;
 const LATENCY_TOLERANCE_SECONDS: f64 = 0.001;
-/// Looser than the latency tolerance because the gap between reads limits the resolution.
+/// Looser than the latency tolerance, because a measured time to visibility is only as precise as
+/// the interval between reads.
 const VISIBILITY_TOLERANCE_SECONDS: f64 = 0.05;
 
 /// The result of comparing one measured value with its prediction.
@@ -111,9 +112,9 @@ fn compare_estimates(
     let measured_margin = margin_toward(measured, predicted.value);
     let predicted_margin = margin_toward(predicted, measured.value);
 
-    // A measured margin derived from percentiles misses the extreme tail and can be too small.
-    // Under the null hypothesis that the simulation is right, the predicted margin scaled to the
-    // measured sample size gives a second estimate. Use the larger one.
+    // The measurement's margin of error can be too small when it's derived from percentiles, which
+    // miss the extreme tail. For a second estimate, assume the simulation is right (the null
+    // hypothesis) and scale its margin to the measured sample size. Use the larger of the two.
     let expected_margin = if measured.n > 0 {
         predicted_margin * (predicted.n as f64 / measured.n as f64).sqrt()
     } else {

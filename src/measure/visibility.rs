@@ -20,11 +20,11 @@ const MAX_TRACKED_WRITES: usize = 10_000_000;
 pub struct Visibility {
     /// Read latencies, in seconds.
     latencies: Vec<f64>,
-    /// The stale-read fraction per returned version. One late update causes all of a version's
-    /// stale reads, so versions, not reads, are the independent samples.
+    /// The stale-read fraction, grouped by the version returned. All stale reads of a version stem
+    /// from one late update, so each version counts as one independent sample.
     stale_by_version: Vec<Fraction>,
-    /// Each write's time to visibility, clustered by the read that first saw the write with no
-    /// stale reads afterward. Delays that end at the same read are correlated.
+    /// Each write's time to visibility, clustered by the first read from which the write stayed
+    /// visible. Delays in a cluster are correlated because they end at the same read.
     delays: Vec<Vec<DelayBounds>>,
 }
 

@@ -171,8 +171,8 @@ fn sample_periods(
 
     let mut rng = rng_stream.rng();
 
-    // Keep the start independent of `busy_period` so that cases with different warm-ups see the
-    // same faults.
+    // Keep the burn-in length independent of `busy_period` so that cases with different warm-ups
+    // see the same faults.
     let burn_in_nanos =
         (BURN_IN_CYCLES * (1e9 / per_second + duration.mean())).min(MAX_BURN_IN_NANOS);
     let mut inactive_since = Time::ZERO.earlier_by(Duration::from_nanos_f64(

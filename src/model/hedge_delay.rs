@@ -96,11 +96,11 @@ impl JsonSchema for HedgeAfter {
     }
 }
 
-/// Reads required before a quantile estimate is used for hedging.
+/// The minimum number of reads to record before hedging on a quantile estimate.
 const MIN_READS: u64 = 100;
 
-/// Running read latency histograms with about 1% resolution, one per `Measurer` (a coordinator, for
-/// example).
+/// Tracks read latency in histograms with about 1% resolution. Each `Measurer`, such as a
+/// coordinator, gets its own histogram.
 #[derive(Debug)]
 pub struct LatencyQuantiles<Measurer> {
     histograms: FxHashMap<Measurer, ReadHistogram>,

@@ -196,8 +196,8 @@ impl Quota {
         (Bucket::WritesPerKey(key), rate)
     }
 
-    /// Takes one token from every bucket that has a rate. Returns `false` and takes none if any
-    /// bucket is empty.
+    /// Takes one token from each bucket in `limits`, skipping unlimited buckets. If any bucket is
+    /// empty, returns `false` without taking any tokens.
     fn try_charge_all(&mut self, limits: &[(Bucket, Option<RateLimit>)], now: Time) -> bool {
         let active_limits = limits
             .iter()

@@ -23,9 +23,9 @@ pub fn retransmission_timeout(prior_losses: u32) -> Duration {
     Duration::from_nanos(RETRANSMISSION_TIMEOUT.as_nanos() << prior_losses.min(MAX_DOUBLINGS))
 }
 
-/// Returns when a connection recovers after losing a message at the start of a link `outage`. Once
-/// the link is back, the next retransmission or a reconnect restores the connection, whichever
-/// comes first.
+/// Returns the time at which a connection recovers after losing a message at the start of a link
+/// `outage`. Once the link is back, recovery takes a retransmission or a reconnect, whichever comes
+/// first.
 pub fn resumes_after(outage: Range<Time>) -> Time {
     let mut retry_at = outage.start;
     let mut losses = 0;

@@ -13,7 +13,8 @@ use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, SiteClients};
 
 use crate::offered_load::{OfferedLoad, OfferedLoads, estimate_loads};
 
-/// The maximum number of peaks, and separately of faults, to check. Each one costs a load estimate.
+/// At most this many peaks and this many faults are checked, since each requires its own load
+/// estimate.
 const MAX_INCIDENTS: usize = 32;
 
 /// The maximum number of occurrences to check per recurring peak.
@@ -64,8 +65,8 @@ struct BusyTime {
     time: Time,
 }
 
-/// Returns the busiest probed instant of each fixed-time peak, plus evenly spaced times of day if
-/// traffic follows a daily curve.
+/// Returns the times at which load may be highest: the busiest of the `probe_times` for each peak
+/// with a fixed schedule, plus evenly spaced times of day if traffic follows a daily curve.
 fn busy_times(case: &Case) -> Vec<BusyTime> {
     let mut busy_times = Vec::new();
 
@@ -103,8 +104,8 @@ fn streams(case: &Case) -> impl Iterator<Item = &TrafficStream> {
         .flat_map(|clients| &clients.streams)
 }
 
-/// Returns a period's first, middle, and last instants. A ramped peak tops out in the middle, while
-/// overlapping peaks add up at an endpoint.
+/// Returns a period's first, middle, and last instants as candidates for its highest load. The
+/// middle catches the top of a ramped peak, and the endpoints catch overlaps with other peaks.
 fn probe_times(period: &Range<Time>) -> [Time; 3] {
     let middle = period.start + period.end.since(period.start).half();
     let last = period.end.earlier_by(Duration::from_nanos(1));
@@ -127,8 +128,8 @@ fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
     busiest
 }
 
-/// Returns the busiest probed instant during a fault, or `None` if the fault occurs at random
-/// times.
+/// Returns the busiest time during `fault`, choosing among its start, middle, and end and any
+/// `busy_times` within it. Returns `None` if the fault occurs at random times.
 fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Option<Time> {
     let active = fault.schedule.fixed_period()?;
     let period = active.start..active.end.min(case.duration);
@@ -264,7 +265,8 @@ impl<L> TimedLoad<L> {
         }
     }
 
-    /// Describes how long an overloaded queue keeps growing, as a phrase to follow "grows".
+    /// Returns a phrase such as "without bound" that completes "the queue grows ..." in an overload
+    /// message.
     pub fn growth_phrase(&self) -> &'static str {
         match self.when {
             Some(_) => "as long as this load lasts",

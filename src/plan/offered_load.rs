@@ -80,7 +80,8 @@ fn add_read_load(
     let mut hits = 0.0;
     let mut uncached_reads = 0.0;
     if namespace.local.is_some() {
-        // The fraction of reads that get past the in-process cache is unknown.
+        // Add nothing to `hits` or `uncached_reads`, since the in-process cache's miss ratio is
+        // unknown.
     } else if namespace.edge.is_some() {
         hits += reads;
     } else {
@@ -227,7 +228,7 @@ pub fn ttl_miss_ratio(popularity: &Popularity, read_rate: f64, ttl: Duration) ->
         .mean_over_requests(|_, fraction| 1.0 / (1.0 + read_rate * fraction * ttl.as_secs_f64()))
 }
 
-/// A replica and its portion of the read traffic.
+/// A replica and its share of the read traffic.
 pub struct QueriedReplica {
     pub at: LocationIx,
     /// The mean number of requests this replica receives per client read.

@@ -115,7 +115,8 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanErro
                 };
                 (scale * MAX_OPERATIONS, scale * SAMPLED_OPERATIONS)
             } else {
-                // A sampled queue's error shrinks with trial size, not trial count.
+                // Scale the sample with `effort` for busy queues, since only larger trials, not
+                // more trials, reduce a queue's sampling error.
                 let queues = QueueForecast::new(case);
                 let operations = if queues == QueueForecast::Busy {
                     options.effort.max(1.0) * BUSY_QUEUE_OPERATIONS
@@ -130,11 +131,11 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanErro
     }
 }
 
-/// Returns the most operations per trial to simulate in full. Larger cases are sampled, even though
-/// a full simulation would be more informative.
+/// Returns the operation count per trial above which a case is sampled, even though a full
+/// simulation would be more informative.
 fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: RunOptions) -> f64 {
-    /// The largest operation count worth waiting for when sampling would leave most metrics
-    /// inconclusive.
+    /// The largest trial, in operations, that is worth simulating in full when sampling would leave
+    /// most metrics inconclusive.
     const LAST_RESORT: f64 = 2e7;
 
     if case.resources().is_empty() {

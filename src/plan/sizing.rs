@@ -40,7 +40,7 @@ impl TrialTimes {
         }
     }
 
-    /// Returns the longer warm-up and the longer duration.
+    /// Returns the field-wise maximum of `self` and `other`.
     #[must_use]
     pub fn max(self, other: TrialTimes) -> TrialTimes {
         TrialTimes {
@@ -226,8 +226,8 @@ fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f6
     for &IncidentTimes { start, length } in incidents {
         let start = start.map(Duration::as_secs_f64);
         let Some(length) = length.map(Duration::as_secs_f64) else {
-            // An open-ended incident either runs until the trial ends or is part of the steady
-            // state.
+            // An incident with no length runs until the trial ends. If it also has no start time,
+            // it is part of the steady state and needs no extra time.
             let trial_end = |start: f64| start.max(warmup) + start.max(2.0 * (scale + MIN_PADDING));
             end = end.max(start.map_or(0.0, trial_end));
             continue;

@@ -46,7 +46,7 @@ struct NamespaceStart {
     /// When the namespace's clients start. Never later than time zero.
     starts_at: Time,
     cooldown: Duration,
-    /// `None` if no write expires.
+    /// The namespace's steady-state contents, or `None` if its values never expire.
     initial_values: Option<InitialValues>,
     exhausted: ExhaustedLimits,
 }
@@ -135,10 +135,10 @@ impl NamespaceStart {
     }
 }
 
-/// Estimates how many keys hold a value in steady state, or returns `None` if no write expires.
+/// Estimates how many keys hold a value in steady state, or returns `None` if values never expire.
 ///
-/// A key needs an initial value only if its last write never expires. An expiring write either
-/// falls within the settling time, where it gets simulated, or has already expired.
+/// A key needs an initial value only if its last write stored a permanent one. A value that can
+/// expire is either written during the settling time, which is simulated, or has already expired.
 fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
     if case.writers(index).all(|group| group.expires.is_none()) {
         return None;
@@ -169,7 +169,7 @@ fn initial_values(case: &Case, index: NamespaceIx) -> Option<InitialValues> {
     })
 }
 
-/// Estimates how many keys have an expiring write that is still live.
+/// Estimates how many keys hold a value that will expire but hasn't yet.
 fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
     let keys = &case.namespaces[index].catalog;
     let count = keys.count() as f64;
@@ -192,8 +192,8 @@ fn unexpired_values(case: &Case, index: NamespaceIx) -> f64 {
     count - unwritten_fraction * (count - miss_fills).max(0.0)
 }
 
-/// Moves up each namespace's start and extends its cooldown to cover the namespaces that depend on
-/// it. Returns true if anything changed.
+/// Makes each namespace start early enough and stop late enough to cover the namespaces that depend
+/// on it. Returns true if anything changed.
 fn extend_dependencies(case: &Case, starts: &mut [NamespaceStart]) -> bool {
     // Each pair is (namespace, dependency). The dependency must be running whenever the namespace
     // is.
@@ -267,7 +267,8 @@ fn cooldown(case: &Case, index: NamespaceIx) -> Duration {
         return Duration::ZERO;
     }
 
-    // An update can still be lost as long as other clients can read the value it replaced.
+    // Let in-flight operations finish. Read-then-write updates need longer, since an update can be
+    // lost for as long as other clients can read the value it replaced.
     let mut time = Delays::planned(case, index).operation;
     let has_updates = case
         .clients(index)
@@ -320,8 +321,8 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         + pin
         + expiry;
 
-    // A random fault that is active at time zero started earlier, and the system must have settled
-    // by then.
+    // A random fault may already be in progress at time zero. Start early enough for the system to
+    // settle before that fault begins.
     if !case.is_never_stale(index) {
         time += zero_if_negligible(case, random_fault);
     }
@@ -442,8 +443,8 @@ fn queue_settling_time(case: &Case) -> Duration {
             .chain(fill_time)
             .reduce(f64::min)
         {
-            // Heavy-tailed service times produce arbitrarily long stalls, so cap the wait at what a
-            // trial can afford.
+            // Heavy-tailed service times produce arbitrarily long stalls, so cap the settling time
+            // for a stall at what a trial can afford.
             let max_stall = (MAX_STALL_SERVICES * service).min(case.duration.as_secs_f64());
             let stall = station
                 .stall()
@@ -671,8 +672,8 @@ pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         return Duration::ZERO;
     }
 
-    // Two lifetimes are enough even for a cache that fills slowly, since every entry has expired
-    // twice by then.
+    // Even a slow-filling cache settles within two entry lifetimes, since every entry has had time
+    // to expire twice.
     let lifetime = effective_lifetime(case, index);
     let turnover = cache_turnover_time(case, index);
     let expiry_bound = turnover.clamp(lifetime, lifetime + lifetime);
@@ -698,8 +699,8 @@ pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let delays = Delays::planned(case, index);
     traffic_bound += delays.purge + delays.purge_repeat;
 
-    // A lingering stale value only breaks a flow once the versions it references are no longer
-    // retained.
+    // Add the longest retention period, since a stale value can't break a flow until the versions
+    // it references have been discarded.
     let steps = case.flows.iter().flat_map(|flow| &flow.steps);
     if keeps_stale_values {
         traffic_bound += steps
@@ -846,8 +847,8 @@ fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Duration {
 
 /// Estimates how many requests it takes to see `entries` distinct keys out of `key_count`.
 pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
-    /// Caps the target as a fraction of all keys, since the long tail can take almost forever to
-    /// show up.
+    /// The largest fraction of all keys to wait for, since the least popular keys may almost never
+    /// be requested.
     const MAX_KEY_FRACTION: f64 = 0.9;
     const MAX_REQUESTS: f64 = 1e12;
 

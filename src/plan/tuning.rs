@@ -75,7 +75,7 @@ pub(crate) const RELAXATION_TIMES: f64 = 5.0;
 /// too coarse to predict them.
 pub(crate) const MIN_DISTANCE_FROM_SATURATION: f64 = 0.005;
 
-/// The longest stall that the warm-up accounts for, in mean service times.
+/// The longest server stall that the warm-up accounts for, as a multiple of the mean service time.
 pub(crate) const MAX_STALL_SERVICES: f64 = 1e5;
 
 /// Caps the settling time at ten years. No store runs longer than that, so anything slower
@@ -113,12 +113,12 @@ pub(crate) const MIN_ENTRIES_PER_QUEUE: f64 = 200.0;
 /// during an incident, enough to estimate its load to within 0.5%.
 pub(crate) const BUSY_QUEUE_OPERATIONS: f64 = 600_000.0;
 
-/// The operation budget per client or coordinator that hedges at a latency quantile. Each one
-/// leaves its first 100 reads unhedged, and this budget keeps those to 1% of all reads.
+/// The operation budget per client or coordinator that hedges at a latency quantile. A hedger sends
+/// its first 100 reads unhedged, and this budget limits such reads to 1% of the total.
 pub(crate) const OPERATIONS_PER_HEDGER: f64 = 20_000.0;
 
-/// The expected number of reads that thinning must keep in the time it takes to evict an idle
-/// entry. The probability of getting none is e⁻²⁰ ≈ 2 × 10⁻⁹.
+/// The expected number of a key's reads that thinning must keep within the time it takes to evict
+/// an idle entry. The probability of keeping none is then e⁻²⁰ ≈ 2 × 10⁻⁹.
 pub(crate) const READS_TO_STAY_CACHED: f64 = 20.0;
 
 // Sample efficiency
@@ -138,15 +138,16 @@ pub const DEFAULT_OPERATIONS: f64 = 1e6;
 /// `prefers_sampling` is true.
 pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
 
-/// The minimum speedup that justifies a shorter window, which measures fewer operations.
+/// The minimum speedup that justifies shortening the sampling window and so measuring fewer
+/// operations.
 pub(crate) const MIN_SPEEDUP: f64 = 1.25;
 
 /// Below this many effective writes per trial (see `Case::effective_write_rate`), it pays to give
 /// rare writes dedicated sampling windows.
 pub(crate) const FEW_WRITES: f64 = 10.0;
 
-/// Scales down the trial size when most trials would see no relevant write. Many small trials are
-/// then more informative than a few large ones.
+/// The factor that shrinks a trial when most trials would see no write that affects staleness. Many
+/// small trials are then more informative than a few large ones.
 pub(crate) const SCARCE_WRITES_SCALE: f64 = 0.15;
 
 /// The minimum number of items (groups of keys sampled together) to sample. Even equally popular
@@ -168,8 +169,8 @@ pub(crate) const MIN_READS_PER_ENTRY: f64 = 2.0;
 /// The cost of simulating a fetch, relative to a cache hit.
 pub(crate) const FETCH_COST: f64 = 2.0;
 
-/// The assumed covariance of the stale-read indicator between reads of one key, which depend on the
-/// same writes. It can't exceed 0.25.
+/// The assumed covariance between the outcomes (stale or fresh) of two reads of one key, which are
+/// correlated because they depend on the same writes. The maximum possible value is 0.25.
 pub(crate) const SHARED_VARIANCE: f64 = 0.1;
 
 /// The weight of relative error in write metrics, compared to read metrics. Writes have their own

@@ -173,7 +173,7 @@ pub fn suggest_preset(name: &str) -> String {
 
 /// Splits `name` into lowercase search terms.
 fn search_terms(name: &str) -> Vec<String> {
-    /// Shorter words would match almost every description.
+    /// Minimum search term length. Shorter words would match almost every preset description.
     const MIN_LENGTH: usize = 3;
     /// Caps the search cost for very long names.
     const MAX_WORDS: usize = 8;

@@ -22,8 +22,7 @@ use edgelag_sim::{Record, TrialError, record_trial_while};
 use crate::scenario::{EXTERNAL_PREFIX, ServedScenario};
 use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 
-/// Fixes aren't tested for sessions with more operations than this, because testing replays the
-/// session about 25 times.
+/// Maximum session size for testing candidate fixes, which takes about 25 replays.
 const MAX_OPERATIONS_FOR_FIXES: usize = 200_000;
 
 /// A stale read's explanation, plus each candidate fix's effect on all reads in the session.
@@ -102,7 +101,8 @@ fn analyze_with_memory_limit(
     read: StaleRead,
     is_canceled: &(dyn Fn() -> bool + Sync),
 ) -> Result<Option<Analysis>, AnalysisError> {
-    // Latch the error. Aborting the analysis frees its memory, so a later check would pass.
+    // Latch the error. Aborting the analysis frees its memory, so checking the limit afterward
+    // would miss the violation.
     let memory_error = OnceLock::new();
     let should_continue = || {
         if let Err(error) = MemoryLimit(scenario.max_memory).check() {
@@ -141,8 +141,9 @@ fn analyze(
         return Ok(None);
     }
 
-    // Match on start time, which is unique among external (HTTP client) operations. External client
-    // groups become ordinary trace-driven groups in the replay, so identify them by name.
+    // Find the read by its start time, which is unique among external (HTTP client) operations. The
+    // replay turns external client groups into ordinary trace-driven groups, so identify them by
+    // name prefix.
     let is_target_read = |record: &Record| {
         let group = &case.client_groups[record.client.client_group];
         record.started_at == entry.begun && group.name.starts_with(EXTERNAL_PREFIX)

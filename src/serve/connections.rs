@@ -30,8 +30,8 @@ use crate::workers_kv::{binding, rest_api};
 const MAX_CONNECTIONS: u64 = 16_384;
 /// Grace period for a closing connection to finish sending its response.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a client can go without sending complete request headers, or leave a response unread,
-/// before the server disconnects it.
+/// The server disconnects a client that takes this long to send its request headers or leaves a
+/// response unread for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_mins(1);
 /// How often to try evicting an idle connection while a new client waits for a slot.
 const EVICTION_INTERVAL: Duration = Duration::from_millis(1);

@@ -69,8 +69,8 @@ pub fn serve(args: &ServeArgs) -> Result<ExitCode, CliError> {
         control::print_stale_read(address, read);
     })?;
 
-    // Install signal handlers only after opening the log. Opening a pipe blocks until it has a
-    // reader, and a signal must still be able to interrupt that.
+    // Open the log before installing signal handlers. If the log is a pipe, opening it blocks until
+    // there's a reader, and a signal must be able to interrupt the wait.
     let signals = Signals::listen()?;
     let sessions = Sessions::new(Arc::clone(&scenario), args.clock, log)?;
     announce(&scenario, &ports)?;

@@ -24,12 +24,12 @@ pub(crate) struct Context<'a> {
     /// An order-independent checksum for verifying that two runs produced the same responses. It
     /// sums a hash of each operation's RNG stream, finish time, and returned version.
     pub(crate) fingerprint: u64,
-    /// Number of events counted as work so far.
+    /// The number of events so far that count toward simulation cost.
     pub(crate) events: u64,
     pub(crate) budget: Budget,
-    /// The last time the event loop handled an event at read priority or later. Writes normally
-    /// precede reads within an instant, but further arrivals at this timestamp get read priority so
-    /// that trace rows start in order.
+    /// The last time the event loop handled an event at `READ_RESPONSE` priority or later. Writes
+    /// normally run before reads with the same timestamp. Any remaining arrivals at this timestamp
+    /// get read priority instead, so that trace rows start in row order.
     pub(crate) reads_started_at: Time,
 }
 
@@ -64,7 +64,8 @@ impl<'a> Context<'a> {
     /// Schedules `event` at an absolute time.
     #[inline(always)]
     pub(crate) fn schedule_at(&mut self, at: Time, priority: Priority, event: impl Into<Event>) {
-        // Count when scheduling, where inlining makes the event variant a compile-time constant.
+        // Count the event now instead of when it fires, since inlining makes its variant a
+        // compile-time constant here.
         let event = event.into();
         self.events += u64::from(event.is_counted());
         self.pending.schedule_at(at, priority, event);
@@ -96,8 +97,8 @@ impl<'a> Context<'a> {
         self.schedule_at(self.now() + delay, priority, event);
     }
 
-    /// Returns the current sampling weight for `key`: how many full-traffic events one simulated
-    /// event represents.
+    /// Returns the current sampling weight for `key`: how many events in the unsampled workload
+    /// each simulated event represents.
     #[inline]
     pub(crate) fn weight_now(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         self.trial.weight(namespace, key, self.now())

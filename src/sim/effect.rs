@@ -33,7 +33,7 @@ pub(crate) enum Effect {
     // Continuations, which run after the subsystem's earlier effects are fully processed.
     /// A cache serves a hit after sending the refresh that the hit triggered.
     ServeHit(CacheId, Waiter, ReadResponse, ResponseSource),
-    /// A cache relays its fetch result to a waiting fetch from the tier in front of it.
+    /// A cache relays its fetch result to a waiting fetch from a tier closer to the client.
     Relay(CacheId, FetchId, ReadResponse),
     /// A flow requests the next key in its current step.
     RequestKey(FlowId, u16),
@@ -63,8 +63,8 @@ pub(crate) struct ReplicaRead {
     pub(crate) strong: Option<StrongRead>,
 }
 
-/// The version that a cache fetch delivered to its waiters. Whether those reads are stale is
-/// unknown until the fetch completes.
+/// The version that a cache fetch delivered to the reads waiting on it. Those reads can't be
+/// classified as fresh or stale until the fetch completes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct FetchDelivery {
     pub(crate) cache: CacheId,

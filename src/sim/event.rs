@@ -142,7 +142,7 @@ pub(crate) enum Requester {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Waiter {
     Read(OpId),
-    /// A fetch from the next tier closer to the client.
+    /// A fetch from the adjacent cache tier on the client side.
     Fetch(FetchId),
     Probe(ProbeId),
 }
@@ -152,7 +152,8 @@ pub(crate) enum Waiter {
 pub(crate) struct HotReadId {
     /// The index of the generator that scheduled the read.
     pub(crate) source: u32,
-    /// The generator's draw count when it scheduled the read. A later draw cancels the read.
+    /// The generator's generation counter when the read was scheduled. Resampling the next read
+    /// bumps the counter, which cancels this read.
     pub(crate) draw: u32,
 }
 
@@ -191,7 +192,8 @@ pub(crate) enum MembershipChange {
     FailbackDue,
     /// A replica's catch-up request reaches the leader, or a peer if there is no leader.
     RequestsMissed(ReplicaIx),
-    /// The replication lag elapses for a replica's next batch of missed writes.
+    /// A lagging replica's next batch of missed writes is due to be sent, now that the replication
+    /// lag has elapsed.
     BatchDue(ReplicaIx),
     /// A replica receives the writes it missed.
     ReceivesMissed(ReplicaIx),
@@ -269,7 +271,7 @@ pub(crate) enum CacheEvent {
     FromUpperTier(FetchId),
     /// A key's refresh timer fires.
     Timer(CacheId, KeyId),
-    /// A logged write updates a write-through cache. The payload is the write's log index.
+    /// A write updates a write-through cache. The payload indexes `logged_writes`.
     WriteThrough(u32),
     /// A batched or repeated purge is due to be sent.
     PurgeDue(WaitingPurgeId),
@@ -294,7 +296,7 @@ pub(crate) enum Event {
     RequestTimeout(Hold),
     /// A precomputed read result reaches its requester.
     ComputedRead(ComputedReadId),
-    /// A write's replay lag elapses at a follower.
+    /// A write in a follower's replay queue is due to be applied.
     ReplayDue(NamespaceIx, ReplicaIx),
     /// A replica group's availability or leadership changes.
     Membership(NamespaceIx, MembershipChange),
@@ -317,8 +319,8 @@ pub(crate) enum Event {
 const _: () = assert!(size_of::<Option<Event>>() == 24);
 
 impl Event {
-    /// Returns `true` if this event counts toward the trial's work. Excluded events either carry no
-    /// message or are counted elsewhere.
+    /// Returns `true` if this event is included in the trial's event count, which measures
+    /// simulation work. Excluded events either carry no message or are counted elsewhere.
     #[inline]
     pub(crate) fn is_counted(&self) -> bool {
         match self {

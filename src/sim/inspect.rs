@@ -16,8 +16,9 @@ use crate::world::World;
 
 pub use crate::runs::TracedTrial;
 
-/// Runs a trial partitioned by location, which requires that reads can't affect writes. Every
-/// location group simulates its reads key by key if `by_key` is set, and in time order otherwise.
+/// Runs a trial partitioned by location, which is valid only if reads can't affect writes. Each
+/// location group simulates its reads one key at a time if `by_key` is set, and in time order
+/// otherwise.
 ///
 /// # Errors
 /// Fails if the trial exceeds a limit.

@@ -127,8 +127,8 @@ impl LiveTrial<'_> {
         index
     }
 
-    /// Builds an operation's arrival, using the RNG stream it would get as its client group's next
-    /// trace row.
+    /// Builds an operation's arrival. Uses the RNG stream for the client group's next trace row, so
+    /// that a replay draws the same random numbers.
     fn next_arrival(&mut self, at: Time, operation: &ExternalOperation) -> NextArrival {
         let trial = self.world.context.trial;
         let client_group = operation.client_group;
@@ -245,8 +245,8 @@ impl LiveTrial<'_> {
         arrival.into_iter().chain(event).min()
     }
 
-    /// Processes events while `condition` holds. Live trials run indefinitely, so each call gets a
-    /// fresh per-trial budget.
+    /// Processes events while `condition` holds. Live trials run indefinitely, so the per-trial
+    /// resource limits reset on each call.
     fn run_within_budget(&mut self, condition: impl Fn(&Self) -> bool) -> Result<(), TrialError> {
         self.world.context.budget = Budget::default();
         while condition(self) && self.step() {

@@ -24,7 +24,8 @@ pub(crate) struct Meter<'a> {
     pub(crate) counters: Segmented<NamespaceCounters>,
     /// Speeds up commit history lookups when writes are simulated ahead of reads.
     commit_reader: Option<CommitReader>,
-    /// Whether a read check needed a garbage-collected commit and may therefore be wrong.
+    /// Whether a staleness check needed a commit that was already garbage collected, in which case
+    /// its result may be wrong.
     pub(crate) needs_freed_commit: bool,
     /// Whether each location's edge caches have a capacity limit. Empty if none do.
     bounded_edges: Vec<bool>,
@@ -54,7 +55,8 @@ impl<'a> Meter<'a> {
         }
     }
 
-    /// Warms the CPU cache for an upcoming check on `key`. See [`CommitReader::prefetch`].
+    /// Warms the CPU cache for an upcoming staleness check on `key`. See
+    /// [`CommitReader::prefetch`].
     #[inline]
     pub(crate) fn prefetch(&self, key: KeyId) -> u64 {
         self.commit_reader

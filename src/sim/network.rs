@@ -64,8 +64,8 @@ impl Context<'_> {
         self.message_delay(namespace, Leg::Response, ends, rng_stream)
     }
 
-    /// Returns when the namespace's node at `location` next goes down, or `None` if it stays up
-    /// through `departs_at`, when its buffered message leaves.
+    /// Returns when the namespace's node at `location` next goes down, or `None` if the node stays
+    /// up long enough to send a buffered message at `departs_at`.
     pub(crate) fn first_outage(
         &self,
         namespace: NamespaceIx,

@@ -39,8 +39,8 @@ impl<'w> Operations<'w> {
     /// commits, evictions, and other events use their key's weight at the time they are counted.
     #[inline]
     pub(crate) fn weight(&self, operation: &Operation) -> u64 {
-        // Fast path: most trials are unweighted, and loading the record usually misses the CPU
-        // cache.
+        // Fast path: most trials are unweighted, and loading the request record usually misses the
+        // CPU cache.
         if self.trial.sample.is_none() && self.trial.default_weight == 1 {
             return 1;
         }
@@ -72,8 +72,8 @@ impl<'w> Operations<'w> {
         }
     }
 
-    /// Returns the cache TTL that `read` requests for the fetched value. Updates yield `None`
-    /// because their TTL applies to the put.
+    /// Returns the cache TTL that `read` requests for the fetched value. Returns `None` for an
+    /// update, whose TTL applies to its write phase.
     #[inline]
     pub(crate) fn fetch_ttl(&self, read: &Operation) -> Option<Duration> {
         let record = self.requests.for_operation(read)?;
@@ -134,12 +134,13 @@ impl<'w> Operations<'w> {
         let last_seen = self
             .users?
             .seen_version(self.user(read)?, read.namespace, read.key)?;
-        // Ignore expiry: any node that has the value knows when it expires.
+        // Require only the version number, even if the user saw the value as expired. Any node that
+        // has the value also knows its expiry time.
         Some(Version::present(last_seen.number()))
     }
 
-    /// Returns the state a replica must reach to satisfy the read's session token. This is a log
-    /// position if `has_log` is set and the token covers the log, and a key version otherwise.
+    /// Returns the state a replica must reach to satisfy the read's session token: a log position
+    /// if `has_log` is set and the token's scope is the whole log, and a key version otherwise.
     pub(crate) fn token_requirement(
         &self,
         read: &Operation,

@@ -1,4 +1,4 @@
-//! Counts follower polls without simulating each one.
+//! Counts how often followers poll for new writes, without simulating each poll.
 //!
 //! The simulator skips empty polls and models the rest as per-write replication messages. The poll
 //! count must therefore be derived from the poll timers and the fault schedule.

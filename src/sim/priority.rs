@@ -32,8 +32,8 @@ pub(crate) const fn response_rank(request: u32) -> EventRank {
     }
 }
 
-/// Returns the tie-breaking rank for a voter's leadership confirmation, which runs after the same
-/// request's response.
+/// Returns the tie-breaking rank for a voter's leadership confirmation, which runs after the read
+/// response for the same request.
 pub(crate) const fn confirmation_rank(request: u32, voter: ReplicaIx) -> EventRank {
     EventRank {
         number: request,

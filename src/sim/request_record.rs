@@ -217,14 +217,15 @@ pub(crate) struct Rpc {
     pub(crate) rng_stream: RngStream,
     /// The history index, or `None` for hedges and unrecorded requests.
     pub(crate) history: Option<HistoryIx>,
-    /// The original target location, set while the RPC is failed over because that location is
+    /// The original target location, set while the RPC is being redirected because that location is
     /// down.
     pub(crate) redirected_from: Option<LocationIx>,
     /// Whether the response is still outstanding. Tracked only for requests with timers.
     pub(crate) is_in_flight: bool,
     /// Whether the client would still accept the response. Only requests with timers abandon RPCs.
     pub(crate) is_awaited: bool,
-    /// Whether the request's TTLs apply. False for hedges and after success.
+    /// Whether this RPC uses the TTLs in `RequestRecord::ttls`. False for hedges and once the
+    /// request has succeeded.
     pub(crate) sets_ttls: bool,
     /// The log position from the replica's response, used for session tokens.
     pub(crate) position: LogPosition,
@@ -319,7 +320,7 @@ pub(crate) struct ChangePart {
 pub(crate) struct ChangeNumber(pub(crate) u64);
 
 impl ChangeNumber {
-    /// The trial's initial values, which count as a single change.
+    /// The change number shared by all of the trial's initial values.
     pub(crate) const INITIAL: ChangeNumber = ChangeNumber(0);
 
     pub(crate) fn next(self) -> ChangeNumber {

@@ -107,7 +107,7 @@ impl Operation {
     }
 }
 
-/// Picks a random sub-cache for a request in `tier`, which must not be the first tier.
+/// Picks a random sub-cache in `tier` for a request. `tier` must not be the first tier.
 #[inline]
 pub(crate) fn upstream_sub_cache(namespace: &Namespace, tier: Tier, rng_stream: RngStream) -> u16 {
     let label = match tier {
@@ -151,7 +151,8 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    /// Creates a request that is routed without regard to the user's earlier operations.
+    /// Creates an unthinned, non-probe request. Its routing doesn't depend on the user's earlier
+    /// operations.
     #[inline]
     pub(crate) fn new(
         namespace: NamespaceIx,
@@ -288,7 +289,7 @@ pub(crate) struct StartedWrite {
     pub(crate) stream: RngStream,
     /// The location that sent the write to the coordinator.
     pub(crate) from: LocationIx,
-    /// When the client started the operation or, if the client had already timed out, when the
+    /// When the client started the operation. If the client had already timed out, this is when the
     /// coordinator started the write.
     pub(crate) started_at: Time,
 }

@@ -65,8 +65,8 @@ fn run_traffic(
         return Ok(result);
     }
 
-    // A version was freed too early, so rerun without garbage collection. The aborted run already
-    // reported full progress.
+    // A version was freed too early, so rerun without garbage collection. The rerun reports no
+    // progress, because the first run already reported 100%.
     trial.garbage_collection = GarbageCollection::Never;
     let rerun = run_sequential(trial, &|_| on_progress(0.0))?;
     Ok(rerun.expect("without garbage collection, a world never gives up"))
@@ -106,8 +106,8 @@ fn spread_window_counts(trial: &Trial, result: &mut TrialResult) {
     // systematic bias across trials.
     let draw = trial.rng_stream.named("remainders").bits();
 
-    // Oversampling rare writes pairs up the periods and can put nearly all of a key's weight in one
-    // of the two, so spread the counts over the whole pair.
+    // When rare writes are oversampled, periods come in pairs, and one period can get nearly all of
+    // a key's weight. Spread the counts over both.
     let chunk_size = if sample.plan.rare_writes.is_some() {
         2
     } else {

@@ -208,8 +208,7 @@ impl Buckets {
             && total <= MAX_COUNT
     }
 
-    /// Deals out the recorded values round-robin in ascending order, and returns the ones that
-    /// `portion` receives.
+    /// Splits the recorded values round-robin, in ascending order, and returns `portion`'s share.
     pub(crate) fn portion(&self, portion: EvenSplit) -> Buckets {
         let mut buckets = Buckets::new(self.resolution);
         let mut count_below = 0;

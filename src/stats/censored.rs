@@ -137,15 +137,16 @@ impl CensoredQuantile {
         self.interval_for_trials(self.trials, confidence)
     }
 
-    /// Returns the confidence interval for a sample of `trials` similar trials.
+    /// Returns the quantile's confidence interval, assuming a sample size of `trials`.
     ///
-    /// Inverts the CDF's pointwise exact binomial (Clopper-Pearson) limits. The interval starts
-    /// where the upper limit reaches `q`, or at the last observation if it never does, and ends
-    /// where the lower limit reaches `q`.
+    /// Inverts the CDF's pointwise exact binomial (Clopper-Pearson) limits. The interval runs from
+    /// where the upper limit reaches `q` to where the lower limit does. If the upper limit never
+    /// reaches `q`, the interval starts at the last observation.
     pub(crate) fn interval_for_trials(&self, trials: f64, confidence: f64) -> (f64, f64) {
         let tail = (1.0 - confidence) / 2.0;
 
-        // As long as the CDF is significantly below `q`, the quantile can't precede the next step.
+        // Advance the lower bound to the first step where the CDF is no longer significantly below
+        // `q`.
         let mut earliest = KaplanMeierStep::INITIAL;
         for &next in self.steps.iter() {
             if !self.upper_limit_is_below(earliest, trials, tail) {
@@ -203,8 +204,8 @@ mod tests {
         censored_quantiles(&trials, &[q])[0].estimate
     }
 
-    /// The durations 1 to 10 s have a median of 5 s. Standard tables give the second and ninth
-    /// order statistics as the 95% interval (actual coverage 97.9%).
+    /// Checks the median of the durations 1 to 10 s against standard tables. It should be 5 s, with
+    /// a 95% interval from the second to the ninth order statistic (actual coverage 97.9%).
     #[test]
     fn uncensored_interval_matches_order_statistics() {
         let median = estimate_quantile((1..=10).map(|seconds| Complete(seconds.into())), 0.5);
@@ -213,9 +214,9 @@ mod tests {
         assert_eq!(median.interval, Some((2.0, 9.0)));
     }
 
-    /// Uses the data from Kaplan and Meier's paper: deaths at 0.8, 3.1, 5.4, and 9.2 months, and
-    /// losses at 1.0, 2.7, 7.0, and 12.1. Survival works out to 7/8, 7/8 · 4/5 = 0.7, 0.7 · 3/4 =
-    /// 0.525, and 0.525 / 2 = 0.2625.
+    /// Checks the estimator against Kaplan and Meier's published example: deaths at 0.8, 3.1, 5.4,
+    /// and 9.2 months, and censoring at 1.0, 2.7, 7.0, and 12.1. Survival works out to 7/8, 7/8 ·
+    /// 4/5 = 0.7, 0.7 · 3/4 = 0.525, and 0.525 / 2 = 0.2625.
     #[test]
     fn matches_published_example() {
         let months = [
@@ -239,8 +240,9 @@ mod tests {
         }
     }
 
-    /// Ten observations censored at 50 s put the median above 50 s with 1 − 0.5^10 = 99.9%
-    /// confidence. Four observations are too few to bound it.
+    /// Checks the median's interval when every observation is censored at 50 s. Ten observations
+    /// put the median above 50 s with 1 − 0.5^10 = 99.9% confidence, but four are too few to bound
+    /// it.
     #[test]
     fn fully_censored_median_is_infinite() {
         let ten_trials = estimate_quantile([Censored(50.0); 10], 0.5);

@@ -121,8 +121,8 @@ pub struct Baseline {
 }
 
 impl Baseline {
-    /// Estimates a baseline from independent batches. The variance is floored at the Poisson
-    /// variance for events that each count `weight` times.
+    /// Estimates a baseline from independent batches. The variance is at least that of a Poisson
+    /// process in which each event has weight `weight`.
     pub fn new(batches: &[Counts], weight: f64) -> Baseline {
         /// Pseudocount from the rule of three: observing no events doesn't prove that the rate is
         /// zero.
@@ -179,16 +179,16 @@ mod tests {
             .collect()
     }
 
-    /// At a 30% rate, a bin of 100 has a standard deviation of 4.6, so the spread from 26 to 35 is
-    /// just noise.
+    /// Checks that the bins with 26 to 35 events stay in one run. At a 30% rate, 100 requests give
+    /// a standard deviation of 4.6 events, so that spread is just noise.
     #[test]
     fn splits_on_steps_but_not_noise() {
         let bins = per_hundred(&[100.0, 100.0, 26.0, 35.0, 31.0, 28.0, 0.0, 1.0]);
         assert_eq!(constant_runs(&bins), [0..2, 2..6, 6..8]);
     }
 
-    /// Each Poisson count has variance 50 (47 events plus the pseudocount of 3), so their
-    /// difference has variance 100.
+    /// Checks that the baseline and observed variances add. Each is 50 (47 Poisson events plus the
+    /// pseudocount of 3), so the standard error is √100 = 10.
     #[test]
     fn standard_error_includes_baseline_error() {
         let baseline = Baseline::new(&per_hundred(&[23.5, 23.5]), 1.0);

@@ -4,7 +4,7 @@ use super::{CONFIDENCE, TrialEstimate};
 
 impl TrialEstimate {
     /// Pools the fractions for two operation types, weighting each by its operation count. The
-    /// point estimate is exact, but the deviations assume that every trial has the same operation
+    /// point estimate is exact, but the interval assumes that every trial has the same operation
     /// mix.
     #[must_use]
     pub fn pooled_with(self, other: &TrialEstimate) -> TrialEstimate {

@@ -108,8 +108,8 @@ impl TrialEstimate {
         self
     }
 
-    /// Sets the expected effective count of the random events behind this fraction, such as the
-    /// writes that cause stale reads. The fewer the events, the wider the interval must be.
+    /// Sets the expected effective sample size of the events that drive this fraction, such as the
+    /// writes that cause stale reads. Fewer events give a wider interval.
     #[must_use]
     pub fn with_expected_events(mut self, events: f64) -> TrialEstimate {
         self.variation.expected_events = Some(events);
@@ -126,7 +126,8 @@ impl TrialEstimate {
     }
 
     /// Sets how much one typical event adds to a rate estimated from a weighted sample. The
-    /// interval then allows for such events even if the trials saw only low-weight events, or none.
+    /// interval then accounts for events of that weight even if the trials saw only lighter events,
+    /// or none.
     #[must_use]
     pub fn with_event_weight(mut self, weight: f64) -> TrialEstimate {
         self.variation.event_weight = weight;
@@ -247,7 +248,7 @@ pub(crate) fn estimate_mean(values: &[f64]) -> Option<TrialEstimate> {
 ///
 /// `effective_sample_size` counts the independent opportunities for a hit across all trials. It
 /// keeps the interval from collapsing when there are no hits: the upper limit becomes the highest
-/// rate at which every opportunity could plausibly miss. A fraction of 1 is handled symmetrically.
+/// rate that could plausibly produce zero hits. A fraction of 1 is handled symmetrically.
 pub fn estimate_fraction<N: Copy + Into<u128>>(
     trials: &[(N, N)],
     effective_sample_size: u64,
@@ -295,9 +296,9 @@ mod tests {
         );
     }
 
-    /// Burst sizes follow a power law: a trial has 5k events with probability 0.1 / k², for k up
-    /// to 20. A plain t-interval falls below the true mean in 12% of runs instead of the nominal
-    /// 2.5%.
+    /// With bursty events, the upper limit must fall below the true mean in at most 5% of runs. A
+    /// plain t-interval does so in 12% of runs instead of the nominal 2.5%. Burst sizes follow a
+    /// power law: a trial has 5 · k events with probability 0.1 / k², for k up to 20.
     #[test]
     fn intervals_allow_for_unseen_bursts() {
         const RUNS: u32 = 2_000;

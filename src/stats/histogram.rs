@@ -270,7 +270,8 @@ mod tests {
         histogram
     }
 
-    /// The q-quantile of 1..=100_000 is ceil(q · 100_000).
+    /// Quantiles must be accurate to 0.1% at fine resolution and 1% at coarse resolution. The exact
+    /// q-quantile of 1..=100_000 is ceil(q · 100_000).
     #[test]
     fn quantile_error_is_within_resolution() {
         for (resolution, error) in [(Resolution::Fine, 0.001), (Resolution::Coarse, 0.01)] {
@@ -287,8 +288,8 @@ mod tests {
         }
     }
 
-    /// The values span many orders of magnitude, forcing the cursor across empty buckets in both
-    /// directions.
+    /// `RunningQuantile` must agree with `Histogram` after every value. The values span many orders
+    /// of magnitude, forcing the cursor across empty buckets in both directions.
     #[test]
     fn running_quantile_matches_histogram() {
         for q in [0.0, 0.01, 0.5, 0.99, 1.0] {
@@ -306,7 +307,8 @@ mod tests {
         }
     }
 
-    /// Covers thresholds that share a bucket and a threshold above the maximum.
+    /// `count_up_to_each` must agree with `count_up_to`, even for thresholds that share a bucket or
+    /// exceed the maximum.
     #[test]
     fn batched_cumulative_counts_match_single_queries() {
         let histogram =
@@ -317,7 +319,8 @@ mod tests {
         assert_eq!(histogram.count_up_to_each(&values), expected);
     }
 
-    /// A deserialized histogram starts out sparse, while the original turns dense at 257 values.
+    /// A serialization round trip must not change query results, even though the copy starts out
+    /// with sparse storage and the original switches to dense storage at 257 values.
     #[test]
     fn sparse_and_dense_storage_agree() {
         for count in [0, 1, 256, 257, 3_000] {

@@ -1,9 +1,9 @@
 //! Estimates a distribution from large samples of right-censored durations.
 //!
-//! A duration is *censored* if its trial ends first. The redistribute-to-the-right algorithm
-//! spreads its weight evenly over all longer observations: if 20 durations outlast it, each then
-//! counts 1.05 times. This yields the Kaplan-Meier estimate (Efron, The two sample problem with
-//! censored data, Fifth Berkeley Symposium, 1967).
+//! A duration is *censored* if it's still in progress when its trial ends. The
+//! redistribute-to-the-right algorithm spreads a censored duration's weight evenly over all longer
+//! observations: if there are 20, each then counts 1.05 times. This yields the Kaplan-Meier
+//! estimate (Efron, The two sample problem with censored data, Fifth Berkeley Symposium, 1967).
 //!
 //! The output is one ordinary histogram per trial, so means, percentiles, and intervals need no
 //! special handling.
@@ -36,8 +36,8 @@ pub struct KaplanMeier {
     groups: Vec<DurationGroup>,
 }
 
-/// Tied durations from one trial. Groups sort by duration, and censored groups come last in a tie
-/// because they were still at risk when the others ended.
+/// Equal durations from one trial. Groups sort by duration. In a tie, censored groups come last
+/// because they were still in progress when the others completed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct DurationGroup {
     nanos: u64,
@@ -102,7 +102,7 @@ impl KaplanMeier {
         counts
     }
 
-    /// Completes each duration that remains censored by imputing `nanos` or its censoring time,
+    /// Treats each unresolved duration as complete, with a length of `nanos` or its censoring time,
     /// whichever is greater.
     #[must_use]
     pub fn impute_unresolved(mut self, nanos: u64) -> KaplanMeier {
@@ -163,9 +163,9 @@ mod tests {
         sample
     }
 
-    /// Uses Kaplan and Meier's example (JASA 53, 1958) with durations scaled by ten. Survival of
-    /// 7/8, 0.7, 0.525, and 0.2625 means that 40, 96, 152, and 236 of 320 durations have ended,
-    /// leaving 84 unresolved.
+    /// Reproduces Kaplan and Meier's example (JASA 53, 1958) with durations scaled by ten. Survival
+    /// probabilities of 7/8, 0.7, 0.525, and 0.2625 mean that 40, 96, 152, and 236 of 320 durations
+    /// have ended, leaving 84 unresolved.
     #[test]
     fn redistribution_matches_published_example() {
         let sample = sample(&[8, 31, 54, 92], &[10, 27, 70, 121]);

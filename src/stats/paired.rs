@@ -80,8 +80,9 @@ fn difference_interval(
 /// Returns the paired t-interval's half-width, or `None` if either side has fewer than two
 /// non-empty trials.
 ///
-/// Trial counts may differ. If x has n trials and y has m > n, the difference is the mean of the n
-/// paired terms x − (n / m) y, minus an independent term: the sum of the unpaired y, divided by m.
+/// Trial counts may differ. Given n deviations x and m > n deviations y, the difference splits into
+/// two independent terms: mean(x − (n / m) y) over the n paired trials, minus Σ y / m over the
+/// unpaired trials.
 fn paired_half_width(a: &TrialVariation, b: &TrialVariation, confidence: f64) -> Option<f64> {
     let (fewer, more) = if a.deviations.len() <= b.deviations.len() {
         (&a.deviations, &b.deviations)
@@ -188,8 +189,8 @@ mod tests {
         censored_quantiles(&trials, &[0.5]).remove(0)
     }
 
-    /// Ten recoveries within 10 s put one median at 9 s or less. Ten censored trials put the other
-    /// at 50 s or more, so the gap is at least 41 s.
+    /// Ten recoveries taking 1 to 10 s give a median whose upper limit is 9 s. Ten trials censored
+    /// at 50 s give a median of at least 50 s, so the difference's lower limit must be 41 s.
     #[test]
     fn observed_recovery_beats_censored_recovery() {
         let fast_median =
@@ -214,7 +215,8 @@ mod tests {
         assert_eq!(single.interval, None);
     }
 
-    /// The two cases share most of their noise, but one runs 10 trials and the other runs 40.
+    /// The interval must keep about 95% coverage when one case runs 10 trials and the other
+    /// runs 40. The two cases share most of their noise.
     #[test]
     fn coverage_holds_for_unequal_trial_counts() {
         let mut rng = RngStream::for_trial(1, 0).rng();

@@ -85,7 +85,7 @@ impl WeightedTrial<'_> {
         self.weight / self.count.max(1) as f64
     }
 
-    /// Returns this trial's contribution to the pooled CDF at each of `positions`, which must be
+    /// Returns this trial's contribution to the pooled CDF at each position. `positions` must be
     /// sorted.
     pub(crate) fn masses_up_to(&self, positions: &[QuantilePosition]) -> Vec<f64> {
         let mut masses = Vec::with_capacity(positions.len());

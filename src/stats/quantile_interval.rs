@@ -1,4 +1,5 @@
-//! Confidence intervals for pooled quantiles that can be widened after the histograms are dropped.
+//! Confidence intervals for pooled quantiles. An interval can still be widened after its histograms
+//! are dropped.
 
 use super::CONFIDENCE;
 use super::pooled::PooledDistribution;

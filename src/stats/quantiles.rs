@@ -8,26 +8,26 @@ use super::{
     CONFIDENCE, Histogram, IntervalEstimate, QuantileInterval, TrialEstimate, TrialVariation,
 };
 
-/// Minimum number of pooled values on each side of a quantile to report an interval. Below this,
-/// the normal approximation for per-trial counts breaks down.
+/// Minimum number of pooled values required on each side of a quantile to report an interval. With
+/// fewer, the normal approximation for per-trial counts breaks down.
 const MIN_TAIL_VALUES: f64 = 10.0;
 
-/// Minimum effective sample size on each side of a quantile to report an interval. Below this, over
-/// 2.5% of runs see nothing beyond the true quantile (e^−3.69 = 0.025).
+/// Minimum effective sample size required on each side of a quantile to report an interval. With a
+/// smaller sample, over 2.5% of runs see no value beyond the true quantile (e^−3.69 = 0.025).
 const MIN_INDEPENDENT_TAIL_VALUES: f64 = 3.69;
 
 /// Quantization variance of an integer count (Sheppard's correction). Without it, two trials whose
 /// counts happen to match would give a zero margin of error.
 const ROUNDING_VARIANCE: f64 = 1.0 / 12.0;
 
-/// Estimates the pooled quantile at each of `levels`, which must be sorted and in `0..=1`. All
-/// histograms must share a resolution. Returns an empty vector if they hold no values.
+/// Estimates one pooled quantile per level. `levels` must be sorted and in `0..=1`, and all
+/// histograms must share a resolution. Returns an empty vector if the histograms are all empty.
 ///
 /// Each estimate is an observed value, to within that resolution. The interval is omitted if too
 /// few values lie beyond the quantile, or if those values are concentrated in too few trials.
 ///
-/// `weight` is the number of times a typical value was recorded. These copies don't add to the
-/// sample size.
+/// `weight` is the sampling weight: the number of times a typical value was recorded. Those
+/// duplicates don't add to the sample size.
 pub fn weighted_quantiles(
     trials: &[&Histogram],
     weight: f64,
@@ -47,8 +47,8 @@ pub fn weighted_quantiles(
 
     let mut estimates = Vec::with_capacity(levels.len());
     for (index, (&q, position)) in zip(levels, positions).enumerate() {
-        // A trial's residual is its actual mass below the quantile minus the mass its weight
-        // predicts.
+        // A trial's residual is its contribution to the pooled CDF at the quantile, minus the
+        // expected contribution, `q * trial.weight`.
         let residuals: Vec<f64> = zip(&distribution.trials, &masses_by_trial)
             .map(|(trial, masses)| masses[index] - q * trial.weight)
             .collect();
@@ -115,9 +115,9 @@ fn variation(
         return TrialVariation::default();
     }
 
-    // A count of n independent values has relative variance 1/n, so inverting that gives the tail's
-    // effective sample size. If only a few trials supply the tail, new trials could be more extreme
-    // than any of them.
+    // A count of n independent events has relative variance 1/n, so the tail's effective sample
+    // size is the reciprocal of its relative variance. If the tail values come from only a few
+    // trials, report no interval, since a new trial could be more extreme than any seen so far.
     let variance = cdf_variance(&distribution.trials, weight, residuals);
     let independent_tail_values = tail * tail / variance;
     if independent_tail_values < MIN_INDEPENDENT_TAIL_VALUES {
@@ -227,9 +227,9 @@ mod tests {
         );
     }
 
-    /// Each of ten trials has values 10 µs apart near 1 s, offset 500 µs from the previous trial.
-    /// The offsets have a standard deviation of 1.514 ms, so the median's half-width is 2.262 ·
-    /// 1.514 ms / √10 = 1.083 ms.
+    /// The median's interval must reflect between-trial variation. Ten trials each hold values 10
+    /// µs apart near 1 s, and each trial is offset 500 µs from the last. The offsets have a
+    /// standard deviation of 1.514 ms, so the half-width is 2.262 · 1.514 ms / √10 = 1.083 ms.
     #[test]
     fn interval_reflects_trial_offsets() {
         let mut trials = Vec::new();
@@ -278,8 +278,9 @@ mod tests {
         assert!(low < 0.0, "{low}");
     }
 
-    /// No number of trials can locate a repeated value within its bucket. The exception is when all
-    /// values are equal, since the minimum and maximum are exact.
+    /// The interval must contain a heavily repeated value, even though no number of trials reveals
+    /// where that value lies within its bucket. If all values are equal, the interval collapses to
+    /// a point, since the minimum and maximum are exact.
     #[test]
     fn interval_contains_repeated_value() {
         let mut trial = bimodal(100, 100);
@@ -299,8 +300,8 @@ mod tests {
     fn interval_requires_enough_independent_values() {
         let typical_trial = uniform_millis(0..100);
 
-        // An interval needs at least two trials and ten tail values. For the p99, that takes ten
-        // trials.
+        // An interval needs at least two trials and ten tail values. At 100 values per trial, the
+        // p99 needs ten trials.
         assert_eq!(interval(&vec![typical_trial.clone(); 1], 0.9), None);
         assert_eq!(interval(&vec![typical_trial.clone(); 9], 0.99), None);
         assert!(interval(&vec![typical_trial.clone(); 10], 0.99).is_some());

@@ -122,8 +122,8 @@ mod tests {
         assert_close(student_t_quantile(99_999.0, 0.95), 1.959_987_707_771_844_4);
     }
 
-    /// Standard tables give 1.959964 and 3.090232. The extra digits come from
-    /// `sqrt(2) * erfinv(2 * p - 1)` in mpmath 1.3.
+    /// Checks normal quantiles against the standard table values 1.959964 and 3.090232. The extra
+    /// digits come from `sqrt(2) * erfinv(2 * p - 1)` in mpmath 1.3.
     #[test]
     fn normal_quantiles_match_tables() {
         assert_close(normal_quantile(0.975), 1.959_963_984_540_053_8);

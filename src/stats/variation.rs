@@ -26,14 +26,15 @@ pub struct TrialVariation {
     pub analyses: InterimAnalyses,
     /// Number of independent opportunities for the event to occur. Set only for fractions.
     pub effective_sample_size: Option<u64>,
-    /// Expected effective count of the random events behind a fraction, such as the writes that
+    /// Expected effective sample size of the events that drive a fraction, such as the writes that
     /// cause stale reads. `None` if not applicable.
     pub(crate) expected_events: Option<f64>,
     /// Effective operation count. Set only for fractions from a weighted sample.
     pub(crate) effective_count: Option<u64>,
     /// Amount that one typical event adds to a rate from a weighted sample, or 0 if not applicable.
     pub(crate) event_weight: f64,
-    /// Allowance in a mean's upper limit for large values too rare for any trial to draw.
+    /// Extra margin on a mean's upper limit, to cover large values too rare to show up in the
+    /// trials.
     pub(crate) unseen_tail: f64,
     /// Range of values consistent with the model's approximation error.
     pub(crate) model_range: Option<(f64, f64)>,
@@ -107,8 +108,8 @@ impl TrialVariation {
         ))
     }
 
-    /// Measures skew as the highest trial's upward pull on the estimate minus the lowest trial's
-    /// downward pull.
+    /// Measures skew as (largest deviation above the estimate − largest deviation below it) / trial
+    /// count.
     fn asymmetry(&self) -> f64 {
         let highest = self.deviations.iter().copied().fold(0.0, f64::max);
         let lowest = self.deviations.iter().copied().fold(0.0, f64::min);
@@ -149,12 +150,12 @@ impl TrialVariation {
         )
     }
 
-    /// Returns whether an event observed at rate `fraction` is too rare to trust the between-trial
-    /// variance.
+    /// Returns whether an event observed at rate `fraction` is too rare for the between-trial
+    /// variance to be reliable.
     ///
-    /// That is the case if the event never occurred, or if a weighted sample has only a few
-    /// effective occurrences. Low-weight operations can show a steady rate while every high-weight
-    /// operation misses the event.
+    /// An event is too rare if it never occurred, or if its effective count in a weighted sample is
+    /// small. In such a sample, the event can occur steadily among low-weight operations and, by
+    /// chance, never among high-weight ones.
     pub(crate) fn is_scarce(&self, fraction: f64) -> bool {
         let has_few_events = |operations: u64| fraction * (operations as f64) < MIN_NORMAL_EVENTS;
         fraction == 0.0 || self.effective_count.is_some_and(has_few_events)
@@ -216,9 +217,9 @@ impl TrialVariation {
             low = low.min(1.0 - rare_event_bound(1.0 - fraction, sample_size, confidence));
         }
         if let Some(events) = self.expected_events {
-            // Between-trial variance misses events that no trial drew. Model the estimate as the
-            // true value times a unit-mean gamma variable, whose variance vanishes as the fraction
-            // approaches 1.
+            // Between-trial variance can't reflect events that never occurred in any trial. Model
+            // the estimate as the true value times a unit-mean gamma variable, whose variance
+            // vanishes as the fraction approaches 1.
             let shape = events / ((1.0 - fraction) * (1.0 - fraction));
             let (low_factor, high_factor) = gamma_range(shape, confidence);
             low = low.min(fraction / high_factor);
@@ -323,7 +324,8 @@ pub fn jackknife_margin(replicates: &[f64], analyses: InterimAnalyses) -> Option
 mod tests {
     use super::*;
 
-    /// The bound is 1 − 0.05^(1/10^6) = 2.9957e-6, or about 3/n.
+    /// With no events in n = 10^6 samples, the 95% upper limit is 1 − 0.05^(1/n) = 2.9957e-6, or
+    /// about 3/n.
     #[test]
     fn zero_event_bound_matches_rule_of_three() {
         assert!((zero_event_bound(1e6, 0.95) - 2.9957e-6).abs() < 1e-10);

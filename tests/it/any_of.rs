@@ -80,7 +80,8 @@ fn objective_considers_only_cases_that_survive_every_outage() {
     );
 }
 
-/// A summary row mixes values from different outages, so it must not single out one location.
+/// A summary row mixes values from different outages, so it must name every location that can fail
+/// instead of singling one out.
 #[test]
 fn summary_names_all_locations_or_none() {
     let variants = "[variant.small]\n[variant.large]\nconcurrency = 20\n";

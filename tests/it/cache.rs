@@ -31,8 +31,8 @@ fn why_reports_store_error() {
     );
 }
 
-/// A cache can't know about store errors in advance, so `why` must report a failed refresh whether
-/// the store is local or remote.
+/// `why` must report an expired entry's failed refresh whether the store is local or remote, since
+/// a cache only learns that the store is failing by trying to fetch.
 #[test]
 #[ignore = "slow"]
 fn why_reports_failed_refresh_of_expired_entry() {

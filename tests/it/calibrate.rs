@@ -97,8 +97,8 @@ created measured.toml; use it in a scenario: extends = "measured.toml"
 }
 
 /// A million simulated reads must match the reference distribution up to p99, whether the latency
-/// comes from the store or the network. The 100,000 input samples are too noisy beyond that, so
-/// p99.9 is checked against their empirical quantile.
+/// comes from the store or the network. The 100,000 input samples are too noisy above p99, so p99.9
+/// is compared with the samples' own p99.9.
 #[test]
 #[ignore = "slow"]
 fn bimodal_distribution_survives_round_trip() {

@@ -78,8 +78,8 @@ fn caches_absorb_some_peak_load() {
     assert!((value(&results, "origin_requests") / fetches - 1.0).abs() < 0.02);
 }
 
-/// The one-hour peak offers 180% of capacity. The 40% headroom afterward takes two more hours to
-/// drain the backlog.
+/// A one-hour peak at 180% of capacity must cause a three-hour outage at both traffic scales, since
+/// the 40% headroom afterward takes two hours to drain the backlog.
 #[test]
 #[ignore = "slow"]
 fn overload_leaves_backlog_at_any_scale() {
@@ -106,7 +106,8 @@ fn bounded_queue_sheds_excess_load() {
     }
 }
 
-/// One key gets 5% of the reads, so its machine gets 14.5% instead of 10%.
+/// Utilization must reflect the busiest of the 10 machines. One key gets 5% of the reads, so its
+/// machine gets 14.5% instead of 10%.
 #[test]
 #[ignore = "slow"]
 fn hot_key_loads_one_machine() {
@@ -125,7 +126,8 @@ fn hot_key_loads_one_machine() {
     }
 }
 
-/// The flash crowd adds 600 reads/s to a machine that already serves 1,200 and can handle 2,000.
+/// Utilization must reach 90%: the flash crowd adds 600 reads/s to a machine that already serves
+/// 1,200 and can handle 2,000.
 #[test]
 #[ignore = "slow"]
 fn flash_crowd_loads_one_machine() {
@@ -148,8 +150,8 @@ fn full_utilization_counts_as_overload() {
     assert_eq!(results["thresholds"][0]["reason"], "overloaded");
 }
 
-/// Builds an overload scenario with hedged requests, which prevent sampling from modeling the
-/// queue.
+/// Builds an overload scenario whose queue can't be modeled under sampling, because requests are
+/// hedged.
 fn hedged_peak() -> String {
     STORE.replace("timeout", "hedge.after = '10ms', timeout")
         + "\npeak.sale = { for = '1h', factor = 3 }\nsample = 20_000\ntrials = 4"
@@ -183,8 +185,9 @@ fn search_stops_once_capacity_has_no_effect() {
     assert!(dir.json("out/run.json")["cases"].as_array().unwrap().len() <= 10);
 }
 
-/// The daily peak is 3/s × 2 / 1.2 = 5 reads/s across two replicas. Each incident doubles a
-/// replica's load, so 1 s reads keep 5 of its 10 servers busy.
+/// An incident with no start time must land on the daily peak, which is 3/s × 2 / 1.2 = 5 reads/s
+/// across two replicas. Each incident doubles a replica's load, so at 1 s per read, 5 of its 10
+/// servers are busy.
 #[test]
 #[ignore = "slow"]
 fn incident_defaults_to_daily_peak() {
@@ -223,7 +226,7 @@ fn clients_fail_over_to_region_without_clients() {
     }
 }
 
-/// 100 writes/s × 3 copies × 10 ms keep a quarter of 12 nodes busy.
+/// Expects 25% utilization: 100 writes/s × 3 copies × 10 ms, spread over 12 nodes.
 #[test]
 fn cluster_size_is_replicas_times_machines() {
     let cluster = |nodes: &str| {
@@ -264,7 +267,8 @@ fn rejects_invalid_machine_settings() {
     }
 }
 
-/// The load peaks at 101.25% and exceeds capacity for two hours, which builds a minute of backlog.
+/// The load peaks at 101.25% and exceeds capacity for two hours. That builds a minute of backlog,
+/// so the error rate threshold must not pass.
 #[test]
 #[ignore = "slow"]
 fn mild_daily_overload_does_not_pass() {
@@ -280,7 +284,7 @@ fn mild_daily_overload_does_not_pass() {
 }
 
 /// Utilization is 50% at the daily peak and 30% six hours earlier. A scheduled fault triples the
-/// service time at that earlier hour, making it the worst time for the sale.
+/// service time at that earlier hour, so the planner must place `peak.sale` there.
 #[test]
 #[ignore = "slow"]
 fn worst_time_accounts_for_scheduled_faults() {
@@ -313,7 +317,8 @@ fn unrelated_namespace_does_not_shift_busiest_hour() {
     );
 }
 
-/// The short queue caps p99 latency, so the first few extra machines appear to have no effect.
+/// `--minimize` must keep searching even though the first few extra machines appear to have no
+/// effect, because the short queue caps p99 latency.
 #[test]
 fn search_crosses_plateau() {
     let scenario = "namespace.kv = { keys = 100_000, replicas = ['IAD'], concurrency = 1, service = '10ms', queue = 1 }
@@ -341,7 +346,8 @@ fn oversampled_writes_add_no_load() {
     }
 }
 
-/// The busiest region gets 46,000 requests/s, and its 14 machines can serve 56,000/s.
+/// A small, noisy sample must still report about 82% utilization. The busiest region gets 46,000
+/// requests/s, and its 14 machines can serve 56,000/s.
 #[test]
 #[ignore = "slow"]
 fn sampling_noise_is_not_saturation() {
@@ -384,8 +390,8 @@ fn large_idle_cluster_recovers() {
     assert!(value(&run(scenario, "--show recovery"), "recovery") < 30.0);
 }
 
-/// Sampling keeps every request right after a cold start, so each of those queue waits has a weight
-/// of 1.
+/// A queue wait threshold must pass despite sampling. Every request right after a cold start is
+/// simulated, so those requests' waits each have a sampling weight of 1.
 #[test]
 #[ignore = "slow"]
 fn short_cold_start_waits_have_confidence_interval() {

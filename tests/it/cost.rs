@@ -11,7 +11,8 @@ use edgelag_test_support::snapshot::{Transcript, assert_text, stored};
 
 use crate::edgelag::TestDir;
 
-/// Also checks that the charts and the report escape HTML in namespace names.
+/// Checks that a run reports and compares its variants' costs, and that the charts and the report
+/// escape HTML in namespace names.
 #[test]
 fn costs_are_reported_and_compared() {
     let priced = LISTED.replace(

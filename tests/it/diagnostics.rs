@@ -193,7 +193,7 @@ error: isolated writes need clients that write, but no client writes to this nam
 "#]],
     );
 
-    // A count of zero is always valid.
+    // `isolated_writes = 0` is always valid.
     let none = edit_small(&[("w = 2 }", "w = 2 }\nvisibility.isolated_writes = 0")]);
     TestDir::empty()
         .file("s.toml", none)

@@ -174,8 +174,8 @@ fn cited_tests_exist() {
     assert!(missing.is_empty(), "\n{}", missing.join("\n"));
 }
 
-/// Handwritten results would silently go out of date. Code blocks are exempt because their numbers
-/// are generated.
+/// The README's prose must not quote simulation results, which would silently go out of date. Code
+/// blocks are exempt because their numbers are generated.
 #[test]
 fn readme_prose_has_no_results() {
     let text = fs::read_to_string(root().join("README.md")).unwrap();

@@ -47,7 +47,8 @@ fn exports_to_stdout_or_file() {
     assert_ne!(other, stdout);
 }
 
-/// An update counts as one operation here, so its read and its write share a client ID.
+/// Without sessions, each operation gets its own client ID. An update is one operation, so its read
+/// and write share an ID.
 #[test]
 fn sessionless_operations_each_get_own_client() {
     const OP: usize = 1;

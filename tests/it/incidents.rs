@@ -84,7 +84,8 @@ fn scenario(name: &str) -> String {
     std::fs::read_to_string(root().join(format!("tests/it/incidents/{name}.toml"))).unwrap()
 }
 
-/// Misses arrive at 200/s × e^(−t / 15 s) against a capacity of 100/s, so the backlog lasts 24 s.
+/// Overload during a cold start must fail the thresholds. Cache misses arrive at 200/s × e^(−t / 15
+/// s) against a capacity of 100/s, so the backlog lasts 24 s.
 #[test]
 fn cold_start_counts_as_incident() {
     let run = Run::named("cold-start-averaged-away", "--require utilization<80%");
@@ -99,7 +100,8 @@ fn cold_start_counts_as_incident() {
     run.assert_within("", "utilization", 1.0..=1.1);
 }
 
-/// The staleness window is 100 ms of replication lag plus about 48 ms from Washington to Frankfurt.
+/// A replica's downtime must not inflate the staleness window, which is 100 ms of replication lag
+/// plus about 48 ms from Washington to Frankfurt.
 #[test]
 fn down_replica_does_not_count_as_stale() {
     for options in ["", "--set fault.region.start=30s"] {
@@ -146,8 +148,8 @@ fn failover_comparison_reports_downtime_and_lost_writes() {
     assert!((370.0..=530.0).contains(&lost), "{lost}");
 }
 
-/// The coalesced fetch reaches the server 30 ms into the 50 ms burst and keeps it busy for the
-/// remaining 40%.
+/// Peak utilization should be 40%: the coalesced fetch reaches the server 30 ms into a 50 ms burst
+/// and keeps the server busy for the remaining 20 ms.
 #[test]
 fn comparison_reports_peak_utilization() {
     let run = Run::named(
@@ -157,8 +159,8 @@ fn comparison_reports_peak_utilization() {
     run.assert_within("coalesce=true", "utilization", 0.37..=0.41);
 }
 
-/// Each key gets 0.06 reads per TTL, so the hit ratio is 0.06 / 1.06 = 5.7%. All other reads time
-/// out.
+/// Every cache miss times out, but must still count against the hit ratio. Each key gets 0.06 reads
+/// per TTL, so the hit ratio is 0.06 / 1.06 = 5.7%.
 #[test]
 fn failed_reads_are_cache_misses() {
     let run = Run::named("hit-ratio-ignores-failed-reads", "");
@@ -215,8 +217,8 @@ fn incidents_do_not_change_cost() {
     }
 }
 
-/// After failover, the new leader is a 30 or 60 ms round trip from the clients. Latency goes up in
-/// every trial, but the system still counts as recovered.
+/// After failover, the new leader is a 30 or 60 ms round trip from the clients, so latency goes up
+/// in every trial. The summary must report the increase, but the system still counts as recovered.
 #[test]
 fn disjoint_intervals_show_clear_difference() {
     let run = Run::named(
@@ -234,14 +236,15 @@ fn sloppy_quorum_is_not_labeled_strict() {
     assert!(setup(&run.summary, "System").starts_with("sloppy quorum"));
 }
 
-/// A change waits up to 5 s for its batch, plus a few retransmissions at 1 s intervals.
+/// Staleness must stay under 20 s when one namespace feeds changes to another. A change waits up to
+/// 5 s for its batch, plus a few retransmissions at 1 s intervals.
 #[test]
 fn undelivered_change_has_bounded_staleness() {
     let run = Run::named("staleness-of-53400-days", "");
     run.assert_within("", "staleness.max", 5.0..=20.0);
 }
 
-/// The expected 300 s is the cache entry's 5-minute TTL.
+/// Both outputs must format the cache entry's 5-minute TTL as `300 s`.
 #[test]
 fn terminal_and_chart_format_durations_identically() {
     let dir = TestDir::empty().file("s.toml", scenario("two-formatters"));

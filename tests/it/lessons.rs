@@ -1,5 +1,5 @@
-//! Playground lessons with a map narrate three timestamped moments next to it. These tests check
-//! that the narrated events really occur in the lesson's first trial.
+//! Some playground lessons show a map with a narration of three timestamped events. These tests
+//! check that those events really occur in the lesson's first trial.
 
 use serde_json::{Value, json};
 
@@ -114,7 +114,8 @@ fn moments_match_why_narrative() {
         let trial = RecordedTrial::find(&scenario, &query).unwrap();
         let steps = Narrative::new(trial.case, &trial.examples()[0]).steps;
 
-        // Skip 150 s, when lesson 11's partition heals. That time comes from the scenario.
+        // Skip lesson 11's `150 s` timestamp. It's the partition's scheduled end, so it comes from
+        // the scenario, not the trial.
         for moment in moment_times(lesson)
             .into_iter()
             .filter(|time| *time != "150 s")
@@ -127,8 +128,8 @@ fn moments_match_why_narrative() {
     }
 }
 
-/// Renders the SVG diagram for the map's featured read. Returns `None` if the read isn't stale or
-/// the lesson has no map.
+/// Renders the SVG diagram for the read that the lesson's map highlights. Returns `None` if the
+/// read isn't stale or the lesson has no map.
 fn diagram(lesson: &Lesson) -> Option<String> {
     lesson.moments.as_ref()?;
 

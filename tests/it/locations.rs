@@ -208,8 +208,9 @@ fn traces_accept_cities() {
     );
 }
 
-/// Latency is bimodal: at most 62 ms in five locations and at least 118 ms in the other five.
-/// Averaging the per-trial medians used to give 103 ms for reads and 60 ms for writes.
+/// The global median must be close to some location's median. Latency is bimodal: at most 62 ms in
+/// five locations and at least 118 ms in the other five. Averaging the per-trial medians used to
+/// give 103 ms for reads and 60 ms for writes.
 #[test]
 #[ignore = "slow"]
 fn global_median_matches_some_location() {

@@ -102,8 +102,8 @@ fn simulation_requests(text: &str) -> [Value; 3] {
     ]
 }
 
-/// The server runs at most four engine processes, so `check` gets a response only if abandoning a
-/// request stops its engine.
+/// The test occupies all four of the server's engine processes, then disconnects. A later `check`
+/// request gets a response only if the server stops the abandoned work.
 #[cfg(target_os = "linux")]
 #[test]
 fn abandoned_requests_are_canceled() {

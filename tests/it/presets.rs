@@ -8,7 +8,8 @@ use edgelag_test_support::fixtures::workloads::PREFERENCES;
 
 use crate::edgelag::TestDir;
 
-/// Vercel would rank fastest, but the data set exceeds its size limit.
+/// The data set exceeds Vercel's size limit, so the ranking must exclude Vercel even though it
+/// would otherwise be fastest.
 #[test]
 fn system_over_limit_is_not_ranked() {
     let dir = TestDir::empty().file("app.toml", PREFERENCES);

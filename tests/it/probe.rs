@@ -308,7 +308,8 @@ fn uses_newest_version_in_output() {
     }
 }
 
-/// In each case, either `put` or `get` handles the initial value and fails from then on.
+/// The probe must exit with an error if `put` or `get` works for the initial value but fails from
+/// then on.
 #[test]
 #[ignore = "slow"]
 fn probe_without_measurements_fails() {
@@ -349,8 +350,8 @@ fn assert_sleepers_killed(dir: &TestDir) {
     }
 }
 
-/// The first command blocks on its child until `--limit` expires. The second succeeds and orphans
-/// its child.
+/// The probe must kill any process that `get` spawns, whether `get` waits on it until `--limit`
+/// expires or exits and orphans it.
 #[test]
 #[ignore = "slow"]
 fn kills_child_processes() {
@@ -365,8 +366,9 @@ fn kills_child_processes() {
     }
 }
 
-/// The sleeper escapes into its own process group. The command then blocks on it until `--limit`
-/// expires, orphans it with stdout still open, or daemonizes it.
+/// The probe must kill a `sleep` child even if it moves to its own process group. The `get` script
+/// either waits on the child until `--limit` expires, orphans it with stdout still open, or
+/// daemonizes it.
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]

@@ -25,8 +25,8 @@ const MALFORMED_TRACE: &str = indoc! {"
     8,FRA,set,a,8
 "};
 
-/// The error lists each invalid row by line number. With `--skip-bad-rows`, the run counts them
-/// instead.
+/// The error lists each invalid row by line number. With `--skip-bad-rows`, the run succeeds and
+/// warns how many rows it skipped.
 #[test]
 fn invalid_rows_are_reported_or_skipped() {
     let dir = TestDir::empty()

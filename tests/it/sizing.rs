@@ -113,7 +113,8 @@ fn cache_warmup_leaves_no_backlog() {
         .exits(0);
 }
 
-/// The servers saturate at 400 reads/s, and the link saturates at 1,000 reads/s.
+/// A 20 s peak above capacity must pass, but sustained overload must fail. The servers saturate at
+/// 400 reads/s, and the link saturates at 1,000 reads/s.
 #[test]
 #[ignore = "slow"]
 fn distinguishes_overload_from_transient_backlog() {

@@ -104,7 +104,8 @@ fn solves_each_variant() {
     assert_eq!(solutions, [18.0, 9.0]);
 }
 
-/// A write takes 2.05 s to reach FRA: 2 s of replication lag plus half an RTT.
+/// The shortest safe wait before reading is 2.05 s, the time for a write to reach FRA (2 s of
+/// replication lag plus half an RTT). The one-day cache TTL must not add to it.
 #[test]
 fn min_wait_excludes_negative_cache_ttl() {
     let upload = r#"require = ["flow_failures < 1%"]
@@ -161,8 +162,8 @@ fn search_reports_when_all_or_no_values_pass() {
     );
 }
 
-/// An offered load of 6 puts 9 servers at 67% utilization. A backup with 3 s of lag requires a 3 s
-/// wait.
+/// The search must solve for settings that the scenario leaves unset. An offered load of 6 needs 9
+/// servers (67% utilization), and a backup with 3 s of lag needs a 3 s wait before the read.
 #[test]
 #[ignore = "slow"]
 fn counts_and_durations_need_no_initial_guess() {

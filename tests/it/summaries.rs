@@ -85,8 +85,9 @@ pub(crate) fn setup<'s>(summary: &'s RunSummary, label: &str) -> &'s str {
         .map_or("", |line| &line.text)
 }
 
-/// A change passes through three 30 s timers, which takes 45 s on average and 90 s at most. Each
-/// key changes every 600 s, so about 7% of reads are stale.
+/// The summary must describe the last of four chained namespaces, the only one that clients read. A
+/// change reaches it through three 30 s refresh timers, taking 45 s on average and 90 s at most.
+/// Each key changes every 600 s, so about 7% of reads are stale.
 #[test]
 fn summary_focuses_on_namespace_with_reads() {
     let summary = run_summary(include_str!("summaries/registry.toml"), "--trials 5", 0);
@@ -166,8 +167,8 @@ fn max_read_p99(summary: &RunSummary) -> f64 {
     slowest
 }
 
-/// Only Cassandra's placement sends Tokyo reads overseas. Once `--regions` gives both systems the
-/// same placement, neither does.
+/// The two systems place replicas differently, so only Cassandra sends Tokyo reads overseas. Once
+/// `--regions` gives them the same placement, both serve those reads locally.
 #[test]
 #[ignore = "slow"]
 fn setup_flags_differing_replica_locations() {
@@ -211,8 +212,9 @@ fn closest_placement_reports_worst_city() {
     );
 }
 
-/// The standby misses 60 s of a 200 s run, or about 600 of each trial's 2,000 writes (30%). Over
-/// all three trials, three standard deviations come to 1.8 percentage points.
+/// The standby is partitioned for 60 s of a 200 s run, so promoting it loses about 600 of each
+/// trial's 2,000 writes (30%). Over all three trials, three standard deviations come to 1.8
+/// percentage points.
 #[test]
 fn lost_writes_come_first() {
     let lines = run_summary(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
@@ -398,8 +400,8 @@ fn reports_not_found_reads_by_default() {
     assert!((48.0..=52.0).contains(&percent), "{lines:#?}");
 }
 
-/// A read needs two replicas. The second is normally 0.5 ms away, but its fallback during the fault
-/// is 35 ms away.
+/// A read needs two replicas. The second-closest available replica is normally 0.5 ms away, but 35
+/// ms away during the fault.
 #[test]
 fn reports_latency_during_fault() {
     let scenario = include_str!("summaries/examples/three-copies.toml");
@@ -517,7 +519,8 @@ fn setup_points_to_preset_assumptions() {
     assert!(setup(&summary, "Assumed").contains("`edgelag list presets workers-kv`"));
 }
 
-/// A metric listed in `show` always gets a labeled row, regardless of how the metric is declared.
+/// Metrics listed in `show`, even uncommon ones, must appear in the summary under their display
+/// labels.
 #[test]
 fn any_metric_can_be_shown() {
     let summary = run_summary(FEW_KEYS, "--show behind,read.p90 --trials 2", 0);
@@ -528,8 +531,9 @@ fn any_metric_can_be_shown() {
     assert!(cell(&summary, "Read latency p90", "value").ends_with(" ms"));
 }
 
-/// At 8,680 requests/s and 0.4 ms per request, four servers run at 87% utilization no matter how
-/// bursty the arrivals are.
+/// Random lag on an ordered log delivers writes in bursts. The summary must list that as an
+/// assumption and still report average utilization: 8,680 requests/s × 0.4 ms over four servers, or
+/// 87%.
 #[test]
 #[ignore = "slow"]
 fn lag_bursts_are_reported_as_assumption_not_peak() {

@@ -47,7 +47,8 @@ pub(crate) fn finish_after_kills(dir: &TestDir, command: impl Fn() -> Edgelag, m
     command().run().exits(0);
 }
 
-/// The journal ends up with 48 trials of about 3 kB each.
+/// A sweep that is repeatedly killed and resumed must produce byte-identical results. The full
+/// journal holds 48 trials of about 3 kB each, enough to outlast all six kills.
 #[test]
 fn interrupted_sweep_gives_same_results() {
     let text = FOUR_POINT_SWEEP

@@ -111,7 +111,8 @@ fn summary_rows(dir: &TestDir, args: &str, prefix: &str) -> Vec<String> {
         .collect()
 }
 
-/// `"off"` also removes an optional table when the value comes from `--set` or a sweep.
+/// Setting an optional TOML table to `"off"` removes it, even when the value comes from `--set` or
+/// a sweep.
 #[test]
 fn off_removes_table() {
     let purged = SMALL.replace(r#"{ ttl = "2s" }"#, r#"{ ttl = "2s", purge = {} }"#);

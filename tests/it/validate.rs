@@ -40,7 +40,8 @@ arrivals.poisson = "400/s"
 mix = { read = 1 }
 "#;
 
-/// Maps an RTT and a quantile level to the client-observed latency. Both times are in milliseconds.
+/// Maps an RTT and a quantile (0 to 1) to the client-observed latency. The RTT and latency are in
+/// milliseconds.
 type QuantileFn = fn(f64, f64) -> f64;
 
 const PERCENTILES: [(&str, f64); 6] = [
@@ -126,8 +127,8 @@ fn chart_shows_measured_and_predicted_values() {
     assert!(!chart.contains("Only in the table"));
 }
 
-/// Only the last 10 of the 40 percentiles are mismatches, and truncating the chart must not drop
-/// them.
+/// Of the 40 percentiles, only the last 10 disagree with the prediction. The truncated chart must
+/// still show those 10.
 #[test]
 fn truncated_chart_keeps_mismatches_and_counts_omissions() {
     let mut header = "location,operation,count".to_owned();
@@ -500,9 +501,9 @@ error: empty.csv: it has no successful reads
 "#]]);
 }
 
-/// The measured median in Singapore includes the 80 ms RTT. The simulation avoids that round trip
-/// with either a cache, which serves most reads instantly, or a local replica, which costs only the
-/// service time.
+/// `validate` must notice a cache or local replica that exists only in the scenario. The measured
+/// median in Singapore includes the 80 ms RTT. In the simulation, a cache serves most reads
+/// instantly, or a local replica serves them in just the service time.
 #[test]
 #[ignore = "slow"]
 fn detects_extra_cache_or_replica_in_scenario() {
@@ -540,8 +541,8 @@ fn detects_extra_cache_or_replica_in_scenario() {
     }
 }
 
-/// Runs `validate` on a CSV whose first row matches the prediction, after appending `columns` to
-/// the header and `rows` to that row.
+/// Runs `validate` on a CSV whose first row matches the prediction. `columns` is appended to the
+/// header. `rows` is appended to the first row, and may add cells or further rows.
 fn validate_matching_row_with(columns: &str, rows: &str) -> CommandOutput {
     let matching_row = "SIN,read,9000,86.9";
     TestDir::empty()
@@ -554,8 +555,8 @@ fn validate_matching_row_with(columns: &str, rows: &str) -> CommandOutput {
         .run()
 }
 
-/// Singapore's read latency matches in every file, but the verdict must also account for the other
-/// measured metrics.
+/// A matching read latency isn't enough to pass if another measured metric disagrees with its
+/// prediction or has none.
 #[test]
 #[ignore = "slow"]
 fn unpredicted_metric_prevents_pass() {
@@ -639,8 +640,8 @@ fn verdict_against_182_ms(millis: f64, margin: f64) -> ValidationStatus {
     ValidatedMetric::new(measured, latency_estimate(182.0, 5.0)).verdict
 }
 
-/// If the confidence intervals are disjoint, a large difference doesn't pass even when sampling
-/// noise could explain it.
+/// A measurement passes if it's close to the prediction or their confidence intervals overlap.
+/// Otherwise it's at best inconclusive, even if sampling noise could explain the difference.
 #[test]
 fn close_values_or_overlapping_intervals_pass() {
     assert_eq!(
@@ -730,16 +731,16 @@ fn first_signal_stops_trials_and_replays() {
             let command = dir.edgelag(&format!("validate s.toml {files} --threads 1"));
             command.set("duration=1000000s").cpu_limit(20)
         };
-        // Use SIGTERM, because a shell's background jobs start with SIGINT ignored and would miss
-        // an early one.
+        // Use SIGTERM. A shell's background jobs start with SIGINT ignored, so a SIGINT sent during
+        // startup would be lost.
         run_and_interrupt(validate, "-TERM", "interrupted; nothing was compared")
             .exits(143)
             .no_stdout();
     }
 }
 
-/// The only stale read is in the last row, which a missing newline joins to the previous one.
-/// Ignoring the extra fields would hide that read.
+/// A missing newline merges the last two rows, and the last row holds the only stale read. Ignoring
+/// the merged row's extra fields would hide that read.
 #[test]
 fn missing_newline_does_not_hide_stale_read() {
     let [first, second, stale] = STALE_HISTORY;
@@ -756,7 +757,8 @@ error: cannot read h.csv: line 3: it has 17 fields, but there are 9 columns
 "#]]);
 }
 
-/// Latency from Singapore is a constant 90 ms: an 80 ms RTT plus 10 ms of service time.
+/// Every row and column must match the prediction for `validate` to pass. The predicted latency
+/// from Singapore is a constant 90 ms: an 80 ms RTT plus 10 ms of service time.
 #[test]
 fn passes_only_if_all_values_agree() {
     let scenario = SCENARIO

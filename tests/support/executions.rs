@@ -6,9 +6,9 @@ use edgelag_model::case::Case;
 use edgelag_sim::counters::TrialResult;
 use edgelag_sim::{Execution, TrialError, run_trial};
 
-/// A tighter limit on repeating timer firings, so runaway scenarios abort quickly. Every write in
-/// an overloaded queue can hold a hint or gossip timer, and the worst cases take a minute to hit
-/// the default limit.
+/// A lower-than-default cap on how many times repeating timers may fire, so runaway scenarios abort
+/// quickly. Every write in an overloaded queue can hold a hint or gossip timer, and the worst cases
+/// take a minute to hit the default cap.
 const MAX_TIMERS: u64 = 50_000_000;
 
 /// The outcome of a comparison that found no mismatch.
@@ -30,7 +30,7 @@ pub fn assert_executions_agree(case: &Case) -> Agreement {
     case.limits.timers = Some(case.max_timers().min(MAX_TIMERS));
     let case = &case;
 
-    // The progress callback fires every 16,384 events, so capping the reports caps the events.
+    // Limit the event count by counting progress callbacks, which fire every 16,384 events.
     let lasts_nanoseconds = case.duration.as_nanos() < 1_000;
     let max_reports = if lasts_nanoseconds { 20 } else { 10_000 };
     // Extra threads only matter if the trial can be split by location or by key.

@@ -48,8 +48,8 @@ pub enum Feature {
     SloppyQuorums,
     AntiEntropy,
     HedgedQuorums,
-    /// Quorums over a subset of replicas, from regions or a replication factor below the replica
-    /// count.
+    /// Quorums over a subset of replicas: either regional quorums or a replication factor below the
+    /// replica count.
     PartialQuorums,
     /// Primary-to-follower propagation: log shipping, snapshots, polling, fan-out trees, and lag.
     FanOuts,
@@ -60,7 +60,7 @@ pub enum Feature {
     Failover,
     /// Bounded staleness for follower reads.
     Bounds,
-    /// Missed writes at central stores, with later repair.
+    /// Central stores that miss writes and are repaired later.
     StoreRepairs,
     /// Tombstone expiry, after which a replica forgets a delete.
     Tombstones,
@@ -103,7 +103,7 @@ pub enum Feature {
     Traces,
     ClosedLoops,
     Sessions,
-    /// An extra client group with sessions whose flow writes a key and then reads it back.
+    /// An extra session-based client group that writes a key and then reads it back.
     ReadBacks,
     /// Session tokens, carried by clients that have sessions or flows.
     Tokens,
@@ -280,8 +280,9 @@ impl Scenarios {
 
     /// Generates coarse-clock scenarios that together cover every setting a trial uses.
     ///
-    /// One feature that prevents partitioning is enough to mask every bug in partitioned execution,
-    /// so each scenario disables whole feature groups at random (swarm testing).
+    /// Each scenario disables whole feature groups at random (swarm testing). Otherwise, most
+    /// scenarios would include a feature that prevents partitioning, which would mask every bug in
+    /// partitioned execution.
     pub fn all_settings() -> Scenarios {
         let grouped = Scenarios {
             omits_groups: true,
@@ -373,8 +374,8 @@ impl Scenarios {
         self
     }
 
-    /// Enables `feature` with 100% probability wherever it can appear. Shrinking never removes it,
-    /// so it can serve as a precondition.
+    /// Enables `feature` wherever it can appear. Shrinking never removes the feature, so a test can
+    /// rely on it.
     pub fn always(self, feature: Feature) -> Scenarios {
         self.sometimes(feature, 100)
     }
@@ -423,8 +424,8 @@ impl Scenarios {
 }
 
 impl Scenarios {
-    /// Runs `property` on `cases` valid scenarios. Returns the actual count, since `PROPTEST_CASES`
-    /// can override `cases`.
+    /// Runs `property` on `cases` valid scenarios. Returns the number of scenarios tested, since
+    /// `PROPTEST_CASES` can override `cases`.
     ///
     /// # Panics
     /// Panics with the shrunk scenario if `property` panics. Also panics if too many generated

@@ -166,8 +166,8 @@ impl<'h> Sessions<'h> {
             .map(|&position| &self.ops[position])
     }
 
-    /// Returns the session predecessors of `ops[index]` that read or wrote `target`'s key at a
-    /// newer version than `target`.
+    /// Returns the session predecessors of `ops[index]` that have the same key as `target` and a
+    /// newer version.
     fn newer_predecessors(&self, index: usize, target: &Op) -> impl Iterator<Item = &Op> {
         self.predecessors(index)
             .filter(move |op| op.key == target.key && op.version > target.version)

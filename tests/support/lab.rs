@@ -65,8 +65,8 @@ pub fn load_with(text: &str, settings: &[String]) -> Scenario {
     }
 }
 
-/// Loads a scenario, returning the rendered diagnostics on failure. Every referenced file other
-/// than a card workload resolves to `contents`.
+/// Loads a scenario, returning the rendered diagnostics on failure. File references resolve to
+/// `contents` unless they name a preset workload from `tools/cards`.
 pub fn try_load(text: &str, contents: &str) -> Result<Scenario, String> {
     let result = scenario::load("case.toml", text.as_bytes(), &[], &|name| {
         cards::open(name).or_else(|_| Ok(contents.into()))
@@ -407,12 +407,13 @@ impl CaseResult {
         })
     }
 
-    /// Returns the probability that a read is fresh `seconds` after a commit. `source` is the
-    /// measurement method, such as `probe`, and `from` is the reader's location relative to the
-    /// writer (`own`, `elsewhere`, or `*`).
+    /// Returns the probability that a read is fresh when issued `seconds` seconds after a commit.
+    /// `source` is the measurement method, such as `probe`, and `from` is the reader's location
+    /// relative to the writer (`own`, `elsewhere`, or `*`).
     ///
-    /// Uses the nearest visibility curve point within about 0.1%, because points between the
-    /// configured delays are shifted slightly to times where the histogram counts are exact.
+    /// Uses the nearest visibility curve point within about 0.1% of `seconds`. An exact match may
+    /// not exist, because the curve snaps points other than the configured delays to histogram
+    /// bucket boundaries.
     pub fn fresh_at(&self, source: &str, from: &str, seconds: f64) -> IntervalEstimate {
         let distance = |at: f64| (at - seconds).abs();
         let points = self
@@ -463,8 +464,8 @@ pub fn millis(seconds: IntervalEstimate) -> IntervalEstimate {
     }
 }
 
-/// Recovers the standard error across trials from the confidence interval. Uses the wider half,
-/// since the interval may be clamped at 0 or 1.
+/// Recovers the standard error across trials from the confidence interval. Uses the bound farther
+/// from the estimate, since the other bound may be clamped at 0 or 1.
 pub fn standard_error(estimate: &IntervalEstimate) -> f64 {
     assert_eq!(estimate.trials, TRIALS);
     let (lo, hi) = estimate.interval.expect("many trials have an interval");
@@ -472,7 +473,7 @@ pub fn standard_error(estimate: &IntervalEstimate) -> f64 {
 }
 
 /// Asserts that `estimate` is within four standard errors of `expected`. If `expected` is at least
-/// 0.01, the estimate must also be within 0.5%.
+/// 0.01, the relative error must also be at most 0.5%.
 #[track_caller]
 pub fn agrees(label: &str, estimate: IntervalEstimate, expected: f64) {
     agrees_with_slack(label, estimate, expected, 0.0);

@@ -101,8 +101,8 @@ fn request_samples() -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Renders an access log in Combined Log Format. `extra_fields` formats the latency for the end of
-/// each line.
+/// Renders an access log in Combined Log Format. `extra_fields` takes a request's latency in
+/// milliseconds and returns the line's suffix.
 fn access_log(extra_fields: impl Fn(u64) -> String) -> String {
     lines("", |number, time| {
         let address = format!("10.0.0.{}", number % 2);
@@ -163,8 +163,8 @@ fn round_trip_samples() -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Formats an access log line stamped `second` seconds after 08:00 on December `day`, ending in
-/// `extra_fields`.
+/// Formats an access log line that ends in `extra_fields`. `day` is the day in December, and
+/// `second` is the offset from 08:00.
 pub fn line(address: &str, day: u32, second: usize, extra_fields: &str) -> String {
     format!(
         "{address} - - [{day:02}/Dec/2026:08:{:02}:{:02} +0000] \"GET /k HTTP/1.1\" 200 512 \"-\" \"c\" {extra_fields}\n",

@@ -23,12 +23,13 @@ use edgelag_stats::IntervalEstimate;
 
 use published::{PublishedFigure, PublishedFigures, published_for};
 
-/// The directory with one scenario per preset, modeling the workload behind its published values.
+/// The directory of preset workloads. Each preset has one scenario that models the workload its
+/// published values were measured under.
 const WORKLOAD_DIR: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/workloads");
 
 /// Card width in terminal columns.
 const WIDTH: u16 = 80;
-/// A result is flagged with `!` if its relative error against the published value exceeds this.
+/// The maximum relative error from a published value before a result is flagged with `!`.
 const MAX_DEVIATION: f64 = 0.2;
 
 /// Simulates `preset` and renders its card, including a trailing blank line.
@@ -57,8 +58,9 @@ pub fn card(preset: &Preset) -> Result<String, CliError> {
     Ok(wrap(&card, usize::from(WIDTH)))
 }
 
-/// Describes how many published values are independent tests of the preset, since fitted values
-/// match by construction. Returns `None` if there are no values.
+/// Formats a note on how many published values independently test the preset. Values that the
+/// preset was fitted to don't count, since they match by construction. Returns `None` if there are
+/// no published values.
 fn fit_summary(published: &PublishedFigures) -> Option<String> {
     let total = published.all().count();
     if total == 0 {
@@ -89,8 +91,8 @@ fn render_comparison(
     Ok(render_table(published_values, &checks))
 }
 
-/// Runs one simulation and returns a result for each of `published_values`, in order. All values
-/// must be for the same region.
+/// Runs one simulation and returns one result per published value, in order. All values must be for
+/// the same region.
 fn measure(
     preset: &Preset,
     settings: &[String],

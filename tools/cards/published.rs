@@ -41,8 +41,8 @@ pub(crate) struct PublishedFigure {
     pub(crate) source: String,
     /// The publication date.
     pub(crate) date: String,
-    /// Optional footnote text explaining why edgelag deviates or what kind of limit the value
-    /// represents.
+    /// Optional footnote text that explains why edgelag's result differs from the published value,
+    /// or qualifies that value (as an upper bound, for example).
     #[serde(default)]
     pub(crate) reason: String,
     /// The client region, as shown by `edgelag list locations`. Empty means all regions.

@@ -51,7 +51,8 @@ impl<'c> Mutator<'c> {
     }
 
     fn mutate_tree(&self, base: &Input, mut tree: Table, rng: &mut Rng) -> Input {
-        // The oracles load long scenarios but don't run them, so shorten most inputs.
+        // `check_run` skips expensive scenarios, so cut the duration and trial count for most
+        // inputs.
         if rng.random_bool(0.7) {
             shorten(&mut tree, rng);
         }

@@ -4,7 +4,7 @@ use std::fs;
 use std::time::Duration;
 
 /// Returns the CPU time used by all threads in this process, or zero if unavailable. Unlike
-/// wall-clock time, it excludes other processes.
+/// wall-clock time, CPU time excludes time spent running other processes.
 pub(crate) fn cpu_time() -> Duration {
     let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
     let after_name = stat.rsplit(')').next().unwrap_or_default();
@@ -21,7 +21,8 @@ pub(crate) fn cpu_time() -> Duration {
 
 /// Resets the peak resident set size (RSS) to the current RSS.
 pub(crate) fn reset_peak_memory() {
-    // The reset is best effort. Without it, callers only see usage above the previous peak.
+    // The reset is best effort. If it fails, callers can't detect memory growth until usage exceeds
+    // the previous peak.
     let _ = fs::write("/proc/self/clear_refs", "5");
 }
 

@@ -68,8 +68,8 @@ pub(crate) fn get_mut<'t>(tree: &'t mut Table, path: &[String]) -> Option<&'t mu
     Some(value)
 }
 
-/// Stores `value` at `path`, creating missing tables. If the path runs into a non-table, `value`
-/// replaces that node instead.
+/// Stores `value` at `path`, creating missing tables. If an intermediate node isn't a table,
+/// `value` replaces that node instead.
 pub(crate) fn put(tree: &mut Table, path: &[String], value: Value) {
     match path {
         [] => {}
@@ -126,8 +126,8 @@ pub(crate) fn remove(tree: &mut Table, path: &[String]) {
     }
 }
 
-/// Duplicates the value at `path` `copies` times. Copies are appended to a parent array, or
-/// inserted into a parent table under numbered keys.
+/// Adds the given number of copies of the value at `path`. Copies are appended to a parent array,
+/// or inserted into a parent table under numbered keys.
 pub(crate) fn duplicate(tree: &mut Table, path: &[String], copies: usize) {
     let Some(value) = get(tree, path).cloned() else {
         return;

@@ -25,7 +25,7 @@ RESULTS = ROOT / "results/validation"
 CONFIDENCE = 0.99
 # At this confidence level, a row's allowed difference is just its metric's tolerance.
 NO_INTERVAL = 0
-# Maps the start of a capacity row's name to edgelag's metric.
+# Maps each capacity row's name prefix to an edgelag metric.
 CAPACITY_METRICS = {
     "utilization": "utilization",
     "latency p50": "read.p50",

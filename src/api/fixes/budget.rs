@@ -10,10 +10,10 @@ use edgelag_model::case::Case;
 
 /// Budget for the final comparison when each case can afford a full first round of trials.
 const COMPARISON_BUDGET: f64 = 0.75;
-/// Budget cap for the final comparison when each case can only afford [`MIN_TRIALS`]. The baseline
-/// and one fix run even if they exceed it.
+/// Budget cap for the final comparison when trials are so expensive that each case runs only
+/// [`MIN_TRIALS`]. The baseline and one fix always run, even if they exceed the cap.
 const MAX_COMPARISON_BUDGET: f64 = 2.0;
-/// Total budget shared by all duration searches, unless `effort` is above 1.
+/// Total budget for tuning the fixes' TTLs and wait times. Ignored if `effort` is above 1.
 const SEARCH_BUDGET: f64 = 0.75;
 
 /// A confidence interval requires at least two trials.
@@ -24,14 +24,15 @@ const QUICK_TRIALS: u32 = 4;
 /// The level of effort to spend on testing fixes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FixDepth {
-    /// Searches for suitable TTLs and waits while the budget lasts.
+    /// Tunes each fix's TTL or wait time, as far as the budget allows.
     Full {
         /// Overrides the scenario's trial count.
         trials: Option<u32>,
         /// Event count for one baseline trial, used to estimate cost.
         events: u64,
     },
-    /// Guesses durations and runs only a few trials, to keep interactive pages responsive.
+    /// Guesses TTLs and wait times and runs only a few trials, to keep interactive pages
+    /// responsive.
     Quick,
 }
 
@@ -60,7 +61,8 @@ impl FixBudget {
         let effort = case.rounds.effort().unwrap_or(1.0);
         let per_case = COMPARISON_BUDGET / (fix_count + 1) as f64;
 
-        // An explicit trial count or a raised effort applies in full to every fix.
+        // If the trial count is fixed or `effort` is above 1, each fix gets that full amount
+        // instead of a share of the budget.
         let mut trials = fixed_trials.unwrap_or(case.rounds.first());
         let mut max_fixes = fix_count;
         let setting = if fixed_trials.is_some() {

@@ -32,9 +32,9 @@ use ranking::FixRanking;
 /// Case label for the baseline, which has no fix applied.
 const BASELINE_LABEL: &str = "no change";
 
-/// When no threshold guides the search, flow fixes are tuned to cut failures to this fraction of
-/// the baseline. The search needs a target because a fix that adds a wait has no existing duration
-/// to adjust.
+/// The tuning target for flow fixes when no threshold provides one, as a fraction of the baseline's
+/// failures. Tuning needs a target because a fix that adds a wait has no existing duration to
+/// adjust.
 const TARGET_FAILURE_FRACTION: f64 = 0.01;
 
 /// Typical number of steps in a search.
@@ -187,8 +187,8 @@ impl FixRunner<'_> {
     fn needs_search(&self, FixCandidate(changes): &FixCandidate) -> bool {
         match &changes[..] {
             [FixChange::Fixed(_)] => false,
-            // With no threshold to meet, skip the search if the guess is already the vendor's
-            // minimum. No other value is worth trying.
+            // Skip the search if there's no threshold to meet and the initial guess is already the
+            // shortest duration the vendor allows. No other value is worth trying.
             [FixChange::Timed(timed)] if self.tester.case.thresholds.is_empty() => {
                 timed.minimize || timed.guess > *timed.range.start()
             }
@@ -196,9 +196,9 @@ impl FixRunner<'_> {
         }
     }
 
-    /// Chooses the search criterion from a baseline run. Prefers the thresholds on `target` that
-    /// don't pass, and falls back to a failure limit for flows. Returns `None` if durations should
-    /// keep their initial guesses.
+    /// Runs the baseline to choose a tuning criterion: any thresholds on `target` that the baseline
+    /// doesn't pass, or else (for flows only) a cap on failures. Returns `None` if neither applies,
+    /// in which case the fixes keep their guessed durations.
     fn choose_criterion(&self, target: &FixTarget) -> Result<Option<Criterion>, Error> {
         let all_thresholds = self.tester.case.thresholds.iter();
         let target_thresholds =
@@ -236,8 +236,8 @@ impl FixRunner<'_> {
     }
 
     /// Turns a candidate into a concrete fix by pruning redundant changes and tuning its durations,
-    /// as far as the budget allows. Returns `None` if testing shows that a multi-change candidate
-    /// misses `criterion` or needs at most one of its changes.
+    /// as far as the budget allows. Returns `None` if a candidate with several changes fails to
+    /// meet `criterion` or is pruned to fewer than two.
     fn tune(
         &self,
         FixCandidate(changes): &FixCandidate,
@@ -299,8 +299,8 @@ impl FixRunner<'_> {
         })
     }
 
-    /// Searches for the least disruptive duration that meets `criterion`. Falls back to the closest
-    /// miss, then to the initial guess.
+    /// Searches for the least disruptive duration that meets `criterion`. If none does, returns the
+    /// duration that came closest, or the initial guess as a last resort.
     fn search_duration(
         &self,
         timed: &TimedFix,

@@ -11,9 +11,9 @@ use edgelag_model::case::{MetricKey, Unit};
 /// Index of the baseline case, which has no fix applied.
 const BASELINE: usize = 0;
 
-/// When the baseline misses no threshold on the target metric, a fix counts as a solution if it
-/// cuts that metric to at most this fraction of the baseline. We use twice the search target to
-/// allow for noise.
+/// A fix solves the problem if it cuts the target metric to this fraction of the baseline or less.
+/// The value is twice the tuning target, to allow for noise. It's ignored if the metric has a
+/// threshold that the baseline doesn't pass.
 const SOLVED_FRACTION: f64 = 2.0 * super::TARGET_FAILURE_FRACTION;
 
 /// Guardrail metrics. A significant regression in either one disqualifies a fix.
@@ -29,8 +29,8 @@ const SIDE_EFFECTS: [MetricKey; 6] = [
     MetricKey::MONTHLY_COST,
 ];
 
-/// Fixes whose combined side effects are within this factor of the lowest count as tied. The target
-/// metric breaks the tie.
+/// A fix ties with the least disruptive fix if their combined side effects differ by at most this
+/// factor. The target metric breaks the tie.
 const TIE_FACTOR: f64 = 1.5;
 
 /// Ranks the fixes in a completed comparison. Case 0 must be the baseline.
@@ -41,7 +41,8 @@ pub(super) struct FixRanking<'a> {
 }
 
 impl FixRanking<'_> {
-    /// Returns the best fix's index, or `None` if no fix both passes and clearly helps.
+    /// Returns the best fix's index, or `None` if no fix both passes the thresholds and clearly
+    /// improves on the baseline.
     pub(super) fn best(&self) -> Option<usize> {
         let mut finalists = self.solutions();
         if finalists.iter().any(|&fix| !self.fixes[fix].is_migration) {
@@ -144,8 +145,9 @@ impl FixRanking<'_> {
         })
     }
 
-    /// Returns `true` if the target metric is significantly lower for `case` than for `other`. A
-    /// value with no finite upper bound, such as a right-censored one, can lose but never win.
+    /// Returns `true` if the target metric is significantly lower for `case` than for `other`. An
+    /// estimate with no finite upper bound, such as a right-censored one, can be beaten but never
+    /// beats another.
     fn beats(&self, case: usize, other: usize) -> bool {
         let (Some(objective), Some(value), Some(other_value)) =
             (self.decision.objective, self.value(case), self.value(other))

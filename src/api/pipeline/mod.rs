@@ -137,8 +137,8 @@ fn check_objective(scenario: &Scenario) -> Result<(), Error> {
 
 /// Rejects a threshold whose metric no case can produce, since no number of trials could decide it.
 fn check_thresholds(scenario: &Scenario) -> Result<(), Error> {
-    // Skip per-location thresholds in a placement search, where a location may have a value under
-    // only some placements.
+    // Skip per-location thresholds in a placement search, because whether a location reports a
+    // metric can depend on the placement.
     let thresholds = scenario.cases[0].thresholds.iter().filter(|threshold| {
         scenario.placements.is_none() || threshold.selector.locations == LocationFilter::Together
     });

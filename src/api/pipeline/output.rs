@@ -71,8 +71,8 @@ impl Pipeline<'_> {
         })
     }
 
-    /// Scans every trial for the failure kinds that occurred. This takes a separate pass because
-    /// all cases must report the same failure metrics.
+    /// Scans every trial to find which kinds of failure occurred. This takes a separate pass
+    /// because all cases must report the same failure metrics.
     fn failure_metrics<S: TrialStore>(
         &self,
         completed: &CompletedTrials,

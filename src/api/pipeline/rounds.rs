@@ -13,7 +13,8 @@ use super::{Pipeline, TrialStore};
 pub struct CompletedTrials {
     /// Sorted trial IDs, grouped by case. Cases with no trials are omitted.
     pub(super) trials: Vec<Vec<TrialId>>,
-    /// Per-case results from the latest interim analysis, which may predate the final round.
+    /// Per-case results from the most recent analysis between rounds. They may not include the
+    /// final round.
     interim_results: Vec<InterimResult>,
     /// True if some requested trials didn't complete.
     pub is_partial: bool,
@@ -121,7 +122,7 @@ impl<'a> Pipeline<'a> {
     }
 
     /// Collects the trials that completed before an interruption. Paired comparisons match trials
-    /// by index, so each variant keeps only its contiguous prefix.
+    /// by index, so they drop each variant's trials after the first missing one.
     fn salvage_trials(&self, store: &impl TrialStore) -> CompletedTrials {
         let mut trials = Vec::new();
         for (index, case) in self.plan.cases.iter().enumerate() {

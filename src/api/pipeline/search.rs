@@ -13,7 +13,7 @@ use super::{MemoryStore, MemoryTrials, Pipeline};
 use crate::edits::Edits;
 use crate::error::Error;
 
-/// The scenario with a search's final cases, and the edits that produce it.
+/// The result of a search: a scenario with the cases to report, and the edits used to load it.
 pub struct SearchOutcome {
     pub edits: Edits,
     pub scenario: Scenario,

@@ -27,9 +27,9 @@ const DRAWS: usize = 4_096;
 /// estimates too noisy.
 const DRAWS_PER_BAND: usize = 32;
 
-/// The step, modulo 1, between the slice heights of consecutive cycles: the inverse golden ratio.
-/// The resulting low-discrepancy sequence spaces rare peaks more evenly than random heights would,
-/// so even short trials see the tail.
+/// How far the slice height advances from one cycle to the next, modulo 1. Stepping by the inverse
+/// golden ratio gives a low-discrepancy sequence, which spaces rare peaks more evenly than random
+/// heights would, so even short trials see the tail.
 const SLICE_STEP: f64 = 0.618_033_988_749_894_9;
 
 /// A lag distribution, preprocessed into the sawtooth cycles that [`Lag`] follows.
@@ -101,9 +101,11 @@ impl LagCycles {
         LagCycles { bands, middle }
     }
 
-    /// Estimates how long a high-lag episode lasts: the mean excursion time above a lag level,
-    /// maximized over levels from the median up. Writes within one episode aren't independent
+    /// Estimates how long a high-lag episode lasts. Writes within one episode aren't independent
     /// samples of the tail.
+    ///
+    /// For each lag level from the median up, this finds the mean time the lag stays above that
+    /// level (the excursion time), then takes the maximum.
     pub fn episode_duration(lags: &Dist<Duration>) -> Duration {
         /// The number of histograms to average over, since each is built from random draws.
         const SAMPLES: u32 = 8;
@@ -119,14 +121,14 @@ impl LagCycles {
     /// Returns the longest mean time that the lag stays in or above a band, in nanoseconds. Ignores
     /// bands below the median.
     fn max_excursion_nanos(&self) -> f64 {
-        /// Bands farther out in the tail have too few draws to be reliable.
+        /// Bands with less tail mass than this have too few draws to be reliable.
         const MIN_TAIL_MASS: f64 = 0.001;
 
         let mut longest = 0.0_f64;
         for (index, band) in self.bands[..=self.middle].iter().enumerate() {
             if band.tail_mass >= MIN_TAIL_MASS {
-                // Every cycle that goes above this band also passes through it, so time per cycle
-                // is proportional to probability mass.
+                // Every cycle that goes above this band also passes through it, so we can scale
+                // this band's dwell time by the ratio of probability masses.
                 let time_above = (band.exits_at - band.enters_at) * band.tail_mass
                     / band_mass(&self.bands, index);
                 longest = longest.max(time_above);
@@ -350,16 +352,16 @@ mod tests {
         assert!(constant.iter().all(|&lag| lag == millis(5.0)));
     }
 
-    /// Trials start in steady state, so the lag process needs no warm-up.
+    /// Checks that the lag process starts in steady state, so it needs no warm-up.
     #[test]
     fn first_lag_is_stationary() {
         let first = sample_lags(&measured_dist(), millis(1.0), 1);
         assert!((fraction_above(&first, 800.0) - 0.5).abs() < 0.11);
     }
 
-    /// The uniform lag decays through its upper half (0.4 s) at about one second per second. The
-    /// bimodal lag rarely reaches its upper mode, but then stays there far longer than the 1 to 2 s
-    /// lag itself.
+    /// Checks episode durations against known shapes. The uniform lag decays through the top 0.4 s
+    /// of its range at about one second per second. The bimodal lag rarely reaches its 1 to 2 s
+    /// mode, but then stays there for over 10 s.
     #[test]
     fn episode_duration_matches_time_at_high_lag() {
         let narrow = LagCycles::episode_duration(&uniform(1_000.0, 1_800.0));

@@ -11,8 +11,8 @@ use crate::math::{erfc, exp, ln};
 
 /// The z-score magnitude at the curve's endpoints. Each tail beyond it has probability 3e-7.
 const MAX_Z_SCORE: f64 = 5.0;
-/// The upper search bound on `ln(value)` at the curve's last knot when fitting a mean. This is far
-/// above any realistic value.
+/// The largest `ln(value)` to try for the curve's last knot when fitting a mean. This is far above
+/// any realistic value.
 const MAX_LOG_VALUE: f64 = 100.0;
 /// Quantile levels that most dashboards report.
 const COMMON_LEVELS: [f64; 6] = [0.25, 0.75, 0.9, 0.95, 0.99, 0.999];
@@ -146,7 +146,8 @@ impl Percentiles {
         Ok(())
     }
 
-    /// Bisects a knot's log value within `min..=max` until the distribution's mean matches `mean`.
+    /// Binary-searches `min..=max` for the log value at `knot` that gives the distribution the
+    /// requested `mean`.
     fn fit_knot(&mut self, knot: usize, min: f64, max: f64, mean: f64) {
         let (score, _) = self.curve[knot];
         let value = bisect(min, max, |value| {
@@ -203,8 +204,8 @@ impl Percentiles {
         mean
     }
 
-    /// Suggests the percentile to measure next. It falls between the two known percentiles whose
-    /// gap leaves the mean most uncertain.
+    /// Suggests the percentile to measure next, from the gap between known percentiles that
+    /// contributes the most uncertainty to the mean.
     pub fn suggest_percentile(&self) -> MissingPercentile {
         /// Absorbs rounding error: `p99.9` parses as 99.9 / 100, which isn't exactly 0.999.
         const EPSILON: f64 = 1e-12;
@@ -227,8 +228,8 @@ impl Percentiles {
         }
     }
 
-    /// Finds the adjacent quantiles whose gap leaves the mean most uncertain (probability mass ×
-    /// value range), and returns the lower one's index.
+    /// Finds the gap between adjacent quantiles that contributes the most uncertainty to the mean
+    /// (probability mass × value range). Returns the lower quantile's index.
     fn widest_gap(&self) -> usize {
         let area = |gap: usize| {
             let low = self.quantiles[gap];

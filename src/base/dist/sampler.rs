@@ -170,7 +170,7 @@ impl<Q: Quantity> Dist<Q> {
     }
 
     /// Estimates the `q`-quantile, for `q` from 0 to 1. The sample size is capped, so the estimate
-    /// is biased low above 0.99999.
+    /// is biased low for `q` above 0.99999.
     pub fn quantile(&self, q: f64) -> Q {
         /// Target number of draws above the quantile. Fewer would make the estimate too noisy.
         const TAIL_DRAWS: f64 = 10.0;
@@ -223,8 +223,8 @@ impl<Q: Quantity> Dist<Q> {
     }
 
     /// Approximates the distribution with point masses, largest value first. Each continuous
-    /// component gets a few dozen, reaching one-in-a-billion outcomes that a random sample would
-    /// miss.
+    /// component becomes a few dozen points, which cover one-in-a-billion outcomes that a random
+    /// sample would miss.
     pub fn discretized(&self) -> Vec<PointMass> {
         let mut points = self.sampler.discretized();
         points.sort_by(|a, b| b.value.total_cmp(&a.value));
@@ -418,8 +418,8 @@ impl Sampler {
     }
 }
 
-/// Discretizes a distribution on a grid of z-scores from −4 to 6. `quantile` maps each z-score to
-/// its value.
+/// Discretizes a distribution on a grid of z-scores from −4 to 6. `quantile` maps a z-score to the
+/// distribution's value at the same percentile.
 fn discretize(quantile: impl Fn(f64) -> f64) -> Vec<PointMass> {
     const STEP: f64 = 0.25;
 
@@ -657,7 +657,8 @@ mod tests {
         }
     }
 
-    /// `Dist::new` would panic if our validation let through a value that `rand_distr` rejects.
+    /// Checks that extreme but valid parameters yield nonnegative samples. `Dist::new` would panic
+    /// if our validation accepted a parameter that `rand_distr` rejects.
     #[test]
     fn samples_at_parameter_limits() {
         let mut specs = Vec::new();

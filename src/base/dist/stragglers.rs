@@ -63,9 +63,9 @@ impl Stragglers {
         Stragglers { knots }
     }
 
-    /// Samples the last arrival time, measured from the start of `window`, for a Poisson process
-    /// that sends `expected_count` messages on average during the window. Returns `None` if it
-    /// sends none.
+    /// Samples when the last message arrives, relative to the start of `window`. Messages are sent
+    /// during the window as a Poisson process, `expected_count` of them on average. Returns `None`
+    /// if no messages are sent.
     pub fn last_arrival(
         &self,
         expected_count: f64,
@@ -78,7 +78,7 @@ impl Stragglers {
             return None;
         }
 
-        // The fraction of messages still in flight `knot.delay` after the window ends.
+        // The fraction of messages still in flight at time `window + knot.delay`.
         let in_flight_fraction =
             |knot: &Knot| (knot.excess - self.excess_over(knot.delay + width)) / width;
         let position = self

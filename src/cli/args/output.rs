@@ -22,8 +22,8 @@ pub(crate) struct OutputArgs {
     /// Results folder [default: results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath, help_heading = OUTPUT)]
     pub(crate) out: Option<PathBuf>,
-    /// Write to a folder that has unrelated or edited files, overwriting any with the same names as
-    /// result files. Inputs are never overwritten
+    /// Write to the folder even if it has unrelated or edited files. Results overwrite files with
+    /// the same name, but never inputs
     #[arg(long, help_heading = OUTPUT, hide_short_help = true)]
     pub(crate) force: bool,
     /// Also write the charts as PNG
@@ -47,8 +47,8 @@ pub(crate) struct OutputArgs {
 }
 
 impl OutputArgs {
-    /// Returns `true` if the requested output needs saved trials, because it can't be rebuilt from
-    /// a finished results directory.
+    /// Returns `true` if the requested output can only be built from saved trials, not from a
+    /// finished run's result files.
     pub(crate) fn needs_trials(&self) -> bool {
         let needs_new_files = self.out.is_some() || self.png || self.each_trial;
         needs_new_files || self.verbose || self.format != ResultFormat::Human

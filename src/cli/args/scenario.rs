@@ -27,15 +27,16 @@ pub struct ScenarioArgs {
 pub struct OverrideArgs {
     /// Override a setting: ttl=30s; repeatable
     ///
-    /// You can shorten a key to any unique suffix. Cache tiers and namespaces with the same
-    /// value change together. Tables are merged as in a file that extends the scenario: `{}`
+    /// You can shorten a key to any unique suffix. If it matches several cache tiers or namespaces
+    /// that have the same value, all of them change. Tables merge as they do with `extends`: `{}`
     /// empties a table, and `off` removes a key.
     #[arg(long, value_name = "KEY=VALUE", help_heading = CHANGES)]
     pub set: Vec<String>,
     /// Run exactly this many trials per case [default: as many as needed]
     #[arg(long, value_name = "N", help_heading = CHANGES)]
     pub trials: Option<u32>,
-    /// Allow N times the work to decide the thresholds [default: 1, about 20 CPU seconds per case]
+    /// Multiply the work budget for deciding thresholds by N [default: 1, about 20 CPU seconds per
+    /// case]
     #[arg(long, value_name = "N", conflicts_with = "trials", help_heading = CHANGES)]
     pub(crate) effort: Option<String>,
 

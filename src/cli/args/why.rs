@@ -21,15 +21,15 @@ pub struct WhyArgs {
     /// A threshold that the fixes should pass: 'staleness.max < 5s'; repeatable
     #[arg(long, value_name = "THRESHOLD")]
     require: Vec<String>,
-    /// Sweep case or comparison variant [default: the first with failed flows, otherwise with stale
-    /// reads]
+    /// Sweep case or comparison variant [default: the first with failed flows, or else the first
+    /// with stale reads]
     #[arg(long, value_name = "LABEL")]
     pub(crate) case: Option<String>,
     /// Trial number, starting at 0
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) trial: u32,
-    /// Explain this client's failed flows; the options below then select among them [default:
-    /// the client whose flows fail most often, unless an option selects reads]
+    /// Explain this client's failed flows, filtered by the options below [default: the client whose
+    /// flows fail most often, unless an option selects reads]
     #[arg(long, value_name = "NAME")]
     pub(crate) client: Option<String>,
     /// Filter reads by namespace
@@ -48,8 +48,8 @@ pub struct WhyArgs {
     /// Select one typical stale read for each cause
     #[arg(long, conflicts_with = "at")]
     pub(crate) each_cause: bool,
-    /// Number of reads to explain: a typical one, the stalest one, and one for each other
-    /// cause [default: 1, or all with --each-cause]
+    /// Number of reads to explain: a typical stale read, the stalest, then one per remaining cause
+    /// [default: 1, or all with --each-cause]
     #[arg(
         long,
         value_name = "N",
@@ -63,8 +63,8 @@ pub struct WhyArgs {
     /// Output folder for why.csv and the charts [default: DIR, or results/SCENARIO]
     #[arg(short, long, value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub(crate) out: Option<PathBuf>,
-    /// Write to a folder that has unrelated or edited files, overwriting any with the same names as
-    /// result files. Inputs are never overwritten
+    /// Write to the folder even if it has unrelated or edited files. Results overwrite files with
+    /// the same name, but never inputs
     #[arg(long)]
     pub(crate) force: bool,
     /// Output format

@@ -115,8 +115,8 @@ impl Directory {
         }
     }
 
-    /// Fails if `name` exists but is not a regular file. Call this first to avoid opening special
-    /// files.
+    /// Fails if `name` exists but is not a regular file. Call this before opening an entry, to
+    /// avoid opening a pipe or device.
     fn check_file_type(&self, name: &str) -> Result<()> {
         let Some(kind) = self.kind(name)? else {
             return Ok(());

@@ -28,7 +28,7 @@ const MAX_LOCK_BYTES: u64 = 1 << 20;
 
 /// The journal file, where a run checkpoints completed trials.
 pub(crate) const JOURNAL: &str = "trials.edgelag";
-/// The name of a new journal until its header has been written.
+/// The temporary name a new journal uses until its header is written.
 pub(crate) const UNFINISHED_JOURNAL: &str = ".trials.edgelag.tmp";
 /// Journal files that an interrupted run can leave behind.
 const JOURNAL_FILES: [&str; 2] = [JOURNAL, UNFINISHED_JOURNAL];
@@ -65,8 +65,8 @@ impl ResultsDir {
     /// Creates the directory if needed and locks it. Call this before simulating, so that conflicts
     /// surface early.
     ///
-    /// `may_write` must match every result file that the command might write. Fails if a matching
-    /// file exists and is protected from overwriting.
+    /// `may_write` must return `true` for every result file that the command might write. Fails if
+    /// one of those files exists and is protected from overwriting.
     pub(crate) fn open(
         path: &Path,
         foreign_files: ForeignFiles,
@@ -87,8 +87,8 @@ impl ResultsDir {
             checksums: Checksums::default(),
             foreign_files,
         };
-        // Read only while holding the lock, or another run could be midway through replacing the
-        // manifest.
+        // Read the manifest only after taking the lock. Before that, another run could be midway
+        // through replacing it.
         dir.read_earlier_run()?;
 
         if foreign_files == ForeignFiles::Reject && dir.has_foreign_files().map_err(open_error)? {
@@ -153,8 +153,8 @@ impl ResultsDir {
         Ok(())
     }
 
-    /// Returns `true` if the directory lacks a manifest and contains a file that no earlier run
-    /// accounts for.
+    /// Returns `true` if the directory has no manifest and contains a file that can't be traced to
+    /// an earlier run.
     fn has_foreign_files(&self) -> io::Result<bool> {
         if self.manifest.is_some() {
             return Ok(false);

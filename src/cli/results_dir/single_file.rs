@@ -136,8 +136,8 @@ impl OutputFile {
     }
 }
 
-/// Collapses `missing/../file` to `file` if `missing` doesn't exist. Otherwise the overwrite check
-/// would miss an existing `file`, because the path only resolves once `missing` is created.
+/// Collapses `dir/../file` to `file` if `dir` doesn't exist. The original path doesn't resolve
+/// until `dir` is created, so the overwrite check would overlook an existing `file`.
 fn collapse_missing_dirs(path: &Path) -> PathBuf {
     if !path.components().any(|part| part == Component::ParentDir) {
         return path.to_owned();

@@ -98,9 +98,9 @@ pub(crate) fn merge(dirs: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, Cli
     Ok(ExitCode::from(PARTIAL))
 }
 
-/// Replays a parameter or replica placement search as far as the saved trials allow, then points
-/// the journals at the selected cases. Returns the resulting scenario, or `None` if there is no
-/// search.
+/// Replays a search (over parameters or replica placements) as far as the saved trials allow, then
+/// switches the journals to the cases it selected. Returns the resulting scenario, or `None` if
+/// there is no search.
 fn replay_search(start: &Pipeline, journals: &mut [Journal]) -> Result<Option<Scenario>, CliError> {
     let header = journals[0].header().clone();
     let load = |edits: &Edits| header.request()?.load_with(edits);

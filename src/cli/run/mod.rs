@@ -245,8 +245,7 @@ fn run_to_completion(
         report_interruption(runner);
     })?;
 
-    // Check before deleting the journal: a signal exit code promises that rerunning the command
-    // will resume.
+    // Check for signals before deleting the journal, since an interrupted run must be resumable.
     runner.check_signals()?;
     let journal = &runner.journal;
     journal

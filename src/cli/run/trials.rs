@@ -34,7 +34,7 @@ const SYNC_INTERVAL: Duration = Duration::from_secs(2);
 pub(super) enum TrialBackend {
     /// Runs trials in-process on the given number of threads.
     Threads(usize),
-    /// Delegates trials to the calling process. See [`executor`].
+    /// Delegates trials to the parent process. See [`executor`].
     Executor,
 }
 
@@ -175,7 +175,8 @@ pub(super) fn simulate(
     save: &(dyn Fn(TrialId, TrialResult) + Sync),
 ) -> Result<(), CliError> {
     let save_if_valid = |trial: TrialId, result| {
-        // Discard the result if a trace changed mid-run, since it no longer describes this case.
+        // Discard the result if a trace file changed mid-run, since the trial may have replayed
+        // different data than the case was loaded with.
         if check_case_traces(&plan.cases[trial.case]).is_ok() {
             save(trial, result);
         }

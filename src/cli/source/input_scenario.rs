@@ -65,10 +65,11 @@ impl InputScenario {
 }
 
 impl PreviousRun {
-    /// Returns true if the manifest records a different fingerprint for the case named `label`.
+    /// Returns true if `fingerprint`, which comes from one trial, differs from the manifest's
+    /// fingerprint for the case named `label`.
     ///
-    /// The manifest stores one combined fingerprint per case, so this can detect a mismatch only in
-    /// single-trial cases.
+    /// The manifest combines all of a case's trials into one fingerprint, so this always returns
+    /// false for a multi-trial case.
     pub(crate) fn has_fingerprint_mismatch(&self, label: &str, fingerprint: u64) -> bool {
         let case_run = self.manifest["cases"]
             .as_array()
@@ -99,7 +100,8 @@ struct StoredVariant {
 
 impl StoredScenario {
     fn variant_source(&self, variant: &StoredVariant, dir: &Path) -> ScenarioSource {
-        // Keep inputs that have no variant, since systems compared on one workload share its files.
+        // Also keep inputs that aren't tied to a variant, since systems compared on the same
+        // workload share those files.
         let mut inputs = self.inputs.clone();
         inputs.retain(|input| {
             input

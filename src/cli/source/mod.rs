@@ -54,8 +54,8 @@ impl LoadedScenario {
         }
     }
 
-    /// Prints the warnings that `new` left to the run summary. Use this in commands that don't
-    /// print a summary.
+    /// Prints the warnings that `new` skipped because the run summary normally shows them. Use this
+    /// in commands that don't print a summary.
     pub(crate) fn with_remaining_warnings(self) -> LoadedScenario {
         for notice in self.scenario.notices(WarningMode::Check) {
             let is_new = self

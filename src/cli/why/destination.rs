@@ -130,8 +130,8 @@ impl Destination {
         let page = render_page(self.dir.directory(), &manifest_json(&manifest))?;
         let new_files: Vec<ResultFile> = files.into_iter().chain([page]).collect();
 
-        // Keep the checksums for any files left by another scenario so the next run can replace
-        // them.
+        // Keep the checksums for any files left by another scenario, so that the next run is
+        // allowed to overwrite those files.
         let mut checksums = self.dir.checksums().clone();
         checksums.retain(|name| !is_explanation(name));
         checksums.add(&new_files);

@@ -54,7 +54,8 @@ pub(super) fn observed(
     points
 }
 
-/// Finds the stalest read across all trials, measured from the write it missed.
+/// Finds the stalest read across all trials. Staleness is the time since the write that the read
+/// missed.
 pub(super) fn stalest_read(trial_counters: &[&LocationCounters]) -> Option<StalestRead> {
     let maxima = trial_counters
         .iter()

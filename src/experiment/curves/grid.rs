@@ -11,8 +11,8 @@ const MAX_DECADES: f64 = 6.0;
 /// Durations below this cutoff are treated as zero.
 const MIN_NANOS: u64 = 1_000;
 
-/// Returns log-spaced times, in nanoseconds, from the smallest value of at least `MIN_NANOS` to the
-/// largest value. If that range exceeds six decades, the grid covers only the top six.
+/// Returns log-spaced times, in nanoseconds, that span the recorded durations, ignoring any below
+/// `MIN_NANOS`. If the range exceeds six orders of magnitude, the grid covers only the top six.
 ///
 /// Each time is rounded up to a histogram bucket boundary, where cumulative counts are exact.
 pub(super) fn grid(trials: &[&Histogram]) -> Vec<u64> {

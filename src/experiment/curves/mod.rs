@@ -42,8 +42,9 @@ pub struct Curves {
     pub versions_behind: Vec<CurvePoint>,
     /// The t-visibility curves, which give the probability of a fresh read by time since commit.
     pub visibility: Vec<VisibilityPoint>,
-    /// The fraction of (write, location) pairs in which the location serves the write within `at`
-    /// seconds of its commit. For a single location, this is a fraction of writes.
+    /// The propagation time CDF: the fraction of (write, location) pairs in which the write is
+    /// visible at that location within `at` seconds of committing. For a single location, this is a
+    /// fraction of writes.
     pub propagation: Vec<CurvePoint>,
     /// Stale reads by cause.
     pub causes: Vec<CausePoint>,
@@ -91,7 +92,7 @@ pub struct VisibilityPoint {
     pub fresh: IntervalEstimate,
 }
 
-/// The stale read with the longest time elapsed since the write it missed.
+/// The read that was stale by the longest time, measured from the write it missed.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct StalestRead {
     pub(crate) seconds: f64,
@@ -115,7 +116,8 @@ pub struct CausePoint {
 edgelag_base::named! {
     /// A metric in `timeline.csv`.
     ///
-    /// Per-location timelines include only the first three variants. The last two describe servers.
+    /// Per-location timelines include only `StaleRate`, `HitRatio`, and `ReadLatencyMean`.
+    /// `Utilization` and `QueueLength` are server metrics.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
     pub enum TimelineMetric {
         /// The fraction of successful reads that were stale.
@@ -180,8 +182,8 @@ pub fn curves(trials: &CaseTrials) -> Vec<Curves> {
 
 /// Computes the curves shown in reports.
 ///
-/// If the case has incidents, the distributions cover only the time during them. Mixing phases
-/// would make the result depend on the trial length.
+/// If the case has incidents, the distributions cover only the periods when an incident is in
+/// progress. Mixing phases would make the result depend on the trial length.
 pub(crate) fn reported_curves(trials: &CaseTrials) -> Vec<Curves> {
     let phases = Phases::new(trials);
     let during = phases

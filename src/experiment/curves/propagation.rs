@@ -1,5 +1,5 @@
-//! Builds propagation curves, which show the fraction of writes that a location serves within a
-//! given time of their commit.
+//! Builds propagation curves, which show the fraction of writes that are visible at a location
+//! within a given time after commit.
 
 use std::collections::BTreeSet;
 
@@ -16,8 +16,9 @@ use crate::trials::{EffectiveSample, MaxStaleness, per_trial};
 /// The Kaplan-Meier distribution of write propagation time (the `staleness` metric) at each
 /// location.
 ///
-/// A right-censored write that the estimator can't resolve never counts as propagated, so a curve
-/// may end below 100%.
+/// A write that is still propagating when its trial ends is right-censored. If there is too little
+/// data to estimate its propagation time, it never counts as propagated, so a curve may end below
+/// 100%.
 pub(super) struct PropagationCurves {
     trial_count: usize,
     /// One distribution per location, or `None` if the location has no counters.
@@ -81,7 +82,7 @@ impl PropagationCurves {
             durations.record_times(Duration::from_nanos(nanos), 1);
         }
 
-        // The CDF only rises across nonempty buckets, so evaluate it at both edges of each.
+        // The CDF is flat across empty buckets, so evaluate it only at the edges of nonempty ones.
         let steps = durations
             .steps()
             .flat_map(|step| step.saturating_sub(1)..=step);

@@ -51,8 +51,8 @@ pub(super) fn location_stale_by(
     });
     let mut points = Vec::from_iter(point(0.0, &fresh, sample));
 
-    // The CDF only rises across nonempty buckets, so evaluate it at both edges of each. Skip bucket
-    // 0: it ends at 0 s, and that point must count only fresh reads.
+    // The CDF is flat across empty buckets, so evaluate it only at the edges of nonempty ones. Skip
+    // bucket 0: it ends at 0 s, and the point at 0 s must count only fresh reads.
     let mut steps = BTreeSet::new();
     for step in trial_counters
         .iter()

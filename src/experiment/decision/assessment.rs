@@ -33,8 +33,8 @@ pub struct Assessment {
     pub exceeded_limits: Vec<ExceededLimit>,
     /// The servers or link that can't sustain the offered load, if any.
     pub overloaded: Option<Overload>,
-    /// Whether the case has busy servers whose capacity is a preset's guess. Such a case is
-    /// inconclusive at best.
+    /// Whether the case has busy servers whose capacity the preset only guesses at. If so, the
+    /// verdict is inconclusive at best.
     depends_on_assumed_capacity: bool,
     /// The peak utilization across all machines and phases, if measured.
     pub(super) utilization: Option<f64>,
@@ -94,8 +94,8 @@ impl Assessment {
         }
     }
 
-    /// Returns the case's verdict, which is normally the worst status among its checks, or a pass
-    /// if it has none.
+    /// Returns the case's verdict, which is normally the worst status among its checks. With no
+    /// checks, the default is a pass.
     ///
     /// A case that is overloaded or exceeds a published limit always fails. Any other case that
     /// depends on an assumed server capacity is inconclusive.
@@ -119,8 +119,8 @@ impl Assessment {
         }
     }
 
-    /// Returns the `thresholds.csv` reason code if `check` is inconclusive or fails regardless of
-    /// its value.
+    /// Returns the `thresholds.csv` reason code if the case exceeds a published limit, the case is
+    /// overloaded, or `check` is inconclusive.
     pub fn reason_for(&self, check: &Check) -> Option<&'static str> {
         if self.is_forbidden() {
             return Some("not_allowed");
@@ -169,8 +169,8 @@ impl Assessment {
         }
     }
 
-    /// Orders assessments from best to worst. Ruled-out cases sort last, and the tightest check
-    /// breaks ties.
+    /// Orders assessments from best to worst: first by whether the case is ruled out, then by its
+    /// worst threshold check.
     pub(super) fn cmp_severity(&self, other: &Assessment) -> Ordering {
         let by_check = match (self.tightest(), other.tightest()) {
             (Some(current), Some(other)) => current.cmp_severity(other),
@@ -187,8 +187,8 @@ impl Assessment {
     }
 }
 
-/// Returns the least favorable value for `objective`. Fails if `parts` is empty or has a missing
-/// value, which could have been the worst.
+/// Returns the worst value in `parts` according to `objective`. Fails if `parts` is empty or any
+/// value is missing, since a missing value might be the worst.
 fn worst_part(
     parts: Vec<Result<MetricValue, MissingReason>>,
     objective: &Objective,

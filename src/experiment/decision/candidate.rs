@@ -126,16 +126,15 @@ impl<'a> Candidate<'a> {
         results.main_cause(selector, &value)
     }
 
-    /// Returns the name of a busy server group whose capacity is only a preset's guess, if there is
-    /// one.
+    /// Returns the name of a busy station, if any, whose capacity is a preset's assumption.
     pub fn assumed_servers(&self) -> Option<&'a str> {
         self.cases
             .iter()
             .find_map(|case| case.summary.assumed_servers.as_deref())
     }
 
-    /// Returns a queue that sampling can't reproduce, if any. Overloaded queues are skipped,
-    /// because overload is a definite result.
+    /// Returns a queue that sampling can't reproduce, if any. Skips overloaded queues, because an
+    /// overloaded case is already known to fail.
     pub fn unmodeled_queue(&self) -> Option<&'a UnmodeledQueue> {
         let mut queues = self
             .cases
@@ -201,8 +200,8 @@ impl<'a> CaseResults<'a> {
 
     /// Attributes the maximum staleness to the stalest read's cause.
     ///
-    /// The maximum also covers writes that were never read, so the cause is unknown unless that
-    /// read was stale by more than half the maximum.
+    /// The maximum can come from a write that no client read, so this returns `None` unless the
+    /// stalest read's staleness exceeds half the maximum.
     fn max_staleness_cause(&self, longest: &MetricValue) -> Option<Cause> {
         let read = self.curves_at(&longest.scope())?.stalest_read?;
         (read.seconds > longest.value() / 2.0).then_some(read.cause)

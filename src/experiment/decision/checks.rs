@@ -83,8 +83,8 @@ impl Check {
             .map(|part| Check::from_part(threshold, part, metrics))
             .collect();
 
-        // Ignore anything that the metric doesn't apply to, such as a write-only namespace, unless
-        // nothing else is left.
+        // Drop checks where the metric doesn't apply, such as a read metric in a write-only
+        // namespace, unless that would drop them all.
         let applies =
             |check: &Check| !matches!(check.value, Err(reason) if reason.is_inapplicable());
         if checks.iter().any(applies) {
@@ -125,9 +125,9 @@ impl Check {
         }
     }
 
-    /// Estimates how many times more trials (4, 16, or 64) it would take to decide an inconclusive
-    /// check, assuming that the point estimate doesn't move. Returns `None` if the value is missing
-    /// or 64x isn't enough.
+    /// Estimates the trial count multiplier (4, 16, or 64) needed to decide an inconclusive check,
+    /// assuming that the point estimate doesn't move. Returns `None` if the value is missing or 64x
+    /// isn't enough.
     pub fn effort_to_decide(&self) -> Option<f64> {
         const FACTORS: [f64; 3] = [4.0, 16.0, 64.0];
         const MIN_TRIALS: u32 = 4;

@@ -34,11 +34,12 @@ pub(super) fn may_differ(metric: MetricKey, a: &MetricValue, b: &MetricValue) ->
 /// Cases use common random numbers, so their trials are paired. Metrics without per-trial values,
 /// such as maxima, fall back to interval arithmetic on the two ranges.
 fn difference_range(metric: MetricKey, a: &MetricValue, b: &MetricValue) -> (f64, f64) {
-    /// Below this count, all trials could agree on a rare event by coincidence.
+    /// With fewer trials than this, a rare event could look consistent across trials by chance.
     const MANY_TRIALS: u32 = 10;
 
-    // With enough trials, drop the upper bound for unobserved events. That bound dwarfs any small
-    // rate, so a case that eliminates stale reads would tie with one that has some in every trial.
+    // With enough trials, stop widening the interval to allow for unobserved events. That allowance
+    // dwarfs any small rate, so keeping it would make a case with no stale reads tie with a case
+    // that has a few in every trial.
     let mut estimates = [a.sampled(), b.sampled()];
     let has_many_trials = a.estimate.trials.min(b.estimate.trials) >= MANY_TRIALS;
     if has_many_trials && a.value() != b.value() {

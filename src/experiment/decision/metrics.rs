@@ -20,8 +20,8 @@ use crate::summary::{CaseSummary, SummaryRow};
 /// A duration is displayed as a lower bound if the true value could exceed it by more than both
 /// this fraction and `MAX_UNOBSERVED_SECONDS`.
 const MAX_UNOBSERVED_FRACTION: f64 = 0.2;
-/// The unobserved time to tolerate before displaying a duration as a lower bound. Every workload
-/// has short gaps between requests.
+/// How far the true duration may exceed the measured one without the measurement being displayed as
+/// a lower bound. This allows for the short gaps between requests in every workload.
 const MAX_UNOBSERVED_SECONDS: f64 = 1.0;
 
 #[derive(Clone, PartialEq, Debug)]
@@ -161,8 +161,8 @@ impl MetricValue {
         self.range().1 == f64::INFINITY
     }
 
-    /// Treats the value as an observed maximum, with an interval that extends up to `bound`. Marks
-    /// the value as a lower bound if the gap is large.
+    /// Treats the value as an observed maximum, with an interval that extends up to `bound`. Sets
+    /// `is_lower_bound` if `bound` is far above the value.
     pub(super) fn bounded_by(mut self, bound: f64) -> MetricValue {
         let gap = bound - self.value();
         self.estimate.interval = Some((self.value(), bound));
@@ -281,8 +281,8 @@ impl<'a> CaseMetrics<'a> {
         let worst = MetricValue::worst(values, |value| sign * value);
 
         match (worst, missing) {
-            // Ignore unmeasured incidents and clients here. Only threshold checks have to account
-            // for them.
+            // Return the worst measured value even if some incidents or clients have no samples.
+            // Only threshold checks need full coverage.
             (
                 Some(worst),
                 None
@@ -753,9 +753,9 @@ impl<'a> CaseMetrics<'a> {
 impl CaseMetrics<'_> {
     /// Evaluates the metric for each selected flow.
     ///
-    /// A write-only flow, such as a deployment, mainly exists to affect other flows. If any
-    /// selected flow reads, write-only flows are included only to report their failures. Selecting
-    /// one by name always includes it.
+    /// A write-only flow, such as a deployment, mainly exists to affect other flows. If the
+    /// selection has a flow with reads, write-only flows are included only to report their
+    /// failures. A flow selected by name is always included.
     fn flow_parts(
         &self,
         selector: &MetricSelector,

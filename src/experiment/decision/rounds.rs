@@ -263,7 +263,8 @@ fn is_violation_reachable(
     value: &MetricValue,
     metrics: &CaseMetrics,
 ) -> bool {
-    /// The approximate cap on simulated writes per trial budget, since heavier traffic is sampled.
+    /// The approximate maximum number of writes that a case simulates across all its trials.
+    /// Sampling thins out heavier traffic.
     const MAX_SIMULATED_WRITES: f64 = 1e6;
 
     let Some(index) = namespace_index(value, metrics) else {

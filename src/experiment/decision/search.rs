@@ -25,9 +25,9 @@ use crate::decision::metrics::{MissingReason, UntestedReason};
 /// Bisection stops once the bracket's endpoints are within this ratio.
 const RESOLUTION: f64 = 1.02;
 
-/// The maximum factor by which the search can improve on its starting value. Values past the
-/// pass/fail boundary tend to be expensive to simulate. The search can go farther in the opposite
-/// direction, which may hold the only passing values.
+/// The maximum factor by which the search can improve on its starting value. The cap exists because
+/// values past the pass/fail boundary tend to be expensive to simulate. `MAX_WORSE_FACTOR` is
+/// larger because the only passing values may lie on the worse side.
 const MAX_BETTER_FACTOR: f64 = 4_096.0;
 const MAX_WORSE_FACTOR: f64 = 1e6;
 
@@ -35,7 +35,8 @@ const MAX_WORSE_FACTOR: f64 = 1e6;
 const MIN_STEP: f64 = 2.0;
 const MAX_STEP: f64 = 4.0;
 
-/// The initial step factor for a guess derived from offered load, which is more accurate.
+/// The initial step factor when the starting value is estimated from offered load. That estimate is
+/// more accurate than the scenario's value, so the step is smaller.
 const MIN_STEP_FROM_LOAD: f64 = 1.08;
 /// A step may deviate from its target by this factor to land on a round number.
 const STEP_TOLERANCE: f64 = 1.1;
@@ -135,9 +136,9 @@ impl TestedValue {
         })
     }
 
-    /// Returns true if the result is still inconclusive after its full trial budget, despite being
-    /// well within its limit. This suggests too few events for a tight interval, so values nearer
-    /// the limit, which produce more events, may pass.
+    /// Returns true if the case exhausted its trial budget without a verdict, even though its
+    /// estimates are well within their limits. The likely cause is too few events for a tight
+    /// interval, so a more aggressive setting, which produces more events, may pass.
     fn is_inconclusive_with_headroom(&self) -> bool {
         const MAX_LIMIT_USAGE: f64 = 0.5;
 
@@ -152,7 +153,8 @@ impl TestedValue {
     /// Returns true if both results fail, and `self` misses an additional threshold or fails by a
     /// much wider margin.
     fn is_clearly_worse(&self, other: &TestedValue) -> bool {
-        /// A step typically changes the setting by 2x or more, so a ratio below this may be noise.
+        /// The limit usage ratio above which a result is clearly worse. A step typically changes
+        /// the setting by 2x or more, so a smaller ratio may be noise.
         const FACTOR: f64 = 1.5;
 
         let both_fail = self.status == Status::Fail && other.status == Status::Fail;
@@ -369,7 +371,8 @@ impl TriedValues {
     /// Returns true if doubling capacity had no effect, either because requests no longer queue or
     /// because the bottleneck is a hot key or another station.
     fn is_extra_capacity_useless(&self) -> bool {
-        /// A waiting fraction too small to affect even p99.9.
+        /// If less than this fraction of requests wait in a queue, queueing doesn't affect even
+        /// p99.9.
         const NEGLIGIBLE_WAITING: f64 = 1e-4;
 
         let Some((more, less)) = self.plateau(ComparisonSide::Worse) else {
@@ -619,8 +622,8 @@ impl TimeSearch {
         });
     }
 
-    /// Records a result for `time` as a fraction of a limit, for callers that have no threshold.
-    /// Values up to 1 pass.
+    /// Records a result for `time` without a threshold check. `limit_usage` is the measured value
+    /// divided by the caller's limit, so values up to 1 pass.
     pub fn record_limit_usage(&mut self, time: Duration, limit_usage: f64) {
         let passes = limit_usage <= 1.0;
         let tested = TestedValue {
@@ -694,12 +697,12 @@ pub struct Solution {
     pub status: Status,
     /// The best passing attempt, if any.
     pub best: Option<SearchAttempt>,
-    /// The attempt just beyond `best`, or `None` if the search found no boundary. If nothing
-    /// passed, this is the closest miss, or the starting value if every value was rejected.
+    /// The next attempt on the better side of `best`, or `None` if the search found no boundary. If
+    /// nothing passed, this is the closest miss, or the starting value if every value was rejected.
     pub obstacle: Option<SearchAttempt>,
-    /// The nearest failing attempt that is worse than `best` on the objective. If nothing passed,
-    /// this is the nearest rejected value that is worse than `obstacle`, since that value might
-    /// have passed.
+    /// The nearest failing attempt on the worse side of `best`. If nothing passed, this is the
+    /// nearest rejected attempt on the worse side of `obstacle`, which might have passed had it
+    /// been simulated.
     pub worse_side_obstacle: Option<SearchAttempt>,
     /// The lowest value simulated, or the lowest tried if all were rejected.
     pub lowest: SearchNumber,
@@ -914,7 +917,9 @@ mod tests {
         }
     }
 
-    /// The plateau models short TTLs, which all saturate the servers equally.
+    /// The search must cross a plateau of equally bad results, as when short TTLs all saturate the
+    /// servers. It must also find passing values that lie only on the better side of a failing
+    /// start.
     #[test]
     fn finds_pass_beyond_plateau_and_against_objective() {
         let saturated = |value: f64| Some([(30.0 / value).min(1.4), value / 60.0]);
@@ -933,7 +938,8 @@ mod tests {
         );
     }
 
-    /// When deployments are rare, a long `keep` produces no failed flows, which leaves the
+    /// The search must continue past values that are inconclusive for lack of events. For example,
+    /// when deployments are rare, a long `keep` produces no failed flows, which leaves the
     /// confidence interval wide.
     #[test]
     fn finds_pass_beyond_values_with_too_few_events() {

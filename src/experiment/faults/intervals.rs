@@ -54,8 +54,8 @@ fn affects_all_replicas(case: &Case, fault: &Fault, namespace: &Namespace) -> bo
     affected_locations.len() > 1 && affected_locations == namespace.placement.at
 }
 
-/// Lists every fault occurrence that affects `namespace`. A fault with a fixed period appears once
-/// rather than per trial.
+/// Lists every fault occurrence that affects `namespace`. A fault with fixed start and end times
+/// appears once rather than per trial.
 pub(crate) fn fault_intervals(trials: &CaseTrials, namespace: NamespaceIx) -> Vec<FaultInterval> {
     let case = trials.case;
 

@@ -3,7 +3,8 @@
 //! Sparse traffic can miss an outage in any one trial. Scheduled incidents occur at the same time
 //! in every trial, so pooling enough trials resolves a 30-second outage even at one write per
 //! minute. Change-point detection splits the pooled series into *runs*: time spans with a constant
-//! error rate. In each run above the limit, the first and last errors give the downtime estimate.
+//! error rate. For each run above the 5% limit, downtime is estimated from the time between its
+//! first and last errors.
 
 use std::ops::Range;
 
@@ -195,8 +196,8 @@ fn series_by_location<'a>(
 /// Estimates the downtime at the worst location.
 ///
 /// Ranks locations by lower confidence bound, because the highest point estimate is usually noise
-/// from a low-traffic location. The upper bound is raised to cover every location's point estimate,
-/// and the full interval at locations that an incident targets.
+/// from a low-traffic location. The result's upper bound covers every location's point estimate.
+/// For locations that an incident targets, it covers their upper bounds too.
 fn worst_downtime(
     combined: Downtime,
     locations: &[(LocationIx, Downtime)],
@@ -234,7 +235,8 @@ fn worst_downtime(
     worst
 }
 
-/// Measures downtime during one episode, including the calm period after its incidents end.
+/// Measures downtime during one episode, including the *calm period*: the time after the episode's
+/// incidents end.
 struct OutageTimer<'a> {
     grid: &'a TimeGrid,
     episode: &'a Episode,
@@ -267,8 +269,8 @@ struct TimedOutage {
 
 impl OutageTimer<'_> {
     fn estimate(&self, trials: &[&RequestSeries]) -> Downtime {
-        /// If requests are slow even at baseline, a stall must last this multiple of the baseline
-        /// latency to count.
+        /// If most requests stall even before the incident, stalls shorter than this multiple of
+        /// the baseline mean don't count as downtime.
         const MIN_SLOWDOWN: f64 = 3.0;
 
         let baseline_stall = self.baseline_stall_seconds(trials);
@@ -295,8 +297,8 @@ impl OutageTimer<'_> {
         self.estimate_disruptions(&Vec::from_iter(&adjusted))
     }
 
-    /// Returns the mean stall duration before the incident, or `None` unless most requests were
-    /// already stalling.
+    /// Returns the mean stall duration before the incident if most requests were already stalling,
+    /// or `None` otherwise.
     fn baseline_stall_seconds(&self, trials: &[&RequestSeries]) -> Option<f64> {
         let (mut started, mut stalled, mut seconds) = (0, 0, 0.0);
         for series in trials {
@@ -323,8 +325,8 @@ impl OutageTimer<'_> {
             }
         }
 
-        // If the errors stop when the incident does, don't let the margin push the upper bound past
-        // the incident's duration plus `STALL_TIME`.
+        // If the errors stop when the incident does, don't let the margin of error push the
+        // downtime's upper bound past the incident's duration plus `STALL_TIME`.
         let until = outage
             .disruption
             .map_or(Time::MIN, |disruption| disruption.until);
@@ -425,9 +427,9 @@ impl OutageTimer<'_> {
 
     /// Returns the time bins that an outage covers in a single trial.
     ///
-    /// `run` comes from the pooled trials, so it ends once fewer than about 5% of them are down.
-    /// That truncates the slowest elections, so the range is extended by up to one election
-    /// timeout.
+    /// `run` is computed from pooled trials and ends once service is back in about 95% of trials.
+    /// To avoid cutting off the slowest elections, this function extends the range by up to one
+    /// election timeout.
     fn outage_bins(&self, series: &RequestSeries, run: &Run) -> Range<usize> {
         let mut bins = self.grid.bins_in(run.times.clone());
         let Some(timeout) = self.election_timeout else {
@@ -471,9 +473,9 @@ impl OutageTimer<'_> {
         let gap = run.seconds() / (run.counts.events + 1.0);
         let envelope = (pooled.seconds() + 2.0 * gap).min(run.seconds().max(pooled.seconds()));
 
-        // `envelope` spans the errors from all trials, so it tracks the longest outage. For an
-        // election, that converges to the worst case. A backlog has no worst case, so use the mean
-        // if each trial has enough errors.
+        // `envelope` spans the errors from all trials, so it tracks the longest outage. Election
+        // time is bounded, so the envelope converges to the worst-case election. The time to drain
+        // a backlog is unbounded, so use the mean outage instead if each trial has enough errors.
         let errors_per_trial = run.counts.events / by_trial.len() as f64;
         let mut seconds = envelope;
         if let Some(timeout) = self.election_timeout.filter(|&timeout| envelope >= timeout) {

@@ -181,8 +181,8 @@ fn calm_stage(
         };
     }
 
-    // Origin load can take minutes to settle. Count that tail as recovery so it doesn't dilute the
-    // initial impact.
+    // Origin load can take minutes to settle. Count the time after errors and backlog clear as
+    // `Recovery`, so it doesn't dilute the `During` metrics.
     if !is_settled && error_time > Duration::ZERO && elapsed >= error_time {
         return Stage::Recovery;
     }

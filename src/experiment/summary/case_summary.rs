@@ -67,8 +67,8 @@ pub struct TrialRows {
 }
 
 impl CaseSummary {
-    /// Builds a full summary for reporting. `failure_metrics` must cover the entire run so that
-    /// every case reports the same metrics.
+    /// Builds a full summary for reporting. `failure_metrics` must be collected from all cases in
+    /// the run, so that they all report the same metrics.
     pub fn new(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
         let phases = Phases::new(trials);
         CaseSummary {
@@ -268,10 +268,10 @@ fn observed_faults(trials: &CaseTrials) -> FxHashSet<String> {
         .collect()
 }
 
-/// Finds stations that served too few requests to reliably hit a rare stall. Pools request counts
-/// across stations with the same `StationOwner`, because most of those stations may be nearly idle.
+/// Finds stations that served too few requests to reliably hit a rare stall. Stations with the same
+/// `StationOwner` are counted together, because most of them may be nearly idle.
 fn unseen_stalls(trials: &CaseTrials) -> Vec<StationIx> {
-    /// At this expected count, only about 1 run in 3,000 (e^-8) sees no stall.
+    /// With this many expected stalls, only about 1 run in 3,000 (e^-8) sees none.
     const MIN_EXPECTED_STALLS: f64 = 8.0;
 
     let case = trials.case;

@@ -318,7 +318,7 @@ fn billed_quantity(
     }
 }
 
-/// Counts the regions that each write is replicated to, excluding the first.
+/// Counts the regions that store a copy of each write, minus one for the home region.
 fn remote_region_count(case: &Case, namespace: &Namespace) -> u128 {
     let mut regions: Vec<&Location> = Vec::new();
     for replica in namespace

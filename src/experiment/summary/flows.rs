@@ -28,7 +28,7 @@ struct FlowTrials<'a> {
     period: &'a PhaseTrials<'a>,
     flow: &'a Flow,
     counters: Vec<&'a FlowCounters>,
-    /// How many times the keys that the flow compares changed in each trial. See
+    /// Per-trial change counts for the keys whose values the flow compares. See
     /// [`changes_per_trial`].
     changes: Option<Vec<u64>>,
     /// The ways this flow can fail. Impossible causes get no row, because their 0% rate would be

@@ -149,9 +149,9 @@ impl<'a> NamespaceIncidents<'a> {
                 ));
             }
 
-            // An outage that never ends means no recovery. Override the detected recovery time,
-            // because the detector can mistake the outage for the baseline if no steady state
-            // precedes the episode.
+            // If the outage never ends, the system never recovered. Override the recovery time,
+            // because with no steady state before the episode, recovery detection can mistake the
+            // outage for the baseline.
             if outage.worst.seconds.is_lower_bound() {
                 recovery_time.value = f64::INFINITY;
                 recovery_time.interval = Some((
@@ -212,7 +212,8 @@ impl<'a> NamespaceIncidents<'a> {
     }
 
     /// Estimates the number of writes lost in the episode at `position`. Lost writes are binned by
-    /// commit time, so the count usually starts where the previous episode ended.
+    /// commit time, which can precede the episode, so counting usually starts at the previous
+    /// episode's end.
     fn lost_writes(&self, position: usize) -> Option<TrialEstimate> {
         const QUIET_PERIOD: Duration = Duration::from_secs(1);
 
@@ -232,9 +233,9 @@ impl<'a> NamespaceIncidents<'a> {
 
         let has_losses = |times| lost_in(times).iter().any(|&count| count > 0);
 
-        // Lost writes may date from earlier episodes, so scan backward for an episode followed by a
-        // loss-free period. Skip episodes with an ongoing fault, where that period could just be a
-        // gap between writes.
+        // The lost writes may have committed during earlier episodes, so scan backward for an
+        // episode followed by a loss-free period. Skip episodes that end with a fault still active,
+        // since a loss-free period there could just be a gap between writes.
         let is_fault = |name: &String| case.faults.iter().any(|fault| fault.name == *name);
         let mut earlier_ends = episodes[..position]
             .iter()
@@ -253,8 +254,8 @@ impl<'a> NamespaceIncidents<'a> {
             .find(|&time| !has_losses(time..time + QUIET_PERIOD))
             .unwrap_or(case.duration);
 
-        // Losses near either end of the trial mean the count is censored: a longer trial would have
-        // lost more.
+        // If writes were lost near either end of the trial, the total is censored: a longer trial
+        // would have lost more.
         let episode = &episodes[position];
         let lead_time = episodes[0].active.start.since(case.warmup);
         let final_window = case

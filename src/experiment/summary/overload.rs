@@ -96,7 +96,8 @@ fn overloaded_servers(trials: &CaseTrials, phases: &Phases) -> Option<Overload> 
         return busiest_in(grid.bins_in(case.warmup..case.duration).collect(), false);
     };
     let stage_bins = |stage| phases.bins(phases.segments(&Phase::for_all(stage)));
-    // With a daily traffic curve, neither stage is a steady state on its own, so pool them.
+    // With a daily traffic curve, neither `Before` nor `After` is a steady state on its own, so
+    // pool them.
     if case.has_daily_curve() {
         return busiest_in(
             [Stage::Before, Stage::After].map(stage_bins).concat(),
@@ -124,9 +125,9 @@ fn excess_demand(
     Some(series.utilization(None)?.estimate.value)
 }
 
-/// Detects a critically loaded station (100% offered load). Such a queue is unstable but grows too
+/// Detects a critically loaded station (100% offered load). Its queue is unstable but grows too
 /// slowly for a trial to reveal the trend. Offered load is only an estimate, so the measured load
-/// must agree.
+/// must also indicate saturation.
 fn is_critically_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSeries) -> bool {
     const MIN_DEMAND: f64 = 0.98;
 
@@ -146,9 +147,9 @@ fn is_critically_loaded(trials: &CaseTrials, station: StationIx, series: &LoadSe
     (FULL_LOAD..1.0 / MIN_UTILIZATION).contains(&offered_load)
 }
 
-/// Detects marginal overload that shows up only as queue growth. The queue must exceed
-/// `closed_loop_clients`, since those clients can all pile up in one queue without making it
-/// unstable.
+/// Detects marginal overload that shows up only as queue growth. The queue length must exceed
+/// `closed_loop_clients`, since even a stable queue can hold a request from every closed-loop
+/// client.
 fn is_growing(series: &LoadSeries, closed_loop_clients: f64) -> bool {
     let end = series.all().end;
     let eighths = |from: usize, to: usize| series.load(&(end * from / 8..end * to / 8));

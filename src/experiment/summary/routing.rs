@@ -8,9 +8,9 @@ use edgelag_sim::counters::LocationCounters;
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
 
-/// Adds the fraction of reads served by the primary, the fraction that waited, and the mean wait. A
-/// fraction that applies to the namespace is reported even when it must be 0, as a baseline for
-/// variants that route reads differently.
+/// Adds the fraction of reads served by the primary, the fraction that waited, and the mean wait.
+/// Each applicable fraction is reported even if this case's routing forces it to 0, so that
+/// variants with different routing have a baseline.
 pub(super) fn add_routing(
     table: &mut ScopeTable,
     index: NamespaceIx,

@@ -124,8 +124,8 @@ impl<'a> ScopeTable<'a> {
         let total: u128 = counts.iter().map(|&count| count.into()).sum();
         rate.estimate.n = u64::try_from(total).unwrap_or(u64::MAX);
 
-        // The operation weight applies only to throughput. Sampling doesn't thin other events, such
-        // as fetches, so their weights are lower.
+        // Use the operation's sampling weight only for throughput. Other events, such as fetches,
+        // aren't thinned by sampling and so have lower weights.
         if self.case.sample.is_some() && key.name == MetricName::Throughput {
             rate = rate.with_event_weight(
                 self.op_weight(key.op) / self.measured_seconds.iter().sum::<f64>(),

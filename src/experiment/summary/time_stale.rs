@@ -14,7 +14,8 @@ use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::{MaxStaleness, per_trial};
 
-/// Two percentiles within this ratio may differ only by histogram bucketing.
+/// Percentiles within this factor of each other count as equal, since histogram bucketing alone
+/// could explain the gap.
 const BUCKET_TOLERANCE: f64 = 1.01;
 
 /// Adds the maximum observed staleness. Its interval extends to the theoretical bound, or to
@@ -76,8 +77,9 @@ fn observation_count(counters: &LocationCounters) -> u64 {
 }
 
 /// Adds mean and percentile rows for a distribution with a right-censored tail. The mean is always
-/// a lower bound. A percentile is also a lower bound if it would exceed its confidence interval
-/// with the censored windows extended to twice the observed maximum.
+/// a lower bound. As a sensitivity check, each percentile is recomputed with the censored windows
+/// set to twice the observed maximum. A percentile that rises above its confidence interval is also
+/// reported as a lower bound.
 fn add_censored_windows(
     table: &mut ScopeTable,
     metric: MetricName,
@@ -144,8 +146,8 @@ pub(super) fn add_visibility(
         &fresh_at_commit,
     );
 
-    // Include immediately visible writes as zeros, so that the interval reflects how their fraction
-    // varies across trials.
+    // Include immediately visible writes as zeros. The fraction of such writes varies across
+    // trials, and the confidence interval must reflect that.
     let weight = WeightSums::typical(counters.iter().map(|trial| trial.tracked_weights));
     let with_zeros = per_trial(&visibility_times, |trial| trial.all());
     let times: Vec<&Histogram> = with_zeros.iter().collect();

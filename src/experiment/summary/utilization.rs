@@ -20,8 +20,8 @@ const MINUTE: f64 = 60.0 * NANOS_PER_SECOND;
 /// Minimum duration of a sustained backlog, in nanoseconds.
 const MIN_BACKLOG_NANOS: f64 = 5.0 * NANOS_PER_SECOND;
 
-/// Distance from an estimate to its lower confidence bound. The wide margin corrects for multiple
-/// comparisons across hundreds of windows.
+/// The number of standard errors between an estimate and its lower confidence bound. The wide
+/// margin corrects for multiple comparisons across hundreds of windows.
 const STANDARD_ERRORS: f64 = 5.0;
 
 /// A time series of one station's load. A window is a range of indices into `bins`.
@@ -147,8 +147,8 @@ impl<'a> LoadSeries<'a> {
         (load.work() - STANDARD_ERRORS * variance.sqrt()) / load.length
     }
 
-    /// Estimates peak utilization. The series must cover a single phase in `stage`. Pass `None` to
-    /// skip the check for incident backlogs.
+    /// Estimates peak utilization. The series must cover a single phase, and `stage` is that
+    /// phase's stage. Pass `None` to ignore backlogs caused by incidents.
     pub(super) fn utilization(&self, stage: Option<Stage>) -> Option<TrialEstimate> {
         let busiest = self.estimate(&self.busiest_window(self.all()))?;
         let backlogs = self.backlogs(stage);
@@ -161,8 +161,8 @@ impl<'a> LoadSeries<'a> {
             return Some(saturated);
         }
 
-        // The backlog may be sampling noise, so extend the interval down to the highest lower bound
-        // among the busiest and backlogged windows.
+        // The backlog may be sampling noise, so widen the interval downward from 100%. Stop at the
+        // highest lower bound from the busiest window or any backlogged window.
         let (low, _) = busiest.estimate.interval.unwrap_or_default();
         let best_lower_bound = backlogs
             .iter()
@@ -181,8 +181,8 @@ impl<'a> LoadSeries<'a> {
                 continue;
             };
 
-            // The range left on either side of a peak can be shorter than a minute and therefore
-            // noisy, so cap its level at that peak's.
+            // The ranges on either side of a peak can be shorter than a minute and therefore noisy,
+            // so don't let their utilization exceed the peak's.
             let level = ceiling
                 .filter(|ceiling| ceiling.value < peak.estimate.value)
                 .or(Some(peak.estimate));
@@ -206,9 +206,9 @@ impl<'a> LoadSeries<'a> {
         estimate_ratio(&vec![(1.0, 1); self.trial_counters.len()])
     }
 
-    /// Finds windows in which an incident causes a sustained backlog, since one-minute averages
-    /// would hide them. Ignores steady-state backlogs, which are random excursions rather than
-    /// expected load.
+    /// Finds windows with a sustained backlog caused by an incident, which one-minute averages
+    /// would hide. Ignores steady-state backlogs, which are random excursions rather than expected
+    /// load.
     fn backlogs(&self, stage: Option<Stage>) -> Vec<Range<usize>> {
         const MIN_BUSY: f64 = 0.99;
         const MIN_QUEUE_LENGTH: f64 = 10.0;

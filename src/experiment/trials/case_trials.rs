@@ -21,7 +21,8 @@ pub struct CaseTrials<'a> {
     pub trials: Vec<TrialResult>,
     /// The zero-based trial number for each entry in `trials`.
     pub numbers: Vec<u32>,
-    /// The number of interim analyses that may have run as trials accumulated.
+    /// The number of times the estimates may have been tested as trials accumulated. Used to
+    /// correct confidence intervals for repeated testing.
     pub analyses: InterimAnalyses,
 }
 
@@ -37,8 +38,8 @@ impl<'a> CaseTrials<'a> {
         }
     }
 
-    /// Inserts a trial in sorted order. If an overload stopped any trial early, every result is
-    /// overwritten with a copy of that trial's.
+    /// Inserts a result, keeping the trials sorted by number. If an overload stopped any trial
+    /// early, the stopped trial's result replaces all the others.
     pub fn insert(&mut self, number: u32, trial: TrialResult) {
         let position = self.numbers.partition_point(|&other| other < number);
         self.numbers.insert(position, number);

@@ -22,28 +22,31 @@ use super::case_trials::{CaseTrials, per_trial};
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct EffectiveSample {
     trials: f64,
-    /// Number of commits or, for a flow, changes to the keys it compares. Infinite if writes don't
-    /// limit the sample size, as in a read-only namespace.
+    /// Number of commits. For a flow, this is the number of changes to the keys whose versions it
+    /// compares. Infinite if writes don't limit the sample size, as in a read-only namespace.
     commits: f64,
     /// Expected write count, discounted when a few writes cause most stale reads. See
     /// [`Case::effective_write_rate`].
     effective_writes: Option<f64>,
     /// The oversampling factor for writes. See [`Case::write_enrichment`].
     enrichment: f64,
-    /// `None` if a single write can cause any number of stale reads.
+    /// A cap on the stale-read rate, or `None` if a single write can cause any number of stale
+    /// reads.
     stale_limit: Option<StaleLimit>,
     /// Number of read requests sent to replicas.
     fetches: f64,
     /// Measured time divided by the random fault duration, or `None` if no faults are random.
     fault_windows: Option<f64>,
-    /// Measured time divided by the window of writes that one failover could lose by chance.
+    /// Number of independent opportunities for a failover to lose a burst of writes. See the
+    /// `burst_windows` function.
     burst_windows: f64,
     /// Measured time divided by the duration of a high-lag episode. Finite only for flows.
     lag_windows: f64,
     /// Fraction of requests served without queueing, at the most congested station. Each such
     /// request starts a busy period, within which requests are correlated.
     idle_fraction: f64,
-    /// Number of independent requests showing that queues stayed too short to fail a write.
+    /// Number of independent requests that count as evidence that queueing doesn't cause write
+    /// errors. See `with_queue_evidence`.
     queue_observations: f64,
     weights: TypicalWeights,
     /// The operation type that rates and percentiles describe.
@@ -52,22 +55,24 @@ pub(crate) struct EffectiveSample {
     /// weight, so this differs from `weights`.
     tracked_write_weight: f64,
     probe_weight: f64,
-    /// Replaces the weight of `op` when a metric describes tracked writes, probes, or oversampled
-    /// flows.
+    /// The sampling weight to use instead of `op`'s, for metrics that describe tracked writes,
+    /// probes, or oversampled flows.
     weight_override: Option<f64>,
 }
 
-/// A cap on the stale-read rate, derived from the staleness bound.
+/// A cap on the stale-read rate, derived from the staleness bound (the longest a value can stay
+/// stale).
 ///
-/// If 1,000 writes cause no stale reads, the rule of three says that up to 0.3% of writes still
-/// might. If only 1% of reads fall within the bound after a write, the stale-read rate is below
-/// 0.003%.
+/// For example, if none of 1,000 writes causes a stale read, the rule of three says that at most
+/// 0.3% of all writes do. If only 1% of reads follow a write closely enough to be stale, the
+/// stale-read rate is below 0.3% × 1% = 0.003%.
 #[derive(Clone, Copy, PartialEq, Debug)]
 struct StaleLimit {
-    /// Worst-case stale-read rate, reached if every write stays invisible for the full bound.
+    /// Worst-case stale-read rate, reached if every write stays invisible for as long as the
+    /// staleness bound allows.
     rate: f64,
-    /// Simulated time divided by the bound. Writes within a window are correlated, since one stall
-    /// can delay them all.
+    /// Number of windows in the simulated time, each as long as the staleness bound. Writes within
+    /// a window are correlated, since one stall can delay them all.
     windows: f64,
 }
 
@@ -137,8 +142,8 @@ impl EffectiveSample {
         }
     }
 
-    /// Computes the effective sample for `flow`. `changes` is the number of changes to the keys it
-    /// compares, or `None` if no change can make it fail.
+    /// Computes the effective sample for `flow`. `changes` counts changes to the keys whose
+    /// versions the flow compares, and is `None` if no change can fail the flow.
     pub(crate) fn for_flow(
         trials: &CaseTrials,
         flow: &Flow,
@@ -318,7 +323,7 @@ impl EffectiveSample {
         }
     }
 
-    /// Returns the effective sample for `op` instead of the default, reads.
+    /// Returns the effective sample for operations of type `op`. The default type is reads.
     pub(crate) fn for_op(self, op: OpLabel) -> EffectiveSample {
         EffectiveSample { op, ..self }
     }
@@ -413,8 +418,9 @@ impl EffectiveSample {
         Some(fraction.with_effective_count((enrichment * operations as f64 / self.weight()) as u64))
     }
 
-    /// Estimates mean events per operation from per-trial `(events, operations)` counts. Treats a
-    /// mean confidently below 1 as a fraction, since operations then rarely have multiple events.
+    /// Estimates mean events per operation from per-trial `(events, operations)` counts. If the
+    /// mean's upper confidence bound is below 1, operations rarely have multiple events, so the
+    /// mean is estimated as a fraction.
     pub(crate) fn estimate_mean<N: Copy + Into<u128>>(
         &self,
         metric: MetricName,
@@ -522,8 +528,8 @@ fn idle_fraction(trial_counters: &[&StationCounters]) -> Option<f64> {
     Some(served_immediately as f64 / requests as f64)
 }
 
-/// Returns the measured time divided by the window of writes that one failover could lose by
-/// chance.
+/// Returns the number of independent data-loss windows in a trial's measured time. A window spans
+/// the writes that one unlucky failover could lose.
 ///
 /// By the rule of three, T trials without a lost write imply fewer than 3 / T data-loss events per
 /// trial at 95% confidence. A scheduled fault hits the same period in every trial, so only
@@ -555,8 +561,8 @@ fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
     measured.as_nanos() as f64 / (burst.as_nanos() as f64).max(1.0)
 }
 
-/// Returns the measured time divided by the longest high-lag episode in the namespaces that `flow`
-/// compares. Returns infinity if lag is independent per write.
+/// Returns the measured time divided by the longest high-lag episode in any namespace whose
+/// versions `flow` compares. Returns infinity if lag is independent per write.
 ///
 /// Lag in an ordered log is autocorrelated: while it's high, every flow fails. An episode therefore
 /// counts as one observation, like a random fault in [`fault_windows`].
@@ -622,11 +628,11 @@ fn ordered_lags(case: &Case, index: NamespaceIx) -> Vec<&Dist<Duration>> {
     lags
 }
 
-/// Returns the per-second rate of rare spikes in ordered replication lag, or infinity unless they
-/// cause most stale reads.
+/// Returns the per-second rate of rare lag spikes in ordered replication. Returns infinity if such
+/// spikes aren't the main cause of stale reads.
 ///
-/// For example, a lag that is one hour 0.05% of the time spikes once every 2,000 hours. A million
-/// writes between spikes provide no evidence about them.
+/// For example, if the lag is one hour 0.05% of the time, a spike occurs once every 2,000 hours.
+/// Even a million writes between spikes reveal nothing about the spikes.
 fn lag_spike_rate(case: &Case, index: NamespaceIx) -> f64 {
     const MAX_PROBABILITY: f64 = 0.005;
 

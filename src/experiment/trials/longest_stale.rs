@@ -103,7 +103,8 @@ struct Evidence {
     ended: u64,
     /// Age of the oldest stale value still readable when a trial ended.
     at_trial_end: u64,
-    /// Longest projected lifetime among those remaining values, assuming no further traffic.
+    /// Longest projected lifetime of any stale value still readable when a trial ended, assuming no
+    /// further traffic.
     projected: u64,
 }
 
@@ -126,8 +127,8 @@ impl Evidence {
 
     /// Returns true if longer trials might reveal much higher staleness.
     ///
-    /// The last few writes almost always leave stale values behind. That censoring is harmless
-    /// unless those values would outlast the earlier ones.
+    /// A trial's last few writes almost always leave stale values behind. This right-censoring
+    /// matters only if those values would stay stale longer than any earlier value did.
     fn is_censored(&self, case: &Case) -> bool {
         // If a value still stale at the end has outlasted all others, a fault may be keeping it
         // alive. Faults end with the trial, so its projected lifetime is unreliable.

@@ -95,7 +95,8 @@ pub enum WhyError {
         /// The trial that was searched.
         trial: u32,
     },
-    /// Sampling can't model a queue, so the sampled reads skip it and aren't representative.
+    /// The scenario has a queue that sampling can't model. Sampled reads bypass that queue, so they
+    /// aren't representative.
     #[error("a sample can't reproduce {queue}")]
     UnknownQueue {
         /// The queue's name, followed by the reason it can't be modeled.

@@ -196,8 +196,8 @@ fn newest_before(read: &Record, behind: u32, key_ops: &[&Record], miss: MissedVe
             && number(write.version()) > number(read.version())
     });
 
-    // Keep only the first `behind` writes. Any others committed at the instant the read started,
-    // but were processed after its response.
+    // Keep only the first `behind` writes. The rest share the read's start timestamp, but the
+    // simulator committed them after it answered the read.
     missed_writes.sort_by_key(|write| write.committed_at());
     missed_writes.truncate(behind as usize);
 

@@ -48,8 +48,7 @@ pub struct DecisiveWrite {
     pub(crate) record: Record,
     /// The write's commit time.
     pub committed_at: Time,
-    /// Whether this is a newer write that committed before the multi-key change's write to the same
-    /// key.
+    /// Whether this write overtook an older multi-key change by committing first on the same key.
     pub(crate) has_overtaken: bool,
 }
 

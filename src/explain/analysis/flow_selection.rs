@@ -51,8 +51,9 @@ pub fn pick_typical_flow(
     picks.into_iter().next().map(|pick| pick.record)
 }
 
-/// Selects which of `client`'s failed flows to explain. Returns the one closest to `selector.at` if
-/// set. Otherwise, returns each cause's weighted median by `lateness`, most frequent cause first.
+/// Selects which of `client`'s failed flows to explain. If `selector.at` is set, returns the flow
+/// closest to that time. Otherwise, returns one flow per failure cause, most frequent cause first,
+/// choosing the flow with the weighted median `lateness`.
 pub(super) fn pick_flows(
     failures: &[FailedFlow],
     client: FlowIx,

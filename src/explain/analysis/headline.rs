@@ -21,8 +21,8 @@ pub(crate) fn measures_lost_updates(name: MetricName) -> bool {
     matches!(name, MetricName::LostUpdates | MetricName::IncrementsKept)
 }
 
-/// Returns true if lost updates should take priority over stale reads, given the lost-update `rate`
-/// in `namespace`.
+/// Returns true if the headline should report lost updates rather than stale reads. `rate` is the
+/// lost-update rate in `namespace`.
 pub(crate) fn leads_with_lost_updates(case: &Case, namespace: &str, rate: f64) -> bool {
     let is_violated = |threshold: &Threshold| {
         let selection = &threshold.selector;

@@ -33,8 +33,8 @@ pub struct LostUpdate {
 }
 
 impl Overwrite {
-    /// Picks a typical overwrite, or returns `None` unless lost updates are the trial's main
-    /// anomaly.
+    /// Picks a typical overwrite if lost updates are the trial's main anomaly. Returns `None`
+    /// otherwise.
     pub(super) fn pick(case: &Case, history: &History) -> Option<Overwrite> {
         let total_weight =
             |group: &[Overwrite]| group.iter().map(|overwrite| overwrite.weight).sum::<u64>();

@@ -29,8 +29,8 @@ pub struct MissedWrite {
     pub(crate) unreachable: BTreeSet<LocationIx>,
 }
 
-/// Read and write quorum sizes, where fixed. Used to discard surplus replies that arrive at the
-/// instant the quorum completes.
+/// Read and write quorum sizes, if the policy uses fixed quorums. Used to discard extra replies
+/// that arrive at the same instant as the reply that completes the quorum.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RequiredReplies {
     pub(super) responses: Option<u16>,

@@ -61,7 +61,7 @@ impl VersionNumbers {
         }
     }
 
-    /// Returns true if `returned` is at least as new as `written`, even if that value has since
+    /// Returns true if `returned` is at least as new as `written`. Ignores whether the value has
     /// expired.
     pub(super) fn sees(&self, returned: Version, written: Version) -> bool {
         (self.get(returned), returned) >= (self.get(written), written)

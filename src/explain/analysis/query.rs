@@ -78,7 +78,7 @@ impl WhyQuery {
         self.client.is_some() || !selects_reads
     }
 
-    /// Looks up the flow run by the client that the query names, if any.
+    /// Looks up the named client's flow. Returns `Ok(None)` if the query doesn't name a client.
     pub(super) fn named_flow(&self, case: &Case) -> Result<Option<FlowIx>, WhyError> {
         let Some(name) = &self.client else {
             return Ok(None);

@@ -71,9 +71,9 @@ pub(crate) enum QueryMatch {
 impl<'a> RecordedTrial<'a> {
     /// Finds the best case for `query` and records its trial.
     ///
-    /// Unless the query names a case, the search prefers the first case with failed flows, then the
-    /// first with a stale read or lost update, then the last case. Read queries ignore failed
-    /// flows.
+    /// Unless the query names a case, the search picks the first case with failed flows. It falls
+    /// back to the first case with a stale read or lost update, and finally to the last case. A
+    /// query about reads ignores failed flows.
     ///
     /// # Errors
     /// Fails if the query refers to something that isn't in the scenario, or if the trial can't be
@@ -271,8 +271,8 @@ fn find_flows(
     Some(QueryMatch::FailedFlows(picks))
 }
 
-/// Finds an example of the scenario's headline anomaly: a lost update, or stale reads in a
-/// namespace that a threshold names.
+/// Finds an example of the scenario's main anomaly: a lost update, or stale reads in a namespace
+/// that has a threshold.
 fn find_headline(case: &Case, history: &History) -> Option<QueryMatch> {
     if let Some(overwrite) = Overwrite::pick(case, history) {
         return Some(QueryMatch::LostUpdate(Box::new(overwrite)));

@@ -22,7 +22,7 @@ pub(crate) struct ServingLocation {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Redirection {
     pub(crate) from: LocationIx,
-    /// The destination. Equals `from` if the client has no alternative.
+    /// The destination. Equals `from` if the client has no other location to try.
     pub(crate) to: LocationIx,
     /// When the request left `from`.
     pub(crate) sent: Time,
@@ -95,8 +95,8 @@ impl ServingLocation {
     }
 }
 
-/// Extracts `request`'s redirection from `step`, if it has one. The caller fills in the arrival
-/// time.
+/// Returns the hop that `step` records, if it is a hedge or redirect of `request`. The caller fills
+/// in the arrival time.
 fn redirection(request: TraceId, step: &TraceStep) -> Option<Redirection> {
     let sent = step.at;
     match step.kind {

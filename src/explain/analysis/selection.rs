@@ -50,7 +50,7 @@ pub struct SelectedRead {
     pub record: usize,
     /// Why this read was chosen.
     pub reason: SelectionReason,
-    /// The number of stale reads this one was chosen from, scaled by their sampling weights.
+    /// The weighted count of stale reads that this read was chosen from.
     pub among: u64,
 }
 
@@ -386,7 +386,8 @@ mod tests {
         }
     }
 
-    /// The edge cache reads are stale by 30, 50, and 50 ms, so the median read is also the stalest.
+    /// Checks that each cause gets one typical read. The edge cache reads are stale by 30, 50, and
+    /// 50 ms, so their median doubles as the stalest read.
     #[test]
     fn picks_typical_read_per_cause() {
         let replica = (4, SelectionReason::ForCause(Cause::ReplicaBehind));
@@ -404,8 +405,9 @@ mod tests {
         );
     }
 
-    /// The reads that are stale by 5, 30, and 50 ms have weights 100, 1, and 1. The other 50 ms
-    /// read has weight 0, like a read that sampling simulates but doesn't measure.
+    /// Checks that the typical read is the weighted median. Reads that are stale by 5, 30, and 50
+    /// ms have weights 100, 1, and 1. A second 50 ms read has weight 0 (simulated but not
+    /// measured).
     #[test]
     fn sampled_trial_picks_weighted_median_first() {
         let sample = History {

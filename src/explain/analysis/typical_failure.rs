@@ -89,8 +89,8 @@ impl FailingTrial {
         };
 
         if self.flow.is_none() {
-            // Most update conflicts hit the hottest key, which also reaches the trace size limit
-            // first.
+            // Stop when the hottest key's trace would reach the size limit. That key has the most
+            // update conflicts and the fastest-growing trace.
             until = case
                 .namespace_indices()
                 .map(|index| trace_limit(case, index, KeyId(0)))
@@ -119,8 +119,8 @@ impl FailingTrial {
     }
 }
 
-/// Returns true if the relevant writes committed and every missed write reached all replicas. A
-/// truncated recording can't distinguish a late write from one that never arrives
+/// Returns true if the writes involved in the failure committed and every missed write reached all
+/// replicas. A truncated recording can't distinguish a late write from one that never arrives
 /// (right-censoring).
 fn is_complete(explanation: &FlowExplanation) -> bool {
     explanation.earlier.is_none()

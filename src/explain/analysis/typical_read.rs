@@ -22,8 +22,8 @@ pub struct StaleKey {
     trial: u32,
     namespace: NamespaceIx,
     key: KeyId,
-    /// The replay cutoff. By this time, a later read has usually returned the write that the stale
-    /// reads missed.
+    /// The replay cutoff, chosen so that the replay usually includes a read that finally sees the
+    /// missed write.
     until: Time,
     /// The namespace's most common staleness cause in this trial.
     main_cause: Cause,
@@ -54,19 +54,19 @@ const MAX_TRACE_BYTES: f64 = 16e6;
 const TRACE_BYTES_PER_OPERATION: f64 = 400.0;
 /// The cost of replaying only one key's reads, as a fraction of a full trial.
 const SINGLE_KEY_COST: f64 = 0.3;
-/// A write with this many expected stale reads is a good enough example, so the earliest such write
-/// wins.
+/// The number of expected stale reads that makes a write a good example. The earliest write that
+/// qualifies is preferred.
 const ENOUGH_STALE_READS: f64 = 10.0;
 /// How many hot keys to try in a sampled trial, where any one key may have no measured write.
 const HOT_KEYS: u32 = 4;
 
 impl StaleKey {
-    /// Picks a key from the first trial's tracked writes.
+    /// Picks a key from the writes whose propagation the first trial tracked.
     ///
-    /// Prefers the earliest write expected to cause at least `ENOUGH_STALE_READS` stale reads, then
-    /// the write expected to cause the most. Sampled trials use the weighted median instead. Skips
-    /// namespaces that merge conflicting writes. Returns `None` if no read was stale or no tracked
-    /// write became visible everywhere.
+    /// Prefers the earliest write with at least `ENOUGH_STALE_READS` expected stale reads, and
+    /// falls back to the write with the most. A sampled trial instead uses the median write,
+    /// weighted by expected stale reads. Skips namespaces that merge conflicting writes. Returns
+    /// `None` if no read was stale or no tracked write became visible everywhere.
     pub fn new(trials: &CaseTrials) -> Option<StaleKey> {
         let case = trials.case;
         let trial = trials.trials.first()?;
@@ -151,7 +151,7 @@ impl StaleKey {
         explanation.facts.cause == self.main_cause
     }
 
-    /// Searches the hottest keys for a stale read with the main cause.
+    /// Searches the hottest keys for a stale read whose cause is `main_cause`.
     ///
     /// In a large service, almost all writes go to rarely read keys. Tracked writes can therefore
     /// miss the hot keys, which account for most stale reads and may be stale for a different
@@ -204,7 +204,8 @@ impl StaleKey {
 
         let history = &traced.history;
         let steps = &traced.trace.steps;
-        // The chart is clearest if the commit lies halfway between the fetch and the read.
+        // The chart is clearest if the missed write commits halfway between the old value's fetch
+        // and the stale read.
         let pick = pick_typical(history, |read| {
             let after = read.stale_by().unwrap_or_default();
             let fetched_at = find_served_value(read, steps).response.read_at;
@@ -231,7 +232,7 @@ struct TrackedWrite {
 }
 
 /// Returns the median write, using expected stale reads as both the sort key and the weight.
-/// Tracked writes were already drawn by sampling weight, so they need no further correction.
+/// Sampling weights aren't applied again, since they already determined which writes were tracked.
 fn weighted_median_write(writes: &[TrackedWrite]) -> Option<&TrackedWrite> {
     let mut writes: Vec<&TrackedWrite> = writes.iter().collect();
     writes.sort_by(|a, b| a.stale_reads.total_cmp(&b.stale_reads));
@@ -262,8 +263,8 @@ fn complete_by(write: &SpreadWrite) -> Time {
     visible_at + visible_at.since(write.committed)
 }
 
-/// Returns true if the missed write reached every replica and a later read at the same location saw
-/// it. If not, the trace may have ended too early, or the write may never arrive.
+/// Returns true if the missed write reached every replica and a later read at the stale read's
+/// location saw it. Otherwise, either the trace ended too early or the write never arrives.
 fn is_complete(facts: &ReadHistory) -> bool {
     facts.later_read.is_some() && facts.is_fully_replicated()
 }

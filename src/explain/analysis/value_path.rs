@@ -143,8 +143,8 @@ impl ValuePath {
                     |cache| cache == NodeId::cache(first, served.at, value.sub_cache);
                 let mut entry = find_entry(timeline, value.response, served.left, is_this_cache);
 
-                // Prefer the entry from before the read. Revalidation may have stored the same
-                // value again while the response was in flight.
+                // Prefer an entry stored before the read started. Revalidation may have stored the
+                // same value again while the response was in flight.
                 if value.source == ResponseSource::Revalidating
                     && let Some(started_at) = find_start(steps, value.request)
                 {
@@ -195,8 +195,8 @@ impl ValuePath {
     }
 }
 
-/// Finds the latest entry that holds the value in `response` and was stored by `until`. Searches
-/// only the caches that satisfy `is_this_cache`.
+/// Finds the latest cache entry that holds `response`'s value and was stored at or before `until`.
+/// Searches only the caches that satisfy `is_this_cache`.
 fn find_entry(
     timeline: &KeyTimeline,
     response: ReadResponse,
@@ -257,7 +257,8 @@ fn find_reply(steps: &[TraceStep], origin: TraceId, response: ReadResponse) -> O
     })
 }
 
-/// Collects the replica responses to `origin` that arrived by `until`, in arrival order.
+/// Collects the replica responses to the `origin` request that arrived at or before `until`, in
+/// arrival order.
 fn find_responses(steps: &[TraceStep], origin: TraceId, until: Time) -> Vec<ReplicaResponse> {
     let mut responses: Vec<ReplicaResponse> = steps
         .iter()

@@ -48,7 +48,7 @@ pub struct TimedFix {
     /// True to search for the shortest passing duration (for a wait), false for the longest (for a
     /// TTL).
     pub minimize: bool,
-    /// An initial guess that is likely to help. Always within `range`.
+    /// The first duration to try, chosen as likely to reduce the anomaly. Always within `range`.
     pub guess: Duration,
     /// The search range.
     pub range: RangeInclusive<Duration>,
@@ -79,7 +79,7 @@ impl FixChange {
         minimum: Duration,
         apply: impl Fn(Duration) -> Fix + 'static,
     ) -> Option<FixChange> {
-        /// Intervals and TTLs below this have diminishing returns and are slow to simulate.
+        /// Shortening an interval or TTL below this value helps little and slows the simulation.
         const SHORT: Duration = Duration::from_millis(100);
 
         let divided_by = |divisor| round_down(Duration::from_nanos(current.as_nanos() / divisor));

@@ -123,8 +123,8 @@ impl FailingFlow<'_> {
     /// Builds multi-change candidates, since fixing one cause can expose another. For example,
     /// waiting between writes means that old versions must be kept longer.
     ///
-    /// Not every application can put the version in the key, so a second combination uses a wait
-    /// instead.
+    /// One combination puts the version in the key. Not every application can do that, so the other
+    /// adds a wait instead.
     fn combinations(&self) -> Vec<FixCandidate> {
         let wait = self
             .wait_between_writes()
@@ -140,8 +140,8 @@ impl FailingFlow<'_> {
         candidates
     }
 
-    /// Yields a write pair for each dependent read and each flow that writes both the read's key
-    /// and the key it depends on.
+    /// Yields a write pair for every combination of a dependent read and a flow that writes both of
+    /// the keys involved.
     fn write_pairs(&self) -> impl Iterator<Item = WritePair<'_>> {
         dependent_reads(self.flow).flat_map(|read| {
             self.case()
@@ -158,7 +158,8 @@ impl FailingFlow<'_> {
             .write_pairs()
             .filter(|pair| pair.referring < pair.referenced)
         {
-            // Don't swap writes across a read, since that would change the version it requires.
+            // Don't swap two writes with a read between them, since that would change the read's
+            // required version.
             let WritePair {
                 writer,
                 referenced: needed,
@@ -318,7 +319,8 @@ impl FailingFlow<'_> {
             if self.fails_at(read.index, &TOO_EARLY) {
                 stale_namespaces.insert(read.step.namespace);
             }
-            // A "too new" failure means that the earlier read was the stale one.
+            // If the value was newer than the earlier read led the flow to expect, the earlier read
+            // was stale.
             if read.earlier.kind == OpKind::Read
                 && self.fails_at(read.index, &[FlowFailure::TooNew])
             {
@@ -380,14 +382,15 @@ fn dependent_reads(flow: &Flow) -> impl Iterator<Item = DependentRead<'_>> {
     })
 }
 
-/// The two steps in `writer` that write a dependent read's key and the key it depends on.
+/// Two write steps in `writer`: one for a referenced key, and one for the key that refers to it.
 #[derive(Clone, Copy)]
 struct WritePair<'f> {
     writer: &'f Flow,
     /// The step that writes the referenced key, which the dependent read fetches. This write should
     /// come first.
     referenced: usize,
-    /// The step that writes the referring key, which the reader's earlier step accesses.
+    /// The step that writes the referring key, which determines the version that the dependent read
+    /// requires.
     referring: usize,
 }
 

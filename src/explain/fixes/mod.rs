@@ -1,5 +1,5 @@
-//! Proposes scenario changes that might fix an anomaly. This module only lists candidates, and
-//! `api` simulates them as ordinary cases.
+//! Proposes scenario changes that might fix an anomaly. This module only lists candidates. The
+//! `api` layer simulates them as ordinary cases.
 
 mod candidate;
 mod flow;

@@ -280,7 +280,7 @@ impl<'a> ChangeList<'a> {
             )
         });
 
-        // Don't tune how long reads stay on the primary. The search would overfit to the flow's
+        // Don't tune how long reads stay pinned to the primary. Tuning would overfit to the flow's
         // `after` delay instead of covering the replication lag.
         self.push(
             Customer(AdjustableSetting::Reads),
@@ -553,8 +553,8 @@ impl ChangeList<'_> {
         }
     }
 
-    /// Returns the upper bound for a TTL search. This is the tier's mean TTL if it has one, or else
-    /// its refresh interval, its sliding TTL, or the simulated span.
+    /// Returns the upper bound for a TTL search: the tier's mean TTL, if finite. Falls back to the
+    /// refresh interval, then the sliding TTL, then the total simulated time.
     fn ttl_to_shorten(&self, rules: &TierSpec) -> Duration {
         if rules.lifetimes().mean_fresh < Duration::MAX {
             return rules.lifetimes().mean_fresh;
@@ -840,7 +840,8 @@ fn larger_quorums(size: u16, other: u16, replicas: u16) -> impl Iterator<Item = 
         .filter(move |&larger| larger > size && larger <= replicas)
 }
 
-/// Returns true if `group` runs a flow step whose session knows the required version.
+/// Returns true if `group` runs a flow step that shares a session with the step it depends on, and
+/// therefore knows which version it requires.
 fn knows_version(case: &Case, group: &ClientGroup) -> bool {
     group.step.is_some_and(|step| {
         let flow = &case.flows[step.flow];

@@ -67,8 +67,8 @@ impl Narrative<'_> {
         }
     }
 
-    /// Adds a store lane per key (at most two), showing the write that one step observed and the
-    /// other missed.
+    /// Adds a store lane for each key involved in the failure (at most two). Each lane shows the
+    /// write to that key that made the flow fail, if one committed.
     fn add_writes(&mut self, flow: &FlowContext) {
         for (step, write) in flow.decisive_writes() {
             let key = flow.key_label(step.step);
@@ -234,8 +234,8 @@ fn describe_outcome(flow: &FlowContext, step: usize, attempt: &Record) -> (Tone,
     }
 }
 
-/// Extends or replaces the last attempt's `outcome` text when it doesn't explain the failure by
-/// itself.
+/// Extends or replaces the last attempt's `outcome` text if that text alone doesn't explain the
+/// failure.
 fn final_outcome(flow: &FlowContext, outcome: String) -> String {
     let facts = flow.facts;
     match &facts.earlier {

@@ -37,8 +37,8 @@ impl<'a> FlowContext<'a> {
         keep.unwrap_or(Duration::ZERO)
     }
 
-    /// Returns when a cache fetched a newer version than the last step required, if that fetch
-    /// preceded the step.
+    /// Returns the time at which a cache fetched a version too new for the last step. Returns
+    /// `None` unless that fetch happened before the step started.
     pub(super) fn earlier_fetch_time(&self) -> Option<Time> {
         let last = &self.facts.last;
         let age = self.facts.flow().required_retention?;
@@ -93,8 +93,8 @@ impl<'a> FlowContext<'a> {
         keys
     }
 
-    /// Finds the first step that writes the same key as `step` in the flow that issued `write`. Its
-    /// index breaks ties between simultaneous commits.
+    /// Searches the flow that issued `write` for its first write to `step`'s key. Returns that
+    /// write's step index, which breaks ties between simultaneous commits.
     fn write_step_index(&self, step: &StepFacts, write: &Record) -> Option<usize> {
         let writer = self.case.client_groups[write.client.client_group].step?;
         self.case.flows[writer.flow].first_step_writing(self.spec().steps[step.step].key)

@@ -28,7 +28,7 @@ pub(super) struct StaleValue<'a> {
     key: Option<&'a str>,
 }
 
-/// The reason the missed write's purge failed to prevent the stale read.
+/// Why the purge sent for the missed write didn't prevent the stale read.
 #[derive(Clone, Copy)]
 enum PurgeFault {
     Lost,
@@ -42,7 +42,7 @@ impl<'a> StaleValue<'a> {
         StaleValue { facts, key }
     }
 
-    /// Describes the root cause as a clause to follow "because".
+    /// Describes the root cause as a clause that completes "Reads are stale because ...".
     pub(super) fn cause(&self) -> &'static str {
         let cause = self.facts.cause;
         let blamed_tier = Tier::ALL
@@ -78,7 +78,8 @@ impl<'a> StaleValue<'a> {
         let (fetched_at, committed_at) = (facts.response.read_at, facts.missed.committed_at);
         let entries = facts.value_path.entries().collect_vec();
 
-        // Omit replicas that were read before the commit. They'd just duplicate the store lane.
+        // Omit the replicas if they were read before the missed write committed. Their lanes would
+        // just duplicate the store lane.
         let mut source = store;
         if fetched_at >= committed_at {
             source = self.add_replicas(narrative).unwrap_or(store);
@@ -177,8 +178,8 @@ impl<'a> StaleValue<'a> {
                 format!("returns {}", old_value(&facts.read)),
             );
 
-            // Omit the recovery from a lost write. The next write may be hours later and would
-            // stretch the time axis.
+            // If the write was lost, don't show the replica catching up. That takes another write,
+            // which may come hours later and would stretch the time axis.
             let next = facts
                 .new_values_at(replica)
                 .find(|held| held.until > read_at);
@@ -231,8 +232,8 @@ impl<'a> StaleValue<'a> {
             .collect()
     }
 
-    /// Finds the latest time that a replica involved in the stale read went back to an older
-    /// version. Returns the replica and the versions it held before and after.
+    /// Finds the most recent rollback to an older version among the replicas involved in the stale
+    /// read. Returns the replica and its versions before and after the rollback.
     fn regression(&self) -> Option<(NodeId, &'a [HeldVersion; 2])> {
         let facts = self.facts;
         let suspects = if facts.cause.is_loss() {

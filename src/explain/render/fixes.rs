@@ -12,14 +12,14 @@ const TITLE: &str = "Fixes";
 /// A comparison of candidate fixes against the unmodified case.
 #[derive(Clone, Debug)]
 pub struct FixComparison {
-    /// The fixes that ran. The best comes first, and the rest are sorted by verdict and then by the
-    /// target metric.
+    /// The tested fixes. The recommended fix comes first, and the rest are sorted by verdict and
+    /// then by the metric they aim to improve.
     pub tested: Vec<TestedFix>,
     /// Fixes that were skipped because they make the scenario invalid or exceed the budget.
     pub rejected: Vec<RejectedFix>,
     /// The standard run summary, with extra columns for trade-offs.
     pub summary: RunSummary,
-    /// A bar chart of the target metric under each fix.
+    /// A bar chart that compares the fixes on the metric they aim to improve.
     pub chart: Option<Chart>,
     /// The full results, in the format of `edgelag run --format json`.
     pub results: serde_json::Value,
@@ -37,8 +37,8 @@ pub struct TestedFix {
     pub settings: Vec<String>,
     /// The verdict across all thresholds, or `None` if there are no thresholds.
     pub status: Option<Status>,
-    /// True for the recommended fix, chosen for its effectiveness and low side effects. Failing a
-    /// threshold or raising error rates disqualifies a fix.
+    /// True for the recommended fix, chosen by weighing effectiveness against side effects. A fix
+    /// that fails a threshold or raises error rates is never recommended.
     pub is_best: bool,
 }
 

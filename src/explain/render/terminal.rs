@@ -34,8 +34,8 @@ impl WhyReport<'_> {
             + "\n"
     }
 
-    /// Renders the fixes section, laid out for 100 columns. If no fixes were tested, reports that
-    /// none applies, or returns an empty string when there are no examples either.
+    /// Renders the fixes section for a 100-column terminal. If no fixes were tested, the section
+    /// says that no known fix applies. With neither fixes nor examples, it's empty.
     pub fn fixes_to_text(&self) -> String {
         match self.fixes {
             Some(fixes) => format!("\n{}", fixes.to_text()),
@@ -44,8 +44,8 @@ impl WhyReport<'_> {
         }
     }
 
-    /// Suggests flags for investigating the clients and failure causes that the examples don't
-    /// cover. Returns an empty string if there are none.
+    /// Suggests flags for investigating failed flows whose client or cause isn't among the
+    /// examples. Returns an empty string if the examples cover every failing client and cause.
     fn other_failed_flows(&self, trial: &RecordedTrial) -> String {
         let mut text = String::new();
         for (index, flow) in trial.case.indexed_flows() {

@@ -26,7 +26,8 @@ impl TypicalNarrative {
         }
     }
 
-    /// Fills in missing examples from a later case, preferring a trial with a failed flow.
+    /// Fills in missing examples from `later`, which comes from a subsequent case. If both have a
+    /// failing trial, prefers one with a failed flow.
     #[must_use]
     pub fn or(self, later: TypicalNarrative) -> TypicalNarrative {
         TypicalNarrative {

@@ -16,7 +16,8 @@ use crate::validation::{ValidatedMetric, ValidationStatus};
 
 /// Latency differences below this many seconds are treated as noise.
 const NOISE_FLOOR: f64 = 0.001;
-/// A measured-to-predicted median ratio outside this range suggests a unit mix-up.
+/// The plausible range for measured median / predicted median. A ratio outside this range suggests
+/// a unit mix-up.
 const PLAUSIBLE_RATIOS: Range<f64> = 0.003..300.0;
 /// A latency that is off by this factor in either direction suggests that a different location
 /// served the request.
@@ -72,7 +73,7 @@ struct SharedQueue {
     shortest_wait: f64,
     /// The highest mean queueing delay across groups, in seconds.
     longest_wait: f64,
-    /// Whether `shortest_wait` alone exceeds the fastest group's predicted latency.
+    /// Whether even the lowest queueing delay exceeds the fastest group's predicted latency.
     is_saturated: bool,
 }
 

@@ -19,7 +19,7 @@ pub(super) struct ComparedPercentiles<'v> {
     /// Sorted from lowest to highest percentile.
     pub(super) all: Vec<&'v ValidatedMetric>,
     pub(super) lowest: &'v ValidatedMetric,
-    /// Falls back to `lowest` if p50 wasn't measured.
+    /// The p50 result, or `lowest` if p50 wasn't measured.
     pub(super) median: &'v ValidatedMetric,
     pub(super) highest: &'v ValidatedMetric,
 }

@@ -132,7 +132,8 @@ fn row_without_prediction(measured: &Observation) -> Vec<Cell> {
 
 /// Formats the prediction error, such as `3 points`, `+12%`, or `× 40`.
 fn format_difference(value: &ValidatedMetric) -> String {
-    /// Larger ratios are shown as multipliers, which are easier to read than huge percentages.
+    /// The largest predicted-to-measured ratio shown as a percentage. Above it, a multiplier is
+    /// easier to read.
     const MAX_RATIO_IN_PERCENT: f64 = 10.0;
 
     let measured = value.measured.estimate.value;

@@ -71,7 +71,8 @@ impl Distribution {
     ///
     /// The `i`th of `n` samples is placed at `q = (i - 0.5) / n` (the Hazen plotting position).
     /// This keeps the curve flat across ties and preserves the sample mean regardless of spacing.
-    /// The curve steps across wide gaps, where interpolation would invent values between two modes.
+    /// At a wide gap between samples, the curve jumps, because interpolating would invent values
+    /// between two modes.
     pub(crate) fn from_frequencies(mut samples: Vec<Frequency>) -> Option<Distribution> {
         samples.retain(|sample| sample.count > 0.0);
         samples.sort_by(|a, b| a.value.total_cmp(&b.value));
@@ -126,8 +127,8 @@ impl Distribution {
             cumulative += bucket.count;
             let q = cumulative / total;
 
-            // Collapse runs of empty buckets. Keep the last bound, since the next samples lie above
-            // it.
+            // Collapse each run of empty buckets to its last bound, which is where the next
+            // nonempty bucket starts.
             if let [.., earlier, _] = curve[..]
                 && earlier.q >= q
             {
@@ -261,7 +262,8 @@ impl Distribution {
         let index = self.first_at_or_above(q);
         let low = self.curve[index.checked_sub(1)?].value;
         let high = self.curve.get(index)?.value;
-        // Equal bounds mark the overflow bucket, except at 0, which can have its own bucket.
+        // The curve encodes the overflow bucket as `low == high`. The exception is `[0, 0]`, an
+        // ordinary bucket that holds zeros.
         if low == high && high > 0.0 {
             return Some(Bucket::Overflow(high));
         }

@@ -107,8 +107,9 @@ impl Distribution {
 
     /// Returns the 95% margin of error for the `q`-quantile.
     ///
-    /// The margin is the wider side of the order statistic's confidence interval. For a histogram,
-    /// the interval is first extended to cover the quantile's bucket.
+    /// The order statistic's confidence interval can be asymmetric, so the margin is the distance
+    /// from `value` to the farther endpoint. For a histogram, the interval is first widened to
+    /// cover the quantile's bucket.
     fn quantile_margin(&self, inverse_cdf: &InverseCdf, count: f64, q: f64, value: f64) -> f64 {
         let level_margin = Z * (q * (1.0 - q) / count).sqrt();
         let mut lowest = inverse_cdf.at(q - level_margin).min(value);

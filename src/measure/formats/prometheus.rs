@@ -244,8 +244,8 @@ struct CounterSums {
 }
 
 impl CounterSums {
-    /// Detects summed counters, which almost always rise, unlike `rate` or `increase` results.
-    /// Returns `None` if the series don't fit that pattern.
+    /// Detects summed counters by checking that the values rise far more often than they fall,
+    /// unlike `rate` or `increase` results. Returns `None` if the series don't fit that pattern.
     fn detect(all_series: &[&Series], times: &[f64]) -> Option<CounterSums> {
         const MIN_RISES_PER_RESET: usize = 4;
 

@@ -21,7 +21,7 @@ struct ClientGroups<'s> {
     by_location: BTreeMap<String, RequestCounts>,
     /// Requests with no known location.
     unlocated: RequestCounts,
-    /// The number of distinct names or addresses behind the `unlocated` requests.
+    /// The number of distinct names or addresses that sent the `unlocated` requests.
     unlocated_senders: usize,
 }
 

@@ -96,8 +96,8 @@ fn start_table(location: Option<&str>, writer: &mut Writer) {
 }
 
 impl Candidate<'_> {
-    /// Claims the settings in `free_keys` that this candidate can supply, and returns their TOML
-    /// assignments.
+    /// Returns a TOML assignment for each key in `free_keys` that this candidate has data for, and
+    /// removes those keys from the list.
     fn claim_keys(&self, free_keys: &mut Vec<&str>) -> Vec<String> {
         let matching_keys: &[&str] = match self.times.group.operation {
             Operation::Read => &[READ],

@@ -9,8 +9,8 @@ use edgelag_model::workload::OpKind;
 
 use super::{HistoryError, Problem};
 
-/// Bounds parser memory. Parsing a line made up entirely of delimiters takes eight times its size
-/// in memory.
+/// Caps the parser's memory use. A line made up entirely of delimiters expands to eight times its
+/// size when parsed.
 pub(super) const MAX_LINE_BYTES: usize = 16 << 20;
 
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();

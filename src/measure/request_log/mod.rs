@@ -123,9 +123,9 @@ impl RequestLog {
     /// Merges log files, such as one per day or per server. Returns the merged log and the number
     /// of duplicates dropped from each file.
     ///
-    /// Two servers can log identical requests by coincidence. A file is therefore deduplicated only
-    /// if it looks like a copy, meaning that it shares at least 80% of the requests it could share
-    /// with earlier files (see `max_duplicates`).
+    /// Two servers can log identical requests by coincidence, so a file is deduplicated only if it
+    /// looks like a copy of earlier files. Its duplicate count must reach 80% of the maximum
+    /// possible (see `max_duplicates`).
     pub(crate) fn merge(origin: LogOrigin, parts: &[&RequestLog]) -> (RequestLog, Vec<usize>) {
         const MIN_DUPLICATE_FRACTION: f64 = 0.8;
 
@@ -257,7 +257,7 @@ impl RequestLog {
     /// Rates are averaged over the whole period, so missing files understate a location's rate. We
     /// can only warn, because missing files look the same as a location whose users were idle.
     fn describe_partial_coverage(&self, period: &Period) -> Option<String> {
-        /// Locations with less traffic than this are assumed to be individual users.
+        /// A location with a smaller share of the requests is assumed to be a single user.
         const MIN_REQUEST_FRACTION: f64 = 0.05;
         const MIN_TIME_COVERAGE: f64 = 0.8;
 
@@ -345,8 +345,8 @@ fn max_duplicates(a: &[Entry], b: &[Entry]) -> usize {
     let last = |log: &[Entry]| log.iter().map(|entry| entry.at).fold(0.0, f64::max);
     let overlap = first(a).max(first(b))..=last(a).min(last(b));
 
-    // A rotated file ends in the same second that the next one starts. That isn't evidence of a
-    // copy, so compare the full logs.
+    // A rotated file ends in the same second that the next one starts. Duplicates within that
+    // second don't indicate a copy, so base the bound on the full logs.
     if overlap.start() >= overlap.end() {
         return a.len().min(b.len());
     }

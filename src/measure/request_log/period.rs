@@ -17,8 +17,8 @@ const DAY: f64 = 86_400.0;
 
 /// Minimum sample size for distinguishing a gap from random noise.
 const MIN_REQUESTS_FOR_GAPS: usize = 20;
-/// To count as a gap, a pause must exceed this fraction of the time that remains after longer gaps
-/// are removed from the log.
+/// To count as a gap, a pause must exceed this fraction of the log's duration, excluding any longer
+/// gaps.
 const MIN_GAP_FRACTION: f64 = 0.1;
 /// To count as a gap, a pause must exceed this multiple of the mean interarrival time. In a Poisson
 /// process, only one pause in 500 million does.
@@ -137,8 +137,8 @@ impl Period {
     /// interval containing half the requests.
     fn describe_peak(&self, timestamps: &[f64]) -> Option<String> {
         const MIN_EXCESS: f64 = 0.1;
-        /// A peak up to `NOISE_FACTOR / √requests` above the mean rate, as a fraction of the mean,
-        /// is attributed to sampling noise.
+        /// Allows for sampling noise by raising the peak-to-mean ratio that triggers the warning by
+        /// `NOISE_FACTOR / √requests`.
         const NOISE_FACTOR: f64 = 4.0;
 
         if timestamps.len() < MIN_REQUESTS_FOR_RATES {
@@ -167,8 +167,8 @@ impl Period {
     /// Returns a warning if traffic is bursty. Pauses too short to count as gaps can still add up
     /// to most of the period.
     fn describe_bursts(&self, timestamps: &[f64]) -> Option<String> {
-        /// Pause cutoff, in mean interarrival times. A Poisson process spends only 0.05% of its
-        /// time in longer pauses.
+        /// The minimum length of a pause between bursts, as a multiple of the mean interarrival
+        /// time. A Poisson process spends only 0.05% of its time in longer pauses.
         const MIN_PAUSE_IN_MEANS: f64 = 10.0;
         const MIN_IDLE_FRACTION: f64 = 0.25;
 

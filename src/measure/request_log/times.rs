@@ -150,8 +150,8 @@ fn keep_nearest_edge(
     ));
 }
 
-/// Detects whether a closed-loop load generator saturated the server. The queue then fills and
-/// stays full, so almost no later request is as fast as the first few.
+/// Detects whether a closed-loop load generator saturated the server. A saturated server's queue
+/// fills and stays full, so nearly every request is slower than the first few.
 fn is_saturated(requests: &[TimedRequest]) -> bool {
     const FIRST_REQUESTS: usize = 10;
     const MIN_SLOWDOWN: f64 = 4.0;
@@ -186,8 +186,8 @@ fn warm_up_seconds(requests: &[TimedRequest], period: &Period) -> Option<f64> {
     let medians: Vec<Option<f64>> = by_window.into_iter().map(median).collect();
     let slow_seconds = warm_up::slow_windows(&medians) as f64 * window_seconds;
 
-    // A slowdown of up to a second is just connection setup. A real warm-up may spill into the next
-    // window, so discard that one too unless it's the last.
+    // A slowdown that lasts a second or less is just connection setup. A real warm-up may extend
+    // past the slow windows, so discard one extra window unless that would leave none.
     if slow_seconds <= 1.0 {
         return None;
     }

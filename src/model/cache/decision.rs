@@ -1,4 +1,5 @@
-//! The cache state machine's interface: lookup decisions, input events, and the changes they cause.
+//! The cache state machine's interface: lookup decisions, input events, and the resulting state
+//! changes.
 
 use edgelag_base::{Duration, RngStream, Time, Version};
 
@@ -22,8 +23,9 @@ pub enum LookupMode {
 pub struct VersionName {
     /// The minimum acceptable version, or [`Version::MAX`] if it hasn't been written yet.
     pub version: Version,
-    /// The ID of the multi-key update that writes this version. Set if the name was read from
-    /// another key in that update, such as a page that links to the asset.
+    /// The ID of the multi-key update that writes this version. Set if the client learned the
+    /// versioned name by reading another key in that update, such as a page that links to the
+    /// asset.
     pub change: Option<u64>,
 }
 
@@ -39,7 +41,7 @@ impl VersionName {
 pub struct CacheDecision<F> {
     /// How the cache handles the request.
     pub action: CacheAction<F>,
-    /// The fallback response if a fetch fails now (stale-if-error).
+    /// The response to fall back on if a fetch fails at lookup time (stale-if-error).
     pub on_error: Option<ReadResponse>,
     /// True if the request leaves the cache unchanged, so skipping it can't affect later requests.
     pub is_passive: bool,
@@ -142,8 +144,8 @@ pub struct Fill<F> {
     pub fetch: Option<F>,
     /// The upstream response, which may be a failure.
     pub response: ReadResponse,
-    /// The requested versioned name, if the response is too old to satisfy it. The cache treats
-    /// this as "not found".
+    /// The requested versioned name, if the fetched version is older than the named one. The cache
+    /// treats such a response as "not found".
     pub missing_name: Option<VersionName>,
     /// Whether any request is waiting on the fetch.
     pub has_waiters: bool,
@@ -152,7 +154,7 @@ pub struct Fill<F> {
     /// The upstream cache's [`Cache::expiry`](super::Cache::expiry) at response time, if a cache
     /// served the fetch.
     pub upstream_expiry: Option<Time>,
-    /// Prewarming parameters, or `None` outside the phase in which the trial fills its caches.
+    /// Prewarming parameters, or `None` if the caches aren't warming up.
     pub warm_start: Option<WarmStart>,
 }
 
@@ -187,9 +189,9 @@ pub struct CacheChange {
 /// A state transition for a key's cache entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum EntryChange {
-    /// A value was stored for a key that would otherwise have missed.
+    /// A value was stored for a key that had no entry to serve as a hit.
     Inserted,
-    /// A new value overwrote one that would still have been a hit.
+    /// A new value overwrote an entry that could still be served as a hit.
     Replaced,
     /// The entry was expired early but still occupies capacity.
     Expired,

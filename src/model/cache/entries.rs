@@ -15,8 +15,8 @@ const MIN_LINES: usize = 8;
 /// A hash map from keys to cache entries.
 #[derive(Debug, Default)]
 pub(super) struct EntryTable {
-    /// Empty at first, then a power of two in length. Length 1 signals
-    /// [`EntryTable::keep_last_only`] mode, in which the table never grows.
+    /// The slot storage. Its length is zero initially and a power of two afterward. Length 1
+    /// signals [`EntryTable::keep_last_only`] mode, in which the table never grows.
     lines: Vec<SlotLine>,
     /// Number of occupied or reserved slots.
     used_slots: usize,
@@ -191,7 +191,7 @@ impl EntryTable {
         self.used_slots = 0;
     }
 
-    /// Loads `key`'s home line into the CPU cache.
+    /// Prefetches the first line of `key`'s probe sequence into the CPU cache.
     #[inline]
     pub(super) fn prefetch(&self, key: KeyId) -> u32 {
         let line = self.lines.get(self.home_line(key));
@@ -368,8 +368,9 @@ mod tests {
         lines_read as f64 / keys.len() as f64
     }
 
-    /// Key IDs are assigned by popularity or first use, so cached keys are mostly consecutive. The
-    /// table should beat a random hash, which would read 1.10 lines per hit and 1.69 per miss.
+    /// Checks that the table beats a random hash, which would read 1.10 lines per hit and 1.69 per
+    /// miss. The test keys are mostly consecutive, because real key IDs are assigned by popularity
+    /// or first use.
     #[test]
     fn lookups_read_about_one_line() {
         // The 60,000 hottest keys, plus every 20th key in the tail.
@@ -388,8 +389,8 @@ mod tests {
         assert!(mean_lines_read(&table, &missing_keys) < 1.3);
     }
 
-    /// If removing a missing key reserved a slot, the table would run out of empty slots and
-    /// probing would loop forever.
+    /// Checks that removing a missing key doesn't reserve a slot. Otherwise, the table would run
+    /// out of empty slots and probing would loop forever.
     #[test]
     fn removing_missing_key_uses_no_slot() {
         let mut table = EntryTable::default();

@@ -23,8 +23,8 @@ pub struct Lifetimes<'a> {
     pub max_fresh: Duration,
     /// How long an entry can remain servable, fresh or expired, if fetches succeed.
     pub max_served: Duration,
-    /// How much of `max_served` can elapse after the upstream entry expires. Summing over all tiers
-    /// gives a value's maximum end-to-end lifetime.
+    /// The portion of `max_served` for which an entry can outlive its upstream entry. Summing this
+    /// over all tiers gives a value's maximum end-to-end lifetime.
     pub max_added: Duration,
     /// How far past `max_served` an entry can be served when fetches fail.
     pub extra_on_error: Duration,

@@ -11,12 +11,12 @@ pub struct ReadResponse {
     pub version: Version,
     /// When the value was read from a replica.
     pub read_at: Time,
-    /// When one cache last served the value to another. Equals `read_at` if that never happened.
+    /// When the value was last passed from one cache to another, or `read_at` if it never was.
     pub relayed_at: Time,
     /// Whether the upper cache served the value from an expired entry.
     pub past_ttl: bool,
-    /// The cache entry responsible for serving an overwritten value, if any. `None` if the replicas
-    /// also still held the old value at the time. Caches don't store this field.
+    /// The kind of cache entry to blame for serving an overwritten value, if any. `None` if the
+    /// replicas were also still stale when the value was served. Caches don't store this field.
     pub kept_by: Option<KeptBy>,
     /// Whether the request was for a versioned name (such as `app.3f9c.js`) that is newer than
     /// `version`. Only set on responses to clients.

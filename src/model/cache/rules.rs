@@ -103,8 +103,8 @@ impl TierRules {
 
     /// Returns the expiry time for a response stored at `now`, or `None` if it's uncacheable.
     ///
-    /// A per-request `ttl_override` bypasses the cap derived from the upstream tier's TTL, because
-    /// the request may override that TTL too.
+    /// A per-request `ttl_override` bypasses the TTL cap. The cap is derived from the upstream
+    /// tier's TTL, which the same request may also override.
     #[inline]
     pub(super) fn expiry(
         &self,
@@ -177,9 +177,9 @@ impl TierRules {
             && shortest_ttl >= MIN_TTL_TO_SHARE
     }
 
-    /// Samples the expiry time of the entry a cache would hold had it started in steady state.
-    /// Returns `None` if the tier keeps entries forever, the key wouldn't be cached, or the entry
-    /// would be due for renewal by `now`.
+    /// Samples an entry's initial expiry time, as if the cache had started in steady state. Returns
+    /// `None` if the tier keeps entries forever, or if the sampled entry is absent or due for
+    /// renewal by `now`.
     ///
     /// A key's fills form a renewal process, where one cycle is an entry's lifetime plus the wait
     /// for the next request. The cache starts at a uniformly random point in the cycle (D. R. Cox,

@@ -97,8 +97,8 @@ impl TierSpec {
     /// Derives this tier's TTL cap from the `upstream` tier, if `ttl_capped` is set.
     ///
     /// A value that comes from a write or straight from a replica has no upstream expiry to
-    /// inherit. The cap limits it to the lifetime of a new upstream entry that is never requested
-    /// again.
+    /// inherit. Its TTL is instead capped at the time a new upstream entry stays fresh with no
+    /// further requests.
     pub fn cap_by(&mut self, upstream: &TierSpec) {
         if self.ttl_capped {
             self.cap = upstream.lifetimes().downstream_cap;
@@ -151,7 +151,7 @@ pub struct PurgeSpec {
 }
 
 impl PurgeSpec {
-    /// Returns whether the loss probability is nonzero.
+    /// Returns whether a purge message can be lost (loss probability above 0).
     pub fn may_be_lost(&self) -> bool {
         self.loss != Probability::ZERO
     }
@@ -165,7 +165,7 @@ impl PurgeSpec {
             && self.repeat_after.is_none()
     }
 
-    /// Returns whether the loss probability is below 1.
+    /// Returns whether a purge message can be delivered (loss probability below 1).
     pub fn may_arrive(&self) -> bool {
         self.loss != Probability::ONE
     }
@@ -191,7 +191,8 @@ pub enum PurgeBy {
 }
 
 impl PurgeBy {
-    /// Returns the number of tags. Purging by key is equivalent to one tag per key.
+    /// Returns the number of purge tags (groups of keys that are purged together). Purging by key
+    /// is equivalent to one tag per key.
     pub(super) fn tag_count(self, key_count: usize) -> usize {
         match self {
             PurgeBy::Key => key_count,

@@ -62,7 +62,7 @@ impl Ttl {
         Ttl::from(Dist::constant(Duration::MAX))
     }
 
-    /// Returns the default TTL, which is infinite and leaves entry removal to other options.
+    /// Returns the infinite TTL that applies when the scenario omits `ttl`.
     pub(super) fn omitted() -> Ttl {
         Ttl {
             is_omitted: true,

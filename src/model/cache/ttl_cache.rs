@@ -18,8 +18,8 @@ use super::fetches::Fetches;
 use super::read_response::{ReadResponse, TierEntry};
 use super::rules::TierRules;
 
-/// One key lookup costs about as much as scanning this many entry table lines. Purges use the ratio
-/// to choose between lookups and a full scan.
+/// The cost of one key lookup, as the approximate number of entry table lines that could be scanned
+/// in the same time. Purges use it to choose between lookups and a full scan.
 const LINES_PER_LOOKUP: usize = 16;
 
 /// The entry table size (16 kB) at which garbage collection starts. Smaller tables keep their
@@ -251,7 +251,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         self.entries.prefetch(key).into()
     }
 
-    /// Returns the sliding TTL deadline for `key`. Past it, the entry can't be served, even stale.
+    /// Returns the sliding TTL deadline for `key`, after which its entry can't be served at all,
+    /// even as an error fallback.
     #[inline]
     fn idle_at(&self, key: KeyId) -> Time {
         // Fast path: the map is almost always empty, so avoid hashing the key.
@@ -262,8 +263,8 @@ impl<F: Copy + PartialEq> Cache<F> {
     }
 }
 
-/// Compares the current time against deadlines and tracks the earliest one still ahead. A decision
-/// that checks the time only through this clock stays valid until that deadline.
+/// Compares the current time against deadlines and tracks the earliest future one. If a cache
+/// decision makes all its time comparisons through this clock, it stays valid until that deadline.
 struct Clock {
     now: Time,
     next_deadline: Time,
@@ -546,7 +547,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         change
     }
 
-    /// Garbage-collects entries that can no longer be served, even stale.
+    /// Garbage-collects entries that can no longer be served, even as an error fallback.
     #[cold]
     fn free_unusable(&mut self, now: Time) {
         self.entries.make_room(|key, expires| {
@@ -701,7 +702,8 @@ mod tests {
     }
 
     /// A fetch reads the replica at 90 s and completes at 100 s, racing a write-through at 95 s.
-    /// The write must win, even if it's an uncached delete or has already expired.
+    /// The write must win, even if it's a delete that leaves no entry, or its entry has already
+    /// expired.
     #[test]
     fn slow_fetch_does_not_undo_later_write() {
         for (options, written, expected) in [

@@ -31,7 +31,8 @@ pub struct ClientGroup {
     pub write_keys: Option<Arc<ClientGroupKeys>>,
     /// The flow step that this group executes, or `None` for standalone operations.
     pub step: Option<StepRef>,
-    /// The group that writes a key whenever this group reads it and finds no value (cache-aside).
+    /// The client group that writes a key whenever a read by this group returns "not found"
+    /// (cache-aside).
     pub miss_writers: Option<ClientGroupIx>,
     /// The inverse of `miss_writers`: the group whose misses trigger this group's writes. If set,
     /// `streams` only provides rate estimates.
@@ -69,8 +70,8 @@ impl ClientGroup {
         self.streams.iter().any(TrafficStream::is_closed_loop)
     }
 
-    /// Returns true if the session token tracks a log position, assuming the namespace has a
-    /// leader.
+    /// Returns true if the session token is configured to track a log position. The setting only
+    /// applies if the namespace has a leader.
     pub fn has_position_token(&self) -> bool {
         self.token
             .is_some_and(|token| token.covers == TokenScope::Log)
@@ -130,8 +131,8 @@ pub struct ClientGroupKeys {
     /// The name of the RNG stream that shuffles keys before they get popularity ranks. With `None`,
     /// keys rank in ID order, as in the namespace.
     pub order: Option<&'static str>,
-    /// Each location's home keys, if the workload has geographic locality. If set, `popularity`
-    /// only approximates the global distribution.
+    /// The keys that each location favors, if the workload has geographic locality. If set,
+    /// `popularity` is only an approximation of the global distribution.
     pub home: Option<HomeKeys>,
 }
 

@@ -41,7 +41,7 @@ use crate::workload::{ArrivalProcess, OpKind};
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum ExecutionConstraint {
     /// Reads and writes must run in time order across all keys. Writes can't run in a separate
-    /// first pass, and `why` can't skip reads of other keys.
+    /// first pass, and the `why` command can't skip other keys' reads when it traces a key.
     TimeOrder,
     /// Reads and writes must run in time order within each key. Writes can't run in a separate
     /// first pass.
@@ -49,7 +49,8 @@ pub(super) enum ExecutionConstraint {
     /// All keys must run on one thread, because operations on different keys interact.
     KeysTogether,
     /// Like [`ExecutionConstraint::KeysTogether`], but the keys interact by evicting or purging
-    /// each other's cache entries. Even a single location's reads can't run key by key.
+    /// each other's cache entries. Even within one location, reads can't be simulated one key at a
+    /// time.
     KeysTogetherInCaches,
 }
 
@@ -60,7 +61,7 @@ pub(super) enum NonPoissonCause {
     /// Arrivals are independent, but their rate varies. The queue model used for sampling tracks
     /// the varying rate.
     Variation,
-    /// Like `Variation`, but the magnitude can't be predicted without simulating.
+    /// The arrival rate varies by an amount that can't be predicted without simulating.
     Surges,
     /// Arrivals are correlated, which doesn't matter while the queue has idle servers.
     Irregularity,
@@ -81,8 +82,8 @@ pub(super) struct ExecutionConstraints {
     bits: u32,
     /// A bitset indexed by [`SamplingBlocker`].
     blockers: u64,
-    /// The first feature recorded per [`NonPoissonCause`], as a noun phrase that follows "with" in
-    /// messages.
+    /// The first feature recorded per [`NonPoissonCause`], as a noun phrase such as "hedged reads".
+    /// User-facing messages print it after "with".
     non_poisson_features: [Option<&'static str>; 5],
 }
 
@@ -174,7 +175,7 @@ impl ExecutionConstraints {
             flows,
             // Sampling controls which operations arrive; see below.
             sample,
-            // Peaks only add streams to client groups.
+            // Peaks only add arrival streams to client groups.
             peaks: _,
             // Each message draws its delay and loss from its own RNG stream.
             locations: _,
@@ -232,7 +233,7 @@ impl ExecutionConstraints {
         if !capacities.is_empty() {
             constraints.require(&[KeysTogetherInCaches]);
         }
-        // In a sample, cache state determines which hot-key reads are generated.
+        // Under sampling, cache state determines which hot-key reads are generated.
         if sample.is_some() {
             constraints.require(&[TimeOrderPerKey]);
         }
@@ -425,7 +426,8 @@ impl ExecutionConstraints {
         if policy.keeps_message_order() {
             constraints.require(&[KeysTogether]);
             constraints.add_blocker(SamplingBlocker::MessageOrder);
-            // Votes and relayed writes are triggered by in-order message delivery.
+            // In-order delivery bunches messages together, which also bunches the votes and relayed
+            // writes that they trigger.
             if policy.relays()
                 || policy
                     .election()
@@ -452,7 +454,8 @@ impl ExecutionConstraints {
                 constraints.require(&[TimeOrder, KeysTogether]);
                 constraints.add_blocker(SamplingBlocker::HybridClocks);
             }
-            // Merged states are independent per key, but draw their IDs from a shared sequence.
+            // Each key merges its values independently, but all keys draw the IDs for merged values
+            // from one sequence.
             ConflictsSpec::Siblings | ConflictsSpec::Counter | ConflictsSpec::Set => {
                 constraints.require(&[TimeOrder, KeysTogether]);
                 constraints.add_blocker(SamplingBlocker::Merging);
@@ -634,7 +637,8 @@ impl ExecutionConstraints {
             access_delay,
             expires,
             miss_writers,
-            // The reading group adds these constraints through `miss_writers`.
+            // The group whose cache misses trigger these writes adds the constraints, through its
+            // `miss_writers`.
             fills_misses_for: _,
             // Think time only applies to updates, which `mix` covers.
             think: _,
@@ -793,8 +797,8 @@ impl ExecutionConstraints {
             constraints.add_blocker(SamplingBlocker::StickyRoutes);
         }
 
-        // Routing depends on which responses the user has received by the time the read reaches its
-        // location.
+        // Whether a read is routed to the primary depends on which responses the user has received
+        // by the time the read reaches its location.
         if primary_after_write.is_some() {
             constraints.add_blocker(SamplingBlocker::PrimaryAfterWrite);
         }

@@ -16,7 +16,8 @@ use crate::network::Leg;
 use crate::station::ServerRole;
 use crate::workload::OpKind;
 
-/// A random delay may exceed its planned value once in this many draws (p99.9).
+/// Sets the planning quantile to p99.9: a random delay exceeds its estimate at most once in this
+/// many draws.
 const PLANNED_DRAWS: f64 = 1_000.0;
 
 /// The number of compare-and-set retries to plan for. Even at a 50% conflict rate, at most one
@@ -40,7 +41,7 @@ pub struct Delays {
     /// The replication lag from commit until every replica serves the write, excluding network
     /// time. `None` if no bound is known, as with gossip.
     pub replication: Option<Duration>,
-    /// The delay between a commit in the source namespace and the stream sending that change.
+    /// The time from a commit in the source namespace until the change stream sends it.
     pub change_stream: Duration,
     /// The delay between a commit and its first purge taking effect, excluding network time.
     pub purge: Duration,
@@ -192,8 +193,8 @@ impl DelayEstimator<'_> {
         delays.purge_repeat = delays.purge_repeat.max(repeat_after.unwrap_or_default());
     }
 
-    /// Adds a constant or random fault to `delays`, ignoring scheduled faults. Returns the request
-    /// latency if the added fault is a slowdown, or zero otherwise.
+    /// Adds a constant or random fault's effects to `delays`. Returns the degraded request latency
+    /// for a slowdown, or zero for any other fault. Scheduled faults are skipped and return zero.
     fn add_fault(&self, delays: &mut Delays, fault: &Fault, namespace: &Namespace) -> Duration {
         let Fault {
             effect,
@@ -288,7 +289,8 @@ impl DelayEstimator<'_> {
         if let Some(retries) = clients.retries
             && namespace.may_fail
         {
-            // Without faults, the store fails fast, so its timeout never fires.
+            // Without faults, failed requests are rejected promptly, so the store's timeout never
+            // fires.
             let store_timeout = if namespace.has_faults {
                 namespace.timeout
             } else {
@@ -350,8 +352,8 @@ impl DelayEstimator<'_> {
             .flat_map(|&index| &case.client_groups[index].at);
         let uppers = namespace.upper.iter().flat_map(|upper| &upper.at);
 
-        // Measure only the links to one replica. By the triangle inequality, a detour through this
-        // hub is assumed to take at least as long as the direct link.
+        // Treat the first replica as a hub and measure only the links to it. This assumes the
+        // triangle inequality: a detour through the hub is never faster than the direct link.
         let hub = namespace.placement.at[0];
         let mut hop = Duration::ZERO;
         for &other in clients.chain(uppers).chain(&namespace.placement.at) {
@@ -398,8 +400,8 @@ fn retry_time(attempt: Duration, retries: Retries) -> Duration {
         + Duration::from_nanos_f64((1.0 + retries.jitter.fraction()) * mean_backoff)
 }
 
-/// Returns the 1-in-`draws` tail quantile, or a higher one if the tail beyond it contributes much
-/// of the mean.
+/// Returns the delay that is exceeded once in `draws` draws, or a higher quantile if rarer delays
+/// account for much of the mean.
 ///
 /// For example, a one-hour lag on 1 in 2,000 writes lies beyond p99.9, yet causes more stale reads
 /// than all the short lags combined.

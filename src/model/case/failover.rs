@@ -12,8 +12,8 @@ impl Case {
         homes.chain(&self.namespaces[index].standby).copied()
     }
 
-    /// Computes each namespace's [`standby`](crate::case::Namespace::standby) locations and
-    /// registers them as readers.
+    /// Computes each namespace's [`standby`](crate::case::Namespace::standby) locations and adds
+    /// them to the locations where write visibility is measured.
     pub fn add_standby_locations(&mut self) {
         for index in self.namespace_indices() {
             let standby = self.standby_locations(index);

@@ -13,8 +13,8 @@ use crate::conflicts::{Retries, UpdatesSpec};
 use crate::replication::StrongRead;
 use crate::workload::{HomeKeys, OpKind};
 
-/// A sequence of steps run by one user, usually on a single *item* such as a page, account, or row.
-/// A flow that writes several of its item's keys is called a *change*.
+/// A sequence of steps run by one user, usually on a single *item* (a group of related keys) such
+/// as a page, account, or row. A flow that writes several of an item's keys is called a *change*.
 #[derive(Clone, Debug)]
 pub struct Flow {
     /// The `NAME` in `[client.NAME]`.
@@ -75,8 +75,8 @@ pub struct FlowStep {
     pub requirement: Option<Requirement>,
 }
 
-/// Identifies a session within a flow. Steps in one session share a token and a primary pin, and
-/// know about each other's writes.
+/// Identifies a session within a flow. Steps in one session share a session token and any
+/// `primary_after_write` pin, and know about each other's writes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FlowSession {
     /// An explicitly named session. See [`FlowStep::named_session`].
@@ -129,7 +129,7 @@ impl ItemKey {
 }
 
 /// Requires a read to return the version that an earlier step wrote or read. If the two steps use
-/// different keys, the versions must come from the same change.
+/// different keys, both versions must come from the same change (one flow's writes).
 #[derive(Clone, Copy, Debug)]
 pub struct Requirement {
     /// The zero-based index of the earlier step.
@@ -286,8 +286,9 @@ impl Case {
             })
     }
 
-    /// Returns the keys whose versions the step at `index` compares, as `[earlier, current]`.
-    /// Returns `None` if the step has no requirement or no client changes these keys.
+    /// Returns the two keys whose versions are compared to check step `index`'s requirement: the
+    /// earlier step's key, then this step's. Returns `None` if there is no requirement, or if no
+    /// flow writes both keys and the namespace has no writers outside flows.
     pub fn compared_keys(&self, flow: &Flow, index: usize) -> Option<[ItemKey; 2]> {
         let step = &flow.steps[index];
         let earlier = &flow.steps[step.requirement?.step];
@@ -317,8 +318,9 @@ impl Case {
             .is_some_and(|step| step.item_draw > 0)
     }
 
-    /// Returns the group whose arrivals drive `client_group`: its flow's first step, the readers
-    /// whose misses it fills, or the group itself.
+    /// Returns the group whose arrivals drive `client_group`. For a flow step, that's the first
+    /// step's group. For a group that writes on a read miss, it's the reading group. Any other
+    /// group drives itself.
     pub fn arrival_source<'a>(&'a self, client_group: &'a ClientGroup) -> &'a ClientGroup {
         match client_group.step {
             Some(step) => &self.client_groups[self.flows[step.flow].steps[0].client_group],

@@ -18,11 +18,12 @@ use crate::replication::{CatchUp, StrongRead};
 use crate::retransmission::{RETRANSMISSION_TIMEOUT, resumes_after};
 use crate::station::{ServerRole, ServiceKind};
 
-/// Network hops per streamed change: to the receiver, to its leader, to the followers, and back.
+/// Network hops per streamed change: to the receiving namespace, to its leader, to the followers,
+/// and back.
 const HOPS_PER_CHANGE: u32 = 4;
 
-/// A floor on `TailAssumption::draws`, so that trials are unlikely to exceed the reported bound
-/// even when writes are rare.
+/// A floor on `TailAssumption::draws`, so that trials are unlikely to exceed the reported staleness
+/// bound even when writes are rare.
 const MIN_DRAWS: f64 = 1e6;
 
 /// The tail-latency assumptions under which a staleness bound holds.
@@ -36,7 +37,8 @@ pub struct TailAssumption {
 }
 
 impl TailAssumption {
-    /// Creates the assumptions for the reported bound, which covers 30 days of traffic.
+    /// Creates the assumptions for the reported staleness bound, which must hold over 30 days of
+    /// traffic.
     pub fn for_month(case: &Case, index: NamespaceIx, queue_wait: Duration) -> TailAssumption {
         const MONTH_SECONDS: f64 = 30.0 * 86_400.0;
 
@@ -50,9 +52,11 @@ impl TailAssumption {
         }
     }
 
-    /// Lowers the tail quantile for every message on a write's path except the slowest.
+    /// Returns assumptions with a lower tail quantile, for all but the slowest message on a write's
+    /// path.
     ///
-    /// Two independent messages both exceed their 1-in-n quantile only once in n² draws.
+    /// Two extreme delays rarely coincide: the chance that two independent messages both exceed
+    /// their 1-in-n quantile is only 1 in n².
     fn for_second_slowest(self) -> TailAssumption {
         /// The number of message pairs on a long, 20-message path (20 choose 2).
         const PAIRS: f64 = 190.0;

@@ -171,7 +171,8 @@ impl Case {
         }
 
         for client_group in &self.client_groups {
-            // A triggered group only mirrors the bursts of the group that drives it.
+            // Skip groups triggered by a flow step or a read miss, since their bursts duplicate the
+            // triggering group's.
             if !client_group.is_triggered() {
                 incidents.extend(self.burst_incidents(client_group));
             }
@@ -214,8 +215,8 @@ impl Case {
         !self.timed_incidents().is_empty()
     }
 
-    /// Returns a filter for the clients on each side of a network partition, starting with the side
-    /// that the fault names.
+    /// Returns a client filter for each side of a network partition. The side listed in the fault's
+    /// config comes first.
     ///
     /// Returns `None` unless the case has exactly one partition, which must be non-random and have
     /// clients on both sides.
@@ -333,8 +334,8 @@ impl Case {
         peaks
     }
 
-    /// Looks up the phase for `stage` of the incident called `name`. Returns the combined phase if
-    /// that's the only incident name.
+    /// Looks up the phase for `stage` of the incident called `name`. If all incidents share that
+    /// name, returns the combined phase.
     ///
     /// # Errors
     /// Fails if `name` is unknown or the case has too many incidents to report separately.
@@ -357,8 +358,8 @@ impl Case {
         }
     }
 
-    /// Returns the names of incidents that get their own phases. The set is empty if there is only
-    /// one name, or too many.
+    /// Returns the names of incidents that get their own phases. The set is empty if the case has
+    /// just one incident name, or more than `MAX_NAMED_INCIDENTS`.
     pub fn separate_incidents(&self) -> IndexSet<String> {
         let names = distinct_names(&self.timed_incidents());
         if (2..=Case::MAX_NAMED_INCIDENTS).contains(&names.len()) {

@@ -61,9 +61,9 @@ impl<'a> KeyMix<'a> {
         KeyMix { components }
     }
 
-    /// Returns the expected number of distinct keys accessed by `operations` operations that all
-    /// start within `window`. For multiple distributions, the result is an upper bound because it
-    /// ignores overlap.
+    /// Returns the expected number of distinct keys accessed when the given number of `operations`
+    /// start within `window`. With multiple distributions, the result is an upper bound because it
+    /// ignores keys they have in common.
     pub fn expected_distinct(&self, operations: f64, window: Duration) -> f64 {
         if let [component] = self.components[..] {
             return component.popularity.expected_distinct(operations, window);

@@ -79,7 +79,8 @@ pub use trial_limits::TrialLimits;
 /// One configuration to simulate: a sweep point, a variant, or the whole scenario.
 #[derive(Clone, Debug)]
 pub struct Case {
-    /// The sweep values (such as `r=1 w=2`) or the variant name. Empty if the scenario has neither.
+    /// The variant name, sweep values (such as `r=1 w=2`), search value, and fault target, joined
+    /// by spaces. Empty if none apply.
     pub label: String,
     /// The root seed for all RNG streams.
     pub seed: u64,
@@ -147,12 +148,12 @@ impl Case {
             .filter(move |(_, fault)| fault.effect.affects_namespace(index, orders_by_clock))
     }
 
-    /// The maximum number of reads for which a location group (locations that share upper caches)
-    /// is simulated one key at a time.
+    /// The read count limit for simulating a location group (locations that share upper caches) one
+    /// key at a time.
     ///
-    /// That mode buffers all of the group's reads, and this limit caps the buffer at 100 MB. Larger
-    /// groups run in chronological order. The limit applies only when writes are simulated before
-    /// reads.
+    /// Key-by-key simulation buffers all of the group's reads, and this limit caps the buffer at
+    /// 100 MB. Groups with more reads run in chronological order. The limit applies only when
+    /// writes are simulated before reads.
     pub const MAX_READS_BY_KEY: f64 = (1 << 21) as f64;
 
     /// Returns whether an operation's start time falls within the measurement window.
@@ -344,9 +345,9 @@ impl Case {
         purged
     }
 
-    /// Returns the sorted locations whose local or edge caches can hold entries for `namespace`:
-    /// failover standbys and the locations of clients that read. If `write_through` is nonzero,
-    /// every client location counts.
+    /// Returns the sorted locations whose local or edge caches can hold entries for `namespace`.
+    /// These are the failover standbys and every location where clients read. If `write_through` is
+    /// nonzero, locations with write-only clients are included too.
     fn filled_locations(
         &self,
         namespace: NamespaceIx,

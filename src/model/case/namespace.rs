@@ -39,10 +39,10 @@ pub struct Namespace {
     pub edge: Option<TierSpec>,
     /// The optional cache tier between the edge caches and the replicas.
     pub upper: Option<UpperTier>,
-    /// How long `serve` caches a key listing at each location. Zero sends every list request to the
-    /// replicas.
+    /// How long `edgelag serve` caches a key listing at each location. Zero sends every list
+    /// request to the replicas.
     pub list_ttl: Duration,
-    /// The change stream that feeds this namespace, if clients write to a different one.
+    /// The change stream that feeds this namespace with another namespace's writes, if any.
     pub change_stream: Option<ChangeStream>,
     /// The namespaces that consume this namespace's change stream, in ascending order.
     pub receivers: Vec<NamespaceIx>,
@@ -294,8 +294,8 @@ pub struct VisibilityPlan {
     pub readers: Vec<LocationIx>,
     /// The fraction of writes to track until they have fully propagated.
     pub tracked_fraction: Probability,
-    /// Only writes that start before this time can be reported as propagation examples. Later
-    /// writes would be a biased selection, because only the fast ones propagate before the trial
+    /// The start time cutoff for writes that reports use as propagation examples. Later writes
+    /// would be a biased sample, because only the fast ones finish propagating before the trial
     /// ends (right-censoring).
     pub examples_until: Time,
 }

@@ -12,8 +12,8 @@ const HOUR: Duration = Duration::from_secs(3_600);
 const DAY: Duration = Duration::from_nanos(24 * HOUR.as_nanos());
 
 impl Case {
-    /// Returns the steady and daily-curve traffic at `time` in operations per second, excluding
-    /// peaks.
+    /// Returns the baseline traffic at `time` in operations per second, including daily cycles but
+    /// excluding peaks.
     pub fn regular_rate_at(&self, time: Time) -> f64 {
         let streams = self
             .client_groups
@@ -40,7 +40,7 @@ impl Case {
     ///
     /// Time zones peak at different hours, so if any replica can come under heavy load, hours are
     /// ranked by the busiest replica's utilization instead of total traffic. Returns an empty list
-    /// if the case has no daily curve or measures an hour or less.
+    /// if traffic has no daily cycle or the measurement window is an hour or shorter.
     pub fn busiest_hour(&self) -> Vec<Range<Time>> {
         const STEPS_PER_HOUR: usize = 4;
         const STEP: Duration = Duration::from_nanos(HOUR.as_nanos() / STEPS_PER_HOUR as u64);

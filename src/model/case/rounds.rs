@@ -15,7 +15,8 @@ pub struct Rounds {
     pilot: u32,
     first: u32,
     last: u32,
-    /// The default budget's multiplier, or `None` if the scenario fixes the trial count.
+    /// The multiplier applied to the default compute budget, or `None` if the scenario fixes the
+    /// trial count.
     effort: Option<f64>,
 }
 
@@ -62,7 +63,8 @@ impl Rounds {
         }
     }
 
-    /// Returns the default budget's multiplier, or `None` if the scenario fixes the trial count.
+    /// Returns the multiplier applied to the default compute budget, or `None` if the scenario
+    /// fixes the trial count.
     pub fn effort(self) -> Option<f64> {
         self.effort
     }

@@ -30,7 +30,7 @@ impl Sharding {
 
 impl Balance {
     fn new(case: &Case, index: NamespaceIx, machines: u32) -> Balance {
-        /// The keys per machine at which one extra key adds negligible skew.
+        /// With at least this many keys per machine, one extra key adds negligible load skew.
         const MANY_KEYS: usize = 100;
         /// The equivalent of `MANY_KEYS` when a replica serves an arbitrary subset of the keys.
         /// It's far higher because the skew then shrinks only as 1/√n for n keys per machine.

@@ -4,8 +4,9 @@
 use super::Case;
 use super::constraints::{ExecutionConstraint, ExecutionConstraints};
 
-/// Every key group must generate the arrivals for all keys, which is about 10% of a trial's work.
-/// By Amdahl's law, more groups would barely help.
+/// Caps how many groups the keys are split into for parallel simulation. Each group regenerates the
+/// arrivals for all keys, about 10% of a trial's work, so more groups would barely help (Amdahl's
+/// law).
 const MAX_KEY_GROUPS: usize = 8;
 
 /// Keeps the write log under 200 MB when writes are simulated ahead of reads. The log takes about
@@ -38,7 +39,7 @@ impl Case {
         ExecutionConstraints::for_case(self).has(ExecutionConstraint::KeysTogetherInCaches)
     }
 
-    /// Returns true if simulating one key can skip all reads of other keys. Writes to those keys
+    /// Returns true if a key can be simulated without the reads of other keys. Writes to other keys
     /// are still simulated.
     pub fn keys_are_independent(&self) -> bool {
         let constraints = ExecutionConstraints::for_case(self);

@@ -47,8 +47,8 @@ pub struct LimitedCaches {
     pub capacity: Capacity,
     /// The estimated number of entries that fit in one sub-cache, capped at the key count.
     pub entries: f64,
-    /// Whether a `site` table sets the capacity, in which case all namespaces at the location share
-    /// the caches.
+    /// Whether all namespaces at the location share the caches, which happens when a `site` table
+    /// sets the capacity.
     pub is_shared: bool,
 }
 

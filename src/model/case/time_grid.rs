@@ -19,7 +19,8 @@ use edgelag_base::{Duration, Time};
 
 use super::{Case, Incident, SLICES, slice_width};
 
-/// A shorter recovery phase would have too few requests to estimate percentiles.
+/// The minimum length of a recovery phase. A shorter one would have too few requests to estimate
+/// percentiles.
 const MIN_RECOVERY: Duration = Duration::from_secs(5);
 const MIN_BIN_WIDTH: Duration = Duration::from_millis(20);
 
@@ -32,15 +33,17 @@ const BIN_DIVISOR: u64 = 16;
 /// Caps how many incident starts and ends get fine-grained bins, to bound memory use.
 const MAX_REFINED_CHANGES: usize = 64;
 
-/// The time that a step change (a cold start or permanent fault) can take to show up as a queue
+/// How long a step change (a cold start or permanent fault) can take to build a visible queue
 /// backlog.
 const STEP_CHANGE_ONSET: Duration = Duration::from_secs(30);
 
-/// An active period that runs until an incident ends, followed by a calm period.
+/// An *active period* that runs until an incident ends, followed by a *calm period* in which the
+/// system can recover.
 ///
-/// A nested incident gets its own episode so that its recovery can be measured. Take a peak from 50
-/// s to 350 s and a fault from 60 s to 80 s. The first episode is active from 50 s to 80 s, and the
-/// peak continues through its calm period. The second has an empty active period at 350 s.
+/// A nested incident gets its own episode so that its recovery can be measured. For example, a
+/// traffic peak at 50–350 s and a fault at 60–80 s produce two episodes. The first is active from
+/// 50 s to 80 s, and the peak continues through that episode's calm period. The second has an empty
+/// active period at 350 s.
 #[derive(Clone, Debug)]
 pub struct Episode {
     /// The span from the start of this episode's first new incident to the start of the calm
@@ -84,11 +87,11 @@ impl Episode {
 /// segments each time.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Segment {
-    /// The active incidents, excluding cold starts and permanent faults. Empty unless incidents get
-    /// separate phases.
+    /// The active incidents, excluding cold starts and permanent faults. Empty unless the case
+    /// reports phases per incident.
     pub active: BTreeSet<String>,
-    /// The most recently ended incidents. Only populated during calm periods, and only if incidents
-    /// get separate phases.
+    /// The most recently ended incidents. Populated only during calm periods, and only if the case
+    /// reports phases per incident.
     pub ended: BTreeSet<String>,
     pub position: SegmentPosition,
     pub in_busiest_hour: bool,
@@ -148,8 +151,8 @@ impl TimeGrid {
         grid
     }
 
-    /// Returns the segment that contains `time`. Only `named_incidents` can appear in its active
-    /// set.
+    /// Returns the segment that contains `time`. The segment's `active` set is limited to
+    /// `named_incidents`.
     fn classify(
         &self,
         time: Time,
@@ -281,9 +284,9 @@ struct Occurrence<'a> {
 }
 
 impl Occurrence<'_> {
-    /// Returns true if this occurrence starts soon enough after a step change (a cold start or
-    /// permanent fault) at `time` to dilute that change's measured impact. Short faults are
-    /// excluded and get their own episodes.
+    /// Returns true if this occurrence starts soon enough to dilute the measured impact of a step
+    /// change (a cold start or permanent fault) at `time`. Returns false for short faults, which
+    /// get their own episodes.
     fn overlaps_step_change(&self, time: Time) -> bool {
         let is_long = self.times.end.since(self.times.start) > STEP_CHANGE_ONSET;
         self.times.start < time + STEP_CHANGE_ONSET && (is_long || self.incident.kind.is_peak())
@@ -360,8 +363,8 @@ fn find_episodes(case: &Case, occurrences: &[Occurrence]) -> Vec<Episode> {
                 .any(|occurrence| occurrence.incident.is_permanent),
         };
 
-        // Carry permanent faults forward, since they only reach a steady state once overlapping
-        // incidents end.
+        // Carry permanent faults into the next episode, since the system can't reach a steady state
+        // until the overlapping incidents end.
         running.retain(|occurrence| {
             occurrence.times.end > end || (occurrence.incident.is_permanent && episode.is_nested())
         });

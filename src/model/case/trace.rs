@@ -87,8 +87,8 @@ impl Trace {
         self.reader.is_time(text)
     }
 
-    /// Converts a file timestamp to trial time, paired with the interval across which rows with
-    /// that timestamp are spread.
+    /// Converts a file timestamp to trial time. Also returns the interval over which rows that
+    /// share the timestamp are spread.
     ///
     /// Returns `None` if `text` isn't a valid timestamp or precedes the trial start.
     pub fn time_in_trial(&self, text: &str) -> Option<(Time, Duration)> {

@@ -2,13 +2,13 @@
 
 use super::Case;
 
-/// The default allowance of timer firings that every trial gets, about one second of wall-clock
-/// time.
+/// The fixed part of a trial's default timer budget. This many timer firings take about one second
+/// of wall-clock time.
 const BASE_TIMERS: f64 = 1e7;
-/// The additional default allowance per operation, enough to retry every write's hinted handoff
-/// every 10 s for a day.
+/// Timer firings added to the default budget per operation, enough to retry every write's hinted
+/// handoff every 10 s for a day.
 const TIMERS_PER_OPERATION: f64 = 1e4;
-/// The cap on the default allowance, matching the default operation limit for a whole run.
+/// Caps the default timer budget. Equals the default operation limit for a whole run.
 const MAX_DEFAULT_TIMERS: f64 = 2e10;
 
 /// Per-trial resource limits. A trial that exceeds one is aborted.

@@ -90,8 +90,8 @@ impl Case {
             .sum();
         let loss_variance = exposure.relative_variance(caches);
 
-        // The second moment of one write's impact, normalized to a mean of 1. Oversampling rare
-        // writes and purge losses reduces it.
+        // The second moment of the stale reads per write, scaled so that their mean is 1.
+        // Oversampling rare writes and purge losses reduces this moment.
         let mean_square = |writes: f64| {
             let write_moment = 1.0 + exposure.rare_lag_variance(writes);
             let Some((plan, rare_writes)) = plan.zip(plan.and_then(|plan| plan.rare_writes)) else {
@@ -206,7 +206,7 @@ struct Exposure {
     until_purge: f64,
     /// The probability that no purge arrives.
     loss_probability: f64,
-    /// The discretized distribution of each replication or change stream lag between a write and
+    /// One discretized lag distribution per replication or change stream hop between a write and
     /// its readers.
     lags: Vec<Vec<PointMass>>,
 }
@@ -274,8 +274,8 @@ impl Exposure {
     /// Returns the relative variance that rare, long lags add to a write's exposure, for a key with
     /// `write_rate` writes per second.
     ///
-    /// The observed variance can miss this term: trials that never sample the tail all agree on an
-    /// underestimate.
+    /// The between-trial variance can miss this term: if no trial samples a long lag, they all
+    /// underestimate the stale-read rate and still agree.
     fn rare_lag_variance(&self, write_rate: f64) -> f64 {
         /// Lags more likely than this already show up in the between-trial variance.
         const MAX_PROBABILITY: f64 = 0.01;

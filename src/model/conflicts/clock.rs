@@ -88,7 +88,7 @@ const MAX_DEVIATIONS: f64 = 8.0;
 /// The finest timestamp resolution, one microsecond.
 const MIN_TICK_NANOS: f64 = 1_000.0;
 
-/// The number of fixed-length ticks before the scale turns logarithmic; see [`tick_number`].
+/// The number of fixed-length ticks before ticks start to lengthen; see [`tick_number`].
 const LINEAR_TICKS: f64 = (1u32 << 30) as f64;
 
 /// Timestamp precision past [`LINEAR_TICKS`]. Each doubling of the clock reading adds only 2^25
@@ -198,8 +198,8 @@ impl Clocks {
         })
     }
 
-    /// Returns the timestamp for a write that entered at `entry` and reaches `coordinator` at
-    /// `now`. Timestamps start at 1.
+    /// Returns the timestamp for a write that entered the system at location `entry` and reaches
+    /// `coordinator` at time `now`. Timestamps start at 1.
     pub fn stamp(&mut self, entry: LocationIx, coordinator: LocationIx, now: Time) -> u32 {
         let location = match self.stamp_clock {
             StampClock::Coordinator => coordinator,

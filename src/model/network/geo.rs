@@ -72,7 +72,7 @@ impl HubGraph {
             .map(|row| Hub::parse(row).unwrap_or_else(|| panic!("hubs.csv: {row}")))
             .collect();
 
-        // Land links within a region are implicit. `link_table` supplies the rest.
+        // Connect hubs in the same region by land, then add the explicit links from `link_table`.
         let mut km: Vec<Vec<f64>> = hubs
             .iter()
             .map(|from| hubs.iter().map(|to| from.land_km(to)).collect())

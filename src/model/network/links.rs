@@ -32,7 +32,7 @@ pub struct Network {
     /// One-way delays, indexed by [`Network::pair_index`].
     base_delays: Vec<Duration>,
     jitter: Option<Dist<Duration>>,
-    /// The geographic profile behind the base delays, or `None` if the scenario sets them
+    /// The geographic profile used to estimate the base delays, or `None` if the scenario sets them
     /// explicitly.
     profile: Option<Profile>,
     /// Delay overrides from all link rules.
@@ -84,10 +84,11 @@ impl Network {
         self
     }
 
-    /// Returns the geographic profile if any leg between distinct locations relies on it, in which
-    /// case [`Profile::accuracy`] applies.
+    /// Returns the geographic profile if it determines any delay between two different locations.
+    /// [`Profile::accuracy`] gives the error in those delays.
     ///
-    /// Returns `None` if the scenario sets all those delays explicitly or has only one location.
+    /// Returns `None` if the scenario sets every inter-location delay explicitly or has only one
+    /// location.
     pub fn profile_in_use(&self) -> Option<Profile> {
         let profile = self.profile?;
 
@@ -203,8 +204,8 @@ impl Network {
         self.jitter.iter().chain(&self.rule_delays)
     }
 
-    /// Returns a tail bound on delay above a link's minimum. A message on any link exceeds the
-    /// bound with probability at most `1 / messages`.
+    /// Returns a tail bound on extra delay, meaning a message's delay minus its link's minimum. On
+    /// any link, the extra delay exceeds this bound with probability at most `1 / messages`.
     pub fn extra_delay_tail_bound(&self, messages: f64) -> Duration {
         let mut max_nanos = 0;
         for delay in self.random_delays() {

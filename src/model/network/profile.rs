@@ -85,8 +85,9 @@ impl Profile {
 mod tests {
     use super::*;
 
-    /// The expected values are 0.75 + 10 · 2.05 + 20 · 1.33 (backbone) and 4.9 + 5 · 2.85 (public
-    /// internet).
+    /// Checks one path on each side of the breakpoint. A 3,000 km backbone path has an RTT of
+    /// 0.75 + 10 · 2.05 + 20 · 1.33 ms, and a 500 km public internet path has an RTT of 4.9 + 5 ·
+    /// 2.85 ms.
     #[test]
     fn slope_changes_at_1000_km() {
         assert!((Profile::Backbone.round_trip_ms(3_000.0) - 47.85).abs() < 1e-9);

@@ -98,8 +98,8 @@ impl RoundTrips {
             .or_else(|| self.get_directed(to, from))
     }
 
-    /// Applies `rename` to every location name. If two pairs collide, a pair whose names didn't
-    /// change wins.
+    /// Applies `rename` to every location name. If a renamed pair collides with an unchanged pair,
+    /// the unchanged pair wins.
     #[must_use]
     pub fn renamed(self, rename: impl Fn(&str) -> &str) -> RoundTrips {
         let mut by_pair = BTreeMap::new();
@@ -200,7 +200,7 @@ struct PairList {
 struct PairEntry {
     /// An index into `PairList::list`.
     index: usize,
-    /// The line that introduced the pair. Values on any other line are rejected as duplicates.
+    /// The line where the pair first appeared. Repeating the pair on another line is an error.
     line: u64,
 }
 
@@ -280,7 +280,7 @@ impl TableParser {
     /// Parses a cell into a round-trip time in nanoseconds. Returns `None` if the value is
     /// malformed or implausibly large.
     fn parse_round_trip(&self, text: &str, column: &ValueColumn) -> Option<f64> {
-        /// About 11.6 days.
+        /// The largest plausible round-trip time, about 11.6 days.
         const MAX_NANOS: f64 = 1e15;
 
         if text.contains(',') && !self.allows_decimal_comma {
@@ -550,7 +550,8 @@ mod tests {
         assert_eq!(parse_measured_pairs(table.as_bytes()).unwrap().len(), 1);
     }
 
-    /// Every input encodes an 80 ms round trip.
+    /// Checks that extra words in a column title don't change the parsed value. Every input must
+    /// parse as an 80 ms round trip.
     #[test]
     fn unrelated_title_words_do_not_scale_values() {
         for (title, value) in [

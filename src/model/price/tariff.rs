@@ -21,8 +21,8 @@ pub struct ItemPrice {
     pub tariff: Tariff,
     /// Whether usage is billed in every region that hosts a replica.
     pub each_region: bool,
-    /// The billing unit in bytes (at least 1). A request with a larger value counts as multiple
-    /// requests. `None` if billing ignores size.
+    /// The billing unit in bytes (at least 1). A request whose payload exceeds this size is billed
+    /// as multiple requests. `None` if billing ignores size.
     pub unit: Option<u64>,
     /// Whether strongly consistent reads consume twice the units.
     pub double_if_strong: bool,

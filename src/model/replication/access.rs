@@ -1,4 +1,4 @@
-//! Lets observers, which probe what a read would return, run the same policy code as clients
+//! Lets observers probe what a read would return by running the same policy code as clients, but
 //! without side effects. Clients get read-write access to a namespace's replicas, while observers
 //! get a read-only view that discards writes.
 
@@ -123,7 +123,7 @@ impl ReadJoins {
         }
     }
 
-    /// Extends [`Replicas::included`] to handle temporary versions.
+    /// Extends [`Replicas::version_vector`] to handle temporary versions.
     pub fn included<'a>(&'a self, replicas: &'a Replicas, version: Version) -> &'a [u32] {
         match replicas.states() {
             Some(table) => self.state(table, version).included(),

@@ -93,9 +93,8 @@ impl StalenessBounds {
         }
     }
 
-    /// Applies backpressure: if writers are throttled, blocks a write that would push a replica
-    /// past the bounds. Returns true if the write blocked, in which case call this again when it
-    /// resumes.
+    /// Blocks a write that would push a replica past the staleness bounds, if writer backpressure
+    /// is enabled. Returns true if the write blocked. Call this again when a blocked write resumes.
     pub(super) fn throttle(self, write: &ReplicaOp, context: &mut PolicyContext) -> bool {
         if !self.throttles_writers() {
             return false;

@@ -1,4 +1,4 @@
-//! Describes which replicas a read could query, across all of its random choices.
+//! Describes which replicas a read might query when replica selection is random or hedged.
 
 use edgelag_base::ReplicaIx;
 

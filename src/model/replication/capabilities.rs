@@ -54,7 +54,8 @@ pub(super) enum Writer {
     Owner,
     /// Whichever replica receives the request.
     AnyReplica { merges: bool },
-    /// A coordinator that reaches every replica by message, even one at its own location.
+    /// A coordinator that sends writes to replicas as messages, even if a replica is colocated with
+    /// it.
     Coordinator { merges: bool },
 }
 

@@ -392,8 +392,9 @@ impl Consensus {
         self.spec.commit_wait
     }
 
-    /// Returns true if a follower that lacks a write stops serving before that write commits. This
-    /// is how CockroachDB's GLOBAL tables make local reads consistent.
+    /// Returns true if the staleness bound stops a lagging follower from serving reads before any
+    /// write it's missing can commit. This is how CockroachDB's GLOBAL tables make local reads
+    /// consistent.
     fn commit_wait_covers_lag(&self) -> bool {
         let max_lag = self.spec.bounds.and_then(|bounds| bounds.age);
         self.spec.uncommitted_reads && max_lag.is_some_and(|lag| lag <= self.spec.commit_wait)
@@ -491,8 +492,8 @@ impl Consensus {
         self.record_ack(write, context);
     }
 
-    /// Records that a voter has logged the write. On reaching the write quorum, commits as soon as
-    /// the commit wait allows.
+    /// Records that a voter has logged the write. The write commits once it has a quorum and
+    /// `commit_wait` has elapsed since it started.
     fn record_ack(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         write.responses += 1;
         if write.responses != self.election().write_quorum() {
@@ -529,12 +530,12 @@ impl Consensus {
         }
     }
 
-    /// Handles a write that `follower` has just logged, and acknowledges it if the follower is a
+    /// Handles a write that `follower` has just logged, and sends an ack if the follower is a
     /// voter.
     ///
-    /// Unless `uncommitted_reads` is set, a follower must both store a write and receive its commit
-    /// notice before serving it. With a slow disk, the notice can come first, so `responded` tracks
-    /// the followers that have seen either event.
+    /// Unless `uncommitted_reads` is set, a follower can't serve a write until it has both stored
+    /// the write and received the commit notice. With a slow disk, the notice can come first, so
+    /// `write.responded` tracks which followers have completed at least one of the two steps.
     fn receive_write(
         &self,
         follower: ReplicaIx,
@@ -653,8 +654,8 @@ impl Consensus {
     ) {
         let placement = context.placement;
 
-        // Follower reads aren't coordinated by the leader, so this must come before the leadership
-        // check.
+        // Handle `ReadIndexReply` before the leadership check below, because the leader doesn't
+        // coordinate follower reads.
         if let Message::ReadIndexReply(position) = message {
             context.await_log(replica_op.serving_replica(), position.into());
             return;
@@ -665,8 +666,8 @@ impl Consensus {
             return;
         }
 
-        // A deposed leader drops late responses, since the voters have already told it about its
-        // successor.
+        // A deposed leader drops late responses, since the voters have already told it about the
+        // new leader.
         if placement.at[self.leader(placement)] != replica_op.coordinator {
             return;
         }

@@ -47,9 +47,9 @@ pub trait ReplicationPolicy: Debug + Send + Sync {
     /// it may miss a replica that gets less than about 2% of reads.
     fn read(&self, read: &Operation) -> ReadQuorum;
 
-    /// Returns the upstream replica that stores a write and then forwards it to `replica`. With
-    /// `None` (the default), the client's location sends the write. Acks always go straight to the
-    /// client's location.
+    /// Returns the upstream replica that stores a write and then forwards it to `replica`, or
+    /// `None` (the default) if the client's location sends it directly. Acks always go straight to
+    /// the client's location.
     ///
     /// edgelag reevaluates this method at every hop. If the result changes along the way (say,
     /// because it depends on [`Operation::is_down`]), `replica` may receive the write twice or not
@@ -210,8 +210,8 @@ impl CustomProtocol {
 
     /// Samples the policy to discover which quorums it may choose for `read`.
     ///
-    /// Assuming that a read could go to any replica would report a staleness window for protocols
-    /// that have none, such as chain replication.
+    /// If edgelag instead assumed that any replica could serve the read, it would report a
+    /// staleness window for protocols that have none, such as chain replication.
     pub(super) fn candidates(&self, read: &ReplicaOp, placement: &Placement) -> Vec<Candidates> {
         let mut quorums = Vec::new();
 

@@ -30,8 +30,8 @@ pub enum Message {
     },
     /// Gossips the op's version to a peer, which stores it without sending an ack.
     Spread,
-    /// Resurrects this deleted version if the receiver's latest version is still the op's delete,
-    /// whose tombstone has expired.
+    /// Resurrects a deleted version after the op's tombstone has expired. The receiver ignores this
+    /// message unless that tombstone is still its latest version.
     Revive(Version),
     /// Requests the replica's version of the key.
     Read,
@@ -129,7 +129,7 @@ pub enum Effect {
         /// The replication progress to wait for.
         target: LogTarget,
     },
-    /// Starts the write's replay lag at a follower that isn't allowed to apply the write yet.
+    /// Starts the replay lag clock for a write that a follower has received but may not apply yet.
     StartReplay {
         /// The follower that received the write.
         replica: ReplicaIx,

@@ -104,11 +104,11 @@ impl Propagator {
         Ok(())
     }
 
-    /// Returns the delay until a local client write triggers `follower` to pull `write`, if one
-    /// ever does.
+    /// Returns the delay until a local client write triggers `follower` to pull `write`, or `None`
+    /// if `pull_on_write` is off or the follower's clients aren't writing.
     ///
-    /// Future writes are modeled as a Poisson process rather than observed. This keeps keys
-    /// independent, so key sampling doesn't bias staleness.
+    /// This function draws the delay from a Poisson process instead of waiting for a simulated
+    /// write. That keeps keys independent, so key sampling doesn't bias staleness.
     fn time_to_triggered_pull(
         &self,
         follower: ReplicaIx,

@@ -23,7 +23,8 @@ pub(super) struct FirstResponses {
 /// The rule for choosing a read's replicas and quorum size.
 #[derive(Clone, Debug)]
 pub(super) enum ReadTargets {
-    /// The read selects replicas from a pool, and queries one more if it runs longer than `hedge`.
+    /// The read selects replicas from a pool and queries one extra replica if it's still waiting
+    /// after the `hedge` delay.
     Pool {
         pool: ReplicaPool,
         selection: ReplicaChoice,

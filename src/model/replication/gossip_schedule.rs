@@ -87,8 +87,8 @@ impl GossipScheduleSpec {
         Ok(())
     }
 
-    /// Samples the number of rounds a replica starts in one period: exactly one, or one on average
-    /// with Poisson timing.
+    /// Samples how many gossip rounds a replica starts in one period. Poisson timing averages one
+    /// round, and the other timings give exactly one.
     fn sample_round_count(&self, period_rng: &mut Rng) -> u64 {
         match self.timing {
             GossipTiming::Spread | GossipTiming::InStep => 1,
@@ -144,11 +144,11 @@ pub(super) struct GossipContact {
     pub(super) partner: ReplicaIx,
 }
 
-/// A namespace's gossip schedule, generated lazily, one `every` period at a time.
+/// A namespace's gossip schedule, generated lazily, one gossip period at a time.
 ///
 /// The schedule keeps a two-entry LRU cache of periods. Replica ops alternate between looking up
-/// the current contacts and the next one, which may fall in the following period, so a single entry
-/// would thrash.
+/// the contacts due now and the next contact, which may fall in the following period, so a single
+/// entry would thrash.
 #[derive(Debug, Default)]
 pub struct GossipSchedule {
     most_recent: PeriodContacts,

@@ -30,8 +30,8 @@ struct HeldVersion {
     version: Version,
 }
 
-/// Binary searches a key's chronologically sorted `versions` for the one current at `at`. Returns
-/// `None` if `at` precedes them all.
+/// Binary-searches a key's chronologically sorted `versions` for the version stored at time `at`.
+/// Returns `None` if `at` precedes them all.
 #[inline]
 fn held_at(versions: &[HeldVersion], at: Time) -> Option<Version> {
     let end = versions.partition_point(|entry| entry.since <= at);
@@ -43,8 +43,8 @@ fn held_at(versions: &[HeldVersion], at: Time) -> Option<Version> {
 #[derive(Debug)]
 pub struct VersionHistory {
     initial: InitialVersions,
-    /// The keys with at least one write. The histories in `replicas` cover only these keys, indexed
-    /// by rank in this set.
+    /// The keys with at least one write. The histories in `replicas` cover only these keys and are
+    /// indexed by each key's rank (its position in this set).
     written_keys: Arc<KeySet>,
     replicas: Vec<ReplicaHistory>,
     expirations: Expirations,

@@ -68,8 +68,8 @@ impl IsolatedWrite {
         let quorum = usize::from(quorum);
         let times = &mut self.ack_times;
 
-        // Find the first or last ack with a linear scan, because branch mispredictions make sorting
-        // random data slow.
+        // If the commit needs one ack or all of them, use a linear scan. Sorting random data is
+        // slow because of branch mispredictions.
         self.committed_at = if quorum == 0 {
             Time::ZERO
         } else if quorum == 1 {

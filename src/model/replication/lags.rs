@@ -16,7 +16,7 @@ use super::config::{ConfigError, FindLocation, replicas_named};
 use super::placement::Placement;
 use super::replica_op::ReplicaOp;
 
-/// A function that picks the value to treat as a lag distribution's upper bound.
+/// A function that returns a lag distribution's effective upper bound.
 pub(super) type UpperBoundFn<'a> = &'a dyn Fn(&Dist<Duration>) -> Duration;
 
 /// Per-replica overrides for the policy's lag settings.

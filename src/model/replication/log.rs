@@ -28,8 +28,8 @@ impl LogPosition {
 pub struct LogTarget {
     /// The replica must have applied every entry up to this position.
     pub position: LogPosition,
-    /// The replica must have heard from the leader after this time, or it can't know whether it is
-    /// missing entries.
+    /// The replica must have heard from the leader after this time. Otherwise, it can't tell
+    /// whether it is missing entries.
     pub(crate) contact_after: Time,
 }
 
@@ -49,7 +49,7 @@ struct Entry {
     at: Time,
     key: KeyId,
     version: Version,
-    /// True if the write was superseded before it arrived, or was lost in a failover. The entry
+    /// True if the write reached the leader after a newer one, or was lost in a failover. The entry
     /// stays in place to keep positions stable, but replicas skip it.
     is_dropped: bool,
 }
@@ -255,7 +255,8 @@ impl Log {
     ) {
         self.leader = leader;
 
-        // Iterate in reverse, since missing entries sit at the tail of each key's list.
+        // Iterate in reverse to keep removals cheap: the entries to drop are at the tail of each
+        // `by_key` list.
         for index in (self.position(leader).0..self.end().0).rev() {
             let entry = &mut self.entries[index as usize];
             if entry.is_dropped || holds(entry.key, entry.version) {

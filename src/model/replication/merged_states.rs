@@ -195,8 +195,8 @@ impl StateTable {
         let index = version.number() as usize;
         let width = ROWS_PER_STATE * self.replica_count;
 
-        // Keys with and without an initial value share state 0, so take the flag from the version
-        // instead.
+        // Keys with and without an initial value share state 0, so for that state, derive
+        // `has_initial` from the version.
         let has_initial = if index == 0 {
             !version.is_absent()
         } else {
@@ -461,8 +461,8 @@ mod tests {
         }
     }
 
-    /// The initial value behaves like any other version: a blind put keeps it as a sibling, and a
-    /// read-modify-write replaces it.
+    /// Checks that the initial value behaves like any other version: a blind put keeps it as a
+    /// sibling, and a read-modify-write replaces it.
     #[test]
     fn replacing_initial_value_requires_causal_context() {
         let mut table = StateTable::new(2);

@@ -10,7 +10,8 @@ const TIE_BREAK_LABEL: u64 = 0x71E5;
 /// A namespace's replica locations, plus the per-location state used to route requests to them.
 #[derive(Clone, Debug)]
 pub struct Placement {
-    /// Each replica's location, or its node if the location hosts several replicas.
+    /// Each replica's location. If a location hosts several replicas, each entry is a node (a
+    /// sub-location) within it.
     pub at: Vec<LocationIx>,
     /// Like `at`, but with each node resolved to its enclosing location.
     locations: Vec<LocationIx>,
@@ -23,7 +24,7 @@ pub struct Placement {
     ranks: Vec<Vec<u16>>,
     /// Whether two replicas are equidistant from some location.
     has_ties: bool,
-    /// When each location detected that each replica was down or unreachable, indexed by
+    /// The time at which each location marked each replica as down or unreachable, indexed by
     /// `[location][replica]`. Available replicas have [`Time::NEVER`]. The table stays empty until
     /// the first fault, so fault-free trials skip health checks.
     pub down_since: Vec<Vec<Time>>,
@@ -38,8 +39,8 @@ pub struct Placement {
 impl Placement {
     /// Creates a healthy placement, with every replica up and the initial leader in place.
     ///
-    /// `are_equidistant(from, a, b)` reports whether locations `a` and `b` are the same distance
-    /// from `from`.
+    /// `are_equidistant(origin, a, b)` reports whether locations `a` and `b` are equally far from
+    /// `origin`.
     pub fn new(
         at: Vec<LocationIx>,
         nearest: Vec<Vec<ReplicaIx>>,
@@ -112,8 +113,8 @@ impl Placement {
         believed_leader.copied().or(self.leader)
     }
 
-    /// Returns true if `replica` follows the same leader as `location`, and `location` hasn't
-    /// marked it down.
+    /// Returns true if `replica` and `location` agree on the leader and `location` hasn't marked
+    /// `replica` down.
     pub fn is_active_follower(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         self.leader_for(self.at[replica]) == self.leader_for(location)
             && !self.is_known_down(location, replica)
@@ -138,7 +139,8 @@ impl Placement {
         self.locations[replica]
     }
 
-    /// Iterates over the replicas hosted at `location`, which may be a single node.
+    /// Iterates over the replicas hosted at `location`, which can identify a whole location or one
+    /// of its nodes.
     pub(super) fn replicas_at(&self, location: LocationIx) -> impl Iterator<Item = ReplicaIx> {
         self.replicas().filter(move |&replica| {
             self.at[replica] == location || self.locations[replica] == location

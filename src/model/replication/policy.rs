@@ -95,7 +95,7 @@ pub struct PolicyNames<'a> {
     pub location: &'a dyn Fn(&str) -> Option<LocationIx>,
     /// Custom policies registered by the embedding application.
     pub policies: &'a CustomPolicies,
-    /// Computes where the namespace's keys are created.
+    /// Computes which locations create the namespace's keys.
     pub key_origins: &'a dyn Fn() -> KeyOrigins,
     /// Computes the namespace's per-location write rates.
     pub write_rates: &'a dyn Fn() -> Arc<dyn WriteRates>,
@@ -274,8 +274,8 @@ impl Policy {
         context: &mut PolicyContext,
     ) {
         match (replica_op.kind, &self.capabilities.reads) {
-            // Local reads send no messages, so the replica must have just caught up to the read's
-            // session token.
+            // Local reads send no messages, so this must be the notification that the replica has
+            // caught up to the read's session token.
             (ReplicaOpKind::Read, ReadPlan::Local) => {
                 debug_assert_eq!(message, Message::CaughtUp);
                 self.begin(replica_op, context);

@@ -224,7 +224,7 @@ impl ReplicaPool {
     }
 }
 
-/// Enumerates every replica that a read could select, whichever way its random choices go.
+/// Candidate enumeration: finds every replica that a read could select under any RNG stream.
 impl ReplicaPool {
     /// Returns the replicas that `read` could query, with one entry for each region it might use.
     /// Regions may repeat.
@@ -296,7 +296,8 @@ impl ReplicaPool {
         }
     }
 
-    /// Computes the worst ranks that `read` could query. `readable` must be sorted nearest first.
+    /// Computes the highest (least preferred) replica ranks that `read` could query. `readable`
+    /// must be sorted nearest first.
     fn rank_limits(
         &self,
         selection: ReplicaChoice,
@@ -320,8 +321,9 @@ impl ReplicaPool {
                 let initial = ranks.clone().nth(needed - 1).unwrap_or(u16::MAX);
                 let nearer_count = ranks.filter(|&rank| rank < initial).count();
 
-                // The hedge goes farthest when the initial requests use up as many of the available
-                // replicas at rank `initial` as possible, so assume that they do.
+                // Assume the worst case: among replicas tied at rank `initial`, the initial
+                // requests take the available ones first, which pushes the hedged request as far
+                // away as possible.
                 let hedged = readable
                     .filter(|&home| self.is_available(home, read, placement))
                     .map(rank)

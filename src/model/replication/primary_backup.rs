@@ -333,7 +333,7 @@ impl PrimaryBackup {
     }
 
     /// Counts the backups that may still be serving reads. If set, `bounds.age` acts as a read
-    /// lease, so a backup still counts for that long after the coordinator marks it down.
+    /// lease, so a backup is included for that long after the coordinator marks it down.
     fn count_serving_backups(&self, write: &ReplicaOp, context: &PolicyContext) -> u16 {
         let lease = self
             .bounds
@@ -345,8 +345,9 @@ impl PrimaryBackup {
         serving.count() as u16
     }
 
-    /// Returns true if `backup` sees enough peers cut off from the primary that no `dynamic` write
-    /// can commit. The backup can't fall behind in that state, so it keeps serving reads.
+    /// Returns true if `backup` knows that too many backups are cut off from the primary for a
+    /// `dynamic` write to commit. It can't fall behind while writes are blocked, so it keeps
+    /// serving reads.
     fn knows_writes_are_blocked(
         &self,
         backup: ReplicaIx,

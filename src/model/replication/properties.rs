@@ -220,7 +220,7 @@ impl Policy {
 /// Write propagation.
 impl Policy {
     /// Returns true if every write is eventually sent to all data-bearing replicas, or to the key's
-    /// sole owner. Custom policies are assumed to do this.
+    /// sole owner. Always true for custom policies, by assumption.
     #[inline]
     pub fn reaches_all(&self) -> bool {
         match &self.capabilities.propagation {
@@ -338,8 +338,8 @@ impl Policy {
         }
     }
 
-    /// Estimates the replication lag that at most about `1 / writes` of all writes exceed, ignoring
-    /// faults and network latency. Returns [`Duration::MAX`] if no bound is known.
+    /// Estimates tail replication lag, ignoring faults and network latency. At most about one write
+    /// in `writes` lags longer. Returns [`Duration::MAX`] if no bound is known.
     #[inline]
     pub fn tail_lag(&self, writes: f64) -> Duration {
         match &self.capabilities.propagation {
@@ -365,7 +365,7 @@ impl Policy {
     /// operation. Returns [`Duration::MAX`] if repair depends on later reads or writes.
     pub fn time_to_repair(&self) -> Duration {
         const MISSED_WRITES: f64 = 1_000.0;
-        /// Each anti-entropy round repairs roughly half of the remaining writes, if not more, so 10
+        /// Each anti-entropy round repairs about half or more of the writes still missing, so 10
         /// rounds leave about 1 in 1,000.
         const ROUNDS: u64 = 10;
 
@@ -538,7 +538,8 @@ impl Policy {
         }
     }
 
-    /// Returns how many responses a quorum read waits for, or `None` for other reads.
+    /// Returns how many responses a quorum read waits for, or `None` if the policy doesn't use
+    /// quorum reads.
     pub(crate) fn read_quorum(&self) -> Option<u16> {
         match &self.capabilities.reads {
             ReadPlan::FirstOf(plan) => plan.quorum(),
@@ -552,8 +553,8 @@ impl Policy {
         matches!(self.hedge(), Some(HedgeAfter::Quantile(_)))
     }
 
-    /// Returns how far in the past reads are served, or `None` unless the policy uses historical
-    /// reads.
+    /// Returns how far back in time a historical read looks, or `None` if the policy doesn't use
+    /// historical reads.
     #[inline]
     pub fn read_lookback(&self) -> Option<Duration> {
         match self.capabilities.reads.steps()? {

@@ -1,7 +1,7 @@
 //! The single source of truth for how a policy serves reads.
 //!
-//! Fast paths and observers make assumptions that must match the messages a read actually sends.
-//! Deriving both from one [`ReadPlan`] keeps them in sync.
+//! Fast paths and observers predict a read's behavior without sending its messages. Deriving both
+//! the predictions and the messages from one [`ReadPlan`] keeps them in sync.
 
 use edgelag_base::Duration;
 

@@ -42,7 +42,7 @@ pub struct ReplicaOp {
     ///
     /// Reads never pull, so they store their quorum size here to keep the struct small.
     pub pulls: u16,
-    /// The version being written or, for a read, the join of the responses so far.
+    /// The version being written or, for a read, the newest (or merged) version received so far.
     pub version: Version,
     /// True once a write has enough acks. This keeps late acks from triggering a second reply.
     /// Reads don't use it.
@@ -166,8 +166,8 @@ impl ReplicaOp {
         }
     }
 
-    /// Folds a replica's response into the read result, either keeping the newest version or
-    /// merging the two.
+    /// Folds a replica's response into the read result, either by keeping the newer version or by
+    /// merging the two versions.
     pub(crate) fn add_response(
         &mut self,
         by: ReplicaIx,
@@ -182,7 +182,7 @@ impl ReplicaOp {
             replicas.join(self.key, self.version, version)
         };
 
-        // A new result means that every earlier response was stale.
+        // If this response changes the result, every earlier response was stale.
         if is_first || joined != self.version {
             self.version = joined;
             self.needs_no_store = ReplicaSet::EMPTY;

@@ -183,8 +183,8 @@ impl Replicas {
         }
     }
 
-    /// Joins `version` with the version on `replica` under the conflict resolution rule, then
-    /// stores and returns the result.
+    /// Resolves the conflict between `version` and the version already on `replica`, then stores
+    /// and returns the result.
     ///
     /// # Panics
     /// Panics if `self` is a recorded history.
@@ -332,8 +332,8 @@ impl Replicas {
         joined
     }
 
-    /// Returns the version vector, which counts the writes in `version` by coordinating replica.
-    /// The slice is empty if merging is disabled.
+    /// Returns the version vector: how many writes `version` includes from each coordinating
+    /// replica. The slice is empty if merging is disabled.
     pub fn version_vector(&self, version: Version) -> &[u32] {
         match self.states() {
             Some(states) => states.state(version).included(),

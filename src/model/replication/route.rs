@@ -240,8 +240,8 @@ impl<'a> Route<'a> {
             return Some(self.for_retry());
         }
 
-        // The requester would still route here, but a replica that knows it's out of service can
-        // forward the request to another one.
+        // The requester would still pick this replica. If the replica knows it's out of service, it
+        // forwards the request to another replica.
         let replica = self.serving_replica()?;
         let alternative = self.with_destination(self.destination_from(here));
         if self.placement.is_known_down(here, replica) {
@@ -301,7 +301,8 @@ impl<'a> Route<'a> {
         let location = self.placement.at[replica];
         let redirect = self.with_destination(Destination::replica(replica, self.placement));
 
-        // `random-backup` doesn't normally route to the primary, but can fall back to it.
+        // Also accept the leader, because `random-backup` reads can fall back to the primary even
+        // though they don't normally go there.
         redirect.is_possible_from(location)
             || self
                 .policy

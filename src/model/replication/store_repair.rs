@@ -70,13 +70,13 @@ impl Repair {
         Ok(())
     }
 
-    /// Estimates the tail replication lag, which about one write may exceed out of a total of
-    /// `writes`. See `Policy::tail_lag`.
+    /// Estimates the replication lag that at most about one in `writes` writes exceeds. See
+    /// `Policy::tail_lag`.
     pub(super) fn rare_lag(&self, writes: f64) -> Duration {
         self.time_to_repair(writes * self.missed.as_f64())
     }
 
-    /// Estimates the time to repair all but about one write, out of a total of `missed_writes`.
+    /// Estimates the repair delay that at most about one in `missed_writes` missed writes exceeds.
     pub(super) fn time_to_repair(&self, missed_writes: f64) -> Duration {
         let queue_delay = self
             .after

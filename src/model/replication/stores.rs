@@ -127,9 +127,9 @@ impl Stores {
         }
     }
 
-    /// Returns the extra delivery delay for a write that starts now. The delay is zero unless
-    /// `store` misses the write, which then waits for the retry queue or the crawler, whichever
-    /// comes first.
+    /// Returns the extra delivery delay for a write that starts now, or zero if `store` doesn't
+    /// miss it. A missed write waits for the retry queue or the repair crawler, whichever comes
+    /// first.
     fn repair_delay(
         &self,
         write: &ReplicaOp,
@@ -155,8 +155,8 @@ impl Stores {
         }
     }
 
-    /// Returns whether write propagation is independent of the write's start time. A crawler rules
-    /// that out because it runs on a fixed schedule.
+    /// Returns whether write propagation is independent of the write's start time. This is false
+    /// with a repair crawler, which runs on a fixed schedule.
     pub(super) fn is_isolable(&self) -> bool {
         self.repair
             .as_ref()
@@ -236,8 +236,8 @@ impl Protocol for Stores {
     }
 }
 
-/// Returns the time until the crawler next visits `key`. Each key has a fixed phase within
-/// `interval`.
+/// Returns the time until the repair crawler next visits `key`. Each key is visited at a fixed
+/// offset within `interval`.
 fn time_to_next_visit(
     key: KeyId,
     interval: Duration,

@@ -155,7 +155,7 @@ impl ServiceTable for CacheService {
     }
 }
 
-/// A service time distribution for each kind of work that takes time.
+/// Service time distributions by kind of work. A kind with no distribution is instantaneous.
 #[derive(Clone, Debug, Default)]
 pub struct ServiceTimes([Option<Dist<Duration>>; ServiceKind::ALL.len()]);
 
@@ -222,11 +222,11 @@ pub struct Stall {
 }
 
 impl Stall {
-    /// Finds the cutoff where the tail of `service` contributes half of the mean (if `moment` is 1)
-    /// or the mean square (if it's 2). Returns `None` if that tail is too common to count as a
-    /// stall.
+    /// Finds the service time above which requests contribute half of the mean (`moment` = 1) or
+    /// mean square (`moment` = 2). Returns `None` if such requests are too common to count as
+    /// stalls.
     fn find(kind: ServiceKind, service: &Dist<Duration>, moment: i32) -> Option<Stall> {
-        /// Service times more likely than this are well sampled in any run.
+        /// A tail with at least this probability is well sampled in any run, so it isn't a stall.
         const MAX_PROBABILITY: f64 = 1e-3;
         /// Fraction of total work that may be trimmed from the extreme tail.
         const NEGLIGIBLE_WORK: f64 = 1e-3;
@@ -280,8 +280,8 @@ impl StationSpec {
             .min_by(|a, b| b.requests.total_cmp(&a.requests))
     }
 
-    /// Returns the mean service time in seconds for the first configured kind of work, assumed to
-    /// be the most common. Returns 0 if none is configured.
+    /// Returns the mean service time in seconds for the first configured kind of work, which is
+    /// assumed to be the most common. Returns 0 if none is configured.
     pub fn typical_service(&self) -> f64 {
         self.mean_service
             .into_iter()
@@ -302,8 +302,9 @@ impl StationSpec {
 /// Returns a server count that makes queueing negligible when `mean_busy` servers are busy on
 /// average (square-root staffing).
 ///
-/// In an infinite-server queue, the busy count is Poisson distributed, so σ = √mean. The result
-/// allows 6σ of headroom, plus six spare servers because the tail extends past 6σ for small means.
+/// In an infinite-server queue, the number of busy servers is Poisson distributed, so σ = √mean.
+/// The result allows 6σ of headroom, plus six spare servers because the tail extends past 6σ for
+/// small means.
 pub fn ample_servers(mean_busy: f64) -> f64 {
     const STANDARD_DEVIATIONS: f64 = 6.0;
     const SPARE_SERVERS: f64 = 6.0;
@@ -338,9 +339,10 @@ pub(crate) fn waiting_probability(servers: f64, mean_busy: f64) -> f64 {
 mod tests {
     use super::waiting_probability;
 
-    /// The waiting probability is ρ for M/M/1 and 2ρ² / (1 + ρ) for M/M/2. With c = a + β √a, the
-    /// many-server limit is 1 / (1 + β Φ(β) / φ(β)), or 0.2234 at β = 1 (Halfin and Whitt,
-    /// Operations Research 29, 1981).
+    /// Checks Erlang C against known results. At utilization ρ, the waiting probability is ρ for
+    /// M/M/1 and 2ρ² / (1 + ρ) for M/M/2. With offered load a and a + β √a servers, the many-server
+    /// limit is 1 / (1 + β Φ(β) / φ(β)), or 0.2234 at β = 1 (Halfin and Whitt, Operations Research
+    /// 29, 1981).
     #[test]
     fn waiting_probability_matches_closed_forms() {
         assert!((waiting_probability(1.0, 0.3) - 0.3).abs() < 1e-12);

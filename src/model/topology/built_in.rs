@@ -120,7 +120,7 @@ mod tests {
     use super::*;
     use edgelag_base::geography::great_circle_km;
 
-    /// Frankfurt airport is at 50°02′ N, 8°34′ E.
+    /// Lookup is case-sensitive, and `FRA` must resolve to Frankfurt airport (50°02′ N, 8°34′ E).
     #[test]
     fn find_requires_exact_name() {
         let fra = find("FRA").expect("an edge city");
@@ -138,8 +138,8 @@ mod tests {
         assert_eq!(find(""), None);
     }
 
-    /// The expected counts come from the source lists in `tools/locations/`: 344 airport codes and
-    /// 108 cloud regions.
+    /// Names must be sorted and unique, and the table size must match the source lists in
+    /// `tools/locations/`: 344 airport codes and 108 cloud regions.
     #[test]
     fn table_is_complete_with_unique_names() {
         assert_eq!(edge_cities().count(), 344);
@@ -151,8 +151,7 @@ mod tests {
         }
     }
 
-    /// Cross-checks coordinates by pairing each cloud region with an edge location in the same
-    /// city.
+    /// Spot-checks coordinates: a cloud region must be within 70 km of its city's edge location.
     #[test]
     fn cloud_regions_are_near_their_cities() {
         for (cloud, edge) in [

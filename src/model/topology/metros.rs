@@ -201,9 +201,9 @@ mod tests {
         assert!(AREAS.is_sorted_by(|a, b| a.population_thousands >= b.population_thousands));
     }
 
-    /// Expected values are built-up area populations from the 2023 SimpleMaps World Cities
-    /// Database, in millions: Tokyo 37.7, New York 19.0, Nairobi 5.5, and Madrid 6.2. Frankfurt
-    /// proper has 0.76 million residents.
+    /// Populations must be within 20% of the built-up area figures in the 2023 SimpleMaps World
+    /// Cities Database, in millions: Tokyo 37.7, New York 19.0, Nairobi 5.5, and Madrid 6.2.
+    /// Frankfurt's metro area must be well above the city proper's 0.76 million.
     #[test]
     fn populations_agree_with_other_sources() {
         for (code, published) in [

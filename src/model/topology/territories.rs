@@ -18,11 +18,11 @@ const WORLD: &str = "world";
 /// Number of cities that represent the world. More cities mean longer runs.
 const WORLD_CITIES: usize = 30;
 
-/// City limit for every territory except the world.
+/// Maximum number of cities that represent any territory other than the world.
 const MAX_CITIES: usize = 8;
 
-/// Country names and codes that have a second common meaning, each with two unambiguous
-/// replacements.
+/// Country names and codes that have two common meanings, with an unambiguous name for each
+/// meaning.
 const AMBIGUOUS_NAMES: [(&str, [&str; 2]); 4] = [
     ("Georgia", ["Atlanta", "GE"]),
     ("LA", ["Los Angeles", "Laos"]),
@@ -269,8 +269,8 @@ mod tests {
         assert_eq!(city_codes("World").len(), 30);
     }
 
-    /// Japan has fewer than eight edge cities, so all are selected and no populations are merged.
-    /// Tokyo has 37,393,000 people and Osaka has 19,165,000.
+    /// Tokyo and Osaka must be weighted by their own populations (37,393,000 and 19,165,000). Japan
+    /// has fewer than eight edge cities, so all are selected and none absorbs another's population.
     #[test]
     fn fractions_are_proportional_to_population() {
         let cities = Territory::from_name("jp").unwrap().cities();

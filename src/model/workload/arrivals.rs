@@ -138,9 +138,9 @@ impl ArrivalProcess {
         self.mean_rate(time) * time.as_secs_f64()
     }
 
-    /// Returns the extra arrivals needed to multiply this process's rate during `peak`. Returns
-    /// `None` if the process is itself a peak or has no rate to multiply (a closed loop, per-key
-    /// schedule, or trace).
+    /// Returns a second process that supplies the extra arrivals during `peak`. Returns `None` if
+    /// `self` is already a peak or has no rate to multiply (a closed loop, per-key schedule, or
+    /// trace).
     ///
     /// Superposing a second process leaves the baseline arrivals untouched, so cases with and
     /// without the peak differ only in the extra operations.
@@ -296,7 +296,8 @@ impl ArrivalProcess {
 pub struct ArrivalGenerator {
     spacing: Spacing,
     next: Time,
-    /// `false` if `next` only marks where the search for an arrival paused or ended.
+    /// Whether `next` is a real arrival, rather than the time at which the search for one paused or
+    /// ended.
     next_is_arrival: bool,
     rng: Rng,
 }
@@ -371,7 +372,8 @@ impl ArrivalGenerator {
         }
     }
 
-    /// Advances to the next arrival, or to the point where thinning pauses.
+    /// Advances to the next arrival. A process that uses thinning may stop early, at a rejected
+    /// candidate.
     fn step(&mut self) {
         let search = self.spacing.next_after(self.next, &mut self.rng);
         self.next_is_arrival = matches!(search, ArrivalSearch::Found(_));

@@ -133,7 +133,7 @@ impl DailyCurve {
         Some(DailyCurve::Hourly(factors))
     }
 
-    /// Integrates the multiplier over the first `until` seconds after midnight, which may span
+    /// Integrates the rate multiplier from midnight to `until` seconds later. The range may span
     /// several days.
     fn integral(&self, until: f64) -> f64 {
         match self {
@@ -206,7 +206,7 @@ pub(super) struct DailyArrivals {
     /// Arrivals per second, averaged over a full day.
     pub(super) rate: f64,
     pub(super) day: DailyVariation,
-    /// The search stops once it reaches this time.
+    /// The time at which to stop searching for arrivals.
     pub(super) trial_end: Time,
 }
 

@@ -1,5 +1,5 @@
-//! Models geographic locality. A key such as a user's profile has a home location, whose clients
-//! can access it more often than clients elsewhere.
+//! Models geographic locality. Each key, such as a user's profile, has a home location, and clients
+//! can favor the keys homed at their own location.
 
 use rand::RngExt;
 
@@ -63,7 +63,8 @@ impl HomeKeys {
     /// second). Every location with a positive rate gets at least one key.
     ///
     /// # Errors
-    /// Fails if those locations outnumber the keys, or if `popularity` is invalid.
+    /// Fails if there are fewer keys than locations with a positive rate, or if `popularity` is
+    /// invalid.
     pub fn new(
         home_probability: Probability,
         popularity: PopularitySpec,
@@ -142,7 +143,8 @@ impl HomeKeys {
         {
             home
         } else {
-            // Drawing a key uniformly weights each block by its size.
+            // Pick the block that contains a uniformly random key, so that blocks are weighted by
+            // size.
             self.block_containing(KeyId(rng.random_range(0..self.count)))
         };
 
@@ -246,9 +248,9 @@ mod tests {
         assert!(home_keys(1.0, 2, &[1.0, 1.0, 1.0]).is_err());
     }
 
-    /// Each location's fractions must sum to 1 and match the sampled frequencies within five
-    /// standard deviations. A home block gets 90% of local traffic plus a third of the other 10%,
-    /// and the first of its two keys gets 2/3 of that.
+    /// Each location's per-key fractions must sum to 1 and match the sampled frequencies within
+    /// five standard deviations. A home block gets 90% of local traffic plus a third of the other
+    /// 10%, and the first of its two keys gets 2/3 of the block's traffic.
     #[test]
     fn fractions_match_samples() {
         const DRAWS: u32 = 200_000;

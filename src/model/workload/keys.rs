@@ -76,8 +76,8 @@ pub struct Keys {
     /// Value sizes from traces, indexed by key. These override `size`.
     traced_sizes: Arc<[Option<Bytes>]>,
     existing: Probability,
-    /// Expected number of expiring values left over from writes before time zero, in addition to
-    /// `existing`.
+    /// Expected number of values written before time zero that haven't expired yet, beyond those
+    /// covered by `existing`.
     expiring_values: f64,
 }
 
@@ -289,7 +289,7 @@ mod tests {
 
     const DRAWS: u32 = 200_000;
 
-    /// Ten keys, with the newest key advancing once per second.
+    /// Ten keys, where the next key becomes the newest (and most popular) every second.
     const LATEST: &str = "count = 10\npopularity.latest = { zipf = 1.0, every = '1s' }";
     /// Four keys, two of which get 90% of operations.
     const HOT_SPOT: &str = "count = 4\npopularity.hot-spot = { keys = '50%', operations = '90%' }";
@@ -326,7 +326,8 @@ mod tests {
         );
     }
 
-    /// The tolerance is five standard deviations, given a variance of at most 1/4 per key.
+    /// The number of distinct keys in 5,000 draws must match `expected_distinct` within five
+    /// standard deviations, given a variance of at most 1/4 per key.
     #[test]
     fn distinct_key_count_matches_prediction() {
         for text in [
@@ -365,8 +366,8 @@ mod tests {
         }
     }
 
-    /// The newest key advances once per second, so key 6 has rank 1 at 6.5 s. Key 5 has rank 2 and
-    /// gets half as much traffic.
+    /// The next key becomes the newest every second, so key 6 must be the most popular at 6.5 s.
+    /// Key 5 ranks second and gets half as much traffic.
     #[test]
     fn newest_keys_are_most_popular() {
         let fractions = sampled_fractions(&parse(LATEST), Time::ZERO + millis(6_500));
@@ -377,7 +378,8 @@ mod tests {
         assert_close(fractions[7], 0.1 / harmonic);
     }
 
-    /// The Zipf weights 1, 1/2, and 1/3 sum to 11/6. In the hot spot, two of four keys split 90%.
+    /// Checks each key's traffic fraction against a hand calculation. The Zipf weights 1, 1/2, and
+    /// 1/3 sum to 11/6. In the hot-spot case, two of four keys split 90% of the traffic.
     #[test]
     fn key_fractions_match_distribution() {
         for (text, expected_fractions) in [
@@ -396,8 +398,8 @@ mod tests {
         }
     }
 
-    /// Covers negative times too. The ten keys wrap around every 10 s, so -3.5 s and 6.5 s have the
-    /// same newest key.
+    /// Predicted key fractions must match sampled frequencies, even at negative times. The ten keys
+    /// wrap around every 10 s, so -3.5 s and 6.5 s have the same newest key.
     #[test]
     fn time_varying_fractions_match_samples() {
         let keys = parse(LATEST);
@@ -426,8 +428,9 @@ mod tests {
             .sum()
     }
 
-    /// The top two Zipf keys get (1 + 1/2) / (25/12). In the hot spot, two keys split 90% and the
-    /// third adds 5%. The million-key case is checked against a direct sum.
+    /// Checks the hottest keys' combined traffic fraction. The top two of four Zipf keys get (1 +
+    /// 1/2) / (25/12). In the hot-spot case, two keys split 90% and the third adds 5%. The
+    /// million-key case is checked against a direct sum.
     #[test]
     fn hottest_keys_get_expected_fraction() {
         for (text, key_fraction, expected) in [
@@ -453,12 +456,13 @@ mod tests {
             .filter(|&key| !initial.get(KeyId(key)).is_absent())
             .count();
 
-        // 3,000 ± 4 · √(10,000 · 0.3 · 0.7)
+        // Allow four binomial standard deviations: 3,000 ± 4 · √(10,000 · 0.3 · 0.7).
         assert!((2_817..=3_183).contains(&existing), "{existing}");
     }
 
-    /// Half the keys exist, averaging 2 kB each. Over a million keys, the total has a standard
-    /// deviation of 1,000 · √3 kB, or 0.17%. The tolerance is four standard deviations.
+    /// Half the keys exist, averaging 2 kB each, so both the exact sum and the estimate must come
+    /// to 1 kB per key. With a million keys, the total has a standard deviation of 1,000 · √3 kB,
+    /// or 0.17%. The tolerance is four standard deviations.
     #[test]
     fn initial_bytes_estimate_matches_exact_sum() {
         for count in [1_000_000, 1_000_001, 100_000_000] {

@@ -43,7 +43,8 @@ impl PopularitySpec {
     /// Builds the distribution for `count` keys. `count` must be at least 1.
     ///
     /// # Errors
-    /// Fails if the Zipf exponent is outside 0 to 20, or if `every` is zero.
+    /// Fails if the Zipf exponent isn't between 0 and 20, or if a `Latest` spec's `every` interval
+    /// is zero.
     pub fn for_key_count(self, count: u32) -> Result<Popularity, InputError> {
         let distribution = match self {
             PopularitySpec::Uniform => KeyDistribution::Uniform,
@@ -271,8 +272,9 @@ impl Popularity {
                 hot + cold
             }
             KeyDistribution::Latest { ref zipf, every } => {
-                // Add one key to the static Zipf estimate each time the newest key advances. Cap
-                // the result at the uniform estimate, since no distribution touches more keys.
+                // Start with the estimate for fixed Zipf ranks, then add one for each key that
+                // becomes the newest during `window`. Cap the sum at the uniform estimate, since no
+                // distribution touches more keys.
                 let new_keys = window.as_secs_f64() / every.as_secs_f64();
                 (zipf.expected_distinct(operations) + new_keys)
                     .min(expected_distinct_uniform(count, operations))

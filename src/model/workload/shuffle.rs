@@ -99,8 +99,8 @@ mod tests {
         }
     }
 
-    /// The number of shuffles that put a given element first is binomial. The tolerance is five
-    /// standard deviations.
+    /// Checks that every element is equally likely to come first. Each element's tally is binomial
+    /// and must be within five standard deviations of its mean.
     #[test]
     fn first_element_is_uniform() {
         const DRAWS: u32 = 20_000;

@@ -131,8 +131,8 @@ impl Zipf {
         }
     }
 
-    /// Samples one rank per RNG and passes the RNG's index and the rank to `store`. An index may be
-    /// stored twice, in which case the last call wins.
+    /// Samples one rank per RNG and calls `store(rng_index, rank)`. `store` may be called twice for
+    /// the same index, in which case the second call has the correct rank.
     ///
     /// The results match calling [`Zipf::sample`] in a loop, but this is faster because it avoids
     /// the unpredictable table-or-tail branch.
@@ -285,8 +285,8 @@ struct PowerCurve {
     exponent: f64,
 }
 
-/// The |t| below which [`PowerCurve`] evaluates (e^t − 1) / t and ln(1 + t) / t by Taylor series,
-/// since both approach 0/0.
+/// When |t| is below this cutoff, [`PowerCurve`] evaluates (e^t − 1) / t and ln(1 + t) / t by
+/// Taylor series, since both become 0/0 at t = 0.
 const TAYLOR_CUTOFF: f64 = 1e-5;
 
 impl PowerCurve {
@@ -339,7 +339,8 @@ struct Tail {
     start_area: f64,
     /// Upper bound on sampled areas, where the last rank ends.
     end_area: f64,
-    /// A candidate with `rank - x <= squeeze` is accepted without running the exact test.
+    /// The squeeze test's bound. If x rounds to `rank` and `rank - x <= squeeze`, the sampler
+    /// accepts the rank without running the exact rejection test.
     squeeze: f64,
 }
 
@@ -398,7 +399,7 @@ impl Tail {
         let highest_x = x + x * InverseApprox::MAX_ERROR;
         let rank = self.nearest_rank(lowest_x);
 
-        // A NaN `x` fails the squeeze test.
+        // If the approximation is unusable, `x` is NaN and fails the squeeze test.
         if rank == self.nearest_rank(highest_x) && self.is_within_squeeze(lowest_x, rank) {
             Some(rank)
         } else {
@@ -461,10 +462,10 @@ impl InverseApprox {
             let base = 1.0 + (1.0 - s) * area;
             let width = segment_area / base;
 
-            // A narrow segment guarantees that the truncated terms keep shrinking.
+            // On a narrow segment, each omitted Taylor term is smaller than the one before it.
             let is_narrow = width.abs() < 0.1 / s.max(1.0);
             let first_omitted_term = fifth * pow(width / 2.0, 5.0);
-            // A base near 0 amplifies rounding error in `area` enough to affect x.
+            // When `base` is near 0, rounding error in `area` is amplified and makes x inaccurate.
             let is_well_conditioned = base > 1e-5 * area.abs();
 
             let x = if is_narrow && first_omitted_term.abs() < 1e-12 && is_well_conditioned {
@@ -540,7 +541,8 @@ mod tests {
         }
     }
 
-    /// Covers exponents below, at, near, and above 1, both with and without a tail.
+    /// Checks sampled frequencies for exponents below, at, near, and above 1, both with and without
+    /// a tail.
     #[test]
     fn samples_match_distribution() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.000_000_1, 1.3, 3.0, 20.0] {
@@ -609,7 +611,9 @@ mod tests {
         }
     }
 
-    /// The tolerance assumes that the distribution's total weight is at least 1.
+    /// Checks the Euler-Maclaurin tail weight against a term-by-term sum. The tolerance never drops
+    /// below 1e-11, because error is relative to the distribution's total weight, which is at least
+    /// 1.
     #[test]
     fn tail_weight_matches_direct_sum() {
         for exponent in [0.0, 0.5, 0.99, 1.0, 1.3, 3.0] {

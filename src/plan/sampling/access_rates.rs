@@ -42,7 +42,7 @@ enum KeyDistribution<'a> {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Rates {
     pub(super) thinnable_reads: f64,
-    /// Reads that can't be thinned, including the read half of each update.
+    /// Reads that can't be thinned (subsampled), including the read half of each update.
     pub(super) other_reads: f64,
     pub(super) writes: f64,
 }
@@ -140,8 +140,8 @@ impl<'a> NamespaceGroup<'a> {
         self.sources.iter().map(|source| source.rates.total()).sum()
     }
 
-    /// Returns the distinct popularity orders in use. The unshuffled order (`None`) comes first if
-    /// present.
+    /// Returns the distinct popularity orders (ways of ranking the keys) that traffic sources use.
+    /// The unshuffled order (`None`) comes first if present.
     pub(super) fn orders(&self) -> Vec<Option<KeyChooser>> {
         let mut orders = Vec::new();
         for source in &self.sources {

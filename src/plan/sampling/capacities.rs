@@ -31,8 +31,8 @@ struct LimitedCache {
     capacity: Capacity,
     /// The capacity in average-sized entries, capped at the number of keys that share the cache.
     entries: f64,
-    /// Operations per second from the locations served, per sub-cache, across all namespaces that
-    /// share the cache.
+    /// Operations per second that can reach one sub-cache, summed over the locations it serves and
+    /// the namespaces that share it.
     total_request_rate: f64,
     /// Like `total_request_rate`, but counts only this namespace's gets.
     namespace_get_rate: f64,
@@ -203,8 +203,8 @@ impl Loads {
         Loads(rates)
     }
 
-    /// Returns the traffic from namespace `position` that can reach its `tier` caches at location
-    /// `at`.
+    /// Returns the traffic that can reach the `tier` caches at location `at`, for the namespace
+    /// with index `position`.
     fn served_by(&self, case: &Case, position: usize, tier: Tier, at: LocationIx) -> Load {
         let namespace = &case.namespaces[position];
         let Some(caches) = CacheGroup::at(namespace, tier, at) else {

@@ -123,15 +123,15 @@ fn time_to_catch_up(case: &Case, downtime: Duration) -> Duration {
     longest
 }
 
-/// Returns how long a write can keep propagating to replicas and caches, or winning conflicts with
-/// later writes because of clock drift.
+/// Returns how long a write can take to reach replicas and caches, plus how long clock drift can
+/// let it win conflicts with later writes.
 fn write_propagation_time(case: &Case, index: NamespaceIx) -> Duration {
     let delays = Delays::planned(case, index);
     let replication = match delays.replication {
         // A custom policy's lag can't be predicted, so trust the configured warm-up to cover it.
         _ if case.namespaces[index].policy.has_opaque_lags() => case.warmup.since(Time::ZERO),
         // Unbounded lag, as with gossip, needs no margin: either replica timers keep running
-        // between windows, or the sample has no gaps.
+        // between sampling windows, or the trial skips no time at all.
         None => Duration::ZERO,
         Some(lag) => lag,
     };

@@ -68,8 +68,8 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<SamplingPlan> {
 /// Assigns dedicated keys to flows that the sample would rarely see, and adds their cost to the
 /// plan.
 fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
-    /// Ten trials with this many flows each estimate a failure rate to within about three
-    /// percentage points.
+    /// A flow is rare if the sample is expected to see it fewer times than this per trial. At this
+    /// count, ten trials estimate a failure rate to within about three percentage points.
     const TARGET_FLOWS: f64 = 100.0;
 
     let base_operations = sample.operations;
@@ -90,7 +90,8 @@ fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
             .streams
             .iter()
             .all(|stream| stream.process.is_poisson());
-        // A step that draws its key independently would count the extra flows at full weight.
+        // All steps must use the same item. A step that drew its own key would count the
+        // oversampled flows at full weight.
         let has_one_item = flow.steps.iter().all(|step| step.item_draw == 0);
         if is_rare && is_poisson && has_one_item && !is_thinned && sampled_fraction < 1.0 {
             let flows = rate * case.duration.as_secs_f64();
@@ -142,8 +143,9 @@ impl Planner<'_> {
         )
     }
 
-    /// Returns the budget for the coarsest key sample. It always covers the `smallest` schedule,
-    /// since shorter windows can't avoid the cost of thinned reads and transients.
+    /// Returns the operation budget that a schedule must fit when run with the coarsest key sample.
+    /// The `smallest` schedule always fits, since shortening windows can't avoid the cost of
+    /// thinned reads and transients.
     fn schedule_budget(&self, smallest: &Schedule) -> f64 {
         let min_work = self.allocation(smallest).min_work();
         f64::max(self.operations / 2.0, MIN_SPEEDUP * min_work)
@@ -180,9 +182,9 @@ impl Planner<'_> {
         Duration::from_secs_f64(operations / rate)
     }
 
-    /// Disables sampling right after a cold start with busy queues, provided the keys outside the
-    /// sample can later be dropped without side effects. That rules out cases where those keys
-    /// compete for cache space or must catch up after a fault.
+    /// Simulates every key for a short time after a cold start with busy queues. Keys outside the
+    /// sample are dropped afterward, so this does nothing if they would compete for cache space or
+    /// have to catch up after a fault.
     fn cover_cold_start(&self, sample: &mut SamplingPlan) {
         let case = self.case;
         let is_cold = case
@@ -192,7 +194,8 @@ impl Planner<'_> {
         let has_unlimited_caches = case
             .namespace_indices()
             .all(|index| self.capacities.widest_stratum(index) == u32::MAX);
-        // Per-key schedules only run on sampled keys.
+        // Arrivals with a fixed per-key interval are generated only for sampled keys, so they rule
+        // out an unsampled start.
         let has_schedule = case
             .client_groups
             .iter()
@@ -210,9 +213,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Picks a schedule for oversampling rare writes, whose periods come in pairs. Aims for one
-    /// pair per write to the hottest item, budget permitting. More pairs would shrink the key
-    /// sample without capturing more writes.
+    /// Picks a schedule of paired periods for oversampling rare writes. Aims for one pair per write
+    /// to the most-written item, budget permitting. More pairs would shrink the key sample without
+    /// capturing more writes.
     fn pairs_for_rare_writes(&self) -> Option<Schedule> {
         let rates = self
             .traffic

@@ -104,9 +104,9 @@ impl Calendar {
         lengths.fold(self.shortest_window(), Duration::max)
     }
 
-    /// Returns a window length that aims to leave most operations for incidents and keep the daily
-    /// load curve nearly flat within a window. One such window per steady-state period adds up to
-    /// at least `min_total`.
+    /// Returns a window length short enough to leave most of the operation budget for incidents and
+    /// keep the daily load curve nearly flat within a window. These goals are best effort: the
+    /// windows, one per steady-state period, must still total at least `min_total`.
     pub(super) fn window_for_dense_sample(&self, min_total: Duration) -> Duration {
         let (steady_periods, transients): (Vec<_>, Vec<_>) =
             self.periods.iter().partition(|period| period.is_steady);
@@ -160,7 +160,8 @@ impl Calendar {
     /// trial into pairs of equal periods. The list is empty if the trial has transients or is too
     /// short relative to the margin.
     pub(super) fn paired_schedules(&self, duration: Time) -> Vec<Schedule> {
-        /// The minimum period length in windows, which leaves room for a gap on each side.
+        /// The minimum period length, as a multiple of the window length. This leaves room for a
+        /// traffic gap on each side of the window.
         const MIN_WINDOWS: u64 = 4;
 
         if !self.periods.iter().all(|period| period.is_steady) {

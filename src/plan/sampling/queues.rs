@@ -50,8 +50,9 @@ impl QueueForecast {
                     / f64::from(case.stations[station].sharding.machines);
             }
 
-            // Check for hedge storms (overloads caused by hedged reads) without the headroom.
-            // Adding it could make a storm-prone load look like a plain overload and hide the risk.
+            // Remove the `HEADROOM` factor before checking for hedge storms (overloads caused by
+            // hedged reads). An inflated load could look like a plain overload and hide the storm
+            // risk.
             let expected_load = Load {
                 busy: load.busy / HEADROOM,
                 peak_busy: load.peak_busy / HEADROOM,

@@ -60,7 +60,7 @@ struct CostModel {
     lifetime: f64,
     is_purged: bool,
     work_per_write: f64,
-    /// How heavily one write's sampling error counts, relative to one read's.
+    /// The weight of a write's sampling error, relative to a read's.
     write_importance: f64,
 }
 
@@ -237,7 +237,7 @@ impl ScoredBand {
 struct ItemCost {
     /// Simulation work, in operations.
     work: f64,
-    /// The variance of the item's per-second counts.
+    /// The variance that the item adds to estimated per-second rates.
     variance: f64,
 }
 
@@ -341,8 +341,8 @@ impl CostModel {
         1.0 / (lifetime / self.caches + 1.0 / rates.reads())
     }
 
-    /// Returns the lowest per-second rate that a key's reads may be thinned to. Thinning further
-    /// would save little work or distort cache behavior.
+    /// Returns the minimum reads per second that thinning must keep for a key. Keeping fewer would
+    /// save little work or distort cache behavior.
     fn min_thinned_rate(&self, min_rate_per_cache: f64) -> f64 {
         if self.caches == 0.0 {
             return 0.0;

@@ -11,8 +11,8 @@ use super::Bundle;
 use crate::summary::visuals::Visuals;
 use crate::summary::{Verbosity, setup_lines_for_case};
 
-/// Above this many cases, the full metric tables go only in `summary.csv`. This keeps the page
-/// small enough to share.
+/// Above this many cases, the full metric tables appear only in `summary.csv`. This keeps the HTML
+/// report small enough to share.
 const MAX_CASES_WITH_ALL_METRICS: usize = 30;
 
 impl Bundle<'_> {
@@ -44,8 +44,8 @@ impl Bundle<'_> {
         manifest
     }
 
-    /// Builds a manifest for a directory with no run results. The resulting page shows the map and
-    /// setup for `case`.
+    /// Builds a manifest for a directory with no run results. The HTML page rendered from it shows
+    /// the location map and configuration for `case`.
     pub fn manifest_without_run(&self, case: &Case) -> Value {
         let mut manifest = self.description(&[]);
         manifest["setup"] = json!(setup_lines_for_case(case));

@@ -21,7 +21,7 @@ pub(super) const TWO_DECADES: f64 = 100.0;
 
 pub(super) const LOG_SCALE: &str = "log scale";
 
-/// Axis limits are clamped to these magnitudes, which are far outside anything edgelag simulates.
+/// Axis limits are clamped to `SMALLEST..=LARGEST`, a range far wider than any simulation needs.
 const SMALLEST: f64 = 1e-9;
 const LARGEST: f64 = 1e15;
 /// Tick labels are truncated to this width.
@@ -238,7 +238,7 @@ impl ValueFormatter<f64> for Axis {
 }
 
 impl TickUnit {
-    /// Picks the unit that the summary would use to format `top`.
+    /// Picks the unit that the text summary uses for a value the size of `top`.
     fn for_value(quantity: AxisQuantity, top: f64) -> TickUnit {
         let unit = match quantity {
             AxisQuantity::Seconds => Unit::Seconds,

@@ -26,7 +26,7 @@ pub struct Bars {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Bar {
     pub(crate) name: String,
-    /// An infinite value fills the available width.
+    /// The value to plot. If it's infinite, the bar fills the available width.
     pub(crate) value: LabeledValue,
 }
 

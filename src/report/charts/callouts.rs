@@ -30,17 +30,17 @@ const DIRECTIONS: [(i32, i32); 16] = [
     (-2, 2),
 ];
 
-/// The marker-to-label gap, in pixels, at which no leader line is needed.
+/// A label this close to its marker, in pixels, needs no leader line.
 const ADJACENT_GAP: i32 = 3;
 const GAPS: [i32; 5] = [ADJACENT_GAP, 12, 24, 40, 62];
 
-// Placement penalties, expressed as an equivalent gap in pixels.
+// Placement penalties. One point costs as much as one pixel between a label and its marker.
 const LINE_OVERLAP_PENALTY: i32 = 15;
 const MARKER_CROSSING_PENALTY: i32 = 30;
 const OMISSION_PENALTY: i32 = 500;
 
-/// The maximum number of greedy passes. Each retry places the previous pass's costliest label
-/// first.
+/// The maximum number of greedy passes. Each retry starts with the label that had the worst
+/// placement in the previous pass.
 const MAX_PASSES: usize = 6;
 
 /// A point marker and its label.

@@ -36,7 +36,8 @@ pub(super) trait Draw {
 pub(super) struct Tooltip {
     pub(super) frame: Rect,
     pub(super) text: String,
-    /// The location name, on maps only. The page uses it to identify the clicked location.
+    /// The location name, set only for maps. The host page uses it to tell which location was
+    /// clicked.
     pub(super) location: Option<String>,
 }
 
@@ -287,7 +288,7 @@ pub(super) fn confidence_band(curve: &[SeriesPoint], color: RGBColor) -> Polygon
     Polygon::new(lower.chain(upper).collect::<Vec<_>>(), color.mix(0.18))
 }
 
-/// Returns up to the first `count` items.
+/// Returns the first `count` items, or all of them if there are fewer.
 pub(super) fn at_most<T>(count: usize, items: &[T]) -> &[T] {
     &items[..items.len().min(count)]
 }

@@ -12,8 +12,8 @@ use super::style::{INK, MUTED, PX, Tone, WIDTH};
 use super::typography::{Font, LINE_HEIGHT, Label};
 use super::values::LabeledValue;
 
-/// The maximum number of pairs drawn. Callers with more should pick a subset and mention that in
-/// [`Fit::footnote`].
+/// The maximum number of pairs drawn. A caller with more pairs should pick a subset and note the
+/// omission in [`Fit::footnote`].
 pub const MAX_PAIRS: usize = 24;
 
 const LEGEND_ROW: i32 = 30 * PX;

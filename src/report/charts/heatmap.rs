@@ -19,7 +19,7 @@ pub(crate) const MAX_SIDE: usize = 10;
 const GAP: i32 = 2 * PX;
 const PADDING: i32 = 2 * PX;
 const MIN_ROW: i32 = 46 * PX;
-/// The target grid height. Rows stretch toward it when there are only a few.
+/// The target grid height. A grid with only a few rows gets taller rows to approach this height.
 const MIN_BODY: i32 = 200 * PX;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]

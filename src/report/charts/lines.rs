@@ -17,7 +17,7 @@ use super::style::{INK, MUTED, PAPER, PX, SERIES, Tone, stroke};
 use super::typography::{Font, LINE_HEIGHT};
 use super::values::{AxisQuantity, Limit, SeriesPoint};
 
-/// The palette size limits the series count, since each series needs a distinct color.
+/// The maximum number of series. Each one needs its own palette color.
 pub(crate) const MAX_SERIES: usize = SERIES.len();
 pub(crate) const MAX_FACETS: usize = 8;
 /// The quantile at the right end of the percentile axis.

@@ -72,7 +72,8 @@ pub struct LaneStep {
     pub arrow: Option<Arrow>,
 }
 
-/// An arrow showing that a step receives a value from, or sends one to, the lane at this index.
+/// An arrow showing a value moving between a step and another lane. Each variant holds the other
+/// lane's index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Arrow {
@@ -306,7 +307,8 @@ impl<'a> Placement<'a> {
             )?;
         }
 
-        // Try the bar's left edge first. If an arrow is in the way, retry just past each step.
+        // Try placing the label at the bar's left edge. If an arrow is in the way, try just to the
+        // right of each step.
         let label = font.fit(&span.label, WIDTH / 2);
         let valid_starts = left..right - label.width() - INSET.right * PX;
         let starts = [left]

@@ -62,7 +62,7 @@ fn paint<B: DrawingBackend>(backend: B, heading: Heading, plot: &impl Draw) -> D
     plot.draw(&mut Canvas::new(rest))
 }
 
-/// Averages each square block of `SUPERSAMPLING` pixels per side into one pixel (a box filter).
+/// Averages each `SUPERSAMPLING` × `SUPERSAMPLING` block into one pixel (a box filter).
 fn downsample(supersampled: &[u8], width: usize) -> Vec<u8> {
     let mut downsampled = Vec::new();
     for band in supersampled.chunks_exact(width * CHANNELS * SUPERSAMPLING) {

@@ -21,8 +21,8 @@ const MAX_POINTS: usize = 1_000;
 const MAX_DOTS: usize = 30;
 const TOP: i32 = 28 * PX;
 const BOTTOM: i32 = 250 * PX;
-/// The multiple of the threshold that the y-axis normally covers. Outliers far above an upper limit
-/// may go off scale, so that they don't flatten the values near the limit.
+/// The y-axis normally extends to at least `HEADROOM` times the threshold. Outliers far above an
+/// upper limit may go off scale, so that they don't flatten the values near the limit.
 const HEADROOM: f64 = 1.5;
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -87,7 +87,8 @@ impl Draw for SettingChart {
             self.draw_dot(canvas, &mut panel, dot)?;
         }
 
-        // A search converges on a tight cluster of dots, so keep only one label per cluster.
+        // A search for the best setting produces tightly clustered dots as it converges, so keep
+        // only one label per cluster.
         let mut labeled_areas: Vec<Rect> = Vec::new();
         order.retain(|dot| {
             let area = Rect::around(dot.locate(canvas, &panel), 8 * PX);

@@ -13,7 +13,7 @@ use super::typography::{Font, LINE_HEIGHT, Label};
 use super::values::{AxisQuantity, LabeledValue, Limit};
 
 const MAX_DOTS: usize = 100;
-/// Dots beyond this count are unlabeled and show their names only in tooltips.
+/// The maximum number of labeled dots. The rest show their names only in tooltips.
 const MAX_LABELS: usize = 30;
 const TOP: i32 = 40 * PX;
 const RADIUS: i32 = 5 * PX;
@@ -103,7 +103,8 @@ impl TradeOff {
     /// that a table wouldn't.
     pub(crate) fn separates_cases(&self) -> bool {
         const MIN_POSITIONS: usize = 3;
-        /// The minimum distance between distinct positions, as a percentage of the axis length.
+        /// The minimum gap for two dot positions to count as distinct, as a percentage of the axis
+        /// length.
         const MIN_GAP: i32 = 5;
 
         let spreads_out = |dimension: &Dimension, value: fn(&NamedDot) -> &LabeledValue| {

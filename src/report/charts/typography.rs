@@ -8,7 +8,7 @@ use textwrap::wrap_algorithms::wrap_first_fit;
 
 use super::style::PX;
 
-/// A font stack with similar glyph widths. Nearly every system has at least one of these fonts.
+/// A stack of fonts with similar glyph widths. Nearly every system has at least one of them.
 pub(super) const FONT_FAMILY: &str = "Arial,Helvetica,Liberation Sans,Arimo,Roboto,sans-serif";
 pub(super) const LINE_HEIGHT: i32 = 18 * PX;
 

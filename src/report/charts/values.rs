@@ -28,11 +28,11 @@ pub struct LabeledValue {
     /// The formatted value, such as `4.8 ms`.
     pub text: String,
     /// The formatted confidence interval, such as `4.7 to 4.8 ms`. Empty if the interval is unknown
-    /// or vanishes after rounding.
+    /// or rounds to a single value.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub interval: String,
     /// The confidence interval's endpoints. If the metric is a maximum, the interval runs from the
-    /// observed value to its upper bound.
+    /// largest observed value to an upper bound on the true maximum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bounds: Option<(f64, f64)>,
 }

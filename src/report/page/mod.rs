@@ -180,8 +180,8 @@ impl PageContent {
         }
     }
 
-    /// Returns the charts that don't open the report. `is_collapsed` selects either the initially
-    /// collapsed charts or the visible ones.
+    /// Returns the charts other than the lead charts at the top of the report. `is_collapsed`
+    /// selects between those that start collapsed and those that start visible.
     fn secondary_charts(&self, is_collapsed: bool) -> impl Iterator<Item = &Chart> {
         let lead = self.illustrations.lead_charts();
         gallery::drawn_charts(&self.illustrations).filter(move |chart| {
@@ -234,7 +234,8 @@ impl PageContent {
 /// Renders a report section. The default layout puts the text beside the chart and the table
 /// underneath.
 fn part(part: &ReportPart) -> Markup {
-    // A narrative chart already includes the section's title and text.
+    // A chart with the same title as its section already includes the section's text, so render
+    // only the chart.
     if let Some(chart) = &part.chart
         && chart.title == part.title
     {

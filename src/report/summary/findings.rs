@@ -69,7 +69,8 @@ pub(super) fn lines(
         });
         describe_all(run, shown.collect())
     } else if !run.is_exploratory() {
-        // Report the objective only for a single case. Otherwise the verdict line covers it.
+        // Report the objective only in single-case runs. With several cases, the verdict line
+        // already reports it.
         let objective = with_role(MetricRole::Objective).filter(|series| series.cells.len() == 1);
         let findings = objective.chain(alerts(run, matrix)).filter(is_new);
         findings
@@ -201,8 +202,8 @@ fn largest_differences(
         .filter(|series| series.differs(&focus))
         .collect();
     if differing.is_empty() {
-        // "No clear difference" would seem to contradict an earlier line about the incident's
-        // impact.
+        // If an earlier line described the incident's impact, printing "No clear difference" would
+        // seem to contradict it.
         if matrix.axis == Axis::Phases && max_lines < MAX_LINES {
             return Vec::new();
         }
@@ -377,11 +378,12 @@ pub(super) fn describe_series(run: &DecidedRun, matrix: &MetricMatrix, series: &
     format!("{}: {body}", capitalized(&title))
 }
 
-/// Describes a change from the baseline, e.g., `0.45/s → 0.016/s with shared (28× lower)`.
+/// Describes a change from the baseline, e.g., `0.45/s → 0.016/s with shared (28× lower)`, where
+/// `shared` is a case name.
 ///
-/// Compares the first of two cases with the second, or the pre-fault phase with the worst phase
-/// (the best, if the worst is no different). Returns `None` for other comparisons, or if nothing
-/// clearly changed.
+/// Compares the first of two cases with the second, or the pre-fault phase with the worst phase. If
+/// the worst phase matches the baseline, uses the best phase instead. Returns `None` for other
+/// comparisons, or if nothing clearly changed.
 fn describe_change(
     run: &DecidedRun,
     matrix: &MetricMatrix,

@@ -18,8 +18,8 @@ struct TestCase {
 
 /// Renders the run as JUnit XML, with the full text summary in `<system-out>`.
 ///
-/// Emits one test per threshold for each case that determines the verdict, so the report agrees
-/// with the exit code. Every case counts unless an objective or search selects among them.
+/// Emits one test per threshold per case. If an objective or search selects among the cases, only
+/// those that determine the verdict are included, so the report agrees with the exit code.
 /// Inconclusive thresholds and unfinished trials are reported as errors.
 pub(crate) fn junit(run: &DecidedRun) -> String {
     let name = run.name;

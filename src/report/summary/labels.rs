@@ -87,7 +87,8 @@ impl Incidents {
 
 impl DecidedRun<'_> {
     /// Returns a metric label qualified by flow, namespace, and location, e.g.,
-    /// `stale reads in pages`. If given, `value` fills in qualifiers that the selector leaves open.
+    /// `stale reads in pages` for the `pages` namespace. If given, `value` supplies qualifiers that
+    /// `selector` doesn't specify.
     pub(super) fn label(&self, selector: &MetricSelector, value: Option<&MetricValue>) -> String {
         selector.metric.label() + &self.qualifiers(selector, value)
     }
@@ -104,7 +105,8 @@ impl DecidedRun<'_> {
         let mut namespace = selector.namespace.as_ref();
         let mut location = selector.single_location();
 
-        // A worst value of zero is a tie, so don't single out a flow, namespace, or location.
+        // If even the worst value is zero, all flows, namespaces, and locations tie, so don't name
+        // one.
         if let Some(value) = value.filter(|value| value.value() > 0.0) {
             let has_other_namespaces = |name: &&String| {
                 case.namespaces
@@ -150,7 +152,7 @@ impl DecidedRun<'_> {
         let incidents = &self.incidents;
         match (&selector.period, value) {
             (TimeFilter::Phase(phase), _) => Some(incidents.describe_phase(phase)),
-            // A worst value of zero is a tie, so don't single out a phase.
+            // If even the worst value is zero, all phases tie, so don't name one.
             (_, Some(value))
                 if value.value() == 0.0 && selector.metric.polarity() == Polarity::Lower =>
             {
@@ -180,7 +182,8 @@ impl DecidedRun<'_> {
     }
 
     /// Formats a value with its unit and enough precision to distinguish it from the metric's
-    /// thresholds. Zero becomes `never` if guaranteed, or `none seen` for adverse events.
+    /// thresholds. A guaranteed zero prints as `never`. A merely observed zero prints as
+    /// `none seen` if the metric tracks adverse events, such as stale reads.
     pub(super) fn value_text(&self, metric: MetricKey, value: &MetricValue) -> String {
         let counts_events = (metric.unit() == Unit::Fraction
             || metric.coverage() == TimeCoverage::Incident)

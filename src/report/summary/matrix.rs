@@ -51,7 +51,7 @@ const ESSENTIALS: [MetricKey; 3] = [
     MetricKey::WRITE_P99,
 ];
 
-/// Metrics that a fix might make worse.
+/// Metrics that a suggested configuration fix might make worse.
 const TRADE_OFFS: [MetricKey; 7] = [
     MetricKey::FLOW_P99,
     MetricKey::READ_P50,
@@ -326,7 +326,8 @@ impl<'a> MetricMatrix<'a> {
             let is_needed = match role {
                 MetricRole::Objective | MetricRole::Threshold(_) | MetricRole::Shown => true,
                 MetricRole::Default if series.metric().coverage() == TimeCoverage::Incident => {
-                    // Zero lost writes is worth reporting if every case put writes at risk.
+                    // Report lost writes even when the count is zero, as long as every case put
+                    // writes at risk.
                     let risks_writes = series.metric() == MetricKey::LOST_WRITES
                         && series.cells.iter().all(|cell| cell.value.is_ok());
                     risks_writes || series.values().any(|value| value.value() > 0.0)
@@ -534,7 +535,7 @@ impl Cell {
             checks, objective, ..
         } = &candidate.assessment;
 
-        // Variants can have different thresholds, so this case may not have this one.
+        // Variants can define different thresholds, so check that `threshold` applies to this case.
         if let MetricRole::Threshold(threshold) = role
             && let Some(position) = candidate
                 .case()

@@ -98,7 +98,8 @@ pub(super) fn declared_clients(case: &Case) -> impl Iterator<Item = &ClientGroup
     })
 }
 
-/// Returns one client group per `[client.NAME]` table, skipping triggered groups.
+/// Returns one client group per `[client.NAME]` table. A flow is represented by its first step,
+/// since later steps have no arrival process of their own.
 pub(super) fn arriving_clients(case: &Case) -> impl Iterator<Item = &ClientGroup> {
     declared_clients(case).filter(|client_group| !client_group.is_triggered())
 }

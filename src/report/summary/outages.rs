@@ -26,7 +26,7 @@ const TOTAL_OUTAGE_FRACTION: f64 = 0.9;
 /// longest downtime.
 const HARDEST_HIT_FRACTION: f64 = 0.8;
 
-/// Longer location lists collapse to a count.
+/// The maximum number of locations to list by name. Longer lists collapse to a count.
 const MAX_NAMED_LOCATIONS: usize = 3;
 
 /// Summary lines that describe a run's incidents.
@@ -417,7 +417,8 @@ impl OutageClause {
 /// The locations most affected by an outage.
 struct BlastRadius<'a> {
     outage: &'a Outage,
-    /// Empty if no single location has enough traffic to measure the downtime.
+    /// The locations with the longest downtime. Empty if no single location has enough traffic to
+    /// measure its downtime.
     hardest_hit: Vec<(LocationIx, Downtime)>,
     /// The longest downtime outside `hardest_hit`, in seconds.
     downtime_elsewhere: f64,
@@ -425,7 +426,8 @@ struct BlastRadius<'a> {
 
 impl<'a> BlastRadius<'a> {
     fn new(outage: &'a Outage) -> BlastRadius<'a> {
-        /// The shortest downtime worth mentioning for other locations. The tables show the rest.
+        /// The shortest downtime worth mentioning outside the hardest-hit locations. Shorter
+        /// downtimes appear only in the tables.
         const MIN_SECONDS: f64 = 3.0;
 
         let confirmed = outage

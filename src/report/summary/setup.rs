@@ -33,7 +33,7 @@ use super::text::{list, list_with};
 use crate::text::names::city;
 use crate::text::numbers::{amount, exact_time, number, percent, range, with_separators};
 
-/// Longer location lists collapse to a count.
+/// The maximum number of locations to list by name. Longer lists collapse to a count.
 const MAX_LOCATIONS: usize = 5;
 /// Maximum lines per list of namespaces, flows, faults, or peaks, including a final `and N more`.
 const MAX_ITEMS: usize = 4;
@@ -393,7 +393,7 @@ fn writes(case: &Case) -> Vec<String> {
     phrases
 }
 
-/// Formats a rate using the smallest time unit that gives about one event or more.
+/// Formats a rate, choosing the smallest time unit that makes the number roughly 1 or greater.
 pub(super) fn format_rate(per_second: f64, noun: &str) -> String {
     if per_second == 0.0 {
         return format!("no {noun}s");

@@ -409,9 +409,10 @@ impl<'a> Layout<'a> {
                 let case = (*case)?;
                 let mut cell = self.entry_cell(series, case);
 
-                // The first grid shows each case's overall verdict. If any threshold doesn't pass,
-                // a cell with its own threshold keeps its own mark, so it isn't blamed for another
-                // metric's failure.
+                // The first grid marks each cell with its case's overall verdict. The exception is
+                // when this metric has a threshold and the case doesn't pass all thresholds. The
+                // cell then keeps the metric's verdict, so it isn't blamed for another metric's
+                // failure.
                 let tightest = self.run.candidate(case).assessment.tightest();
                 let keeps_own_mark = series.cells[case].status.is_some()
                     && tightest.is_some_and(|check| check.status != Status::Pass);

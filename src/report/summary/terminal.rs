@@ -118,7 +118,7 @@ impl SummaryTable {
 
     /// Returns a column's wrapped header lines and its cell strings.
     fn render_column(&self, position: usize, column: &TableColumn) -> (Vec<String>, Vec<String>) {
-        // Pad unmarked values so their digits line up with marked ones.
+        // Pad values that have no verdict mark, so the digits in the column line up.
         let has_marks = self.cells(position).any(|cell| cell.mark.is_some());
         let padding = if has_marks { "  " } else { "" };
         let cells = self.cells(position).map(|cell| match cell.mark {

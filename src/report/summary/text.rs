@@ -69,8 +69,8 @@ pub(crate) fn with_nbsp(text: &str) -> String {
     let mut result = String::new();
     for (position, piece) in unbreakable_pieces(text).iter().enumerate() {
         if position > 0 {
-            // Also attach rate units like `operations/s`. `unbreakable_pieces` doesn't, because
-            // terminal lines are too short.
+            // Also keep a rate unit such as `operations/s` with its number. `unbreakable_pieces`
+            // allows a break there because terminal lines are short.
             let is_rate = result.ends_with(|c: char| c.is_ascii_digit()) && piece.contains('/');
             result.push_str(if is_rate { NBSP } else { " " });
         }

@@ -88,7 +88,7 @@ fn threshold_lines(run: &DecidedRun) -> Vec<String> {
     let passing = decision.with_status(Status::Pass);
     let total = decision.candidates.len();
 
-    // A passing case would have been chosen if its objective value were known.
+    // No case was chosen, so any passing case must have an unknown objective value.
     if let Some(objective) = decision.objective
         && !passing.is_empty()
     {
@@ -132,8 +132,9 @@ fn threshold_lines(run: &DecidedRun) -> Vec<String> {
     lines
 }
 
-/// Returns how close `case` is to its tightest threshold: 1 at the limit, more than 1 past it, 0
-/// without thresholds, and infinity if the case is overloaded or exceeds a system limit.
+/// Returns how much of its tightest threshold `case` uses up, where 1 is exactly at the limit.
+/// Returns 0 if there are no thresholds, and infinity if the case is overloaded or exceeds a system
+/// limit.
 pub(super) fn threshold_usage(run: &DecidedRun, case: usize) -> f64 {
     let assessment = &run.candidate(case).assessment;
     match assessment.tightest() {
@@ -157,7 +158,7 @@ fn objective_lines(run: &DecidedRun, objective: &Objective) -> Vec<String> {
         _ => " known to pass",
     };
 
-    // Sort best first, because a large tie is reported by its first case only.
+    // Sort best first, because the verdict names only the first case when many are tied.
     let cost = |case: &usize| decision.cost(*case).unwrap_or(f64::INFINITY);
     let mut chosen = decision.chosen.clone();
     chosen.sort_by(|a, b| cost(a).total_cmp(&cost(b)));
@@ -180,7 +181,8 @@ fn objective_lines(run: &DecidedRun, objective: &Objective) -> Vec<String> {
         let by_status = status(a).cmp(&status(b));
         by_status.then(threshold_usage(run, a).total_cmp(&threshold_usage(run, b)))
     });
-    // An overloaded case has no objective value, but it still shows where the limit is.
+    // Fall back to an overloaded case. It has no objective value, but it shows where capacity runs
+    // out.
     let rival = rival.or_else(|| {
         let mut failed = decision.with_status(Status::Fail).into_iter();
         failed.find(|&case| {
@@ -322,7 +324,7 @@ fn multi_search_lines(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
         list(&parts)
     )];
 
-    // Explain rejected values here, because the table has only one row per series.
+    // Explain rejected values here, because the table has only one row per system or variant.
     for solution in sorted {
         let unsolved = match solution.best {
             Some(_) => None,
@@ -414,7 +416,8 @@ fn describe_rejection(run: &DecidedRun, name: &str, case: usize) -> String {
 }
 
 /// Describes the problem, if any, that invalidates a case's results: an exceeded system limit, an
-/// overload, busy servers with an assumed capacity, or a queue that sampling can't reproduce.
+/// overload, busy servers whose capacity is only an assumption, or a queue that sampling can't
+/// reproduce.
 pub(super) fn obstacle(run: &DecidedRun, case: usize) -> Option<String> {
     let candidate = run.candidate(case);
     if let Some(limit) = candidate.assessment.exceeded_limits.first() {
@@ -500,7 +503,8 @@ pub(super) fn describe_check(run: &DecidedRun, case: usize, check: &Check) -> St
         (_, Some(_)) if value.is_unbounded() => {
             Some("; it outlasts the trial, so set a longer `duration`".to_owned())
         }
-        // More effort wouldn't help, because a run stops at its first failure.
+        // Don't suggest a higher `--effort`, because a case stops running trials once any threshold
+        // fails.
         _ if run.candidate(case).assessment.status() == Status::Fail => None,
         (_, Some(_)) => Some(match run.candidate(case).case().rounds.effort() {
             Some(effort) => match check.effort_to_decide() {

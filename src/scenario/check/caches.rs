@@ -146,9 +146,9 @@ fn check_local_tier(spec: &TierSpec, errors: &mut Vec<Diagnostic>) {
 
 /// Rejects tiers that specify no entry lifetime, or whose `refresh_ahead` conflicts with their TTL.
 ///
-/// A preset's `refresh_ahead` only has to fit the TTLs that the real system allows, so a TTL below
-/// `min_ttl` counts as `min_ttl` here. Such a case still runs, and the system limit check flags a
-/// too-short edge TTL.
+/// `refresh_ahead` is compared to the larger of the TTL and `min_ttl`, because a preset only has to
+/// work with TTLs that the real system allows. A case with a TTL below `min_ttl` still runs, and
+/// the system limit check flags an edge TTL that is too short.
 pub(crate) fn check_ttls(file: &ScenarioFile, document: &Document, errors: &mut Vec<Diagnostic>) {
     for (name, namespace) in &file.namespace {
         let limits = namespace.limits.as_ref();

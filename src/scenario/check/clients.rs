@@ -12,8 +12,8 @@ use crate::spec::clients::ClientSpec;
 use crate::spec::namespaces::NamespaceSpec;
 use crate::text::{Diagnostic, SourceRange};
 
-/// A `[client.NAME]` table in both parsed and resolved form. `spec` provides the spans for errors,
-/// and `client_group` provides the operation mix, even when it comes from a trace.
+/// A `[client.NAME]` table in both parsed and resolved form. `spec` provides the spans for errors.
+/// `client_group` provides the operation mix, which may come from a trace.
 #[derive(Clone, Copy)]
 pub(crate) struct ResolvedClients<'a> {
     pub(crate) spec: &'a ClientSpec,

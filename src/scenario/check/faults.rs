@@ -140,9 +140,8 @@ fn uses_clocks(case: &Case) -> bool {
         .any(|namespace| namespace.conflicts.uses_clocks())
 }
 
-/// Returns true if any traffic can cross the link between `ends`. Assumes that a namespace's
-/// serving locations exchange messages with each other and with every location that has its
-/// clients.
+/// Returns true if any traffic can cross the link between `ends`. Assumes that the locations
+/// serving a namespace talk to each other and to all of that namespace's client locations.
 fn carries_messages(case: &Case, ends: &LinkEnds) -> bool {
     for namespace in (0..case.namespaces.len()).map(NamespaceIx::from_position) {
         let client_locations: BTreeSet<LocationIx> = case
@@ -206,8 +205,8 @@ fn can_switch_location(case: &Case, namespace: NamespaceIx) -> bool {
     hedges || fails_over
 }
 
-/// Returns true if two site outages take down the same location at the same time, or two replica
-/// outages the same replica. Randomly scheduled faults never count as overlapping.
+/// Returns true if the faults overlap in time and are either site outages at the same location or
+/// replica outages on the same replica. Randomly scheduled faults never count as overlapping.
 fn faults_overlap(case: &Case, first: &Fault, second: &Fault) -> bool {
     let (Some(first_period), Some(second_period)) = (
         first.schedule.fixed_period(),

@@ -47,7 +47,8 @@ pub(crate) fn missing_result_warnings(cases: &[Case], mode: WarningMode) -> Vec<
             continue;
         };
         let missing_count = coverage.without_result.len();
-        // Skip the warning, since a run reports an error when no case has a result.
+        // Skip the warning, since the run itself reports an error if no case can evaluate a
+        // threshold.
         if missing_count == case_count && mode == WarningMode::Run {
             continue;
         }
@@ -100,7 +101,7 @@ pub fn why_no_value(case: &Case, selector: &MetricSelector) -> Option<String> {
             metric,
             ..selector.clone()
         };
-        // One metric with rows is enough, in which case `?` returns `None`.
+        // If any underlying metric might have result rows, `?` returns `None` early.
         let reason = why_no_rows(case, &row_selector)?;
         first_reason.get_or_insert(reason);
     }
@@ -182,7 +183,7 @@ fn why_no_rows(case: &Case, selector: &MetricSelector) -> Option<String> {
             continue;
         }
         let index = NamespaceIx::from_position(position);
-        // One namespace with rows is enough, in which case `?` returns `None`.
+        // If any selected namespace might have result rows, `?` returns `None` early.
         let reason = why_no_feature(case, selector, index)
             .or_else(|| why_no_clients(case, selector, index))?;
         first_reason.get_or_insert(reason);

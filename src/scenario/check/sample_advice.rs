@@ -1,8 +1,8 @@
-//! Explains why sampling can't make a case cheap to simulate, and suggests fixes.
+//! Explains why a case is expensive to simulate even with sampling allowed, and suggests fixes.
 //!
 //! Some features rule out sampling or force a large sample. For example, if a cache is so small
-//! that each sampled key can represent only 10 keys, a namespace with a billion keys still needs
-//! 100 million of them.
+//! that each sampled key can represent only 10 keys, a billion-key namespace needs a sample of 100
+//! million keys.
 
 use std::cmp::Reverse;
 
@@ -19,8 +19,8 @@ const OVERSIZE_FACTOR: f64 = 10.0;
 /// Operation count above which an unsampled trial triggers a warning. This many operations take
 /// about a minute to simulate.
 const LONG_TRIAL_OPERATIONS: f64 = 1e8;
-/// Small caches are blamed for a large sample once the number of keys they force into it reaches
-/// this fraction of the simulated operations. The cutoff is low because each key adds several
+/// Small caches are reported as the cause of a large sample if they require at least this many
+/// sampled keys per simulated operation. The cutoff is low because each key adds several
 /// operations.
 const MANY_KEYS_FRACTION: f64 = 0.01;
 /// If the busiest client group issues less than this fraction of all operations, the work is
@@ -38,7 +38,8 @@ struct SizeDiagnosis {
     obstacle: SamplingObstacle,
 }
 
-/// Builds the error for a `sample` setting at `span` that `obstacle` rules out.
+/// Builds the error for when `obstacle` prevents the sampling that the `sample` setting at `span`
+/// requests.
 pub(crate) fn cannot_sample_error(
     obstacle: &SamplingObstacle,
     span: SourceRange,

@@ -189,7 +189,8 @@ fn check_retries(retries: &Spanned<Retries>, errors: &mut Vec<Diagnostic>) {
         ));
     }
 
-    // Don't let the default `longest` silently cap `backoff`, the very delay the user is tuning.
+    // Reject a `backoff` above the default `longest`, which would silently cap the delay that the
+    // user asked for.
     let Retries {
         backoff, longest, ..
     } = *rule;
@@ -306,8 +307,8 @@ fn check_primary_after_write(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Checks each resolved step against its namespace and against the earlier step whose version it
-/// requires.
+/// Checks each resolved step against its namespace. If a step requires a version from an earlier
+/// step, also checks that the two steps are compatible.
 pub(crate) fn check_flows(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
     // Report a bad key count once per namespace rather than once per step.
     let mut reported_namespaces = BTreeSet::new();
@@ -431,7 +432,8 @@ fn key_names(case: &Case, step: &FlowStep) -> String {
         .join(", ")
 }
 
-/// Rejects a step if its namespace's key count isn't a multiple of the number of key names.
+/// Rejects a step if its namespace's keys can't be divided evenly among the `key` names that steps
+/// use.
 fn incomplete_item_error(case: &Case, step: &FlowStep, span: SourceRange) -> Option<Diagnostic> {
     let count = key_count(case, step);
     let per_item = usize::from(step.key.keys_per_item);

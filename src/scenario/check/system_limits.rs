@@ -11,7 +11,7 @@ use edgelag_model::workload::OpKind;
 
 use crate::check::warnings::{Warning, key_in};
 
-/// The fraction of writes whose expiry must fall below `min_expiry` to count as a violation. The
+/// `min_expiry` is violated only if too-short expiries affect at least this fraction of writes. The
 /// cutoff is nonzero because most distributions produce a few very short expiries.
 const MIN_VIOLATION_FRACTION: f64 = 0.01;
 
@@ -36,8 +36,8 @@ pub fn exceeded_limits(case: &Case, index: NamespaceIx) -> Vec<ExceededLimit> {
     find_violations(case, index, &format!(" in \"{name}\""))
 }
 
-/// Collects a namespace's limit violations, inserting `scope` after the offending value in each
-/// message.
+/// Collects a namespace's limit violations. `scope` is either empty or a phrase such as ` in "kv"`,
+/// and follows the offending value in each message.
 fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<ExceededLimit> {
     let namespace = &case.namespaces[index];
     let Some(limits) = &namespace.limits else {
@@ -204,8 +204,8 @@ fn highest_write_rate(case: &Case, index: NamespaceIx) -> f64 {
 
 /// Returns the peak rate of reads or writes for the busiest key and region.
 ///
-/// Writes replicate to every region, whereas reads go to the nearest one. A cache absorbs a hot
-/// key's reads.
+/// Writes replicate to every region, whereas reads go to the nearest one. The read rate is zero if
+/// any tier has a nonzero TTL, since that cache absorbs a hot key's reads.
 fn hottest_key_rate(case: &Case, index: NamespaceIx, kind: OpKind) -> f64 {
     let namespace = &case.namespaces[index];
     if kind == OpKind::Read && namespace.tiers().any(|tier| tier.ttl.mean > Duration::ZERO) {
@@ -246,7 +246,7 @@ fn hottest_key_rate(case: &Case, index: NamespaceIx, kind: OpKind) -> f64 {
     rates.into_values().fold(0.0, f64::max)
 }
 
-/// Returns how many small, eventually consistent requests one request is billed as.
+/// Returns the billing units per request, where one unit is a small, eventually consistent request.
 fn billing_units(namespace: &Namespace, kind: OpKind) -> f64 {
     let Some(price) = &namespace.price else {
         return 1.0;

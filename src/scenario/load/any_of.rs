@@ -10,8 +10,8 @@ use crate::spec::file::ScenarioFile;
 use crate::spec::locations::LocationNames;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, Value, parse_quoted_path, quoted};
 
-/// A group of cases that differ only in which location fails. The group counts as one alternative
-/// and is judged by its worst result.
+/// A group of cases that differ only in which location fails. The group is ranked as a single
+/// configuration, using its worst result.
 #[derive(Clone, Debug)]
 pub struct AnyOf {
     /// The label prefix shared by the group's cases.
@@ -47,8 +47,8 @@ pub(super) fn location_losses(
         return Ok(Vec::new());
     };
 
-    // Expand only group names into their members. A named location fails as a unit, with all its
-    // nodes.
+    // A group name expands to one case per member. A location name yields a single case in which
+    // all of that location's nodes fail together.
     let is_location = |name: &str| {
         let mut custom_locations = file.locations.own.keys();
         !locations_named(name).is_empty()

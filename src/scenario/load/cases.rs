@@ -62,7 +62,8 @@ pub(super) fn resolve_cases(
     resolve_with_times(scenarios, &values, policies, longest)
 }
 
-/// Resolves `scenarios`, using `shared_times` as a lower bound for any unset warm-up or duration.
+/// Resolves `scenarios`. If a case doesn't set its own warm-up or duration, it gets at least the
+/// value in `shared_times`.
 fn resolve_with_times(
     scenarios: &[MergedScenario],
     search_values: &[SearchValue],
@@ -188,8 +189,9 @@ impl ScenarioBuilder {
         Ok(())
     }
 
-    /// Starts an empty search series if this sweep point has a search variable. Fails if the points
-    /// disagree: all must have the same variable and direction, or none may have one.
+    /// Starts an empty series to hold the values that a search tries at this sweep point. Adds
+    /// nothing if `variable` is `None`. Fails if only some sweep points have a search, or if they
+    /// differ in the setting or direction.
     fn start_series(
         &mut self,
         variable: Option<SearchVariable>,
@@ -230,8 +232,8 @@ impl ScenarioBuilder {
         Ok(Some(variable))
     }
 
-    /// Fills in the current search series, adding cases for each requested value that isn't
-    /// rejected.
+    /// Adds cases to the current search series for each value the search wants to try. A rejected
+    /// value is recorded with its reason and gets no cases.
     fn add_series(
         &mut self,
         origin: &CaseOrigin,
@@ -442,7 +444,8 @@ impl ScenarioBuilder {
     ) -> Result<Scenario, LoadError> {
         let limits = self.limits.unwrap_or_default();
         finish_cases(&mut self.cases);
-        // In a search, the operation limit applies per value, so skip the combined check.
+        // Skip the run-wide operation check in a search, where the limit applies separately to each
+        // value tried.
         if let Some((_, document)) = &self.largest
             && self.search_values.is_empty()
         {
@@ -575,8 +578,8 @@ fn collect_notes(scenarios: &[MergedScenario]) -> Vec<String> {
     notes
 }
 
-/// Rejects a `system` key inside a swept table. Sweep values are applied after systems are merged,
-/// so the key comes too late.
+/// Rejects a `system` key inside a swept table. Systems are merged before sweep values are applied,
+/// so the key would have no effect.
 fn check_systems_are_merged(file: &ScenarioFile) -> Result<(), Diagnostic> {
     match file
         .namespace

@@ -82,7 +82,7 @@ fn namespace_names(case: &Case) -> Vec<&str> {
         .collect()
 }
 
-/// Returns a note if the first case's value for `key` overrides a different value in another case.
+/// Returns a note listing the cases whose value for `key` was replaced by the first case's, if any.
 /// `values` holds each case's original value.
 pub(super) fn overridden_key_note(key: &str, cases: &[Case], values: &[u64]) -> Option<String> {
     let used = *values.first()?;

@@ -113,8 +113,8 @@ fn differing_paths(baseline: &MergedScenario, variant: &MergedScenario) -> Vec<S
         return Vec::new();
     }
 
-    // Test each path two ways: replace only its value, then replace every value but that one.
-    // Report the path if it affects either result.
+    // Report a path if replacing its value changes the resolved case, either with no other paths
+    // replaced or with all of them replaced.
     let mut differences = Vec::new();
     for path in &paths {
         let has_effect = substitution.resolve_to_text(Replace::Only(path)) != unchanged
@@ -171,8 +171,8 @@ impl Substitution<'_> {
                 self.target
             };
 
-            // Rewrite unreplaced values too, so their lists are also sorted. The span is a
-            // placeholder because errors are discarded.
+            // Write back the target's own values too, so that lists are sorted whichever scenario
+            // they come from. The span is a placeholder because errors are discarded.
             if let Some(value) = origin.document.get(path) {
                 let value = with_sorted_lists(value);
                 document.set_value(path, &TEXT_START, value).ok()?;

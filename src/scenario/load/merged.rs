@@ -63,7 +63,7 @@ impl MergedScenario<'_> {
         document
     }
 
-    /// Returns a representative case document, with a sample value filled in for each swept key.
+    /// Returns a representative case document, using an example value for each swept key.
     pub(super) fn typical_document(&self) -> Document {
         let mut document = self.document.clone();
         for axis in &self.axes {
@@ -131,8 +131,8 @@ impl<'s> Layers<'s> {
         Ok(layers)
     }
 
-    /// Appends the parsed `files` to the base layer. Splits off the `sweep` and `variant` edits,
-    /// which define the cases, from both files and flags, and returns them.
+    /// Appends the parsed `files` to the base layer. The `sweep` and `variant` edits define the
+    /// cases, so this removes them from the files and flags and returns them as a separate patch.
     fn add_files(&mut self, files: Vec<Node>) -> Patch {
         let mut cases = Patch::default();
         for mut file in files {
@@ -198,7 +198,8 @@ impl<'s> Layers<'s> {
         let flag_axes: Vec<Axis> = self.varied.extract_if(.., is_system_axis).collect();
         self.system_axes = self.sweep.extract_if(.., is_system_axis).collect();
 
-        // A flag overrides the file's system axis unless they target different namespaces.
+        // A flag that sets or varies `system` overrides the file's `system` sweep, unless the two
+        // target different namespaces.
         let set_paths = self.flags.set.edits.iter().map(|edit| &edit.path);
         let varied_paths = flag_axes.iter().flat_map(|axis| &axis.keys);
         for path in set_paths

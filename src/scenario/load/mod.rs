@@ -107,7 +107,7 @@ pub struct CaseInputs {
     pub system_values: Vec<SystemValue>,
     /// The presets in use, keyed by namespace name.
     pub presets: BTreeMap<String, &'static Preset>,
-    /// The namespaces that use a system with no overrides.
+    /// The namespaces that use their `system` as is, without overriding any of its settings.
     unmodified_systems: BTreeSet<String>,
     /// The `key=value` assignments that select this case from its sweep.
     settings: Vec<String>,
@@ -116,7 +116,7 @@ pub struct CaseInputs {
 }
 
 impl Scenario {
-    /// Returns the placements to search, unless a search has already chosen the cases.
+    /// Returns the candidate replica placements if a placement search still needs to run.
     pub fn pending_placements(&self) -> Option<&Placements> {
         self.placements
             .as_ref()

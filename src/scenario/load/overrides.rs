@@ -42,7 +42,7 @@ pub(super) fn apply_flags(
     systems: &Systems,
     document: &mut Document,
 ) -> Result<Variation, Diagnostics> {
-    // Apply a sample value from each axis as we go, because an abbreviated key may refer to a key
+    // Apply an example value from each axis as we go, because an abbreviated key may refer to a key
     // that an earlier axis creates.
     let mut typical = document.clone();
 
@@ -108,7 +108,8 @@ fn axis_paths(axes: &[Axis]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Checks that no key is varied twice, or both varied and `fixed` by a flag.
+/// Checks that no key is varied twice and that no varied key appears in `fixed`, the keys set by
+/// flags.
 pub(super) fn check_distinct<'p>(
     axes: &[Axis],
     fixed: impl IntoIterator<Item = &'p KeyPath>,
@@ -181,8 +182,8 @@ fn drop_fixed_keys(axis: &mut Axis, flags: &Patch, root: &Node) -> Result<(), Di
     Ok(())
 }
 
-/// Removes each namespace's `replicas = { choose = …, from = … }` and returns it as an axis source.
-/// Skips the paths in `swept`, because the sweep overrides those values.
+/// Removes each namespace's `replicas = { choose = …, from = … }` and returns it as an unparsed
+/// sweep axis. Skips the paths in `swept`, because the sweep overrides those values.
 fn take_chosen_replicas(swept: &BTreeSet<String>, document: &mut Document) -> Vec<AxisSource> {
     let mut sources = Vec::new();
     for path in replica_combination_paths(document) {

@@ -40,8 +40,8 @@ impl Patch {
         self.edits.iter().try_for_each(|edit| edit.apply(root))
     }
 
-    /// Applies the patch to a copy of `document`, ignoring errors. A failing edit may depend on a
-    /// system that hasn't been merged yet, and `apply` reports real errors later.
+    /// Applies the patch to a copy of `document`, ignoring errors. An edit can fail here just
+    /// because the system it depends on hasn't been merged yet. `apply` reports real errors later.
     pub(super) fn preview(&self, document: &Document) -> Document {
         let mut preview = document.clone();
         for edit in &self.edits {
@@ -169,8 +169,8 @@ fn merge_tables(lower: &mut Table, upper: Table, shape: &Shape) -> Result<(), Di
 
 /// Merges two values for `key` in place, with `upper` overriding `lower`.
 fn merge(key: &str, lower: &mut Node, mut upper: Node, shape: &Shape) -> Result<(), Diagnostic> {
-    // Expand a shorthand such as `keys = 40` so it can merge with a table. The exception is a
-    // shorthand in `upper` that sets several fields, which replaces the whole table.
+    // Expand a shorthand such as `keys = 40` so it can merge with a table. But if `upper` is a
+    // shorthand for several fields, let it replace the whole table.
     let fields = shape.shorthand_keys();
     match (shape.is_long_form(lower), shape.is_long_form(&upper)) {
         (false, true) if !fields.is_empty() => expand_short_form(lower, &fields),
@@ -195,8 +195,8 @@ fn merge(key: &str, lower: &mut Node, mut upper: Node, shape: &Shape) -> Result<
     }
 }
 
-/// Expands a short form into a table that assigns the value to each of `fields`. For example, `40`
-/// becomes `{ count = 40 }`.
+/// Expands the shorthand in `node` into a table that sets every key in `fields` to the shorthand's
+/// value. For example, `40` becomes `{ count = 40 }`.
 fn expand_short_form(node: &mut Node, fields: &[&str]) {
     if !node.is_off() && !node.is_empty_table() {
         let entries = fields.iter().map(|&field| Entry::new(field, node.clone()));

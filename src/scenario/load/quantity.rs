@@ -145,8 +145,8 @@ impl WrittenQuantity {
 
     /// Converts this quantity to `target`'s unit. Returns `None` if the units are incompatible.
     pub(super) fn convert_to(&self, target: &WrittenQuantity) -> Option<WrittenQuantity> {
-        // Derive the conversion factor by converting a sample to the base unit. Parsing rounds to
-        // whole bytes or nanoseconds, so sampling 1,000 units instead of one reduces the rounding
+        // Derive the conversion factor by parsing a known amount in the target unit. Parsing rounds
+        // to whole bytes or nanoseconds, so use 1,000 units instead of one to reduce the rounding
         // error.
         const SAMPLE: f64 = 1e3;
 
@@ -200,8 +200,9 @@ impl SettingScale {
         })
     }
 
-    /// Formats `number`, given in the base unit, with the fewest significant digits that keep it
-    /// within a factor of `tolerance`. Falls back to four significant digits.
+    /// Formats `number`, given in the base unit, with as few significant digits as possible. The
+    /// result is off by at most a factor of `tolerance`, unless that would take more than four
+    /// digits.
     pub fn format_rounded(&self, number: f64, tolerance: f64) -> String {
         const MAX_DIGITS: usize = 4;
 

@@ -102,7 +102,8 @@ pub(super) fn move_replicas(
     Ok(notes)
 }
 
-/// Adapts a preset's replication settings when the user overrides `preset_replicas`.
+/// Adapts a preset's replication settings when the user overrides its `replicas`. `preset_replicas`
+/// is the preset's original value.
 ///
 /// A plain list of regions behaves like `--regions`, except that no listed region is dropped. Any
 /// other form, such as `{ London = 5 }`, specifies exact node counts.
@@ -121,7 +122,7 @@ pub(super) fn follow_replicas(
     };
     let mut requested_layout = layout_at(document, &path);
     if requested_layout.is_empty() || requested_layout.values().any(|&count| count == 0) {
-        // The resolver reports the error.
+        // Leave the invalid `replicas` value for the resolver to report.
         return Ok(());
     }
 
@@ -323,7 +324,8 @@ impl Mover<'_> {
         replication.is_some_and(|node| node.get(policy).is_some() || node.as_str() == Some(policy))
     }
 
-    /// Returns true if `namespace` is designed around a single central location.
+    /// Returns true if `namespace` is centralized by design: it has one individual location, along
+    /// with a single-origin policy, a location group such as `edges`, or `max_regions = 1`.
     fn is_central(&self, namespace: &str) -> bool {
         let old = self.old_layout(namespace);
         let is_origin = ORIGIN_POLICIES
@@ -415,7 +417,8 @@ impl Mover<'_> {
         mut replicas: ReplicaCounts,
         primary_region_nodes: u32,
     ) -> Result<(), Diagnostics> {
-        // A service with in-region failover also waits only for in-region backups.
+        // If failover stays within the primary's region, writes only wait for backups in that
+        // region.
         if self
             .document
             .deserialize_at(&format!("{path}.promote_locally"))
@@ -548,8 +551,8 @@ impl Mover<'_> {
         Ok(())
     }
 
-    /// Updates a quorum's regions and sizes for the new layout. A cluster-wide `r` or `w` that
-    /// meant one replica, a majority, or all replicas keeps that meaning.
+    /// Updates a quorum's regions and sizes for the new layout. A cluster-wide `r` or `w` keeps its
+    /// consistency level (one, majority, or all).
     fn adapt_quorum(
         &mut self,
         path: &str,
@@ -729,8 +732,8 @@ struct ReplicaCounts {
 }
 
 impl ReplicaCounts {
-    /// Scales a quorum `size` to the new replica count. A size that meant one replica, a majority,
-    /// or all replicas keeps that meaning. Other sizes are capped at the new count.
+    /// Scales a quorum `size` to the new replica count, preserving its consistency level (one,
+    /// majority, or all). Any other size is capped at the new count.
     fn scale_quorum(self, size: u32) -> u32 {
         if size == 1 || self.old == self.new {
             size
@@ -748,8 +751,8 @@ fn replica_count(layout: &Layout) -> u32 {
     layout.values().copied().fold(0, u32::saturating_add)
 }
 
-/// Replaces each location in `names` with its successors, preserving node numbers and removing
-/// duplicates.
+/// Maps each old location in `names` to its new locations and removes duplicates. Keeps node
+/// suffixes, such as the `.2` in `FRA.2`.
 fn remap_names(names: &[String], successors: &Successors) -> Vec<String> {
     let mut new_names = Vec::new();
     for name in names {

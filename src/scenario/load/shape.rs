@@ -86,7 +86,7 @@ impl Shape {
     }
 
     /// Returns true if `overlay` can be merged into `base` key by key. Atomic tables can't be
-    /// merged, nor can tables that select different alternatives.
+    /// merged, nor can tables for different enum variants.
     pub(super) fn can_merge(&self, base: &Table, overlay: &Table) -> bool {
         if self.table_forms().next().is_none() {
             return true;

@@ -25,8 +25,8 @@ pub struct SingleCase {
     /// This case's name in the user's `variant` table, if it was defined there.
     variant: Option<String>,
     unmodified_systems: BTreeSet<String>,
-    /// The namespaces whose `concurrency` is a preset's assumption. The merged TOML doesn't record
-    /// provenance, so it's tracked here.
+    /// The namespaces whose `concurrency` is an assumed value from a preset. This list is needed
+    /// because the merged TOML doesn't record provenance.
     assumed_capacities: Vec<String>,
 }
 
@@ -114,8 +114,8 @@ impl SingleCase {
         let variants = Vec::from_iter(variants);
         let mut merged_scenarios = Vec::new();
         for (name, assignments) in &variants {
-            // Systems are already inlined in the text, so a switch has to clear the old store even
-            // if the user never modified it.
+            // The scenario text already inlines each system's settings, so switching systems has to
+            // clear the old settings even if the user never modified them.
             let assignments: Vec<String> = assignments
                 .iter()
                 .flat_map(|assignment| self.expand_system_switch(assignment))

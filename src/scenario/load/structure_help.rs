@@ -11,8 +11,8 @@ use crate::text::{Diagnostic, Diagnostics, Document, Node, nearest, quoted};
 const FAULT_EXAMPLE: &str = "a complete fault is a [fault.outage] table with \
                              what.replica-down.at = \"Frankfurt\" and for = \"60s\"";
 
-/// The tables that a misplaced key is looked up in, most likely first. Searching the whole schema
-/// would find unrelated keys with the same name, such as a trace's `ttl` column.
+/// The tables where a misplaced key may belong, most likely first. Searching the whole schema would
+/// find unrelated keys with the same name, such as a trace's `ttl` column.
 const COMMON_TABLES: [&str; 8] = [
     "namespace.NAME",
     "client.NAME",
@@ -24,7 +24,8 @@ const COMMON_TABLES: [&str; 8] = [
     "fault.NAME",
 ];
 
-/// Keys that are more often a guess at another key's name than misplaced.
+/// Keys that get no misplaced-key hint. They're so generic that the user more likely picked the
+/// wrong name than the wrong table.
 const GENERIC_KEYS: [&str; 9] = [
     "at",
     "client",
@@ -66,7 +67,8 @@ fn where_key_belongs(key: &str, current: &Shape) -> Option<String> {
     if GENERIC_KEYS.contains(&key) {
         return None;
     }
-    // Moving this key to the top level may not do what the user meant.
+    // A nested `duration` may not mean the trial length, so don't just tell the user to move it to
+    // the top level.
     if key == "duration" {
         let help = if current.has_field("for") {
             "did you mean `for`?"
@@ -90,7 +92,7 @@ fn where_key_belongs(key: &str, current: &Shape) -> Option<String> {
     Some(format!("`{key}` belongs in `{home}`"))
 }
 
-/// Returns the first error in the first fault that doesn't deserialize.
+/// Finds the first fault that fails to deserialize and returns its first diagnostic in `errors`.
 fn first_malformed_fault<'e>(
     document: &Document,
     errors: &'e mut [Diagnostic],

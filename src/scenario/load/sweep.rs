@@ -70,8 +70,8 @@ pub(super) struct AxisSource {
 /// One sweep dimension: a list of values, and the keys they are assigned to.
 #[derive(Clone)]
 pub(super) struct Axis {
-    /// The swept key's dotted path. A named or multi-key axis keeps the name or short key that the
-    /// user wrote.
+    /// The swept key's dotted path. If the axis has its own name or sets several keys, this is the
+    /// name or short key as the user wrote it.
     pub(super) path: String,
     /// The source span of `path`.
     pub(super) span: SourceRange,
@@ -355,8 +355,8 @@ impl AxisReader {
                     cases_so_far: count_points(&self.axes),
                     limit: self.max_steps,
                 };
-                // Always spell out the locations, since a fallback name such as `#17` would hide
-                // them.
+                // Name each value after its locations, however long the list. A fallback name such
+                // as `#17` wouldn't tell the user which placement it is.
                 expand_combinations(definition, budget).inspect(|lists| {
                     explicit_names = Some(lists.iter().map(format_value).collect());
                 })

@@ -21,8 +21,8 @@ pub struct SystemValue {
     pub namespace: Option<String>,
     /// The category that reports list this parameter under.
     pub topic: Topic,
-    /// Where the preset got the value. `None` if the user set the value or any of its fields,
-    /// unless another field is still an assumption.
+    /// Where the preset got the value. `None` if the user overrode all or part of the value and no
+    /// assumed field remains.
     pub provenance: Option<Provenance>,
 }
 
@@ -110,8 +110,8 @@ fn collect<'d>(
     });
 }
 
-/// Returns the weakest provenance among the leaves of `node`. A leaf that isn't from a preset makes
-/// the result `None`, unless the other leaves' weakest provenance is `Assumed`.
+/// Returns the least reliable provenance among the leaves of `node`. Returns `None` if any leaf
+/// isn't from a preset, unless the result would otherwise be `Assumed`.
 fn provenance(document: &Document, node: &Node) -> Option<Provenance> {
     if let Some(table) = node.as_table()
         && !table.is_empty()
@@ -133,9 +133,9 @@ fn provenance(document: &Document, node: &Node) -> Option<Provenance> {
     Provenance::in_document(document, &node.span)
 }
 
-/// Returns true if the value at `keys` carries its own citation, as price lists and limits with a
-/// `source` do. `adjustable` is excluded because vendors' limit pages don't document what customers
-/// can change.
+/// Returns true if the value at `keys` carries its own citation: either a price list, or an entry
+/// in a `limits` table that has a `source`. `limits.adjustable` is excluded because vendors' limit
+/// pages don't document what customers can change.
 fn has_embedded_source(document: &Document, keys: &[&str]) -> bool {
     match keys {
         ["namespace", _, "price", "list"] => true,
@@ -172,7 +172,7 @@ mod tests {
         }
     }
 
-    /// An assumption without a topic would be missing from summaries.
+    /// Checks that every assumed preset value has a topic, since summaries omit values that don't.
     #[test]
     fn every_preset_assumption_has_topic() {
         for preset in presets() {

@@ -38,9 +38,10 @@ struct NamespaceSystem {
     namespace: Segment,
     /// The preset name or file path. Empty if the namespace has no system.
     name: String,
-    /// The namespace's unpatched base table.
+    /// The namespace table that the system defines, before any patches.
     store: Node,
-    /// The original base table, if one edit removes the namespace and a later edit redefines it.
+    /// The previous system's table, if one edit removes the namespace and a later edit redefines
+    /// it.
     replaced_store: Option<Node>,
 }
 
@@ -149,8 +150,8 @@ impl Systems {
 
     /// Applies `edit` to `root`, first initializing any missing namespace from its system.
     pub(super) fn apply(&self, edit: &Edit, root: &mut Node) -> Result<(), Diagnostic> {
-        // Check before every edit, because this one may redefine a namespace that an earlier edit
-        // removed.
+        // Look for missing namespaces before every edit, because `edit` may redefine a namespace
+        // that an earlier edit removed.
         for NamespaceSystem {
             namespace,
             store,
@@ -171,7 +172,7 @@ impl Systems {
         edit.apply(root)
     }
 
-    /// Rejects a merged case `document` that replaces a system's replication policy. The results
+    /// Rejects a case whose merged `document` replaces a system's replication policy. The results
     /// would otherwise be attributed to a system that was never simulated.
     pub(super) fn check_policies(&self, document: &Document) -> Result<(), Diagnostic> {
         for system in &self.namespaces {
@@ -182,8 +183,8 @@ impl Systems {
                 continue;
             };
 
-            // Matching names aren't enough: a bare `"quorum"` resets the system's settings to the
-            // policy defaults.
+            // An override can replace the policy even if the policy name stays the same: a bare
+            // `"quorum"` resets the system's settings to the policy defaults.
             if let Some((name, _)) = selected_choice(system_policy)
                 && let Some((merged_name, span)) = selected_choice(merged_policy)
                 && (merged_name != name
@@ -267,9 +268,8 @@ fn is_inherited(entry: &Entry, original: &Node) -> bool {
     })
 }
 
-/// Loads the system that `namespace` used before `patch` removed the namespace, if any. Edits
-/// before the removal, such as `ttl=30s`, target that system and may not resolve against the final
-/// one.
+/// Loads the previous system for `namespace` if `patch` removes the namespace. Edits before the
+/// removal, such as `ttl=30s`, target that system, and their keys may not exist in its replacement.
 fn read_replaced_store(
     namespace: &str,
     patch: &Patch,
@@ -304,8 +304,8 @@ fn system_reference(table: &Node) -> Option<&Node> {
     table.get(SYSTEM).filter(|reference| !reference.is_off())
 }
 
-/// Returns the name and span of the selected alternative, given either `"quorum"` or
-/// `{ quorum = … }` syntax.
+/// Returns the name and span of the enum variant that `choice` selects, written as either
+/// `"quorum"` or `{ quorum = … }`.
 fn selected_choice(choice: &Node) -> Option<(&str, &SourceRange)> {
     match choice.as_table() {
         Some(table) => table
@@ -316,7 +316,7 @@ fn selected_choice(choice: &Node) -> Option<(&str, &SourceRange)> {
     }
 }
 
-/// Returns true if `choice` configures its alternative instead of just naming it.
+/// Returns true if `choice` includes settings for its enum variant instead of just naming it.
 fn has_settings(choice: &Node) -> bool {
     let mut alternatives = choice.as_table().into_iter().flatten();
     alternatives.any(|alternative| !alternative.node.is_empty_table())

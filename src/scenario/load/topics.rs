@@ -115,8 +115,8 @@ impl Topic {
         }
     }
 
-    /// Returns the topic if the path `keys` names an atomic value. Such a value counts as one
-    /// parameter even if it is a table, like a distribution.
+    /// Returns the topic if the key path `keys` names an atomic value: one that counts as a single
+    /// parameter even when written as a table, such as a distribution.
     pub(super) fn for_atomic_value(keys: &[&str]) -> Option<Topic> {
         let topic = match keys {
             ["namespace", _, "cache", rest @ ..] => return Topic::for_cache_key(rest),

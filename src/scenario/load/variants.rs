@@ -1,4 +1,4 @@
-//! Parses the `variant` table into one patch per side of a comparison.
+//! Parses the `variant` table into one scenario patch per variant.
 
 use super::patch::{Edit, Patch};
 use crate::text::{

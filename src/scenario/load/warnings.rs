@@ -25,7 +25,7 @@ impl Scenario {
         self.warnings_for(WarningMode::Check)
     }
 
-    /// Returns the warning messages for [`WarningMode::Run`].
+    /// Returns the warning messages for a scenario that is about to run ([`WarningMode::Run`]).
     pub fn run_warnings(&self) -> Vec<String> {
         self.warnings_for(WarningMode::Run)
     }
@@ -38,7 +38,7 @@ impl Scenario {
             .collect()
     }
 
-    /// Returns the warnings with their source lines, followed by the notes.
+    /// Returns the warnings with their source lines, followed by any informational notes.
     pub fn notices(&self, mode: WarningMode) -> Vec<Notice> {
         let mut groups: IndexMap<String, WarningGroup> = IndexMap::new();
         for (position, case) in self.cases.iter().enumerate() {

@@ -7,8 +7,8 @@ use crate::text::{Document, quoted};
 
 /// The `[namespace.NAME]` keys included in a workload comparison.
 const WORKLOAD_KEYS: [&str; 1] = ["keys"];
-/// The `[namespace.NAME]` keys that come from the system unless the workload overrides them. A
-/// preset's values always count as part of the system.
+/// The timeout keys in `[namespace.NAME]`. They count as workload settings if the user sets them,
+/// and as system settings if they come from a preset.
 pub(super) const TIMEOUT_KEYS: [&str; 2] = ["timeout", "write_timeout"];
 /// The non-namespace paths included in a workload comparison. Clients are compared separately, key
 /// by key.
@@ -21,8 +21,8 @@ const WORKLOAD_TABLES: [&str; 6] = [
     "start",
 ];
 
-/// Returns `namespace.NAME.KEY` for every namespace in `document` and every key in `keys`, set or
-/// not.
+/// Returns the path `namespace.NAME.KEY` for every namespace in `document` and every key in `keys`,
+/// whether or not the path has a value.
 pub(super) fn namespace_paths(document: &Document, keys: &[&str]) -> Vec<String> {
     let mut paths = Vec::new();
     for name in quoted_keys(document, "namespace") {

@@ -62,7 +62,7 @@ pub(super) fn resolve_change_stream(
 /// For example, if A feeds B and B feeds C, all three resolve to A.
 pub(super) fn original_source(file: &ScenarioFile, namespace: NamespaceIx) -> Option<NamespaceIx> {
     let mut current = namespace;
-    // An acyclic chain has at most one link per receiver.
+    // An acyclic chain has at most `RECEIVERS` links, so a longer walk means a cycle.
     for _ in 0..=RECEIVERS {
         let source = file.namespace_at(current).source.value();
         match source.and_then(|source| file.find_namespace(source.namespace.get_ref())) {

@@ -200,8 +200,9 @@ fn read_trace(
     )?;
     let trace = Trace {
         file: file.to_owned(),
-        // Placeholders: `CaseTraces::finish` fills in the keys after reading all traces, and
-        // `TrafficContext::resolve_trace` derives the location fractions from the weights.
+        // These two fields are placeholders. `CaseTraces::finish` sets `keys` after reading all
+        // traces, and `TrafficContext::resolve_trace` derives `location_fractions` from the
+        // location weights.
         keys: Arc::default(),
         location_fractions: Vec::new(),
         counts: collector.counts,
@@ -421,8 +422,9 @@ fn finish_rows(
     Ok(Some(rows))
 }
 
-/// Detects timestamps rounded to whole minutes or seconds and spreads tied rows over that interval.
-/// Returns the detected resolution in seconds. Does nothing if the trace sets `resolution`.
+/// Detects timestamps rounded to whole minutes or seconds, and spreads rows that share a timestamp
+/// across that minute or second. Returns the detected resolution in seconds. Does nothing if the
+/// trace sets `resolution`.
 ///
 /// Rounding makes reads start at the same instant as writes. That overstates staleness when writes
 /// commit instantly and understates it when they don't.

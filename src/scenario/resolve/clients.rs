@@ -74,11 +74,10 @@ pub(super) fn resolve_clients<'f>(
     clients
 }
 
-/// Resolves one `[client.NAME]` table. `first_step` describes the operation each arrival starts
-/// with, and equals `spec` for clients without `steps`. Returns `None` if the namespace is missing
-/// or unknown.
+/// Resolves one `[client.NAME]` table. `first_step` is the spec for its flow's first step, or
+/// `spec` itself if there are no `steps`. Returns `None` if the namespace is missing or unknown.
 ///
-/// Leaves `read_keys` and `write_keys` for [`set_client_keys`] to set once namespaces are resolved.
+/// [`set_client_keys`] fills in `read_keys` and `write_keys` later, once namespaces are resolved.
 fn resolve_client_group(
     name: &Spanned<String>,
     spec: &ClientSpec,
@@ -278,9 +277,9 @@ pub(super) fn set_client_keys(
     }
 }
 
-/// Propagates key home locations from a client group with `at_home` to other groups that use the
-/// same keys, so that popularity skew applies within each location's keys for those groups too.
-/// Otherwise, the first location would own all their hot keys.
+/// Copies the key-to-home-location assignment from a client group with `at_home` to other groups
+/// that use the same keys. Their popularity skew then applies separately to each location's keys.
+/// Without this, all their hot keys would belong to the first location.
 pub(super) fn propagate_homes(
     file: &ScenarioFile,
     namespaces: &[Namespace],

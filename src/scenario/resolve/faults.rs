@@ -36,8 +36,8 @@ const MAX_DRIFT_PPM: f64 = 1e6;
 /// succeeded.
 pub(super) struct UnresolvedFaults {
     pending: Vec<PendingFault>,
-    /// The candidate locations for the `any_of` fault. Its entry in `pending` targets only the
-    /// first.
+    /// The candidate locations for the `any_of` fault. The fault's entry in `pending` targets only
+    /// the first candidate.
     pub(super) any_of: Vec<LocationIx>,
 }
 
@@ -131,8 +131,8 @@ impl UnresolvedFaults {
         UnresolvedFaults { pending, any_of }
     }
 
-    /// Returns the faults that may affect `namespace`: all but replica faults limited to other
-    /// namespaces.
+    /// Returns the faults that may affect `namespace`. Excludes only replica faults that don't
+    /// target it.
     fn affecting(&self, namespace: NamespaceIx) -> impl Iterator<Item = &PendingFault> {
         self.pending
             .iter()
@@ -276,7 +276,8 @@ struct EffectResolver<'a, 'spec> {
     /// Replica locations, indexed by namespace.
     replicas: &'a [&'a [LocationIx]],
     locations: &'a mut LocationTable<'spec>,
-    /// The length of `locations` before fault resolution. The case doesn't use any later entries.
+    /// The number of locations in use before fault resolution. Entries in `locations` at or above
+    /// this index aren't part of the case.
     used_count: usize,
     errors: &'a mut Vec<Diagnostic>,
 }
@@ -517,8 +518,8 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedu
         return Err(Diagnostic::unlabeled(message, lasting.span()));
     }
     if let Some(rate) = &spec.rate {
-        // An omitted trial duration is filled in after a preliminary resolution pass. Until then,
-        // use zero so that the occurrence limit can't be exceeded.
+        // If the scenario omits the trial duration, it is unknown during the preliminary resolution
+        // pass. Use zero so that this pass can't hit the limit on fault occurrences.
         let end = file
             .duration
             .as_ref()

@@ -52,7 +52,8 @@ impl UnresolvedClients<'_> {
             pending_flows.extend(flow.map(|flow| (spec, flow)));
         }
 
-        // A read's version requirement depends on which keys other flows write together.
+        // Snapshot all flows, because the version a read must observe depends on which keys other
+        // flows write together.
         let all_flows: Vec<Flow> = pending_flows.iter().map(|(_, flow)| flow.clone()).collect();
         for (spec, mut flow) in pending_flows {
             for (index, step) in spec.steps.value().into_iter().flatten().enumerate() {
@@ -129,9 +130,9 @@ struct FlowResolver<'a, 'l> {
 }
 
 impl FlowResolver<'_, '_> {
-    /// Builds a flow from the `steps` in `spec`, or returns `None` if there are none or one fails
-    /// to resolve. Every step points to client group `index` until `add_flow` reassigns the later
-    /// ones.
+    /// Builds a flow from the `steps` in `spec`. Returns `None` if there are no steps or any step
+    /// fails to resolve. All steps point to client group `index` until `add_flow` gives each later
+    /// step its own group.
     fn resolve(
         &mut self,
         spec: &ClientSpec,
@@ -231,8 +232,8 @@ fn resolve_requirement(
         return None;
     }
 
-    // Only reads get cross-key requirements. An update might be about to write the required version
-    // itself.
+    // Only a read can be required to observe a version from a step on a different key. An update
+    // might be about to write that version itself.
     let is_linked = |earlier: &FlowStep| {
         step.kind == OpKind::Read
             && all_flows
@@ -240,8 +241,8 @@ fn resolve_requirement(
                 .any(|writer| writer.changes_both(earlier.key, step.key))
     };
     let earlier_steps = &flow.steps[..index];
-    // Prefer writes, then the step that covers the most keys, so an intervening read can't weaken
-    // read-your-writes.
+    // Among earlier steps on this key, prefer writes, so that an intervening read can't weaken
+    // read-your-writes. Break ties by the number of keys covered.
     let same_key_step = (0..index)
         .filter(|&earlier| earlier_steps[earlier].key == step.key)
         .max_by_key(|&earlier| {

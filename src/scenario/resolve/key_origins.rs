@@ -6,8 +6,9 @@ use edgelag_model::workload::{HomeKeys, Keys, PopularitySpec};
 use crate::check::clients::ResolvedClients;
 use crate::resolve::clients::regular_rates;
 
-/// Returns where a namespace's keys are created: at the home locations defined by the first client
-/// group with `at_home`, or else at any client location, weighted by request rate.
+/// Returns where a namespace's keys are created. Uses the home locations from the first client
+/// group with `at_home`. If there is no such group, uses all client locations, weighted by request
+/// rate.
 pub(super) fn key_origins(all_clients: &[ResolvedClients], keys: &Keys) -> KeyOrigins {
     if let Some(homes) = all_clients
         .iter()

@@ -59,7 +59,7 @@ pub(super) struct LocationTable<'a> {
     custom: IndexMap<String, Location>,
     /// The case's locations and nodes, in order of first use.
     used: Vec<Location>,
-    /// A name index parallel to `used`.
+    /// The names in `used`, in the same order, for lookup by name.
     used_names: IndexSet<String>,
     /// The `replicas` group: every location that hosts a replica for any namespace.
     replicas: IndexSet<LocationIx>,
@@ -160,8 +160,8 @@ impl<'a> LocationTable<'a> {
         Ok(nodes)
     }
 
-    /// Switches to [`ResolveMode::Select`], so later names select among the locations already in
-    /// use.
+    /// Switches to [`ResolveMode::Select`], so subsequent lookups select from the locations already
+    /// in use.
     pub(super) fn select_from_used(&mut self) {
         self.mode = ResolveMode::Select;
     }
@@ -366,7 +366,7 @@ impl<'a> LocationTable<'a> {
         Ok(index)
     }
 
-    /// Resolves a non-group name in a setting that also accepts groups.
+    /// Resolves a single location name for a setting that also accepts group names.
     fn resolve_member(&mut self, name: &Spanned<String>) -> Result<LocationIx, Diagnostic> {
         if self.mode == ResolveMode::Select {
             return self.resolve_location_or_node(name.get_ref(), name.span());

@@ -97,8 +97,8 @@ pub(super) fn estimate_misses(namespaces: &[Namespace], client_groups: &mut [Cli
         };
         let miss_ratio = ttl_miss_ratio(popularity, reads[writers.namespace], expires.median());
 
-        // Writes are modeled as uniform: even a hot key is rewritten only about once per
-        // expiration.
+        // Spread the writes uniformly across keys, since even a hot key is rewritten only about
+        // once each time it expires.
         let uniform = ClientGroupKeys::uniform(popularity.count());
         let writers = &mut client_groups[position];
         writers.write_keys = Some(Arc::new(uniform));

@@ -179,8 +179,8 @@ fn with_default_times<'f>(
             default_duration.max(min_times.duration),
         )
     });
-    // Leave at least half of the trace to measure. `check_warmup` fails if the capped warm-up is
-    // too short.
+    // Cap the default warm-up at half the duration, so that at least half of a trace is measured.
+    // `check_warmup` fails if the capped warm-up is too short.
     file.warmup
         .get_or_insert(min_warmup.min(duration.get_ref().half()));
     file.duration = Some(duration);

@@ -58,8 +58,8 @@ impl NamespaceLocations {
     ) -> NamespaceLocations {
         let replicas = resolve_replicas(&spec.replicas, locations, errors);
 
-        // The policy isn't resolved until the network is built, which is too late to add locations.
-        // If it refers to one, such as a fixed coordinator, register it now.
+        // Register any location that the policy names, such as a fixed coordinator. The policy
+        // itself is resolved after the network is built, when it's too late to add locations.
         if let Some(replication) = &spec.replication
             && let Some(name) = replication.get_ref().named_location()
             && let Err(error) = locations.resolve_location_or_node(name, replication.span())
@@ -423,8 +423,9 @@ impl<'a> NamespaceContext<'a> {
     }
 }
 
-/// Returns the default TTL for cached lists, which is the edge tier's mean time to refetch a value.
-/// Lists are never purged, so an infinite TTL becomes zero.
+/// Returns the default TTL for cached list results: the mean time until the edge tier refetches a
+/// value. Returns zero if that time is infinite, since lists are never purged and would stay stale
+/// forever.
 fn default_list_ttl(edge: &TierSpec) -> Duration {
     let ttl = edge.lifetimes().mean_until_renewal();
     if ttl == Duration::MAX {

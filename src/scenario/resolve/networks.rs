@@ -52,8 +52,8 @@ struct CachedNetwork {
     /// The parsed `[network]` table.
     node: Option<Node>,
     locations: Vec<Location>,
-    /// Resolved link endpoints. A link can refer to a group such as `replicas`, so these can change
-    /// even when the table doesn't.
+    /// Resolved link endpoints. A link can name a group such as `replicas`, so its endpoints can
+    /// change even when the `[network]` table doesn't.
     route_ends: Vec<RouteEnds>,
     network: Arc<Network>,
 }
@@ -421,7 +421,8 @@ fn default_jitter() -> Dist<Duration> {
     Dist::new(DistSpec::Lognormal { median, sigma: 0.9 }).expect("the parameters are in range")
 }
 
-/// Converts `location` to an endpoint in the hub graph. Returns `None` if it has no coordinates.
+/// Converts `location` to a path endpoint for the geographic network model. Returns `None` if it
+/// has no coordinates.
 fn path_end(location: &Location) -> Option<PathEnd> {
     let coordinates = location.coordinates?;
     Some(match location.region {

@@ -85,8 +85,8 @@ fn check_overlaps(peaks: &[SpannedPeak], errors: &mut Vec<Diagnostic>) {
     }
 }
 
-/// Checks that at least one client has a rate to scale, and that the peaks stay within the stream
-/// limit.
+/// Checks that at least one client has a request rate for peaks to scale, and that the number of
+/// (peak, client location) pairs is at most `PEAK_STREAMS`.
 fn check_clients(
     file: &ScenarioFile,
     client_groups: &[ClientGroup],
@@ -123,7 +123,8 @@ fn add_streams(client_group: &mut ClientGroup, peak: &Arc<Peak>, duration: Time)
         {
             let mut stream = TrafficStream::new(regular.location, process, regular.mix, duration);
             stream.peak = Some(peak.name.clone());
-            // One arrival can request several keys, and `per_second` counts each key.
+            // Scale by keys per arrival, since `per_second` counts keys and one arrival can request
+            // several.
             let arrivals = regular.process.mean_rate(duration);
             if arrivals > 0.0 {
                 stream.per_second *= regular.per_second / arrivals;

@@ -12,7 +12,7 @@ use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document};
 
 /// Smallest allowed `sample`, in operations per trial. A smaller budget wouldn't even cover the
-/// hottest keys and the margins simulated around each sampled time window.
+/// hottest keys and the unmeasured time simulated around each sampling window.
 const MIN_OPERATIONS: u64 = 1_000;
 
 pub(crate) const OVER_BUDGET: &str = "this traffic takes too long to simulate to a steady state";

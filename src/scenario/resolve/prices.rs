@@ -85,7 +85,7 @@ fn replica_factors(list: &PriceList, replicas: &[&Location]) -> Vec<f64> {
         .collect()
 }
 
-/// Reports pricing options that have no effect on their cost item.
+/// Reports pricing options that don't apply to the cost item they're set on.
 fn check_unused_keys(price: &Price, spec: &Spanned<PriceSpec>, errors: &mut Vec<Diagnostic>) {
     for (item, tariff) in &price.items {
         let has_units = matches!(

@@ -39,8 +39,9 @@ pub(super) fn resolve_start(
     Ok(file.warmup.unwrap_or_default() + duration.since(earliest_end).half())
 }
 
-/// Centers all incidents that have a length but no `start` on the worst time in the daily traffic
-/// curve. Skips random faults, and does nothing if there is no curve or the trial is too short.
+/// Centers each incident that has a length but no `start` on the time of day when the impact is
+/// highest. Skips random faults, and does nothing if traffic has no daily curve or the trial is too
+/// short.
 pub(super) fn schedule_at_worst_time(file: &mut ScenarioFile, case: &Case) {
     let mut names = Vec::new();
     let mut longest = Duration::ZERO;

@@ -22,8 +22,8 @@ pub(super) struct CaseTraces<'a> {
     file: &'a ScenarioFile,
     files: &'a Files<'a>,
     cache: &'a mut TraceCache,
-    /// Keys seen so far, indexed by namespace. A namespace fed by a change stream leaves its slot
-    /// empty and uses the one for its [`key_owner`](Self::key_owner).
+    /// Keys seen so far, indexed by namespace. A namespace fed by a change stream has an empty
+    /// entry, because its keys are stored under its [`key_owner`](Self::key_owner).
     keys: Vec<Arc<TraceKeys>>,
 }
 

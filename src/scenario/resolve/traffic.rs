@@ -139,8 +139,8 @@ impl TrafficContext<'_> {
     }
 
     /// Combines `reads`, `writes`, and the other total rates into Poisson arrivals at the summed
-    /// rate, weighting the operation mix by rate. Schedules get separate streams. Errors about the
-    /// rates as a whole point to `first`.
+    /// rate, weighting the operation mix by rate. Schedules get separate streams. Errors that
+    /// aren't specific to one rate use `first`'s span.
     fn resolve_total_rates(
         &self,
         first: &TotalRate,
@@ -283,7 +283,8 @@ impl TrafficContext<'_> {
                 self.rates(spec.rate)
                     .map(|rate| match pulses.clone() {
                         Some(pulses) => ArrivalProcess::Pulses { pulses, rate },
-                        // The bursts are invalid, so this placeholder never runs.
+                        // The invalid bursts were already reported, so this placeholder is never
+                        // simulated.
                         None => ArrivalProcess::Steady(0.0),
                     })
                     .collect()
@@ -342,7 +343,8 @@ impl TrafficContext<'_> {
     ) -> Result<Vec<ArrivalProcess>, InputError> {
         /// Relative tolerance for floating-point error, so that 1.1 × 50 counts as an integer.
         const TOLERANCE: f64 = 1e-9;
-        /// Keeps simulated time advancing even when responses are instantaneous.
+        /// Minimum think time, so that simulated time advances even when responses are
+        /// instantaneous.
         const MIN_THINK: Duration = Duration::from_nanos(1_000);
 
         let scaled = f64::from(clients) * self.file.traffic_factor();

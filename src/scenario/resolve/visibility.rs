@@ -74,8 +74,8 @@ impl VisibilityContext<'_> {
         delays.sort_unstable();
         delays.dedup();
 
-        // Write tracking supplies every visibility metric and chart, so probes are opt-in unless
-        // the policy rules out tracking.
+        // Write tracking already provides the data for every visibility metric and chart, so probes
+        // are opt-in unless the replication policy doesn't support tracking.
         let probes_requested = spec.delays.is_some() || spec.from.is_some();
         let probed_fraction = spec.writes.unwrap_or_else(|| {
             if probes_requested || !self.can_track_writes() {
@@ -169,15 +169,14 @@ impl VisibilityContext<'_> {
 
     /// Returns whether replica state alone reveals when a write becomes visible.
     ///
-    /// The policy must send every write to every replica, or some replicas would never see it.
-    /// Replicas must also serve the version they hold, or their state wouldn't predict read
-    /// results.
+    /// This requires that every write reach every replica and that each replica serve the version
+    /// it holds. Otherwise, replica state wouldn't predict read results.
     fn can_track_writes(&self) -> bool {
         let policy = &self.policy;
         policy.reaches_all() && policy.read_path() != ReadPath::OtherVersion
     }
 
-    /// Returns the largest fraction of writes that fits the default observation budget.
+    /// Returns the largest fraction of writes that can be observed within the default budget.
     fn affordable_fraction(
         &self,
         budget_per_operation: f64,

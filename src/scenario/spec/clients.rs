@@ -135,7 +135,8 @@ impl ClientSpec {
             spec.mix = Some(Spanned::new(namespace.span(), Mix::only(kind)));
         }
 
-        // If an option fits no step, leave it on the first step so that validation reports it.
+        // If a client option such as `hedge` applies to none of the steps, leave it on the first
+        // step so that validation reports it.
         let applies_to = |kinds: &[OpKind]| {
             let can_use = |operation: &StepOperation| kinds.contains(&operation.kind);
             operations.get(index).is_some_and(can_use)

@@ -40,7 +40,8 @@ pub(crate) struct FaultSpec {
 }
 
 impl FaultSpec {
-    /// Returns whether the fault is always active because it sets no `start`, `rate`, or `for`.
+    /// Returns whether the fault is always active, meaning that it sets no `start`, `rate`, or
+    /// `for`.
     pub(crate) fn is_steady_state(&self) -> bool {
         self.start.is_none() && self.rate.is_none() && self.lasting.is_none()
     }

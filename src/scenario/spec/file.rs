@@ -138,8 +138,8 @@ impl ScenarioFile {
         Some(NamespaceIx::from_position(position))
     }
 
-    /// Returns the namespace name for a client group without `steps`. If the group sets none and
-    /// the scenario has exactly one namespace, returns that one.
+    /// Returns the namespace name for a client group without `steps`. If the scenario has exactly
+    /// one namespace, that namespace is the default.
     pub(crate) fn namespace_for<'a>(
         &'a self,
         clients: &'a ClientSpec,

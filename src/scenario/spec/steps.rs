@@ -19,7 +19,7 @@ pub(crate) struct StepSpec {
     /// Reads the flow's key from this namespace.
     pub(crate) read: Option<Spanned<String>>,
     /// Writes the flow's key to this namespace. All writes in a flow form one logical change, so
-    /// their versions count as matching.
+    /// version checks treat them as the same version.
     pub(crate) write: Option<Spanned<String>>,
     /// Performs a read-modify-write on the flow's key in this namespace. The flow fails if the
     /// write overwrites an earlier step's change (a lost update).
@@ -93,7 +93,8 @@ impl StepSpec {
         })
     }
 
-    /// Returns the name and span of each version requirement key that the step sets.
+    /// Yields the name and span of each key that the step sets among `requires`, `keep`, and
+    /// `by_version`.
     pub(crate) fn requirement_keys(&self) -> impl Iterator<Item = (&'static str, SourceRange)> {
         let keys = [
             ("requires", self.requires.as_ref().map(Spanned::span)),

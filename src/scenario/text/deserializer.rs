@@ -255,7 +255,7 @@ impl<'de> SeqAccess<'de> for ArrayAccess<'_> {
 struct TableAccess<'a> {
     table: &'a Table,
     skipped: &'a SkipSet,
-    /// Index of the next entry. It stays on an entry until serde has read the value.
+    /// Index of the next entry. It advances only after serde reads the entry's value.
     next: usize,
 }
 

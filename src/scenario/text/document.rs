@@ -122,8 +122,8 @@ impl Document {
         ))
     }
 
-    /// Returns the span of the last user-written value under `node`. Ignores `keys`, which
-    /// describes the data rather than the store.
+    /// Returns the span of the last user-written value under `node`. Ignores the `keys` setting,
+    /// which describes the dataset and doesn't configure the store.
     fn last_user_value<'n>(&self, node: &'n Node) -> Option<&'n SourceRange> {
         let Some(table) = node.as_table() else {
             return (!self.is_in_preset(&node.span)).then_some(&node.span);

@@ -85,7 +85,7 @@ impl<'a> SimilarNames<'a> {
     }
 }
 
-/// Returns a category for error messages if `character` is forbidden in names.
+/// Returns a description such as "control character" if `character` is forbidden in names.
 fn forbidden_category(character: char) -> Option<&'static str> {
     if character.is_control() {
         return Some("control character");

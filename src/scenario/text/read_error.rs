@@ -226,8 +226,8 @@ impl From<InputError> for ReadError {
 }
 
 impl Error for ReadError {
-    /// Parses `message` back into a message and help text. serde passes along only the `Display`
-    /// output when a type fails validation with an [`InputError`].
+    /// Recovers an [`InputError`]'s message and help text from its `Display` output, which is all
+    /// that serde passes along when a type fails validation.
     fn custom<T: fmt::Display>(message: T) -> Self {
         InputError::from_displayed(&message.to_string()).into()
     }

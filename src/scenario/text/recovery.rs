@@ -15,7 +15,8 @@ use super::tree::{Node, Value, element_key};
 
 /// Maximum number of errors to collect before giving up.
 const MAX_ERRORS: usize = 50;
-/// Budget for node visits across all passes. Large trees report fewer errors as a result.
+/// Maximum number of node visits across all passes. Each error costs one pass, so larger documents
+/// report fewer errors.
 const NODE_VISIT_BUDGET: usize = 200_000;
 
 impl Node {

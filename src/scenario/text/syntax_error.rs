@@ -159,7 +159,8 @@ impl<'a> SyntaxError<'a> {
     }
 }
 
-/// Extracts the type of `a` from the error caused by writing `a.b = …` after `a = …`.
+/// Extracts the existing value's type from a dotted-key conflict error, such as the one for
+/// `a.b = 2` after `a = 1`.
 fn conflicting_type(problem: &str) -> Option<&str> {
     problem
         .strip_prefix("cannot extend value of type ")?

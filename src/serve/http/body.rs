@@ -77,7 +77,8 @@ async fn collect(
         )));
     }
     memory_check?;
-    // Drop excess capacity, because the store accounts for values by length.
+    // Drop excess capacity, because the store's byte quota counts a value's length, not its
+    // allocation size.
     Ok(bytes.into_boxed_slice().into())
 }
 
@@ -125,7 +126,8 @@ fn split_once<'b>(bytes: &'b [u8], separator: &[u8]) -> Option<(&'b [u8], &'b [u
 mod tests {
     use super::*;
 
-    /// The test body uses the format that browsers send (RFC 7578, section 4).
+    /// Checks that a form splits only at a complete boundary. The body uses the format that
+    /// browsers send (RFC 7578, section 4).
     #[test]
     fn splits_form_at_boundary() {
         let body = b"--xy\r\nContent-Disposition: form-data; name=\"value\"; filename=\"blob\"\r\n\

@@ -88,8 +88,8 @@ fn starts_with_hex_pair(text: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// The test key contains a space, a slash, a question mark, and a non-ASCII letter, encoded per
-    /// RFC 3986.
+    /// Checks RFC 3986 percent-decoding, using a key with a space, a slash, a question mark, and a
+    /// non-ASCII letter. Malformed escapes must be rejected.
     #[test]
     fn decodes_paths_and_queries() {
         let uri: Uri = "/a%20b%2Fc%3F%C3%BC?prefix=x+y%26z&limit=3&cursor="

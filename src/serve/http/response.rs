@@ -22,8 +22,8 @@ pub(crate) fn json(value: &impl Serialize) -> Response {
     with_content_type("application/json", body)
 }
 
-/// Builds a plain-text error response. The message doubles as the HTTP reason phrase where valid,
-/// because a Cloudflare Worker never sees the error body.
+/// Builds a plain-text error response. A Cloudflare Worker never sees the error body, so the
+/// message also goes in the HTTP reason phrase unless it contains invalid characters.
 pub(crate) fn error_response(rejection: &Rejection) -> Response {
     let mut response = with_content_type(
         "text/plain; charset=utf-8",

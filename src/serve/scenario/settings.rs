@@ -36,7 +36,7 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     settings.push("sample=off".to_owned());
     if case.objective.is_some() {
         // Disable the optimization objective. Like a threshold, it may refer to a client group that
-        // the session lacks.
+        // doesn't exist in the served scenario.
         settings.extend(["minimize=off", "maximize=off"].map(str::to_owned));
     }
 
@@ -72,8 +72,8 @@ pub(super) fn settings(scenario: &Scenario, args: &ServeArgs) -> Vec<String> {
     settings
 }
 
-/// Returns two overrides that replace a client group's table. The first clears it, since an
-/// assignment alone would merge.
+/// Returns two overrides that replace a client group's table. The first removes the old table,
+/// which would otherwise be merged with the new one.
 fn replace_client_group(name: &str, table: &toml::Value) -> [String; 2] {
     let path = format!("client.{}", quoted(name));
     [format!("{path}={{}}"), format!("{path}={table}")]

@@ -44,7 +44,7 @@ pub(crate) struct CompletedOp {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct ListQuery {
     pub(crate) entry_point: EntryPoint,
-    /// Whether the location may return a cached page.
+    /// Whether the page may come from the location's list cache.
     pub(crate) uses_cache: bool,
     pub(crate) prefix: String,
     /// Pagination cursor: the last key on the previous page.

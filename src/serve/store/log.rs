@@ -33,8 +33,8 @@ pub(crate) struct LogEntry {
     /// The failure reason, or `None` on success.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) failure: Option<&'static str>,
-    /// The version read or written. Versions start at 1, and 0 means the key was never written. A
-    /// key with a recycled key ID continues the previous key's version sequence.
+    /// The version read or written. Versions start at 1, and 0 means the key was never written.
+    /// Version numbers don't reset when a key ID is recycled for a new key.
     pub(crate) version: u32,
     /// Whether the get was stale, and by how much. `None` for writes and failed gets.
     #[serde(flatten)]

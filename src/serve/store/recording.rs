@@ -67,13 +67,14 @@ impl Recording {
         let duration = format!("duration={}s", self.end.as_secs_f64().ceil() + 1.0);
         let scenario = match served.files.load(&served.merged_toml, &[duration]) {
             Ok(shortened) => shortened,
-            // Fall back to the full duration. The shorter one is invalid if a fault or burst is
-            // scheduled after it.
+            // Shortening the scenario fails if a fault or burst is scheduled after the new end
+            // time, so fall back to the full duration.
             Err(_) => served.files.load(&served.merged_toml, &[])?,
         };
 
-        // The replay assigns key IDs in trace order. In the session, every key was first used by an
-        // external client, so external groups go first to get the same IDs.
+        // Put external groups first so that the replay's key IDs match the session's. The replay
+        // assigns IDs in trace order, and in the session, every key was first used by an external
+        // client.
         let mut client_groups: Vec<_> = served.case.client_groups.iter().enumerate().collect();
         client_groups.sort_by_key(|(_, group)| !group.is_external());
 
@@ -188,8 +189,8 @@ impl<'s> Recorder<'s> {
         &self.recording
     }
 
-    /// Assigns a trace name to a key ID that doesn't have one yet. A recycled ID keeps its original
-    /// name.
+    /// Chooses the name that represents `key_id` in traces, unless it already has one. A recycled
+    /// ID keeps its original name.
     pub(super) fn name(&mut self, entry_point: &EntryPoint, key: &str, key_id: KeyId) {
         if self
             .key_names

@@ -23,11 +23,11 @@ const MAX_MESSAGE_DELAY: Duration = Duration::from_secs(60);
 #[derive(Clone, Debug)]
 pub(crate) struct NewValue {
     pub(crate) bytes: Bytes,
-    /// Opaque metadata that gets and lists return verbatim.
+    /// Opaque metadata, returned verbatim by get and list operations.
     pub(crate) metadata: Option<String>,
     /// Time to live, in simulated time.
     pub(crate) ttl: Option<Duration>,
-    /// The expiration timestamp on the client's clock. Lists return it verbatim.
+    /// The expiration timestamp on the client's clock. Key listings return it verbatim.
     pub(crate) expiration: Option<u64>,
 }
 
@@ -36,8 +36,8 @@ pub(crate) struct NewValue {
 pub(crate) struct Content {
     pub(crate) bytes: Bytes,
     pub(crate) metadata: Option<String>,
-    /// The expiration timestamp that lists report. Reads ignore it, because the simulator handles
-    /// expiry.
+    /// The expiration timestamp shown in key listings. Reads ignore it, because the simulator
+    /// handles expiry.
     pub(super) expiration: Option<u64>,
     _reservation: Reservation,
 }
@@ -244,8 +244,8 @@ impl Values {
         let mut unused_ids = Vec::new();
         self.ids.retain(|_, &mut id| {
             let key = &mut self.keys[id];
-            // A per-read TTL can keep a value cached beyond the grace period. Add it twice to be
-            // conservative.
+            // A per-read TTL can keep a value cached beyond the grace period. To be conservative,
+            // wait an extra two TTLs.
             if now.since(key.checked_at) < self.grace_period + key.max_cache_ttl + key.max_cache_ttl
             {
                 return true;

@@ -40,7 +40,8 @@ pub(super) fn restore_request<B>(mut request: Request<B>) -> Result<Request<B>, 
 mod tests {
     use super::*;
 
-    /// Uses a list request captured from miniflare 4, which sends a URL with no path.
+    /// Checks that the URL and headers are restored for a list request captured from miniflare 4,
+    /// which sends a URL with no path.
     #[test]
     fn restores_original_request() {
         let request = Request::builder()

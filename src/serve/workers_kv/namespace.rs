@@ -136,8 +136,8 @@ impl KvNamespace {
                 "Total size of request exceeds the limit of 25MB",
             ));
         }
-        // Unlike a single get, a bulk get copies each value and holds the copies until the client
-        // reads the response.
+        // Check the memory limit first. Unlike a single get, a bulk get copies each value and holds
+        // the copies until the client reads the response.
         self.memory.check()?;
 
         let mut values = Map::new();

@@ -253,8 +253,8 @@ fn success_with_info(result: &Value, info: &Value) -> Response {
 }
 
 fn failure(rejection: &Rejection) -> Response {
-    // Except for a 404, use the HTTP status as the error code. The only other code that Cloudflare
-    // documents is 10000, which makes wrangler prompt for a new login.
+    // Map a 404 to `KEY_NOT_FOUND`, and otherwise use the HTTP status as the error code. The only
+    // other code that Cloudflare documents is 10000, which makes wrangler prompt for a new login.
     let code = match rejection.status {
         StatusCode::NOT_FOUND => KEY_NOT_FOUND,
         other => other.as_u16(),

@@ -104,8 +104,8 @@ impl CacheHandler<'_, '_> {
         })
     }
 
-    /// Returns whether the replicas behind `reader`'s caches still have nothing newer than `value`.
-    /// If there are several routes, checks an arbitrary one.
+    /// Returns true if the replicas behind `reader`'s caches still have nothing newer than `value`.
+    /// If a read could take several routes to the replicas, checks only one, chosen arbitrarily.
     fn replicas_hold(
         &self,
         reader: LocationIx,

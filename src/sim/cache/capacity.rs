@@ -199,8 +199,8 @@ fn cache_id_in(case: &Case, cache: CacheId, namespace: NamespaceIx) -> CacheId {
     }
 }
 
-/// Returns a location served by the cache at `host`, which is how a [`CacheId`] identifies that
-/// cache.
+/// Returns a location served by the cache at `host`. A [`CacheId`] identifies a cache by a location
+/// it serves rather than by its host.
 fn served_by(spec: &Namespace, tier: Tier, host: LocationIx) -> LocationIx {
     CacheGroup::at(spec, tier, host)
         .and_then(|caches| served_location(spec, caches))
@@ -229,7 +229,7 @@ impl Caches<'_> {
     }
 
     /// Counts the servable entries in bounded edge and upper caches, then drops the eviction state.
-    /// Call this at the end of a trial or after a location group's reads.
+    /// Call this at the end of a trial, or after simulating the reads for a group of locations.
     pub(crate) fn count_contents(&mut self, trial: &Trial, meters: &mut [Meter]) {
         let Some(bounded_caches) = self.shared.bounded.take() else {
             return;

@@ -42,8 +42,9 @@ impl CacheHandler<'_, '_> {
             }
         }
 
-        // The order decides which clients get to retry before the retry budget runs out. Fetch IDs
-        // vary with the execution mode, so sort by a key that doesn't.
+        // The order in which fetches are abandoned decides which clients get to retry before the
+        // retry budget runs out. Fetch IDs vary with the execution mode, so sort by tier and RNG
+        // stream instead.
         abandoned.sort_by_key(|&id| {
             (
                 fetches[id].cache.tier as u8,
@@ -68,7 +69,7 @@ impl CacheHandler<'_, '_> {
     pub(crate) fn abort_job(&mut self, job: CacheJob) {
         match job {
             CacheJob::Hit(waiter, ..) => self.drop_waiter(waiter),
-            // The crash already abandoned the fetch, so completing it just frees it.
+            // The crash already abandoned this fetch, so `complete_fetch` only frees it.
             CacheJob::Fill(fetch, response) => self.complete_fetch(fetch, response),
         }
     }

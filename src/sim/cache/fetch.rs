@@ -172,7 +172,7 @@ impl CacheHandler<'_, '_> {
         self.respond_to_fetch(downstream, response);
     }
 
-    /// Records the expiry time of `cache`'s entry on the downstream fetch that the entry serves.
+    /// Copies the expiry time of the requested entry in `cache` to the `downstream` fetch.
     pub(super) fn propagate_expiry(&mut self, cache: CacheId, downstream: FetchId) {
         let downstream = &mut self.shared.fetches[downstream];
         downstream.upstream_expiry = Some(self.tiers.get(cache).expiry(

@@ -146,8 +146,8 @@ impl CacheHandler<'_, '_> {
         self.apply(cache, key, CacheInput::Fetched(fill));
     }
 
-    /// Responds to a failed fetch's waiters with the stale-if-error entry, if there is one and it
-    /// meets the required version. Otherwise, propagates `failure`.
+    /// Responds to a failed fetch's waiters with the stale-if-error entry, if one exists and
+    /// satisfies any version requirement. Otherwise, propagates `failure`.
     #[cold]
     fn fail_fetch(&mut self, fetch: &Fetch, failure: ReadResponse) {
         let mut min_version = fetch.lookup.name.map(|name| name.version);
@@ -233,8 +233,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Counts a successful fetch if it was a local cache's background refresh. A miss is counted
-    /// with its read instead, and a poll is counted when it is sent.
+    /// Counts a successful fetch if it was a local cache's background refresh. Other fetches are
+    /// counted elsewhere: misses along with the read that caused them, and polls at send time.
     #[inline]
     fn count_local_refresh(&mut self, fetch: &Fetch) {
         let Fetch { cache, lookup, .. } = fetch;

@@ -85,7 +85,7 @@ impl<'a> Caches<'a> {
     }
 }
 
-/// Handles cache events for one namespace, borrowing all the state they need.
+/// Handles cache events for one namespace, using borrowed simulation state.
 pub(crate) struct CacheHandler<'w, 'a> {
     pub(crate) tiers: &'w mut Tiers<'a>,
     pub(crate) shared: &'w mut SharedCacheState,

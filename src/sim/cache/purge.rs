@@ -179,8 +179,8 @@ impl CacheHandler<'_, '_> {
                         .record(write.at, |counters| counters.edge_purges += weight);
                 }
 
-                // Only faults and tracing need a deferred purge to be processed at its actual send
-                // time. Without them, skip the extra event.
+                // A deferred purge needs its own event at send time only if faults or tracing are
+                // enabled. Otherwise, process it now and save an event.
                 let needs_send_event =
                     self.context.faults.is_some() || self.context.tracer.is_some();
                 if needs_send_event && message.sent_at > write.at {
@@ -250,8 +250,8 @@ impl CacheHandler<'_, '_> {
         }
     }
 
-    /// Replays the purges for logged `writes`, appending to `events` an arrival for each one that
-    /// reaches caches serving `locations`.
+    /// Replays the purges for logged `writes`. Appends an arrival event to `events` for each purge
+    /// that reaches a cache serving one of `locations`.
     pub(crate) fn schedule_logged_purges(
         &self,
         writes: &[CommittedWrite],

@@ -229,8 +229,8 @@ impl CacheHandler<'_, '_> {
         });
     }
 
-    /// Returns true if work on `cache` may need a server. Local caches run in-process, so they
-    /// never do.
+    /// Returns true if work on `cache` may have to queue at a station. Always false for local
+    /// caches, which run in-process.
     #[inline]
     pub(super) fn needs_server(&self, cache: CacheId) -> bool {
         self.stations.is_enabled() && cache.tier != Tier::Local

@@ -34,9 +34,9 @@ impl CacheHandler<'_, '_> {
             .emit(Effect::Respond(op, response, ResponseSource::Fetched));
     }
 
-    /// Writes through to the writer's `tier` cache if the tier's rules call for it, using
-    /// `rng_stream` for the coin flip. A writes-only pass just logs the write-through for the read
-    /// pass to replay.
+    /// Writes through to the writer's `tier` cache if the tier's rules call for it. That decision
+    /// may be random, in which case it draws from `rng_stream`. When writes and reads run in
+    /// separate passes, the write pass only logs the write-through, and the read pass replays it.
     #[inline]
     fn maybe_write_through(
         &mut self,

@@ -24,8 +24,8 @@ use crate::trial::streams::StreamLabel;
 use crate::trial::writers::may_predraw_arrival;
 use crate::trial::{CANCEL_CHECK_INTERVAL, OpScope, Trial};
 
-/// Roughly how many operations to buffer across all streams. Small enough that they are still in
-/// the CPU cache when they start.
+/// Approximate number of operations to buffer across all streams. Kept small so that each operation
+/// is still in the CPU cache when it starts.
 const LOOKAHEAD_OPS: usize = 4096;
 /// Lower bound on a stream's target block size, in operations.
 const MIN_BLOCK_LEN: usize = 8;
@@ -34,8 +34,8 @@ const MAX_BLOCK_LEN: usize = 64;
 /// Maximum number of operations per merge pass.
 const MERGE_BATCH_LEN: usize = 64;
 
-/// The RNG substream label for arrival times. Operations are labeled by sequence number, counting
-/// from 0, so they can't collide with it.
+/// The RNG substream label for arrival times. Operations use their zero-based sequence numbers as
+/// labels, so `u64::MAX` avoids a collision.
 const ARRIVAL_TIMES_LABEL: u64 = u64::MAX;
 
 /// A time-ordered k-way merge of arrival streams.
@@ -398,7 +398,8 @@ impl ArrivalStream {
         }
     }
 
-    /// Filters `block` down to sampled keys and drops the writes that sampling has pregenerated.
+    /// Removes operations on unsampled keys from `block`, along with any writes that sampling
+    /// replaces with pregenerated ones.
     fn retain_sampled(&mut self, trial: &Trial, sample: &DrawnSample) {
         let clients = &trial.case.client_groups[self.client_group];
         self.block.retain(|&Arrival { key, kind, .. }| {

@@ -13,8 +13,8 @@ use crate::event::{ClientEvent, ClosedLoopId};
 use crate::priority;
 use crate::trial::arrival::NextArrival;
 
-/// The RNG substream label for think times. Operations are labeled by sequence number, counting
-/// from 0, so they can't collide with it.
+/// The RNG substream label for think times. Operations use their zero-based sequence numbers as
+/// labels, so `u64::MAX` avoids a collision.
 const THINK_TIME_LABEL: u64 = u64::MAX;
 
 /// A trial's closed-loop clients, indexed by `ClosedLoopId`.
@@ -85,8 +85,8 @@ impl ClosedLoops {
         self.think_from(context, id, context.now());
     }
 
-    /// Schedules the client's next operation an exponentially distributed think time after `start`,
-    /// unless the trial's traffic has ended by then.
+    /// Draws an exponentially distributed think time and schedules the client's next operation that
+    /// long after `start`, unless the trial's traffic has ended by then.
     fn think_from(&mut self, context: &mut Context, id: ClosedLoopId, start: Time) {
         let client = &mut self.clients[id.0 as usize];
         let mean_nanos = client.mean_think_time.as_nanos() as f64;

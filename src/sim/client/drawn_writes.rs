@@ -50,8 +50,8 @@ impl ClientHandler<'_, '_> {
     }
 }
 
-/// Draws one client group's last writes (or flows that write) for each sampled key in each gap.
-/// These writes are never measured.
+/// Draws one client group's last writes to each sampled key in each gap between time windows. A
+/// write may be standalone or part of a flow, and is never measured.
 fn last_writes(trial: &Trial, sample: &DrawnSample, writers: &Writers) -> Vec<NextArrival> {
     let clients = writers.clients;
     let gaps = sample.gaps(&trial.case.traffic_times(clients.namespace));

@@ -261,9 +261,9 @@ impl ClientHandler<'_, '_> {
         self.check_step(id, &parts);
     }
 
-    /// Returns true if `put` timed out and its base version was older than required. Such a put can
-    /// still commit and overwrite an earlier step's change, and a successful retry would mask the
-    /// lost update.
+    /// Returns true if `put`, the write half of a read-modify-write, timed out and was based on an
+    /// older version than the step requires. Such a put can still commit and overwrite an earlier
+    /// step's change, and a successful retry would mask the lost update.
     pub(super) fn may_have_overwritten(&self, id: FlowId, nth: usize, put: &Response) -> bool {
         let checker = self.checker();
         let updates = checker.case.namespaces[put.operation.namespace].updates;
@@ -361,8 +361,8 @@ impl ClientHandler<'_, '_> {
         true
     }
 
-    /// Reissues a missed read against the step's fallback. Returns false if the step has no
-    /// fallback or has already tried it.
+    /// Retries the current step's read against the step's fallback. Returns false if the step has
+    /// no fallback or has already tried it.
     fn fall_back(&mut self, id: FlowId) -> bool {
         let (_, step) = self.flow_and_step(id);
         let running = &mut self.clients.flows.running[id];

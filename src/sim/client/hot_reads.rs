@@ -60,7 +60,7 @@ struct Source {
     rng_stream: RngStream,
     /// Incremented on every draw to invalidate previously scheduled reads.
     generation: u32,
-    /// The latest draw assumed that reads stay passive until this time.
+    /// The time until which reads are assumed to change no cache state, as of the latest draw.
     passive_until: Time,
     /// The number of real reads that the next simulated read represents.
     thinning: u64,
@@ -178,8 +178,8 @@ struct KeyStream {
 
 /// Pairs each of a client group's hot keys with the streams that read it.
 ///
-/// Baseline traffic, peaks, and flash crowds are active at different times, so a key gets a
-/// separate entry for each kind.
+/// Baseline traffic, peaks, and flash crowds are active at different times, so a key appears once
+/// for each of these traffic types.
 fn streams_by_key(trial: &Trial, client_group: ClientGroupIx) -> Vec<(KeyId, Vec<KeyStream>)> {
     let clients = &trial.case.client_groups[client_group];
 
@@ -317,8 +317,8 @@ impl ClientHandler<'_, '_> {
             location: source.entry.location,
         };
 
-        // This read may start a fetch, which would let the next read be thinned. Drawing the next
-        // read first is still safe, because unthinned arrivals are never biased.
+        // Draw the next read before submitting this one. If this read starts a fetch, we miss a
+        // chance to thin the next one, but an unthinned read never biases the results.
         self.draw_hot_read(id.source, now);
         self.submit_thinned(next, thinning);
     }

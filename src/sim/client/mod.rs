@@ -130,7 +130,7 @@ pub(crate) struct ClientHandler<'w, 'a> {
 
 impl ClientHandler<'_, '_> {
     /// Schedules the initial events for traffic that bypasses the arrival queue: closed-loop
-    /// clients, plus the hot reads and pregenerated writes that match `filter`.
+    /// clients, plus the hot-key reads and pregenerated writes that match `filter`.
     pub(crate) fn start(&mut self, filter: OpFilter) {
         self.clients.closed_loops.start(self.context);
         self.clients.hot_reads = HotReads::new(self.context.trial, filter);

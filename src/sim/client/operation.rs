@@ -23,8 +23,8 @@ impl ClientHandler<'_, '_> {
         self.submit(next, ttls);
     }
 
-    /// Starts an operation or flow, at its user's location if it has a user. `ttls` holds any TTLs
-    /// that the operation sets.
+    /// Starts an operation or flow. If it belongs to a user, it starts at that user's location.
+    /// `ttls` holds any TTLs that the operation sets.
     #[inline]
     pub(crate) fn submit(&mut self, mut next: NextArrival, ttls: Option<RowTtls>) {
         if let Some(flow) = self.flow_for(&next) {
@@ -42,7 +42,8 @@ impl ClientHandler<'_, '_> {
         self.start_request(next, request_id);
     }
 
-    /// Starts a read or flow like [`ClientHandler::submit`], but counts it `thinning` times.
+    /// Starts a read or flow like [`ClientHandler::submit`], but weights it to represent `thinning`
+    /// arrivals.
     pub(super) fn submit_thinned(&mut self, mut next: NextArrival, thinning: u64) {
         if let Some(flow) = self.flow_for(&next) {
             self.start_flow(flow, next, None, None, thinning);

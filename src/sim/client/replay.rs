@@ -96,8 +96,8 @@ impl Replay {
         }
     }
 
-    /// Appends operations that match `filter` until `block` holds `count` or the replay ends.
-    /// Pushes a corresponding entry onto `trace_fields` for each one.
+    /// Appends operations that match `filter` to `block` until its length reaches `count` or the
+    /// replay ends. Pushes one entry onto `trace_fields` per operation.
     pub(super) fn read(
         &mut self,
         trial: &Trial,

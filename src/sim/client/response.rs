@@ -71,8 +71,8 @@ impl ClientHandler<'_, '_> {
 
     /// Returns the response's transit time to the client, or `Ok(None)` if delivery is immediate.
     ///
-    /// This may modify `response`: a redirected operation gets its home location back, and a
-    /// saturated link can turn the result into a failure.
+    /// May modify `response`: a redirected operation's location is reset to the client's home
+    /// location, and a saturated link can turn the result into a failure.
     #[inline]
     fn delay_to_client(&mut self, response: &mut Response) -> Result<Option<Duration>, Dropped> {
         let operation = &mut response.operation;
@@ -482,7 +482,8 @@ impl Clients {
         }
     }
 
-    /// Releases a successful request's record and stops applying its TTLs.
+    /// Releases a successful request's record. The request's TTL overrides no longer apply after
+    /// this call.
     #[inline]
     fn release_succeeded(&mut self, operation: &Operation) {
         if let Some(id) = operation.request_id {

@@ -66,7 +66,7 @@ impl ClientHandler<'_, '_> {
         true
     }
 
-    /// Installs `retry` as the request's current attempt. `earlier` must exclude the attempt that
+    /// Makes `retry` the request's current attempt. `earlier` must not yet count the attempt that
     /// just failed.
     fn record_retry(&mut self, retry: &mut Operation, earlier: EarlierAttempts, failure: Failure) {
         let id = self.clients.requests.attach(retry);
@@ -120,7 +120,7 @@ pub(super) fn backoff(rule: Retries, earlier_retries: u8, rng_stream: RngStream)
 
 /// The cost of one retry. Budgets use fixed-point arithmetic.
 const ONE_RETRY: u64 = 1_000_000;
-/// The initial balance and cap. Finagle and gRPC have similar defaults.
+/// A retry budget's initial and maximum balance. Finagle and gRPC have similar defaults.
 const MAX_BUDGET: u64 = 10 * ONE_RETRY;
 
 /// Token buckets that limit retries, one per client group and location.

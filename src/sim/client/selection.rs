@@ -34,7 +34,7 @@ impl OpFilter {
             .any(|kind| self.allows_kind(kind) && mix.fraction(kind) > 0.0)
     }
 
-    /// Returns `true` if [`OpFilter::includes`] filters by key, so checking the kind isn't enough.
+    /// Returns `true` if [`OpFilter::includes`] depends on an operation's key, not just its kind.
     #[inline]
     pub(super) fn depends_on_key(self) -> bool {
         !matches!(self, OpFilter::Scope(_))

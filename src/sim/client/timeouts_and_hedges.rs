@@ -185,7 +185,8 @@ impl Clients {
             return None;
         }
         if !has_failed && kind == OpKind::Update && rpc.phase == Phase::Reading {
-            // Leave the timers running, since the put is part of the same attempt.
+            // Leave the timers running, since an update's put is part of the same attempt as its
+            // get.
             return Some(*response);
         }
 

@@ -14,7 +14,7 @@ use super::{Merge, merge_fields};
 /// A ratio stored as two counts, such as stale reads out of all reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Fraction {
-    /// The number of matching observations (the numerator).
+    /// The numerator, such as the number of stale reads.
     pub hits: u64,
     /// The total number of observations (the denominator).
     pub of: u64,
@@ -51,7 +51,8 @@ impl Divisible for Fraction {
     }
 }
 
-/// Tracks a fraction by age, using eight log-spaced bins per decade starting at 1 ms.
+/// A ratio broken down by age, such as the time since a key's last commit. Uses eight log-spaced
+/// bins per decade, starting at 1 ms.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct AgeBins {
     #[serde(with = "array")]
@@ -198,7 +199,7 @@ impl LogHistogram {
         }
     }
 
-    /// Returns `true` if every stored step is in range.
+    /// Returns `true` if the histogram has no more steps than `STEP_BOUNDS` defines.
     pub(super) fn is_valid(&self) -> bool {
         self.counts.len() <= STEP_BOUNDS.bounds.len()
     }
@@ -232,14 +233,15 @@ impl BinBounds {
     fn bin_index(&self, value: u64) -> usize {
         let below = usize::from(self.bounds_below_quarter[quarter_index(value)]);
 
-        // A quarter holds at most one bound, so one comparison is enough.
+        // A quarter holds at most one bound, so a single comparison determines the bin.
         let exceeds_next = self.bounds.get(below).is_some_and(|&bound| bound < value);
         below + usize::from(exceeds_next)
     }
 }
 
-/// Returns the quarter that contains `value`: four times its octave, plus the two bits after the
-/// leading one. Values below 4 are too short for that and map to the same quarters as 4 through 7.
+/// Returns the index of the quarter that contains `value`: four times its octave, plus the two bits
+/// after its highest set bit. Values 0 through 3 have too few bits, so they share the quarters of 4
+/// through 7.
 #[inline]
 fn quarter_index(value: u64) -> usize {
     let octave = (value | 4).ilog2();
@@ -289,7 +291,8 @@ mod tests {
         assert_eq!(LogHistogram::upper_bound(6), Duration::from_nanos(10_239));
     }
 
-    /// Expected values are derived by hand: bins 1 and 2 span 1 ms to 10^(1/4) ms.
+    /// Checks the counts and midpoint of merged bins. Expected values are derived by hand: bins 1
+    /// and 2 span 1 ms to 10^(1/4) ms.
     #[test]
     fn pairs_sum_adjacent_bins() {
         let mut bins = AgeBins::default();
@@ -308,7 +311,8 @@ mod tests {
         assert_eq!(pair_total, bin_total);
     }
 
-    /// Covers every bound ± 1, powers of two, and the `u64` extremes.
+    /// Compares the table lookup with a binary search at every bound ± 1, at powers of two, and at
+    /// the `u64` extremes.
     #[test]
     fn bin_lookup_matches_binary_search() {
         for table in [&*AGE_BOUNDS, &*STEP_BOUNDS] {

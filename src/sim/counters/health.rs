@@ -38,8 +38,8 @@ pub struct HealthBin {
     pub disrupted: u64,
     /// Reads and updates, including failed ones.
     pub reads: u64,
-    /// Stale reads. Excludes reads that miss a permanently lost write, since they continue after
-    /// the system recovers.
+    /// Stale reads. Excludes reads that miss a permanently lost write, since such reads keep
+    /// occurring after the system recovers.
     pub stale: u64,
     pub not_found: u64,
     pub origin_requests: u64,
@@ -72,8 +72,8 @@ pub struct Disruption {
     pub stalled: u64,
     /// The start time of the earliest disrupted request.
     pub from: Time,
-    /// The latest time at which a request failed or exceeded `STALL_TIME`. If this used start times
-    /// instead, an outage that blocks requests would appear one second too short.
+    /// The latest time at which a request failed or exceeded `STALL_TIME`. Using request start
+    /// times instead would understate a blocking outage by `STALL_TIME`.
     pub until: Time,
     /// The latest time at which a disrupted request received its response or error.
     pub ended: Time,
@@ -128,8 +128,8 @@ impl HealthSeries {
 }
 
 impl RequestSeries {
-    /// Sums the disrupted and total request counts across `pool` for each of `bins`, dividing both
-    /// by `weight`.
+    /// Returns the disrupted and total request counts for each bin index in `bins`, summed over the
+    /// series in `pool` and divided by `weight`.
     pub fn pooled_counts(pool: &[&RequestSeries], bins: &[usize], weight: f64) -> Vec<Counts> {
         let mut counts = vec![Counts::default(); bins.len()];
         for series in pool.iter().filter(|series| !series.started.is_empty()) {
@@ -172,7 +172,8 @@ impl Disruption {
         self.failed + self.stalled
     }
 
-    /// Estimates the last request's latency in seconds, assuming that it stalled.
+    /// Estimates the last disrupted request's latency in seconds, assuming that it stalled rather
+    /// than failed.
     pub fn stall_seconds(&self) -> f64 {
         (self.ended.since(self.until) + STALL_TIME).as_secs_f64()
     }

@@ -53,10 +53,10 @@ pub struct LocationCounters {
     /// The fraction of probes that were fresh, indexed by delay and then by [`ProbeOrigin`]. Empty
     /// if no probes ran.
     pub probes: Vec<[Fraction; 2]>,
-    /// Staleness windows for tracked writes. In the totals, a window stays open until no location
-    /// can return an older value.
+    /// Staleness windows: how long reads could still return an older value after each tracked write
+    /// committed. In the cross-location totals, a window lasts until every location is up to date.
     pub stale_times: StaleTimes,
-    /// Read counters per time slice, including the warm-up. Segments leave this empty.
+    /// Read counters per time slice, including the warm-up. Empty in per-segment counters.
     pub timeline: Vec<LocationSlice>,
 }
 

@@ -74,7 +74,8 @@ pub struct TrialResult {
     /// Payload bytes that each location sent to clients and other locations during the measurement
     /// period. Empty if the case has no stations or links.
     pub egress: Vec<Segmented<u128>>,
-    /// The measured time in nanoseconds. A sampling window counts as the full period it represents.
+    /// The measured time in nanoseconds. With time sampling, each simulated window contributes the
+    /// length of the whole period it represents.
     pub exposure: Segmented<u128>,
     /// An order-independent checksum, computed by hashing each operation's response and completion
     /// time and summing the hashes. Compare fingerprints to check that two runs produced the same
@@ -157,7 +158,8 @@ impl TrialResult {
     }
 
     /// Spreads timeline counts evenly across `slices`, and station load across `times`, preserving
-    /// totals and overall ratios. `random_offset` picks the slices that receive the remainder.
+    /// totals and overall ratios. If a count doesn't divide evenly, `random_offset` picks the
+    /// slices that get the remainder.
     ///
     /// # Panics
     /// Panics if `slices` is out of bounds.

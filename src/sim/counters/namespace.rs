@@ -30,10 +30,10 @@ pub struct NamespaceCounters {
     pub stale_by: Histogram,
     /// Successful client reads that found no value, across all locations.
     pub not_found: u64,
-    /// Time to visibility: how long after a commit a random read must start to be fresh. The writes
-    /// are either sampled from the traffic or simulated in isolation.
+    /// Time to visibility: the delay after a commit until a random read sees the write. Measured on
+    /// writes that are either sampled from the traffic or simulated in isolation.
     pub time_to_visibility: TimeToVisibility,
-    /// A small random sample of tracked writes.
+    /// A small random sample of writes and their propagation times.
     pub spread: SpreadSample,
     pub tracked_weights: WeightSums,
     pub probe_weights: WeightSums,
@@ -44,11 +44,13 @@ pub struct NamespaceCounters {
     /// The fraction of `commits` discarded by last-writer-wins. Applies only when timestamps order
     /// writes.
     pub superseded: Fraction,
-    /// Commits that were superseded, or lost with a disk before reaching another replica.
+    /// Committed writes that were discarded by last-writer-wins, or destroyed by a disk loss before
+    /// reaching another replica.
     pub lost_writes: u64,
     /// Sibling counts for plain reads (index 0) and for gets within updates (index 1).
     pub siblings: [SiblingCounters; 2],
-    /// Committed updates that survive in the latest values, including updates from the warm-up.
+    /// Committed updates whose changes are still present in their keys' latest values. Includes
+    /// updates from the warm-up.
     pub updates_kept: KeptUpdates,
     /// Purges sent to edge caches after the warm-up, including lost ones.
     pub edge_purges: u64,
@@ -70,7 +72,7 @@ pub struct NamespaceCounters {
     pub extra_units: ExtraUnits,
     /// Total value bytes at the start of the trial. Recorded only if storage is billed.
     pub stored_bytes: u128,
-    /// The health time series. `None` in segments and in cases without incidents.
+    /// The health time series. `None` in per-segment counters, or if the case has no incidents.
     pub health: Option<Box<HealthSeries>>,
 }
 
@@ -105,7 +107,7 @@ merge_fields!(KeptUpdates {
     committed
 });
 
-/// Billing units beyond the first per request. Some providers charge for a large value as multiple
+/// Billing units in excess of one per request. Some providers bill a large value as multiple
 /// requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ExtraUnits {
@@ -215,7 +217,7 @@ impl NamespaceCounters {
     }
 
     /// Records a tracked write's staleness windows, right-censored at `until`. The write must
-    /// commit before `until`, and `write.since` must be parallel to `readers`.
+    /// commit before `until`, and `write.since[i]` must correspond to `readers[i]`.
     pub(crate) fn count_windows(
         &mut self,
         readers: &[LocationIx],
@@ -237,7 +239,7 @@ impl NamespaceCounters {
     }
 
     /// Records a lost write that was never overwritten, leaving all `readers` stale indefinitely.
-    /// `age` is the write's age when the trial ends.
+    /// `age` is the write's age when traffic ends.
     pub(crate) fn record_permanent_loss(&mut self, readers: &[LocationIx], age: Duration) {
         for &reader in readers {
             let times = &mut self.location(reader).stale_times;
@@ -253,8 +255,8 @@ impl NamespaceCounters {
         }
     }
 
-    /// Redistributes each timeline's counts evenly across `slices`. The random `draw` picks which
-    /// slices get the remainder.
+    /// Redistributes each timeline's counts evenly across `slices`. If a count doesn't divide
+    /// evenly, the random `draw` picks the slices that get the remainder.
     pub(super) fn even_out(&mut self, slices: &Range<usize>, draw: u64) {
         self.timeline.even_out(slices, draw);
 

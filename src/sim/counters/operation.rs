@@ -1,4 +1,4 @@
-//! Records that the simulation passes to the counters when an operation finishes.
+//! Summaries of finished operations, which the simulation passes to the counters.
 
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::workload::OpKind;
@@ -14,7 +14,8 @@ pub(crate) struct FinishedOperation {
     pub(crate) kind: OpKind,
     /// The client's intended start time.
     pub(crate) started_at: Time,
-    /// The part of the latency that's by design, and so doesn't count toward a stall.
+    /// The replication policy's deliberate commit delay, which is excluded when deciding whether
+    /// the operation stalled.
     pub(crate) commit_wait: Duration,
     /// Whether the operation started between the warm-up and the cooldown.
     pub(crate) measured: bool,

@@ -1,9 +1,10 @@
-//! Attributes a namespace's events to the right timeline slice, health bin, and segment.
+//! Attributes a namespace's events to the right point in time, for the timeline, the health time
+//! series, and the per-phase counters.
 //!
 //! Requests are normally attributed by start time. The exception is a request that is in flight
 //! when an incident starts and then fails or stalls. If a read starts at 9.9 s and times out
-//! because of a fault at 10 s, it's charged to the fault. Otherwise, the preceding healthy period
-//! would show an error rate that depends on its length.
+//! because of a fault at 10 s, it's charged to the fault. Charging it to the preceding healthy
+//! period would make that period's error rate depend on the period's length.
 
 use std::sync::Arc;
 
@@ -35,7 +36,7 @@ impl Segmented<NamespaceCounters> {
         Segmented::new(total, grid)
     }
 
-    /// Returns true if an unmeasured operation starts at or after the end of the timeline.
+    /// Returns true if the operation is unmeasured and started at or after the end of the timeline.
     #[inline]
     fn is_after_end(&self, started_at: Time, measured: bool) -> bool {
         !measured && started_at >= self.timeline.end()
@@ -83,7 +84,8 @@ impl Segmented<NamespaceCounters> {
             measured: true,
             weight: read.weight,
         };
-        // An update has no latency until its put completes.
+        // A read within an update has no latency of its own. The update's latency is recorded when
+        // its put completes.
         let time = match read.latency {
             Some(latency) => self.track_request(request, read.started_at + latency, None),
             None => read.started_at,
@@ -150,7 +152,8 @@ impl Segmented<NamespaceCounters> {
         }
     }
 
-    /// Adds a finished request to the health series, and returns the time that it's attributed to.
+    /// Records a finished request in the health time series. Returns the time to attribute the
+    /// request to: its start time, or the start of the incident that disrupted it.
     fn track_request(
         &mut self,
         request: FinishedOperation,
@@ -166,7 +169,8 @@ impl Segmented<NamespaceCounters> {
             return started_at;
         }
 
-        // A request that an earlier incident had already stalled stays part of that outage.
+        // Charge the request to the incident that interrupted it, if any. If an earlier incident
+        // had already stalled the request, the downtime still belongs to the earlier incident.
         let time = self
             .grid
             .interruption(started_at..now)
@@ -273,9 +277,9 @@ impl Segmented<NamespaceCounters> {
 
     /// Records a tracked write's staleness windows per segment, right-censored at `until`.
     ///
-    /// An incident can extend an open window. If any incidents start before the windows close, the
-    /// last incident's segment records the full windows, and the commit's segment records them as
-    /// censored at the first incident's start.
+    /// An incident can prolong staleness, so windows that span an incident's start are recorded
+    /// twice. The commit's segment gets them censored at the first such incident's start, and the
+    /// last such incident's segment gets their full length.
     pub(crate) fn count_windows_by_segment(
         &mut self,
         readers: &[LocationIx],

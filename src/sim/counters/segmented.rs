@@ -75,7 +75,8 @@ impl<T: Segmentable> Segmented<T> {
         }
     }
 
-    /// Returns true if the total and every segment have the shape that `expected` requires.
+    /// Returns true if `self` has the same layout as `expected`: the segment counts are equal, and
+    /// the total and every allocated segment pass `is_compatible`.
     pub(super) fn matches(&self, expected: &Self, is_compatible: impl Fn(&T, &T) -> bool) -> bool {
         let blank = expected.total.blank();
         self.segments.len() == expected.segments.len()

@@ -9,13 +9,13 @@ use super::Merge;
 
 /// Counters that can be split across several timeline slices.
 pub(super) trait Divisible: Merge + Clone {
-    /// Returns the portion of each counter that `split` selects. Merging all portions must
-    /// reproduce `self`.
+    /// Returns one slice's share of each counter, as determined by `split`. Merging all the shares
+    /// must reproduce `self`.
     fn portion(&self, split: EvenSplit) -> Self;
 }
 
-/// Redistributes the total evenly across `slices`. The remainder goes to consecutive slices
-/// starting at `offset`, wrapping around.
+/// Sums the counters in `slices` and redistributes the sum evenly. The remainder goes to
+/// consecutive slices starting at `offset`, wrapping around.
 pub(super) fn even_out<T: Divisible>(slices: &mut [T], offset: u64) {
     let Some((sum, rest)) = slices.split_first() else {
         return;

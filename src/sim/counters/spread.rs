@@ -54,8 +54,8 @@ pub struct SpreadSample {
 }
 
 impl SpreadSample {
-    /// Inserts `write` if it ranks among the lowest `MAX_WRITES`, evicting the highest-ranked write
-    /// when full.
+    /// Adds `write` to the sample, keeping only the `MAX_WRITES` writes with the smallest sort
+    /// keys.
     pub(crate) fn insert(&mut self, write: SpreadWrite) {
         let position = self
             .writes

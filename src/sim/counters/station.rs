@@ -39,7 +39,7 @@ pub struct StationCounters {
     measured: Range<Time>,
 }
 
-/// A request's weight in the load bins.
+/// How to record a request's load: the factor to scale it by and the machine to charge.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LoadWeight {
     pub(crate) factor: u64,
@@ -169,8 +169,8 @@ impl Segmented<StationCounters> {
         });
     }
 
-    /// Fills each segment's bins from its busiest machine. Does nothing unless load was tracked per
-    /// machine.
+    /// Fills each segment's load bins with the load on that segment's busiest machine. Does nothing
+    /// unless load was tracked per machine.
     pub(crate) fn keep_busiest_machines(&mut self) {
         let by_machine = std::mem::take(&mut self.total.by_machine);
         let mut demands: BTreeMap<Option<usize>, BTreeMap<u32, u128>> = BTreeMap::new();

@@ -15,8 +15,8 @@ pub struct TimeToVisibility {
     pub at_once: u64,
     /// Nonzero times to visibility, in nanoseconds.
     pub later: Histogram,
-    /// The number of samples in `later` at or below each configured delay. A delay can fall inside
-    /// a bucket, so the histogram alone can't give exact counts.
+    /// For each delay passed to `record`, the number of samples in `later` at or below that delay.
+    /// A delay can fall inside a bucket, so the histogram alone can't give exact counts.
     later_within: Vec<u64>,
 }
 

@@ -72,7 +72,8 @@ impl EventKey {
         EventKey { order, ..self }
     }
 
-    /// Returns an upper bound on this key over all possible slots.
+    /// Returns this key with the maximum slot index, so it's an upper bound no matter which slot
+    /// holds the event.
     pub(super) fn with_max_slot(self) -> EventKey {
         self.with_slot(u8::MAX)
     }

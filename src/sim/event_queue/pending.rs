@@ -111,7 +111,7 @@ impl<E> EventQueue<E> {
             return None;
         }
 
-        // Leave refilling an empty window to `pop`. Until then, the caller can still schedule
+        // Don't refill an empty window here. Until the next `pop`, the caller can still schedule
         // events ahead of everything in the heap.
         let key = self.window.peek().or_else(|| self.heap.peek())?;
         Some((key.at, key.priority()))
@@ -159,7 +159,8 @@ mod tests {
         }
         assert_eq!(queue.pop(), Some(0));
 
-        // Overflow the window, which lowers the anchor past the most recently drained bucket.
+        // Overflow the window so that the spill moves the heap's anchor below the most recently
+        // drained bucket.
         for event in 1000..2000 {
             queue.schedule_after(Duration::ZERO, Priority(1), event);
         }

@@ -160,7 +160,7 @@ impl<E> RadixHeap<E> {
             is_first_bucket = false;
         }
 
-        // Bypass the heap until the window overflows again.
+        // If the heap is empty, send all new events to the window until it overflows again.
         if self.is_empty() {
             self.anchor = EventKey::MAX;
         }

@@ -7,7 +7,7 @@ use super::{ActiveFault, Faults};
 
 impl ActiveFault<'_> {
     /// Returns whether clients consider `location` unavailable because of this fault. A cache-only
-    /// outage counts only if they use edge caches (`has_edge`).
+    /// outage affects only clients that use edge caches (`has_edge`).
     pub(crate) fn marks_unavailable(&self, location: LocationIx, has_edge: bool) -> bool {
         match &self.fault.effect {
             FaultEffect::Site {

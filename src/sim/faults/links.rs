@@ -107,8 +107,9 @@ impl Faults<'_> {
         Ok(elapsed)
     }
 
-    /// Returns whether the fault drops the copy of `message` sent `elapsed` after the original,
-    /// following `losses` failed attempts. The fault may have ended by then.
+    /// Returns whether the fault `active` drops one attempt to send `message`. The attempt follows
+    /// `losses` failed attempts and happens `elapsed` after the first send, by which time the fault
+    /// may have ended.
     fn drops_attempt(
         &self,
         active: &ActiveFault,

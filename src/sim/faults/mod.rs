@@ -298,8 +298,9 @@ impl<'a> Faults<'a> {
         !self.is_partitioned(a, b) && !self.is_partitioned(b, a)
     }
 
-    /// Returns whether the link between `a` and `b` has just recovered: a failure ended after
-    /// `since`, and less than the fault's `detection_time` before `now`.
+    /// Returns whether the link between `a` and `b` recovered too recently for the recovery to be
+    /// detected, meaning within the fault's `detection_time`. Ignores failures that ended at or
+    /// before `since`.
     pub(crate) fn is_healing(&self, a: LocationIx, b: LocationIx, since: Time, now: Time) -> bool {
         self.occurrences.iter().any(|occurrence| {
             let fault = &self.specs[usize::from(occurrence.fault)];

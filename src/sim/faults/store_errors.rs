@@ -9,13 +9,14 @@ use crate::trial::streams::StreamLabel;
 /// An active fault that injects store errors.
 struct ErrorSource {
     error_rate: Probability,
-    /// The occurrence's RNG substream label, which keeps overlapping faults independent.
+    /// The RNG substream label for this occurrence of the fault, so that overlapping faults inject
+    /// errors independently.
     label: u64,
 }
 
 impl Faults<'_> {
-    /// Samples whether a request reaching its coordinator now gets an injected error. `request` is
-    /// the request's RNG stream.
+    /// Randomly decides whether to inject an error into a request that has just reached its
+    /// coordinator. `request` is the request's RNG stream.
     pub(crate) fn injects_error(&self, namespace: NamespaceIx, request: RngStream) -> bool {
         self.error_sources(namespace).any(|source| {
             let draw = StreamLabel::StoreError

@@ -13,8 +13,8 @@ use edgelag_model::case::{Case, FlowStep, Item, ItemKey};
 use crate::group::ReplicaGroup;
 use crate::request_record::{ChangeNumber, ChangePart};
 
-/// An ordered pair of keys that belong to one item and that a flow writes together. A lookup by
-/// link refers to versions of `key`, not `other`.
+/// An ordered pair of keys that a flow writes together for the same item. Looking up a link returns
+/// versions of `key`, not `other`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Link {
     pub(crate) item: Item,
@@ -80,7 +80,7 @@ impl Changes {
         self.first_versions.get(&(link, change)).copied()
     }
 
-    /// Returns the first version of `link.key` from another change that supersedes `change`. If
+    /// Returns the first version of `link.key` written by a change that supersedes `change`. If
     /// `change` hasn't written the key, any change that started later supersedes it.
     pub(crate) fn successor(
         &self,
@@ -91,8 +91,8 @@ impl Changes {
         let versions = self.versions_for(link);
         let start = match self.first_version(link, change) {
             Some(version) => count_up_to(versions, groups, link, version),
-            // The list is nearly sorted by change number: only concurrent changes can be out of
-            // order.
+            // Binary search is close enough here, because the list is sorted by change number
+            // except among concurrent changes.
             None => versions.partition_point(|linked| linked.change < change),
         };
 

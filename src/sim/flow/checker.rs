@@ -15,11 +15,12 @@ use crate::requests::Response;
 pub(crate) enum RequiredVersion {
     /// A version of the same key that an earlier step read or wrote.
     Version(Version),
-    /// The version that this change writes to the link's key. That write may not have happened yet.
+    /// The version that the given change writes to the link's key. That write may not have happened
+    /// yet.
     Change(Link, ChangeNumber),
 }
 
-/// How the version a read returned compares to the required version.
+/// The result of comparing a read's version to the required version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum VersionMatch {
     Older,
@@ -49,7 +50,7 @@ impl FlowChecker<'_> {
             return None;
         }
 
-        // The earlier step's batch may have been smaller.
+        // There's no requirement if the earlier step's batch was too small to include this item.
         let version = *running.versions[earlier_step].get(nth)?;
         if steps[earlier_step].key == step.key {
             return Some(RequiredVersion::Version(version));
@@ -63,8 +64,8 @@ impl FlowChecker<'_> {
         let changes = self.changes;
         let change = changes.change_for(self.groups, link.reversed(), version);
 
-        // A value removed by expiration or a standalone delete puts no requirement on the linked
-        // key.
+        // If the earlier step found its value expired or removed by a standalone delete, this step
+        // may read any version.
         let written_version = changes.first_version(link.reversed(), change);
         if written_version.is_some_and(|written_version| is_removed(version, written_version)) {
             return None;
@@ -167,7 +168,8 @@ impl FlowChecker<'_> {
         }
     }
 
-    /// Returns how long the required version had been superseded when `read` saw a newer one.
+    /// Returns the time from when the required version was superseded to when `read` saw a newer
+    /// one.
     ///
     /// The interval normally ends when the replica served the value, because a cached copy includes
     /// the old versions that the replica retained at that time. A `by_version` read can't rely on a

@@ -36,7 +36,7 @@ struct LoggedFlow {
     culprit: Culprit,
 }
 
-/// The key in a flow's last executed step that caused the failure.
+/// Identifies which key made a flow's last executed step fail, and why.
 struct Culprit {
     cause: FlowFailure,
     /// The item's index within its batch.

@@ -52,8 +52,8 @@ pub(crate) struct RunningFlow {
     /// Sampling weight: the number of measured flows this one represents, or 0 if it isn't
     /// measured.
     pub(crate) weight: u64,
-    /// The number of flows on the same key that this one represents. Equals 1 unless sampling skips
-    /// some of that key's flows.
+    /// The thinning factor: how many flows on the same key this flow represents. Equals 1 unless
+    /// sampling skips some of that key's flows.
     pub(crate) thinning: u64,
     /// The location where the first step entered the system.
     pub(crate) entry_location: LocationIx,
@@ -65,8 +65,8 @@ pub(crate) struct RunningFlow {
     pub(crate) closed_loop: Option<ClosedLoopId>,
     /// The change number that tags this flow's writes.
     pub(crate) change: ChangeNumber,
-    /// The items the flow accesses, indexed by [`FlowStep::item_draw`]. Each list starts with the
-    /// drawn item, followed by enough others to fill the largest batch that uses the list.
+    /// The items the flow accesses, one list per [`FlowStep::item_draw`]. Each list starts with the
+    /// randomly drawn item and is long enough for the largest batch that uses it.
     pub(crate) items: Vec<Vec<Item>>,
     /// The versions each successful step read or wrote, in `items` order.
     pub(crate) versions: Vec<Vec<Version>>,
@@ -121,7 +121,7 @@ pub(crate) struct Attempt {
     /// The first attempt's RNG stream, which seeds the next step's stream.
     pub(crate) first_stream: RngStream,
     pub(crate) prior_attempts: u8,
-    /// The strong read target, if this is the final fallback attempt.
+    /// Where to send the strong read, if this is the final attempt and it falls back to one.
     pub(crate) fallback: Option<StrongRead>,
     pub(crate) request: StepRequest,
     /// Operations that have received a response or failed permanently.
@@ -170,8 +170,8 @@ pub(crate) struct FinishedPart {
     pub(crate) response: Response,
 }
 
-/// Request parameters shared by all keys in a step. The first step takes them from the flow's
-/// arrival.
+/// Request parameters shared by all keys in a step. The first step takes them from the arrival
+/// event that started the flow.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct StepRequest {
     pub(crate) kind: OpKind,
@@ -181,8 +181,8 @@ pub(crate) struct StepRequest {
 }
 
 impl StepRequest {
-    /// Builds the request for an attempt that has no arrival of its own, such as a retry or a later
-    /// step.
+    /// Builds the request for an attempt that isn't triggered by a workload arrival, such as a
+    /// retry or a later step.
     pub(crate) fn new(case: &Case, step: &FlowStep, rng_stream: RngStream) -> StepRequest {
         StepRequest {
             kind: step.kind,

@@ -29,8 +29,8 @@ const RATE_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// A namespace's background traffic state. Empty unless the trial uses sampling.
 #[derive(Default)]
 pub(crate) struct BackgroundTraffic {
-    /// Models that sample the last arrival among many messages, keyed by the network's message rule
-    /// index. The `None` key is for the default jitter.
+    /// Samplers for the latest arrival time among many messages, keyed by the network's message
+    /// rule index. The `None` key is for the default jitter.
     stragglers: FxHashMap<Option<usize>, Stragglers>,
     watermarks: FxHashMap<Subchannel, Watermark>,
     /// Computed lazily on the first message.
@@ -58,8 +58,8 @@ struct Watermark {
     departs_at: Time,
 }
 
-/// The fractions of a client group's reads and writes that would send a message but fall outside
-/// the sample.
+/// The fractions of a client group's reads and writes that become background traffic: they need a
+/// message, but sampling skips them.
 struct BackgroundFractions {
     client_group: ClientGroupIx,
     reads: f64,

@@ -69,8 +69,8 @@ impl Confirmations {
         });
     }
 
-    /// Queues `read` behind the in-flight confirmation at `entry` and returns `true`. If there is
-    /// none, or it has timed out, records `read` as a requester and returns `false`.
+    /// Queues `read` behind the in-flight confirmation at `entry` and returns `true`. If none is in
+    /// flight or it has timed out, records that `read` sends its own request and returns `false`.
     pub(crate) fn join(
         &mut self,
         entry: EntryPoint,
@@ -97,9 +97,9 @@ impl Confirmations {
     /// Completes a confirmation requested by `read` and returns the reads queued behind it. Returns
     /// `None` if `read` has no confirmation in flight.
     pub(crate) fn complete(&mut self, read: ReplicaOpId) -> Option<WaitingReads> {
-        // A read can have two confirmations in flight if its follower has since become the leader.
-        // Complete the follower's first, so that all queued reads share the leader's next
-        // confirmation.
+        // A read can have two confirmations in flight if the follower that received it has since
+        // become the leader. Complete the follower's confirmation first, so that all queued reads
+        // share the leader's next one.
         let (index, _) = self
             .in_flight
             .iter()
@@ -151,7 +151,8 @@ impl ReplicaGroup<'_> {
 mod tests {
     use super::*;
 
-    /// Covers a follower that becomes the leader while its read is in flight.
+    /// Checks that the follower's confirmation completes before the leader's when one read
+    /// requested both. That happens if the follower becomes the leader mid-read.
     #[test]
     fn follower_confirmation_completes_first() {
         let follower = EntryPoint::Replica(LocationIx(1));

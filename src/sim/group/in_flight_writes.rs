@@ -1,4 +1,5 @@
-//! Tracks writes that the ordering replica has accepted and that can still take effect.
+//! Tracks writes that can still take effect after being accepted by the key's owner, the replica
+//! that orders its writes.
 
 use rustc_hash::FxHashMap;
 
@@ -6,7 +7,7 @@ use edgelag_base::{KeyId, Version};
 
 use crate::group::terms::Term;
 
-/// In-flight versions by term and key. The ordering replica may not have stored them yet.
+/// In-flight versions by term and key. The owner may not have stored them yet.
 #[derive(Default)]
 pub(crate) struct InFlightWrites(FxHashMap<(Term, KeyId), Vec<Version>>);
 

@@ -20,7 +20,8 @@ use crate::group::unapplied_writes::ReceivedWrite;
 #[derive(Debug, Default)]
 pub(crate) struct LaggingWrites {
     waiting: BinaryHeap<Reverse<LaggingWrite>>,
-    /// The join of all versions that have finished waiting, per replica and key.
+    /// The join (merge) of all versions that the sender is no longer holding back, per replica and
+    /// key.
     released: FxHashMap<(ReplicaIx, KeyId), Version>,
 }
 

@@ -24,8 +24,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Returns whether `location` can coordinate requests. The location must be up. If replicas do
-    /// the coordinating and the location hosts any, at least one must also be up.
+    /// Returns whether `location` can coordinate requests. The location must be up. Unless clients
+    /// act as coordinators, a location that hosts replicas also needs at least one live replica.
     fn can_coordinate(&self, location: LocationIx) -> bool {
         if self.membership.is_location_down(location) {
             return false;
@@ -66,8 +66,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Refreshes each location's view of replica availability, and makes it prefer the available
-    /// replicas.
+    /// Refreshes each location's view of replica availability and reorders its preference list to
+    /// favor available replicas.
     pub(crate) fn prefer_reachable_replicas(&mut self, context: &Context) {
         let now = context.now();
         let membership = &self.membership;

@@ -56,8 +56,8 @@ impl LogWaiters {
         released
     }
 
-    /// Removes and returns the waiters whose target `replica` has reached, ordered by log position
-    /// and then by arrival.
+    /// Removes and returns the waiters that `replica` has caught up enough to serve, ordered by log
+    /// position and then by arrival.
     pub(crate) fn take_ready(&mut self, replica: ReplicaIx, log: &Log) -> Vec<Hold> {
         let mut ready = Vec::new();
         let Some(queue) = self.queues.get_mut(&replica) else {

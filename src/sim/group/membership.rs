@@ -158,7 +158,8 @@ pub(crate) struct ReplicaStatus {
     is_catching_up: bool,
     /// The end of the most recent fault that made the replica miss writes.
     reconnected_at: Time,
-    /// The number of catch-up requests that have yet to fail or take effect.
+    /// The number of outstanding catch-up requests. A request is outstanding until it fails or
+    /// takes effect.
     open_requests: u32,
     /// Catch-up responses in flight.
     responses: Vec<CatchUpResponse>,
@@ -333,8 +334,8 @@ impl ReplicaStatus {
         self.is_catching_up = false;
     }
 
-    /// Returns when the last fault that made the replica miss writes ended, or [`Time::MIN`] if
-    /// there hasn't been one.
+    /// Returns the end time of the last fault that made the replica miss writes, or [`Time::MIN`]
+    /// if there hasn't been one.
     pub(crate) fn reconnected_at(&self) -> Time {
         self.reconnected_at
     }

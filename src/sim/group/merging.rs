@@ -170,8 +170,9 @@ mod tests {
             .unwrap_or_else(|failure| panic!("{failure:?}\n{text}"))
     }
 
-    /// Once all messages are delivered, every replica must hold the same state, with one write per
-    /// commit. For a counter, that write count is its value.
+    /// Checks that once all messages are delivered, every replica holds the same state and that
+    /// state includes each committed write exactly once. A counter's value is the number of writes
+    /// it includes.
     #[test]
     fn replicas_converge() {
         let mut concurrent = 0;
@@ -221,8 +222,8 @@ mod tests {
         assert!(concurrent > 100, "{concurrent}");
     }
 
-    /// With all clients at one replica and no delay, each update sees every earlier one. That rules
-    /// out siblings and outdated bases.
+    /// Checks that updates create no siblings and have no outdated bases when all clients use one
+    /// replica with no delay, since each update then sees every earlier one.
     #[test]
     fn updates_at_one_replica_create_no_siblings() {
         for index in (0..40).step_by(4) {

@@ -76,7 +76,7 @@ pub(crate) struct ReplicaGroup<'a> {
     pub(crate) replicas: Replicas,
     /// The number of times a fault has rolled a replica back to an older version.
     pub(crate) rollbacks: u64,
-    /// Merged replica states that only probe reads have produced. They are kept separate so that
+    /// Merged replica states created by probe reads alone. They are stored separately so that
     /// probes don't shift the version numbers that clients see.
     pub(crate) probe_joins: ReadJoins,
     pub(crate) commits: Commits,

@@ -24,7 +24,8 @@ pub(crate) struct Term(u32);
 #[derive(Debug, Default)]
 pub(crate) struct Terms {
     current: Term,
-    /// The current leader's first term. Any later term started because that leader lost its disk.
+    /// The current leader's first term. The same leader starts a later term only if it loses its
+    /// disk.
     takeover: Term,
     /// When the `takeover` term started.
     pub(crate) taken_over_at: Time,

@@ -14,8 +14,8 @@ pub(crate) struct VersionWaiter {
     pub(crate) replica: ReplicaIx,
     pub(crate) version: Version,
     pub(crate) read: Hold,
-    /// The old term that `version` belongs to, if the wait should end when the replica leaves that
-    /// term.
+    /// If set, the wait also ends when the replica leaves this old term, which `version` belongs
+    /// to.
     pub(crate) term: Option<Term>,
 }
 

@@ -66,7 +66,8 @@ struct DueEvent {
 }
 
 impl DueEvent {
-    /// Converts this event into a `ScheduledEvent` tied to a recorded write to `key`.
+    /// Converts this event into a `ScheduledEvent` for the read pass. `key` is the observed write's
+    /// key.
     fn into_scheduled(self, namespace: NamespaceIx, key: KeyId) -> ScheduledEvent {
         ScheduledEvent {
             namespace,

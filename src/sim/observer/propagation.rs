@@ -39,9 +39,10 @@ impl Trial<'_> {
         let readers = &namespace.visibility.readers;
         counters.total.count_windows(readers, &write, until, weight);
 
-        // A disk loss reopens the staleness windows of earlier writes. The trial totals include
-        // that, so it counts toward the maximum. Per-phase percentiles use the pre-fault window,
-        // because a reopened one only measures how long the trial had run.
+        // A disk loss reopens the staleness windows of earlier writes. The trial totals use the
+        // reopened windows, so the maximum reflects the loss. Per-phase percentiles use the
+        // pre-fault windows, because a reopened window's length just reflects how long the trial
+        // had run.
         if !counters.segments.is_empty() {
             let mut pre_fault_write = write.clone();
             for (since, reader) in pre_fault_write.since.iter_mut().zip(&tracked.readers) {
@@ -128,8 +129,8 @@ impl Trial<'_> {
 
 /// Returns `true` if a namespace's time to visibility is sampled from its tracked writes.
 ///
-/// This requires that reads go directly to the replicas, that their results depend only on delays,
-/// and that replicas never lose a write. Isolated writes, if configured, are used instead.
+/// Reads must go directly to the replicas, read results must depend only on delays, and replicas
+/// must never lose a write. Isolated writes take precedence if configured.
 fn samples_visibility_times(namespace: &Namespace) -> bool {
     let reads_in_one_step = matches!(
         namespace.policy.read_path(),

@@ -9,13 +9,13 @@ use crate::trial::Trial;
 pub(super) struct ObservationWeight {
     /// The number of observations this one represents. Always at least 1.
     pub(super) weight: u64,
-    /// When the surrounding traffic stops, at the end of either the trial or the sampling window.
+    /// When simulated traffic stops: the end of the trial or of the sampling window.
     pub(super) until: Time,
 }
 
 impl ObservationWeight {
-    /// Decides whether to observe a write, using the random `bits`. The write represents
-    /// `sampling_weight` real writes, and `fraction` of those should be observed.
+    /// Decides whether to observe a write, using `bits` as the source of randomness. The write
+    /// represents `sampling_weight` real writes, and `fraction` of those should be observed.
     ///
     /// The weight is `sampling_weight * fraction`, stochastically rounded to keep it unbiased: 2.3
     /// becomes 3 with probability 0.3, and 2 otherwise. On average, a sampled run therefore reports

@@ -88,8 +88,8 @@ impl TierState {
 struct CachePath {
     /// Ordered from the store side to the client side.
     tiers: [TierState; 3],
-    /// False while reads bypass the upper cache, as they do when it is known to be down. Its
-    /// contents still matter because reads may return to it.
+    /// False while reads bypass the upper cache, for example when it's known to be down. The
+    /// cache's contents still matter because later reads may use it again.
     queries_upper: bool,
 }
 
@@ -238,8 +238,8 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// Returns the store's worst-case response to a read from `sender`, and when a staleness bound
-    /// will make it fresh ([`Time::NEVER`] if none will).
+    /// Returns the store's worst-case response to a read from `sender`, and the time from which a
+    /// staleness bound guarantees a fresh response ([`Time::NEVER`] if no bound does).
     fn store_response(&self, sender: LocationIx) -> (WorstResponse, Time) {
         let mut response = self.worst_route_response(sender);
         let mut max_age = self.group.spec.policy.max_age();
@@ -417,7 +417,7 @@ impl<'w> Inspection<'w> {
         }
     }
 
-    /// Returns the maximum number of stale responses that can beat the first fresh one.
+    /// Returns the maximum number of stale responses that can arrive before the first fresh one.
     fn max_stale_before_fresh(&self, candidates: &Candidates, coordinator: LocationIx) -> usize {
         let deadline = candidates
             .certain
@@ -483,8 +483,8 @@ impl<'w> Inspection<'w> {
             + delay(&network.link_delay(Leg::ReadResponse, at, coordinator))
     }
 
-    /// Returns when the target write's log entry reaches `age`, or `None` if the write isn't in the
-    /// log.
+    /// Returns the time at which the target write's log entry is `age` old, or `None` if the write
+    /// isn't in the log.
     fn reaches_age(&self, age: Duration) -> Option<Time> {
         let log = self.group.replicas.log()?;
         Some(log.applied_at(self.key, self.target)? + age)
@@ -502,8 +502,8 @@ impl<'w> Inspection<'w> {
             && !group.lease_expired(read, self.now)
     }
 
-    /// Adjusts the response from `to` for network partitions. If only the return path to `from` is
-    /// cut, a retransmission may still deliver the response.
+    /// Adjusts a worst-case response for network partitions between `from` and `to`. If only the
+    /// return path is cut, a retransmission may still deliver the response.
     fn over_link(
         &self,
         from: LocationIx,

@@ -16,11 +16,11 @@ use crate::requests::StartedWrite;
 #[derive(Default)]
 pub(super) struct TrackedWrites {
     pub(super) writes: Slab<TrackedWrite>,
-    /// Active writes per key, as indices into `writes`. A change to a key only updates its active
-    /// writes.
+    /// The writes to update when a key changes on a replica or in a cache, as indices into
+    /// `writes`.
     active: FxHashMap<KeyId, Vec<u32>>,
-    /// Writes that no watched location can miss anymore, per key and oldest first. They stay
-    /// inactive unless an older version reappears.
+    /// Writes that no watched location can miss anymore, grouped by key and sorted oldest first.
+    /// They move back to `active` only if an older version reappears.
     settled: FxHashMap<KeyId, Vec<u32>>,
     /// The value of [`ReplicaGroup::rollbacks`] when the settled writes were last checked.
     rollbacks: u64,
@@ -61,13 +61,13 @@ pub(super) struct ReaderState {
     /// When the location stopped returning older versions, or [`Time::NEVER`] if it is currently
     /// stale.
     pub(super) since: Time,
-    /// When the staleness window closed before a fault reopened it, or [`Time::NEVER`] if no fault
-    /// did.
+    /// When the staleness window originally closed, if a fault later reopened it. Otherwise
+    /// [`Time::NEVER`].
     pub(super) closed_before_fault: Time,
     /// Set once every replica has the write and no cache on the read path holds an older version.
     /// Checks skip a settled location until an older version reappears.
     pub(super) settled: bool,
-    /// Whether a check is scheduled for the current instant.
+    /// Whether a visibility check is scheduled for the current instant.
     pub(super) is_due: bool,
     /// Whether to recheck the location when a replica gains or loses the write.
     pub(super) awaits_replicas: bool,
@@ -242,8 +242,8 @@ impl TrackedWrites {
         self.settled.entry(key).or_default().insert(position, index);
     }
 
-    /// Returns the position in the settled list for `key` where writes newer than `version` start,
-    /// or `None` if the key has no such list.
+    /// Returns the index in the key's settled list of the first write newer than `version` (the
+    /// list's length if none is), or `None` if the key has no settled list.
     fn first_missed(&self, key: KeyId, version: Version, group: &ReplicaGroup) -> Option<usize> {
         let settled = self.settled.get(&key)?;
         let last_seen = settled
@@ -291,7 +291,8 @@ impl TrackedWrites {
             && let Some(settled) = self.settled.get_mut(&key)
             && first < settled.len()
         {
-            // Keep them oldest first, so settling each one again is a cheap append.
+            // Keep the reactivated writes oldest first, so moving each back to `settled` is a cheap
+            // append.
             let unsettled = self.active.entry(key).or_default();
             unsettled.extend(settled.drain(first..));
         }
@@ -302,13 +303,13 @@ impl TrackedWrites {
         self.writes.remove(index as usize)
     }
 
-    /// Subscribes a write to changes to its key.
+    /// Marks a write as active, so that it's updated whenever its key changes.
     pub(super) fn activate(&mut self, index: u32) {
         let key = self[index].write.key;
         self.active.entry(key).or_default().push(index);
     }
 
-    /// Unsubscribes a write from changes to its key.
+    /// Marks a write as inactive, so that changes to its key no longer update it.
     fn deactivate(&mut self, index: u32) {
         let key = self[index].write.key;
         let Some(indices) = self.active.get_mut(&key) else {

@@ -72,8 +72,8 @@ impl Observers {
         self.release_if_recorded(view, namespace, applied.key);
     }
 
-    /// Handles a commit. A tracked write is checked at every watched location, and a write sampled
-    /// for probing gets its probes.
+    /// Handles a commit. Schedules a visibility check at every watched location if the write is
+    /// tracked, and schedules probes if it's sampled for probing.
     pub(crate) fn on_commit(&mut self, view: &TrialView, commit: &Commit) {
         let Commit {
             namespace, version, ..
@@ -132,8 +132,9 @@ impl Observers {
         self.schedule_checks(view, id, |_, _| true);
     }
 
-    /// Reopens settled writes at the locations `cache` serves if it has regressed to an older
-    /// version. This can happen when write-throughs reach the cache out of commit order.
+    /// Reopens settled writes if `cache` has regressed to an older version, but only at the
+    /// locations that the cache serves. A cache can regress when write-throughs arrive out of
+    /// commit order.
     #[inline]
     pub(super) fn unsettle(
         &mut self,
@@ -266,9 +267,10 @@ impl Observers {
             return;
         }
 
-        // Faults are cleared at the end of a trial so it can drain. A replica that recovers then
-        // serves no clients, so its stale data must not reopen a window. The exception is a write
-        // that no replica holds: it is permanently lost, and blocked reads may have missed it.
+        // Faults are cleared at the end of a trial so that in-flight operations can finish. A
+        // replica that recovers at that point serves no clients, so its stale data must not reopen
+        // a staleness window. The exception is a write that no replica holds: it is permanently
+        // lost, and blocked reads may have missed it.
         let until = tracked.observed.until;
         let has_faults = view.groups[id.namespace].spec.has_faults;
         if has_faults && !is_lost && state.since < until && until <= now {
@@ -302,8 +304,8 @@ impl Observers {
             return;
         }
 
-        // Cache expiry fires no event, and neither does replicating a write from the write-only
-        // pass, so set a timer for the next change.
+        // No event fires when a cache entry expires or when a replica applies a write from the
+        // write-only pass, so set a timer for the next such change.
         let mut next_change = serving.next_expiry;
         if serving.awaits_replicas {
             next_change = next_change.min(next_applied);

@@ -185,9 +185,9 @@ mod tests {
         );
     }
 
-    /// Write 2 commits at 10 and write 1 at 20. At time 15, a read that sees both is ahead because
-    /// write 1 is pending, and an empty read misses one commit. At time 20, an empty read misses
-    /// two, the earliest at 10.
+    /// Write 2 commits at 10 and write 1 at 20. At time 15, a read that sees both must be flagged
+    /// `ahead` because write 1 is uncommitted, and a read that sees neither misses one commit. At
+    /// time 20, a read that sees neither misses two commits, the earliest at 10.
     #[test]
     fn handles_out_of_order_commits() {
         let mut ledger = CausalLedger::new(1);
@@ -206,8 +206,8 @@ mod tests {
         assert_eq!(read_check.first_missed, at(10));
     }
 
-    /// Three replicas commit round-robin at 10, 20, and so on. Expected values come from a linear
-    /// scan over all writes.
+    /// Compares `check` against a linear scan over all writes, with three replicas committing
+    /// round-robin at times 10, 20, and so on.
     #[test]
     fn check_matches_brute_force() {
         let mut ledger = CausalLedger::new(3);

@@ -56,7 +56,7 @@ edgelag_base::named! {
         Promotion = "promotion",
         /// The write was discarded because clock skew gave an older write a later timestamp.
         WrongClock = "wrong_clock",
-        /// An out-of-order change from the source overwrote a newer version.
+        /// The change stream delivered an old version out of order, overwriting a newer one.
         Overwritten = "overwritten",
         /// The read used a historical snapshot that predates the commit.
         PastRead = "past_read",
@@ -112,8 +112,8 @@ pub(crate) fn cause(
         (None, ResponseSource::Revalidating) => KeptBy::Revalidating,
         (None, ResponseSource::StaleIfError) => KeptBy::StaleIfError,
         (None, ResponseSource::Coalesced) => return Cause::Coalesced,
-        // The replica was read before the commit, so this fetch must have joined an earlier one
-        // upstream.
+        // The replica was read before the missed write committed, so this fetch must have joined an
+        // earlier fetch upstream.
         (None, ResponseSource::Fetched) => return unless_negative(Cause::Coalesced),
     };
 

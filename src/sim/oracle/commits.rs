@@ -147,7 +147,8 @@ mod tests {
         Time::ZERO + Duration::from_nanos(nanos)
     }
 
-    /// With commits at 10, 20, …, 1000, the first t / 10 versions have committed by time t.
+    /// Checks that every starting guess gives the same result. With commits at 10, 20, …, 1000, the
+    /// search must find t / 10 versions committed by time t.
     #[test]
     fn search_result_is_independent_of_guess() {
         let mut log = CommitLog::default();

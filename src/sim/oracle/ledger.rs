@@ -74,7 +74,8 @@ impl Ledger {
         version
     }
 
-    /// Adds a pending version at a known ordinal, such as one assigned by another ledger.
+    /// Adds a pending version whose position in the write order is already known, for example from
+    /// another ledger.
     pub(crate) fn issue_at(&mut self, key: KeyId, ordinal: Ordinal) {
         self.order.insert(key, ordinal);
         let history = self.histories.get_or_insert_with(key, KeyHistory::default);
@@ -96,7 +97,8 @@ impl Ledger {
         let history = self.histories.get_mut(key).expect("the version was issued");
         let rank = history.rank(&self.order, key, version);
 
-        // After a premature free, ranks may index the wrong commits, so stop recording.
+        // If garbage collection freed a version that was still needed, ranks may index the wrong
+        // commits, so stop recording.
         self.has_freed_too_early |= rank == 0 && history.freed > 0;
         if self.has_freed_too_early {
             return;
@@ -162,8 +164,8 @@ impl Ledger {
         }
     }
 
-    /// Returns the commit times of the versions later than `after`, up to and including `up_to`.
-    /// Skips versions that clock skew discarded.
+    /// Returns the commit times of the versions in the range `(after, up_to]`. Skips versions that
+    /// are pending or were discarded due to clock skew.
     pub(crate) fn commit_times(
         &self,
         key: KeyId,
@@ -421,8 +423,8 @@ mod tests {
     }
 
     /// Version 30 commits at time 5. The next two writes run from 6 to 7 and from 8 to 9, but get
-    /// skewed timestamps 20 and 10. Version 40 comes last, so the real-time order is 30, 20, 10,
-    /// 40.
+    /// skewed timestamps 20 and 10. Version 40 comes last. The ledger must order them by real time:
+    /// 30, 20, 10, 40.
     #[test]
     fn discarded_write_orders_after_earlier_commits() {
         let mut ledger = Ledger::default();
@@ -445,8 +447,9 @@ mod tests {
     }
 
     /// Commits six versions out of order, with and without timestamps, then frees the first three.
-    /// Every read must either match an uncollected ledger or be flagged by `needs_freed`. Versions
-    /// 4 and up are never flagged from time 30 on, which is their earliest commit.
+    /// Every read must either get the same result as without garbage collection or be flagged by
+    /// `needs_freed`. Reads of versions 4 to 6 must not be flagged once the first of those versions
+    /// commits, at time 30.
     #[test]
     fn gc_never_silently_changes_read_checks() {
         let build_ledger = |is_stamped: bool| {

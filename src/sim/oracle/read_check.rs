@@ -61,7 +61,8 @@ pub(super) fn newest_committed(commits: &[Commit], time: Time, guess: usize) -> 
     partition_point_near(commits, guess, |commit| commit.suffix_min <= time)
 }
 
-/// Checks a read that started at `started_at` and returns `returned_rank` at `now`.
+/// Checks a read that started at `started_at` and returned the version with rank `returned_rank` at
+/// `now`.
 ///
 /// `newest_rank` must be [`newest_committed`] as of `started_at`. `commits` may include commits
 /// later than `now`, which are ignored.

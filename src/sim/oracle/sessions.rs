@@ -15,10 +15,10 @@
 //! monotonic writes. Had Alice read rank 5 instead of writing it, Bob's read would violate writes
 //! follow reads.
 //!
-//! The search takes O(n log n) time, plus the cross-session checks. Their cost per stale read is
-//! the shorter of two lists: the operations that had observed a newer version, and the writers that
-//! the reader has observed since the first such operation. The second list is bounded by the number
-//! of reads one client issues while one value is stale.
+//! The checker takes O(n log n) time, excluding the cross-session checks. For each stale read,
+//! those take time proportional to the shorter of two lists: the operations that had observed a
+//! newer version, and the writers that the reader has observed since the first such operation. The
+//! second list is bounded by the number of reads one client issues while one value is stale.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap};
@@ -64,7 +64,7 @@ pub struct SessionOp {
 pub struct Violations {
     /// The violated guarantees per operation, indexed like the history.
     pub(crate) violated: Vec<ViolatedGuarantees>,
-    /// `false` if the search ran out of comparisons and may have missed violations.
+    /// `false` if the checker exhausted its comparison budget and may have missed violations.
     pub is_complete: bool,
 }
 
@@ -328,8 +328,8 @@ impl KeyRecord {
         };
         let candidates = &self.by_end[first_higher.position as usize..];
 
-        // Either list alone finds every violation, so walk both in lockstep and stop when the
-        // shorter one runs out.
+        // Scanning either `completed_entries` or `writes` finds every violation, so walk both in
+        // lockstep and stop when the shorter one runs out.
         let completed_entries = candidates
             .iter()
             .take_while(|entry| entry.ended_at <= read.started_at);
@@ -356,7 +356,8 @@ impl KeyRecord {
         comparisons
     }
 
-    /// Returns `write`'s latest dependency on this key among those completed by `now`.
+    /// Returns the latest operation on this key that `write` depends on and that had completed by
+    /// `now`.
     fn latest_dependency(&self, write: WritePosition, now: Time) -> Option<&Dependency> {
         let positions = self.by_session.get(&write.session)?;
         let session_dependencies =

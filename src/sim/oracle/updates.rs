@@ -26,8 +26,8 @@ pub(crate) struct UpdateConflict {
     pub(crate) is_update: bool,
     /// Whether the update was based on a stale version.
     pub(crate) has_outdated_base: bool,
-    /// The measured updates that this commit caused to be lost, possibly including the committed
-    /// write itself.
+    /// The updates lost because of this commit, possibly including the committed write itself. Only
+    /// includes updates that committed inside the measurement window.
     pub(crate) lost: Vec<LostUpdate>,
 }
 
@@ -126,8 +126,9 @@ impl Updates {
                     conflict.has_outdated_base = true;
                     earlier.record_loss(&mut conflict);
 
-                    // Skip back to `earlier`'s base, since it has already recorded the losses in
-                    // between. Rescanning would be quadratic on a hot key with a long think time.
+                    // Skip back to `earlier`'s base, since the updates that `earlier` overwrote are
+                    // already recorded as lost. Rescanning would be quadratic on a hot key with a
+                    // long think time.
                     if let Some(earlier_base) = earlier.base {
                         remaining = older.partition_point(|write| write.version <= earlier_base);
                     }
@@ -162,7 +163,8 @@ impl Updates {
             return;
         };
 
-        // Collapse the freed part of each ancestor chain into an update count.
+        // For each retained update whose base is about to be freed, save the number of committed
+        // updates that the base reflects.
         let first_kept = writes[count].version;
         let is_final = |write: &IssuedWrite| write.has_committed() || write.version < first_kept;
         let mut chains = Vec::new();
@@ -363,7 +365,8 @@ mod tests {
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
-    /// A slow clock assigns version 1 to an update issued after version 2 committed.
+    /// A slow clock assigns version 1 to an update issued after version 2 committed. The update's
+    /// base must be reported as outdated.
     #[test]
     fn superseded_update_has_outdated_base() {
         let mut updates = Updates::default();
@@ -418,8 +421,8 @@ mod tests {
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
-    /// Version 2 stays pending and is freed along with version 1. Committing it afterward would
-    /// change the count, so the detector flags the premature free.
+    /// Version 2 stays pending and is freed along with version 1. Committing version 2 afterward
+    /// must be flagged as a premature free, because it invalidates the count of committed updates.
     #[test]
     fn abandoned_update_is_freed() {
         let mut updates = Updates::default();

@@ -12,8 +12,8 @@ use edgelag_base::{KeyId, Version};
 /// A version's sort key in the write order. Greater means newer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Ordinal {
-    /// The superseding version's number if this version was discarded. Otherwise, the same as
-    /// `number`.
+    /// The primary sort key. For a discarded version, this is the number of the version that
+    /// replicas kept instead. Otherwise, it equals `number`.
     pub(super) anchor: u32,
     /// A tiebreaker that sorts discarded versions by arrival. Zero for all other versions.
     arrival: u32,

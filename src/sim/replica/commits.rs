@@ -65,8 +65,8 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// Records a write that just committed in the `source` namespace as committed here too, so
-    /// reads are stale until the change arrives.
+    /// Mirrors a commit from the `source` namespace in this namespace's oracle, so that reads count
+    /// as stale until the change stream delivers the write.
     pub(crate) fn expect_change(
         &mut self,
         source: &ReplicaGroup,
@@ -100,7 +100,8 @@ impl ReplicaGroup<'_> {
             return Some(self.commit_merged(key, version, coordinator, write.base(), now));
         }
 
-        // `expect_change` already added this change to the ledger when it committed at the source.
+        // `expect_change` already added this write to the oracle when it committed in the source
+        // namespace.
         if let Some(received) = &mut self.commits.received {
             received.add(key, version, now);
             return None;

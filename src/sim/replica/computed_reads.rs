@@ -40,7 +40,8 @@ struct ReplicaResponse {
 }
 
 impl ReplicaHandler<'_, '_> {
-    /// Computes a read, counts it if it is measured, and schedules delivery of its response.
+    /// Computes a read's outcome and schedules its response. Updates the metrics for measured
+    /// reads.
     pub(super) fn schedule_computed(&mut self, read: &ReplicaRead, rank: u32) {
         let trial = self.context.trial;
         let outcome =

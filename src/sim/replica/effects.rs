@@ -27,7 +27,7 @@ impl ReplicaHandler<'_, '_> {
         let mut effects = std::mem::take(&mut self.replica_ops.policy_effects);
         let running = &mut self.replica_ops[id];
 
-        // Exclude the hold owned by the current step.
+        // Count the references that keep this op alive, excluding the current step's.
         let other_holds = running.holds.count() - 1;
         let replicas = if running.is_probe {
             ReplicaAccess::ReadOnly(&self.group.replicas, &mut self.group.probe_joins)
@@ -38,8 +38,8 @@ impl ReplicaHandler<'_, '_> {
             placement: &self.group.placement,
             replicas,
             now,
-            // Compare as `u16`, because the pull counter wraps when the pull interval is tiny
-            // relative to the message delay.
+            // Compare as `u16`, because the count of pending pull requests can wrap when the pull
+            // interval is much shorter than the message delay.
             no_other_delivery: other_holds as u16 == running.replica_op.pulls,
             contacts: &mut self.group.contacts,
             read_latencies: &self.group.read_latencies,

@@ -39,7 +39,7 @@ impl ReplicaHandler<'_, '_> {
             let running = &self.replica_ops[hold.id()];
             if !running.has_result {
                 // Keep the request parked if it would go to the same dead node. A failover resends
-                // only parked requests, so it would miss this one in transit.
+                // only parked requests, so it would miss any that were in transit.
                 let coordinator = self.group.retry_route(&running.replica_op).coordinator();
                 if coordinator == running.replica_op.coordinator
                     && !self.group.is_up(Participant::Coordinator, coordinator)
@@ -61,8 +61,8 @@ impl ReplicaHandler<'_, '_> {
                 continue;
             }
 
-            // Detach the token holder even for a cache fetch. The client read waiting on that fetch
-            // already failed when the cache went down.
+            // Unlink the client operation even if this request is a cache fetch. The client read
+            // waiting on the fetch already failed when the cache went down.
             running.token_holder = None;
             if matches!(
                 running.requester,

@@ -11,7 +11,8 @@ use crate::priority;
 use crate::trace::StepKind;
 
 impl ReplicaHandler<'_, '_> {
-    /// Starts the clock on a write's replay lag before the follower is allowed to apply it.
+    /// Starts a write's replay lag at a follower that has received the write but isn't allowed to
+    /// apply it yet.
     pub(super) fn start_replay(&mut self, id: ReplicaOpId, replica: ReplicaIx) {
         let write = self.write_at(id, replica);
         self.trace_received(write);

@@ -180,8 +180,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Redirects a read to `replica`, bouncing it from the current coordinator through the
-    /// requester.
+    /// Redirects a read to `replica`. The read travels back to the requester and then on to its new
+    /// coordinator.
     pub(super) fn redirect_read(&mut self, id: ReplicaOpId, replica: ReplicaIx, stream: RngStream) {
         let running = &mut self.replica_ops[id];
         let old = running.replica_op.coordinator;

@@ -22,7 +22,7 @@ pub(crate) struct RunningReplicaOp {
     pub(super) namespace: NamespaceIx,
     /// The requester's location.
     pub(super) from: LocationIx,
-    /// The recipient of the result. The ID inside is invalid once `has_result` is set.
+    /// The recipient of the result. The requester's ID is invalid once `has_result` is set.
     pub(super) requester: Requester,
     /// The request's sequence number, used to break ties between simultaneous responses.
     pub(super) rank: u32,

@@ -77,15 +77,17 @@ impl ReplicaHandler<'_, '_> {
         lagging_replica: ReplicaIx,
         condition: WaitCondition,
     ) {
-        // Make this the token's final wait, so the user's later writes can't starve the read.
+        // Drop the token requirement so that it isn't rechecked after this wait. Otherwise, the
+        // user's later writes could starve the read.
         if let WaitCondition::VersionOfTerm(_) = condition {
             self.replica_ops[id].token_requirement = None;
         }
         self.wait_at(id, lagging_replica, condition);
     }
 
-    /// Returns the serving replica and its wait condition if the replica follows a deposed primary
-    /// that has the user's required version, but the replica hasn't applied that version yet.
+    /// Checks whether a read must wait for a write from a deposed primary. Returns the serving
+    /// replica and its wait condition if that primary has the user's required version and the
+    /// replica, which still follows it, doesn't.
     ///
     /// A deposed primary's writes have no log position, so the token falls back to comparing key
     /// versions.

@@ -1,5 +1,5 @@
-//! Batches leadership confirmations for consensus reads. Reads that reach a member during a
-//! confirmation queue up and share the next one.
+//! Batches leadership confirmations for consensus reads. Reads that reach a replica while it has a
+//! confirmation in flight queue up and share the next confirmation.
 
 use super::ReplicaHandler;
 use crate::group::confirmations::{EntryPoint, WaitingReads};
@@ -24,8 +24,8 @@ impl ReplicaHandler<'_, '_> {
             .join(entry, id, &mut running.holds, self.context.now())
     }
 
-    /// Ends the confirmation that read `id` requested. Call this when the response leaves the
-    /// confirming member or times out.
+    /// Ends the leadership confirmation that read `id` requested. Call this when the confirming
+    /// replica sends the read's response, or when the read times out.
     ///
     /// The queued reads form the next batch. Each runs as a separate replica op, but the first
     /// read's response ends the confirmation for the whole batch.

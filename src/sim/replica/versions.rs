@@ -76,8 +76,8 @@ impl ReplicaGroup<'_> {
     ) -> Version {
         let key = write.replica_op.key;
 
-        // An owner-side update builds on the owner's latest version, regardless of what the client
-        // read.
+        // An update that runs at the key's owner builds on the owner's latest version, regardless
+        // of what the client read.
         let mut base = value.base;
         if value.is_update && matches!(self.spec.updates, UpdatesSpec::AtOwner) {
             base = Some(self.newest_at_owner(write.replica_op.coordinator, key, now));
@@ -121,8 +121,8 @@ impl ReplicaHandler<'_, '_> {
         let version = if self.group.replicas.merges() {
             self.group.write_merged(key, coordinator, value)
         } else {
-            // If the client has already given up, `Time::MIN` drops the requirement that this write
-            // be ordered after earlier ones.
+            // If the client has already given up, pass `Time::MIN` as the start time so that this
+            // write doesn't have to be ordered after earlier writes.
             self.group
                 .next_version(running, value, started_at.unwrap_or(Time::MIN), now)
         };

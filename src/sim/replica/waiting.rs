@@ -124,8 +124,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Wakes throttled writes blocked on `replica` if it's known to be down or follows a different
-    /// primary.
+    /// Wakes writes that are throttled until `replica` catches up, if that replica is known to be
+    /// down or follows a different primary.
     fn release_throttled_writes(&mut self, replica: ReplicaIx) {
         if self.group.spec.policy.coupling() != Some(Coupling::Waits) {
             return;

@@ -11,7 +11,7 @@ use crate::requests::{Phase, Response, SentValue};
 use crate::server::station::Stations;
 use crate::trial::sample::SampleWeightKey;
 
-/// The sender crashes before the transmission completes.
+/// The error returned when the sender crashes mid-transmission.
 struct SenderDown {
     at: Time,
 }

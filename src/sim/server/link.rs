@@ -41,7 +41,8 @@ impl<'a> Link<'a> {
         weight_key: SampleWeightKey,
     ) {
         let start = if let Some(queue) = &mut self.sampled {
-            // Sizes within a factor of √2 share a class.
+            // Bucket values into request classes by transmission time. Each class spans a factor of
+            // √2.
             let class = (u128::from(transmission_time.as_nanos()).pow(2) + 1).ilog2() as usize;
             let service = Service {
                 class,

@@ -152,7 +152,8 @@ impl<'a> Station<'a> {
     }
 
     pub(super) fn submit_in_background(&mut self, context: &mut Context, task: Task, job: Job) {
-        // A new write that queues behind a catch-up is still part of the normal load.
+        // A new write counts toward normal demand even when it queues behind a recovering replica's
+        // catch-up writes.
         if matches!(job, Job::Replica(_, ReplicaJob::Deliver(..))) {
             self.count_demand(context, task);
         }
@@ -279,8 +280,8 @@ impl<'a> Station<'a> {
         }
     }
 
-    /// Assigns a server to `task` from `starts_at`. The service time is drawn now, so later faults
-    /// don't affect it.
+    /// Assigns a server to `task`, with service beginning at `starts_at`. The service time is drawn
+    /// now, so later faults don't affect it.
     fn start_service(
         &mut self,
         context: &mut Context,
@@ -378,8 +379,8 @@ impl Station<'_> {
             .stratum_weight(weight_key, scheduled_at, batch_size)
             .factor;
 
-        // Under time sampling, count the work from when it was scheduled, so a backlog can't shift
-        // it into the period that the next sampling window represents.
+        // Under time sampling, record the service as starting at `scheduled_at`. Otherwise, a
+        // backlog could push the work into the next sampling window's period.
         let times = if requests > batch_size {
             scheduled_at..scheduled_at + now.since(starts_at)
         } else {

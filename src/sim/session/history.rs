@@ -266,15 +266,16 @@ pub struct FailedFlow {
     pub cause: FlowFailure,
     /// The number of flows that this one represents. Always 1 in an unsampled trial.
     pub weight: u64,
-    /// A nonempty list of attempts per step, up to and including the failed step.
+    /// The attempts at each step, up to and including the failed step. Every listed step has at
+    /// least one attempt.
     ///
-    /// If the client retried an operation within an attempt, only the last try is kept. An update
-    /// appears as its put, unless its get caused the failure.
+    /// If the client retried an operation within a step attempt, only the last try is kept. An
+    /// update is recorded as its write, unless its read caused the failure.
     pub attempts: Vec<Vec<Record>>,
-    /// The extra time for which the required version needed to be retained after it was replaced.
-    /// Set only if the flow read a version that was too new.
+    /// How long the store would have had to retain the version that the flow required after that
+    /// version was replaced. Set only if the flow read a version that was too new.
     pub required_retention: Option<Duration>,
-    /// Whether the required value was deleted or expired, as opposed to overwritten.
+    /// Whether the value that the flow required was deleted or expired, as opposed to overwritten.
     pub was_removed: bool,
     /// The multi-key change that one step saw and another missed. Set only if the last step is
     /// checked against an earlier step's read of a different key.
@@ -286,7 +287,8 @@ pub struct FailedFlow {
 /// A retried write has several versions, and a write that never reached a replica has none.
 #[derive(Clone, Debug)]
 pub struct ChangeVersions {
-    /// Versions written to the key that the last step is checked against.
+    /// The versions written to the key that the earlier step read. The last step is checked against
+    /// that read.
     pub earlier_key: Vec<Version>,
     /// Versions written to the last step's key.
     pub last_key: Vec<Version>,

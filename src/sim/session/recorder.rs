@@ -35,8 +35,8 @@ pub(crate) struct Recorder {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum RecordingScope {
     Everything,
-    /// Only updates. These matter even from sessionless clients, because session users can observe
-    /// whether an update's write follows its read.
+    /// Records only updates. Even a sessionless client's updates matter, because users with
+    /// sessions can observe whether an update's write is ordered after its read.
     Updates,
     Nothing,
 }
@@ -185,7 +185,7 @@ impl Recorder {
         id
     }
 
-    /// Starts the record for an update's put, copying the details from its `get`.
+    /// Starts the record for an update's write, copying the details from its read record, `get`.
     pub(crate) fn record_put(&mut self, get: HistoryIx, started_at: Time) -> HistoryIx {
         self.push(Record {
             kind: OpKind::Write,
@@ -314,7 +314,7 @@ fn progress_with_version(write: &Record, version: Version) -> WriteProgress {
     }
 }
 
-/// Returns the write's progress for updating, or `None` if it's final. Progress is final once the
+/// Returns a mutable reference to the write's progress, or `None` if the progress is final: the
 /// write has committed and the client has a result.
 fn progress_mut(write: &mut Record) -> Option<&mut WriteProgress> {
     let is_uncommitted = write.committed_at().is_none();

@@ -23,7 +23,8 @@ pub(crate) struct UserAt {
 /// Per-user state. A trial can have millions of users, so the maps are sparse and omit users who
 /// are still in their initial state.
 pub(crate) struct Users {
-    /// The current location of each user who has had a sticky route change.
+    /// The current location of each user who has been moved by a sticky route change (one that
+    /// persists across operations).
     current_locations: FxHashMap<ClientId, LocationIx>,
     /// Whether any client group uses session tokens. If none does, `seen_versions` stays empty.
     uses_tokens: bool,

@@ -1,4 +1,5 @@
-//! Arrivals: operations that a client or sample has generated but not yet started.
+//! Defines arrivals: operations that have been generated, by a client or by sampling, but haven't
+//! started yet.
 
 use rand::RngExt;
 

@@ -47,8 +47,8 @@ fn detours_for(case: &Case, clients: &ClientGroup) -> Vec<Detour> {
         detours.push(Detour::BypassLaterTiers);
     }
 
-    // With in-order delivery, a redirect can't lose a write: a replica further along in the log has
-    // every earlier write.
+    // With in-order delivery, a redirect can't make a read miss a write: a replica further along in
+    // the log has every earlier write.
     let tries_others = clients
         .token
         .is_some_and(|token| token.when_behind == WhenBehind::OtherReplica);

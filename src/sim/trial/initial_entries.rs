@@ -40,7 +40,8 @@ impl Trial<'_> {
         let cache_stream = self.cache_stream(cache, StreamLabel::InitialExpiry);
         let mut rng_stream = cache_stream.substream(u64::from(key.0));
         if let Some(sample) = &self.sample {
-            // Vary the draw per window, or the entry would expire at the same offset in each one.
+            // Use a separate RNG stream per sampling window. Otherwise, the entry would expire at
+            // the same offset in every window.
             rng_stream = rng_stream.substream(sample.measurement_start(now).label());
         }
 

@@ -1,4 +1,5 @@
-//! Pre-draws an item's writes for a set of time windows.
+//! Generates the writes to an item (a range of keys sampled together) in advance, for a set of time
+//! windows.
 //!
 //! Oversampling has to control whether a window contains a write, so these writes replace the ones
 //! that clients would generate.
@@ -16,7 +17,7 @@ use edgelag_model::case::{Item, SamplingPlan, occurrence_probability};
 use crate::trial::arrival::NextArrival;
 use crate::trial::writers::{ExpectedArrivals, Writers, draw_weighted_index};
 
-/// Identifies an item (a run of keys sampled together) within a namespace group.
+/// Identifies an item within a namespace group (namespaces linked by flows or change streams).
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct GroupItem {
     /// The namespace group's index into `SamplingPlan::items`.
@@ -51,7 +52,8 @@ pub(super) struct ItemWrites<'a> {
     sources: Vec<Source<'a>>,
 }
 
-/// One component of the process: a client group writing a single key in a single window.
+/// One component of an item's Poisson write process: a client group writing a single key in a
+/// single window.
 struct Source<'a> {
     writers: &'a Writers<'a>,
     expected: &'a ExpectedArrivals,
@@ -60,8 +62,8 @@ struct Source<'a> {
 }
 
 impl<'a> WriteWindows<'a> {
-    /// Computes the expected arrivals in each of `times`. Skips writers whose key popularity shifts
-    /// during the day. Those writers generate their own arrivals.
+    /// Computes each writer's expected arrival count for every window in `times`. Skips writers
+    /// whose key popularity shifts during the day, since they generate their own arrivals.
     pub(super) fn new(
         plan: &'a SamplingPlan,
         all_writers: &[Writers<'a>],

@@ -94,8 +94,8 @@ impl<'a> KeyChoice<'a> {
             .map_or(key.0, |order| order.position(key.0))
     }
 
-    /// Fills `keys` with a batch of draws, equivalent to calling [`KeyChoice::sample`] once per
-    /// time and RNG.
+    /// Fills `keys` in one batch. The result is the same as calling [`KeyChoice::sample`] with each
+    /// `times[i]` and `rngs[i]`.
     pub(crate) fn sample_each(
         &self,
         location: LocationIx,

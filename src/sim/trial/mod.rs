@@ -70,11 +70,12 @@ pub(crate) struct Trial<'a> {
     pub(crate) keys: Vec<ClientKeys<'a>>,
     /// The traffic subset to simulate, or `None` to simulate all traffic.
     pub(crate) sample: Option<DrawnSample<'a>>,
-    /// Every key's weight in an unsampled trial. Always 1, except in tests of the counters.
+    /// Every key's weight in an unsampled trial. Always 1, except in tests of metric weighting.
     pub(crate) default_weight: u64,
     /// Each client group's distribution over the sampled keys. Empty in an unsampled trial.
     pub(crate) sampled_keys: Vec<SampledKeys>,
-    /// Keys whose reads are thinned by at least one client group.
+    /// Keys for which at least one client group simulates only a weighted subset of reads
+    /// (thinning).
     hot_keys: FxHashSet<(NamespaceIx, KeyId)>,
     /// Indexed by namespace.
     read_rates: Vec<ReadRates>,
@@ -302,9 +303,9 @@ fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
         return Vec::new();
     }
 
-    // Extend the period so that the last operations don't see a fault heal just because the trial
-    // ends. Double the margin, since the namespace timeout doesn't start until a request reaches
-    // the serving location.
+    // Draw faults past the end of the trial, or its last operations would see them heal early.
+    // Double this margin, since the namespace timeout doesn't start until a request reaches the
+    // serving location.
     let delays = case
         .namespace_indices()
         .map(|index| Delays::planned(case, index));

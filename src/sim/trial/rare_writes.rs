@@ -19,7 +19,8 @@ use crate::trial::arrival::NextArrival;
 use crate::trial::item_writes::{GroupItem, WriteWindows, draw_positive_count, round_randomly};
 use crate::trial::writers::draw_weighted_index;
 
-/// A trial's pre-drawn outcomes for items with rare writes or rare purge losses.
+/// A trial's pre-drawn writes and purge losses, for items where either is rare. An item is a run of
+/// keys that are sampled together.
 #[derive(Default)]
 pub(super) struct RareItems {
     items: FxHashSet<GroupItem>,
@@ -31,7 +32,7 @@ pub(super) struct RareItems {
     losses: FxHashMap<GroupItem, Vec<PurgeLoss>>,
 }
 
-/// A time range in which an item's commits lose `purge`.
+/// A time range in which `purge` is lost for every commit to an item.
 ///
 /// The range runs from one write to the next, so it usually covers a single commit, and every
 /// commit keeps its true loss probability.
@@ -52,8 +53,8 @@ impl RareItems {
         self.weights.get(&(item, period)).copied()
     }
 
-    /// Returns whether a commit at time `at` loses its [`LossyPurge`], or `None` if the item's
-    /// losses weren't pre-drawn.
+    /// Returns whether the [`LossyPurge`] for a commit at time `at` is lost, or `None` if the
+    /// item's losses weren't pre-drawn.
     pub(super) fn is_lost(
         &self,
         item: GroupItem,
@@ -197,7 +198,8 @@ impl<'a> Splitter<'a> {
             return pair;
         }
 
-        // The mean rate can underestimate the write probability during the daily peak.
+        // Raise `split_probability` to at least each window's write probability. It comes from the
+        // mean rate, so it can be too low during the daily peak.
         let write_probabilities = periods.map(|period| writes_in(period).probability());
         let split_probability = split_probability
             .max(write_probabilities[0])
@@ -225,8 +227,8 @@ impl<'a> Splitter<'a> {
         let hazards = purges.iter().map(|purge| purge.hazard);
         let expected_losses = draw.writes.len() as f64 * hazards.clone().sum::<f64>();
 
-        // Boost the loss probability to at most 0.5, and only until a loss's time-sampling weight
-        // drops to 1. Never go below the true probability.
+        // Oversample losses just enough to cancel the window's time-sampling weight. Cap the
+        // boosted probability at 0.5, but never go below the true probability.
         let true_probability = occurrence_probability(expected_losses);
         let windows = draw.factor * self.rule.windows;
         let boosted_probability = (windows * true_probability).min(0.5).max(true_probability);

@@ -17,7 +17,8 @@ use edgelag_model::workload::OpKind;
 
 use crate::event::CacheId;
 
-/// The earlier of two keys whose cache entries are always filled together.
+/// The key that a flow reads first, in a pair whose cache entries are always filled together. The
+/// other is the *trailing* key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LeadingKey {
     pub(super) namespace: NamespaceIx,
@@ -79,8 +80,8 @@ fn fetch_seconds(case: &Case, cache: CacheId) -> f64 {
     seconds
 }
 
-/// Finds the earliest key that flows read before `key`, such that neither is ever read through
-/// `cache` without the other.
+/// Finds the earliest key that a flow reads before `key` and that is always read together with
+/// `key` through `cache`.
 pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<LeadingKey> {
     for flow in &case.flows {
         for (index, step) in flow.steps.iter().enumerate() {

@@ -157,7 +157,7 @@ impl Trial<'_> {
         };
         let reads = self.key_reads(namespace, key);
 
-        // A location's requests only get here by missing in every earlier tier.
+        // A location's requests reach this tier only if they miss in every earlier tier.
         let arriving_from = |location| {
             let earlier_tiers = Tier::ALL.into_iter().take_while(|&other| other != tier);
             earlier_tiers

@@ -20,7 +20,8 @@ use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::rare_writes::{RareItems, Splitter};
 use crate::trial::writers::{Writers, may_predraw_arrival};
 
-/// The items and time windows that one trial simulates, with their weights.
+/// The items (runs of keys sampled together) and time windows that one trial simulates, with their
+/// weights.
 pub(crate) struct DrawnSample<'a> {
     pub(crate) plan: &'a SamplingPlan,
     /// Parallel to [`SamplingPlan::items`].
@@ -44,8 +45,8 @@ struct DrawnItems {
 
 #[derive(Clone, Copy)]
 struct DrawnItem {
-    /// The number of items that this item represents. Can be below 1 if the item is forced to have
-    /// a rare flow that few real windows contain.
+    /// The number of real items that this sampled item represents. Can be below 1 if sampling
+    /// forced a rare flow onto the item.
     weight: f64,
     /// A random offset in [0, 1) for unbiased rounding of `weight`.
     dither: f64,
@@ -82,8 +83,8 @@ impl DrawnItem {
 /// We stratify on the event: each stratum contributes one item with it and one without, weighted by
 /// probability. If 1% of 500 keys see a signup, the two items get weights 5 and 495.
 struct RareEvent<'a> {
-    /// The oversampled flow. If `None`, the event is a write outside such flows that is in flight
-    /// when a fault starts.
+    /// The flow to oversample. If `None`, the event is a write that is in flight when a fault
+    /// starts and isn't part of an oversampled flow.
     flow: Option<FlowIx>,
     times: Vec<Range<Time>>,
     arrivals: WriteWindows<'a>,
@@ -240,8 +241,8 @@ impl<'a> DrawnSample<'a> {
             || self.rare_events[..decided_events].iter().any(covers)
     }
 
-    /// Returns whether a commit at time `at` loses its
-    /// [`LossyPurge`](edgelag_model::case::LossyPurge), or `None` if the outcome wasn't pre-drawn.
+    /// Returns whether the [`LossyPurge`](edgelag_model::case::LossyPurge) for a commit at time
+    /// `at` is lost, or `None` if the outcome wasn't pre-drawn.
     pub(crate) fn loses_purge(
         &self,
         namespace: NamespaceIx,
@@ -262,7 +263,8 @@ impl<'a> DrawnSample<'a> {
             .flat_map(move |&item| namespace_plan.item_keys(item))
     }
 
-    /// Returns the fraction of `active` that has elapsed by `now`, not counting gaps.
+    /// Returns the fraction of `active` that has elapsed by `now`, excluding the gaps between
+    /// arrival spans.
     pub(crate) fn elapsed_fraction(&self, active: &Range<Time>, now: Time) -> f64 {
         let mut elapsed = Duration::ZERO;
         let mut total = Duration::ZERO;
@@ -328,15 +330,15 @@ impl<'a> DrawnSample<'a> {
         let period = started_count.saturating_sub(1);
         let window = &self.windows[period];
 
-        // A fully measured first or last period also covers the time before or after it, matching
-        // an unsampled trial.
+        // Times before the first period or after the last count as measured if that period is fully
+        // measured. This matches an unsampled trial.
         let is_outside =
             started_count == 0 || (started_count == self.windows.len() && at >= window.times.end);
         let is_measured = window.times.contains(&at) || (is_outside && window.weight == 1);
         is_measured.then_some(period)
     }
 
-    /// Returns when measurement starts in the arrival span that is current at `at`.
+    /// Returns the measurement start time for the most recent arrival span as of `at`.
     pub(super) fn measurement_start(&self, at: Time) -> Time {
         self.span_at(at).measured_from
     }
@@ -415,7 +417,8 @@ impl Trial<'_> {
     /// Returns the factor that scales a key's resource usage, such as cache space or transfer time,
     /// to account for unsampled keys.
     ///
-    /// Unlike `key_weight`, this ignores weights forced by tests, which must only affect counters.
+    /// Unlike `key_weight`, this ignores the weight override used in tests, which must affect only
+    /// metrics.
     #[inline]
     pub(crate) fn stratum_size(&self, namespace: NamespaceIx, key: KeyId) -> u64 {
         match &self.sample {
@@ -504,11 +507,10 @@ impl SampleWeightKey {
         trial.key_weight(self.namespace, self.key) * self.thinning
     }
 
-    /// Returns the request's weight as queue load, correcting for oversampled writes and their
-    /// effects.
+    /// Returns the request's weight for queue load, corrected for rare-write oversampling.
     ///
-    /// Reads skip the correction if their key represents only itself. That key may be hot, and
-    /// reweighting could nearly double its load in half of the windows.
+    /// Reads skip the correction if their key has weight 1. Such a key may be hot, and reweighting
+    /// could nearly double its load in half of the windows.
     pub(crate) fn queue_weight(self, trial: &Trial, at: Time, is_write: bool) -> f64 {
         if let Some(sample) = &trial.sample
             && let Some(keys) = sample.split_key_weight(self.namespace, self.key, at)
@@ -556,8 +558,8 @@ impl DrawnItems {
         let mut rng = parent.substream(group as u64).rng();
         let mut drawn = DrawnItems::default();
         for (position, order) in orders.iter().enumerate() {
-            // An item appears in every ranking but must have only one opportunity to be drawn.
-            // Assign it to the ranking in which its stratum is narrowest.
+            // An item appears in every popularity ranking but must get only one chance to be drawn,
+            // so assign it to the ranking where its stratum is smallest.
             let owned_at = |rank| {
                 let item = order.item_at(rank);
                 let owner = (0..orders.len()).min_by_key(|&other| orders[other].width_at(item));
@@ -572,7 +574,8 @@ impl DrawnItems {
                     width,
                 };
 
-                // The stratum must supply one item per event, plus one item with no events.
+                // Each rare event needs its own item, and one more item must have no events. Drop
+                // the events that don't fit in this stratum.
                 let events = &events[..events.len().min(width as usize - 1)];
                 for nth in 0..=events.len() {
                     if let Some(item) = owned_at(stratum.start + (offset + nth as u32) % width) {

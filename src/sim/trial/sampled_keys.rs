@@ -15,7 +15,7 @@ use edgelag_model::workload::{KeyFraction, OpKind};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::sample::DrawnSample;
 
-/// Thinning is only worthwhile when a key's read rate is at least this many times the thinned rate.
+/// Thin a key's reads only if doing so cuts the simulated read rate by at least this factor.
 const HOT_FACTOR: f64 = 2.0;
 
 /// A client group's key distributions, restricted to the sample.
@@ -61,8 +61,8 @@ struct KeyTableBuilder {
 /// fractions.
 struct Candidates {
     fractions: Vec<(KeyId, KeyFraction)>,
-    /// Memoized by the number of excluded hot keys. The count identifies the set, because hot keys
-    /// are always the most popular.
+    /// Distributions memoized by how many hot keys they exclude. That number determines which keys
+    /// are excluded, because hot keys are always the most popular.
     choices: BTreeMap<usize, Arc<SampledChoice>>,
 }
 

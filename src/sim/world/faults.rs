@@ -46,7 +46,7 @@ impl World<'_> {
     }
 
     /// Crashes the caches at `location` and fails the requests waiting there. If `caches_only` is
-    /// set, a namespace with no edge cache loses only its upper tier, and its clients stay up.
+    /// set and a namespace has no edge cache, only its upper tier crashes, and its clients stay up.
     fn crash_caches(&mut self, location: LocationIx, caches_only: bool) {
         for namespace in self.context.trial.case.namespace_indices() {
             let is_unavailable = !caches_only || self.groups[namespace].spec.edge.is_some();

@@ -162,7 +162,8 @@ impl World<'_> {
         }
     }
 
-    /// Returns an error if the trial has exceeded its queue limit or budget.
+    /// Returns an error if the trial has exceeded its limit on queued requests, timer firings, or
+    /// closed-loop operations.
     pub(crate) fn check_limits(&mut self) -> Result<(), TrialError> {
         self.stations.check_limit()?;
         let context = &self.context;

@@ -124,8 +124,9 @@ mod tests {
 
     use super::bundle;
 
-    /// After scope hoisting, a function silently overrides an earlier one with the same name.
-    /// Browsers already reject duplicate `let`, `const`, and `class` names.
+    /// Top-level function names must be unique within a bundle, or scope hoisting lets one function
+    /// silently override another. Browsers already reject duplicate `let`, `const`, and `class`
+    /// names.
     #[test]
     fn bundled_function_names_are_unique() {
         for entry in ["game/main.js", "play/main.js"] {

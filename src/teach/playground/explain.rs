@@ -50,8 +50,8 @@ pub(super) struct ExplainedRead {
 /// Records trial 0 for the replay. If there are several cases, uses the first one that has a read
 /// to highlight.
 ///
-/// A lesson highlights the read that its narrative explains. If the student has changed the
-/// settings, the replay still covers the same key and time window.
+/// For a lesson, the replay highlights the read that the lesson text discusses, and keeps the same
+/// key and time window even if the student changes the settings.
 ///
 /// # Errors
 /// Fails if the scenario is invalid or no case yields a recording.

@@ -41,7 +41,7 @@ enum Request {
     Run(run::RunRequest),
     /// Records one key's events for the animated replay.
     Record(ScenarioText),
-    /// Simulates the game's reads ("Catch the old value").
+    /// Simulates reads for the "Catch the old value" game.
     Reads(reads::ReadsRequest),
     /// Explains a stale read selected in the replay.
     Explain(explain::ExplainRequest),

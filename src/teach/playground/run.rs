@@ -17,7 +17,7 @@ pub(super) struct RunRequest {
     pub(super) scenario: ScenarioText,
     /// Overrides the scenario's trial count.
     trials: Option<u32>,
-    /// The visuals from before the latest edit, used to highlight what changed.
+    /// The previous run's visuals, used to highlight what the latest edit changed.
     baseline: Option<Visuals>,
     /// Whether to use the builder's layout: a fixed set of tiles, and a map that includes unused
     /// cities.

@@ -17,7 +17,7 @@ pub(super) struct Highlight {
     pub(super) namespace: NamespaceIx,
     pub(super) key: KeyId,
     pub(super) period: Period,
-    /// The read that the replay features initially.
+    /// The read that is selected when the replay opens.
     pub(super) read: Option<FeaturedRead>,
 }
 
@@ -51,13 +51,13 @@ impl Highlight {
     }
 }
 
-/// The target operation count for a highlight. This is enough to show normal behavior for contrast,
-/// while a viewer can still follow every operation.
+/// The target operation count for a highlight: enough to contrast stale reads with normal ones, but
+/// few enough for a viewer to follow.
 const PREFERRED_OPERATIONS: usize = 24;
 /// A window is padded on each side by `1 / MARGIN_DIVISOR` of its length.
 const MARGIN_DIVISOR: u64 = 24;
-/// The minimum time span to search for surrounding reads. One second leaves room to show messages
-/// even when no read is stale.
+/// The minimum distance to search before and after a window for reads to include as context. One
+/// second leaves room to show messages even when no read is stale.
 const MIN_SEARCH_RADIUS: Duration = Duration::from_secs(1);
 
 /// Picks a highlight around a typical stale read, falling back to the first committed write after
@@ -70,7 +70,8 @@ pub(super) fn choose(history: &History) -> Option<Highlight> {
     let history_for =
         |record: &Record| KeyHistory::new(by_key[&(record.namespace, record.key)].clone());
 
-    // The map is most informative when the write is remote and the reader eventually sees it.
+    // Prefer a read that missed a write from another location and is followed by a fresh read,
+    // since that makes the most informative replay.
     let penalty = |read: &Record| {
         let key_history = history_for(read);
         let write = key_history
@@ -164,8 +165,8 @@ impl<'a> KeyHistory<'a> {
             })
     }
 
-    /// Returns the latest end time among stale reads whose first missed write is the same as
-    /// `read`'s.
+    /// Finds the stale reads that have the same first missed write as `read`, and returns their
+    /// latest end time.
     fn last_miss(&self, read: &Record) -> Time {
         let misses = self
             .records
@@ -181,13 +182,13 @@ impl<'a> KeyHistory<'a> {
             .partition_point(|record| record.started_at < time)
     }
 
-    /// Computes a window from `write` to `last_stale`, extended to show up to one read on each
-    /// side.
+    /// Computes a window from `write` to `last_stale`, extended by up to one read on each side for
+    /// context.
     ///
-    /// These are the last read before the write, which probably cached the old version, and the
-    /// first fresh read after `last_stale`. If `featured` is set, both must come from its location.
-    /// The search in each direction is limited to the unextended window's length or
-    /// `MIN_SEARCH_RADIUS`, whichever is longer.
+    /// The context reads are the last read before the write, which probably cached the old version,
+    /// and the first fresh read after `last_stale`. If `featured` is set, both must be at the
+    /// featured read's location. The search in each direction is limited to the original window's
+    /// length or `MIN_SEARCH_RADIUS`, whichever is longer.
     fn frame(&self, write: &Record, featured: Option<&Record>, last_stale: Time) -> Frame {
         let radius = last_stale.since(write.started_at).max(MIN_SEARCH_RADIUS);
         let earliest = write.started_at.earlier_by(radius);

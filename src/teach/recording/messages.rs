@@ -149,7 +149,8 @@ struct MessageReader {
     served_at: BTreeMap<TraceId, Endpoint>,
     /// Maps a read to its hedged copy, if the copy won the race.
     hedge_winners: BTreeMap<TraceId, TraceId>,
-    /// The request that got the most recent coordinator reply, if that reply was a rejection.
+    /// The request that a coordinator just rejected, if any. Every coordinator reply overwrites
+    /// this field.
     rejected_request: Option<TraceId>,
 }
 

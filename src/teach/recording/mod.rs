@@ -255,8 +255,8 @@ fn truncation_time(steps: &[TraceStep], period: Period) -> Option<Time> {
     (first_excess_step.at < period.until).then_some(first_excess_step.at)
 }
 
-/// Returns `(version, commit time)` for the latest committed version as of `from`, and for each
-/// later commit that advances it.
+/// Returns `(version, commit time)` pairs: first the newest version committed at or before `from`,
+/// then each later commit that raises the highest committed version.
 fn commits(steps: &[TraceStep], from: Time) -> Vec<(u32, i64)> {
     let mut commits: Vec<(u32, i64)> = Vec::new();
     for step in steps {

@@ -38,7 +38,7 @@ pub struct RecordedOperation {
     pub behind: u32,
     /// The commit time of the first version that a stale read missed.
     pub missed_ns: Option<i64>,
-    /// A stale read's cause, under the name that the output tables use.
+    /// A stale read's cause, as named in the output tables.
     pub cause: Option<&'static str>,
     /// Whether the operation started after the warm-up and therefore counts toward the results.
     pub is_measured: bool,

@@ -11,7 +11,7 @@ use super::period::Period;
 /// A replica or cache, with its version history for the recorded key.
 #[derive(Clone, Debug, Serialize)]
 pub struct Store {
-    /// Identifies the store as a replica or gives its cache tier.
+    /// Whether the store is a replica or a cache, and if a cache, which tier.
     pub kind: StoreKind,
     /// An index into `Recording::locations`.
     pub location: u16,

@@ -111,7 +111,8 @@ fn predict_independent_reads(caches: &EdgeCaches) -> Vec<Expected> {
     ]
 }
 
-/// Averages `time_in_state` divided by cycle length over `cycles`, weighting by read rate.
+/// Returns the fraction of reads that find their entry in a given state. `time_in_state` gives the
+/// mean time that a cycle spends in that state.
 fn read_weighted_fraction(cycles: &[Cycle], time_in_state: fn(&Cycle) -> f64) -> f64 {
     let mut weighted_sum = 0.0;
     let mut total_reads = 0.0;

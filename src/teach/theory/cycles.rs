@@ -79,9 +79,9 @@ impl Cycle {
         // A read can also be stale if it coalesces onto a fetch that has already read the replica.
         let stale_while_fetching = inbound - decay_integral(self.write_rate, 0.0, inbound);
 
-        // An entry is fresh if no write since the replica read has a lost or in-flight purge. Until
-        // `young_until`, the read is less than one purge delay old, so the window for in-flight
-        // purges is the time since the read. After that, it's the full purge delay.
+        // An entry is fresh unless some write since its replica read has a lost or in-flight purge.
+        // Until the entry's age reaches `young_until`, any such write's purge could still be in
+        // flight. After that, only purges sent within the last `purge_delay` can be.
         let purge_delay = self.purge.map_or(0.0, |purge| purge.delay);
         let young_until = (purge_delay - inbound).clamp(0.0, self.ttl);
         let fresh_while_young = exp(-(purge_rate + loss_rate) * inbound)
@@ -270,7 +270,7 @@ fn is_plain(tier: &TierSpec) -> bool {
         service: _,
         concurrency: _,
         queue: _,
-        // The cycles model sub-caches explicitly.
+        // The renewal model accounts for sub-caches.
         sub_caches: _,
         // These options have no effect without other tiers or failures.
         ttl_capped: _,
@@ -306,7 +306,7 @@ fn is_plain_purge(purge: &PurgeSpec) -> bool {
         // Soft and hard purges are equivalent here, since a plain tier never serves expired
         // entries.
         soft: _,
-        // The cycles model delay and loss explicitly.
+        // The renewal model accounts for purge delay and loss.
         delay: _,
         loss: _,
     } = *purge;

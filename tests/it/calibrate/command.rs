@@ -77,7 +77,8 @@ fn deduplicates_overlapping_segments() {
     }
 }
 
-/// Both servers log an identical request for key 0 every second, but these are not duplicates.
+/// Two servers each log an identical request for key 0 every second. Merging the logs must keep
+/// both requests.
 #[test]
 fn identical_requests_on_two_servers_count_twice() {
     let one = log_segment("10.0.0.1", 0..200);

@@ -4,8 +4,9 @@ use edgelag_test_support::fixtures::workloads::SHOP;
 
 use crate::edgelag::TestDir;
 
-/// At 8 reads/s and 1 write/s, a month has 21 million reads and 2.6 million writes. D1's plan
-/// includes 25 billion and 50 million, respectively.
+/// The summary must explain why D1 costs nothing. At 8 reads/s and 1 write/s, a month has 21
+/// million reads and 2.6 million writes, and D1's plan includes 25 billion and 50 million,
+/// respectively.
 #[test]
 fn explains_zero_cost() {
     let dir = TestDir::empty().file("shop.toml", SHOP);

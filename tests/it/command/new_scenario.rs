@@ -76,8 +76,8 @@ fn loads_without_warnings_on_every_preset() {
     assert!(warnings.is_empty(), "{warnings:#?}");
 }
 
-/// Skips incident presets, because their faults target a specific replica that other systems may
-/// lack.
+/// Each preset's starter scenario must also load on other systems. Presets with faults are skipped,
+/// because a fault targets a specific replica that other systems may lack.
 #[test]
 #[ignore = "slow"]
 fn loads_on_other_systems() {
@@ -92,7 +92,7 @@ fn loads_on_other_systems() {
     }
 }
 
-/// Workers KV rate-limits each key to one write per second.
+/// The starter workload must stay within Workers KV's limit of one write per key per second.
 #[test]
 #[ignore = "slow"]
 fn no_write_fails_on_workers_kv() {

@@ -56,8 +56,8 @@ error: 2 keys end with `ttl`
 "#]]);
 }
 
-/// Workers KV has a minimum TTL of 30 s. A 5 s TTL is also shorter than the preset's 10 s
-/// refresh-ahead window, but must not abort the run.
+/// A 5 s TTL is below both Workers KV's 30 s minimum and the preset's 10 s refresh-ahead window.
+/// The run must mark that row as disallowed instead of aborting.
 #[test]
 fn ttl_below_minimum_marks_row_as_disallowed() {
     let summary = TestDir::empty()
@@ -92,8 +92,8 @@ fn help_groups_list_all_commands() {
     let help = TestDir::empty().edgelag("--help").run().exits(0).stdout();
     assert!(help.ends_with("Start with `edgelag new my.toml`, then `edgelag run my.toml`.\n"));
 
-    // Completions are generated from the command definitions, so they include any command that the
-    // help groups omit.
+    // Get the full command list from the shell completions. They are generated from the command
+    // definitions, so they include any command missing from the help text.
     let completions = TestDir::empty()
         .edgelag("generate completions fish")
         .run()

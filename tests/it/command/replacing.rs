@@ -200,8 +200,8 @@ fn overwriting_existing_file_requires_force() {
             assert_rejected(&dir, &format!("{command} {name}"), "already exists");
         }
 
-        // `probe` has no store to talk to here, so it only gets as far as running its first
-        // command.
+        // `probe` can't finish without a real store, so just check that `--force` gets it past the
+        // overwrite check.
         let forced = edgelag(&dir, &format!("{command} mine --force"));
         if command.starts_with("probe") {
             assert!(!forced.run().stderr().contains("already exists"));

@@ -14,7 +14,8 @@ use crate::edgelag::{Edgelag, TestDir, run_and_interrupt, wait_until};
 #[test]
 fn invalid_output_dir_fails_before_run() {
     let dir = TestDir::with_small();
-    // Simulating would take minutes, so the CPU limit catches a late error.
+    // The simulation would take minutes, so the test hits its CPU limit unless the error is
+    // reported up front.
     let run = dir
         .edgelag("run small.toml -o small.toml/out --set duration=100000s")
         .cpu_limit(5);

@@ -71,8 +71,8 @@ fn saved_trials_are_only_discarded_with_force() {
     dir.edgelag("run small.toml -o out --force").run().exits(0);
 }
 
-/// Building the results for 1,000 cases takes many seconds. The signal lands in that phase, after
-/// the last trial is saved.
+/// A signal must stop the run promptly even after the last trial is saved. With 1,000 cases,
+/// building the results takes many seconds, so the signal lands in that phase.
 #[test]
 #[ignore = "slow"]
 fn signal_stops_postprocessing_within_one_second() {
@@ -92,7 +92,7 @@ fn signal_stops_postprocessing_within_one_second() {
     let full_journal_len = dir.bytes("out/trials.edgelag").len() as u64;
     let child = dir.edgelag(&format!("{run} -o whole")).spawn();
     wait_until("the last trial", || {
-        // Allow a few bytes of slack for the shard journal's longer header.
+        // `full_journal_len` comes from a sharded run, whose journal header is a few bytes longer.
         let journal = std::fs::metadata(dir.join("whole/trials.edgelag"));
         journal.is_ok_and(|journal| journal.len() + 8 >= full_journal_len)
     });

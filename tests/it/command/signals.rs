@@ -91,8 +91,8 @@ fn ignores_sighup_under_nohup() {
     CommandOutput::new(run).exits(143);
 }
 
-/// Simulates a SIGTERM that reaches only the Python wrapper and not its edgelag child. `sleep`
-/// plays the role of Python.
+/// A run must exit if SIGTERM kills its Python wrapper without reaching edgelag itself. `sleep`
+/// stands in for Python.
 #[test]
 fn run_exits_when_watched_parent_dies() {
     for stays_zombie in [false, true] {

@@ -96,7 +96,8 @@ fn rejects_impossible_steps() {
     ));
 }
 
-/// The expected values are derived by hand:
+/// Flows with excessive delays or operation counts must be rejected. The numbers in the expected
+/// errors are derived by hand:
 ///
 /// - Seven retries back off for 1 + 2 + 4 + 8 + 16 + 20 + 20 = 71 s.
 /// - One read followed by 100 keys with 100 retries each sends up to 1 + 100 × 101 operations.
@@ -160,8 +161,8 @@ fn rejects_client_settings_incompatible_with_steps() {
     .assert_eq(stored("diagnostics/flows/keys_of_clients"));
 }
 
-/// The deploy and visitor flows use the same two namespaces in opposite order, but the mismatch
-/// must be reported only once.
+/// Two namespaces with different key counts must produce a single error, even though the deploy and
+/// visitor flows use them in opposite order.
 #[test]
 fn rejects_mismatched_key_counts() {
     let mut messages =

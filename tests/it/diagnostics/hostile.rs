@@ -541,7 +541,8 @@ error: 5001 locations exceed the limit of 2000
 "#]]);
 }
 
-/// Delays and links are capped because probes and network legs have 16-bit indices.
+/// The number of `visibility.delays` and `network.link` entries is capped, because probe reads and
+/// network legs have 16-bit indices.
 #[test]
 fn rejects_too_many_delays_and_links() {
     let delays: Vec<String> = (1..=1_001).map(|i| format!("\"{i}ms\"")).collect();

@@ -124,7 +124,7 @@ error: cannot read `t.csv`: line 3 exceeds the limit of 64 KiB
     );
 }
 
-/// Opening a named pipe would block until a writer shows up.
+/// A named pipe must be rejected up front, since opening it would block until a writer connects.
 #[cfg(unix)]
 #[test]
 fn rejects_named_pipe() {

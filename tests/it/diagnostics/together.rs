@@ -60,7 +60,8 @@ fn reports_invalid_choices_together() {
     assert_text(errors, stored("diagnostics/together/invalid_choices"));
 }
 
-/// A key path with an unknown namespace or client can come from `--set`, a sweep, or a variant.
+/// A key path that names an unknown namespace is an error, whether it comes from `--set`, a sweep,
+/// or a variant.
 #[test]
 fn rejects_misspelled_namespace_in_path() {
     let dir = TestDir::with_small();

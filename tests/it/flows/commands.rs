@@ -20,8 +20,8 @@ fn varied_steps_have_short_names() {
     assert!(resolved.contains("# s.toml, line 23; --set"), "{resolved}");
 }
 
-/// The search must pick three retries. Two retries only look faster because the slow flows fail
-/// (survivorship bias).
+/// Minimizing flow time must pick three retries over two. Two look faster only because the slow
+/// flows fail (survivorship bias).
 #[test]
 fn search_and_result_files_include_flows() {
     let text = formatdoc! {"

@@ -110,9 +110,9 @@ arrivals.poisson = "3/s"
 steps = [{ write = "db" }, { read = "db", at = "FRA", after = "50ms" }]
 "#;
 
-/// Flows that hit the same lag spike count as one sample, and passing a 0.1% threshold takes 3,000
-/// samples (the rule of three). At 1 to 6 s per sample, that means 25 to 150 trials, and the
-/// scenario has only 5.
+/// The threshold check must report too few samples. Flows that hit the same lag spike count as one
+/// sample, and passing a 0.1% threshold takes 3,000 samples (the rule of three). At 1 to 6 s per
+/// sample, that means 25 to 150 trials, and the scenario has only 5.
 #[test]
 #[ignore = "slow"]
 fn flows_within_lag_episode_are_correlated() {
@@ -121,7 +121,8 @@ fn flows_within_lag_episode_are_correlated() {
     assert!(dir.text("out/thresholds.csv").contains("too_few_samples"));
 }
 
-/// Workers KV allows one write per key per second, so many of the editor's flows fail.
+/// Workers KV allows one write per key per second, so many of the `editor` group's flows fail. The
+/// summary must still report flow failures for the `users` group.
 #[test]
 fn writer_errors_do_not_hide_reader_failures() {
     let scenario = r#"

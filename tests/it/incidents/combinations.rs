@@ -39,7 +39,8 @@ fn trial_length_does_not_dilute_permanent_fault_failover() {
     }
 }
 
-/// Each metric is right-censored: a longer trial would report a higher value.
+/// A metric that is still growing when the trial ends is right-censored, so it must be reported as
+/// a lower bound.
 #[test]
 fn damage_outlasting_trial_is_lower_bound() {
     let errors =
@@ -66,7 +67,8 @@ fn damage_outlasting_trial_is_lower_bound() {
     }
 }
 
-/// Demand rises from 80% to 240% of capacity, although the short queue keeps latency under 1 s.
+/// Demand rises from 80% to 240% of capacity. The run must fail as overloaded, even though the
+/// short queue keeps latency under 1 s.
 #[test]
 fn permanent_slowdown_can_overload_servers() {
     let fault = "fault.f = { what.site-slow = { at = 'IAD', factor = 3 }, start = '60s' }";
@@ -74,7 +76,8 @@ fn permanent_slowdown_can_overload_servers() {
     assert!(run.line("overload").starts_with("FAIL"));
 }
 
-/// The offered load is 180 reads/s × 10 ms, or 180% of capacity.
+/// The offered load is 180 reads/s × 10 ms, or 180% of capacity, so the run must report an
+/// overload.
 #[test]
 fn closed_loop_client_does_not_hide_overload() {
     let cron = "client.cron = { at = 'IAD', arrivals.closed = { clients = 1, think = '10s' } }";
@@ -83,7 +86,8 @@ fn closed_loop_client_does_not_hide_overload() {
     run.line("can't keep up");
 }
 
-/// The only replica is down for 60 s.
+/// The only replica is down for 60 s. The reported outage must cover all 60 s, even though the
+/// closed-loop clients block instead of failing.
 #[test]
 fn outage_lasts_until_blocked_clients_get_response() {
     let store = "namespace.db = { keys = 10, replicas = ['IAD'], timeout = '2min' }";
@@ -119,14 +123,16 @@ fn harmless_peak_does_not_split_outage() {
     run.assert_within("", "recovery", 170.0..=205.0);
 }
 
-/// The failover loses 2 s of writes, or about 40 at 20 writes/s.
+/// The failover loses 2 s of writes, or about 40 at 20 writes/s. A harmless peak must not change
+/// that total.
 #[test]
 fn harmless_peak_does_not_split_lost_writes() {
     let blip = "peak.blip = { factor = 1.01, start = '50s', for = '9s' }";
     run(&[PRIMARY, CRASH, blip], "").assert_within("", "lost_writes", 32.0..=50.0);
 }
 
-/// The old primary catches up within its 2 s replication lag.
+/// Recovery must take at most 10 s, because the old primary catches up within its 2 s replication
+/// lag.
 #[test]
 fn failover_recovers_with_reads_on_backup() {
     run(&[PRIMARY, CRASH], "--duration 10min").assert_within("", "recovery", 0.0..=10.0);
@@ -174,7 +180,8 @@ fn long_incident_does_not_dilute_cold_start() {
     }
 }
 
-/// Each outage fails 55 reads/s for 60 s, or 3,300 reads.
+/// Two outages during one peak must be counted separately. Each fails 55 reads/s for 60 s, or 3,300
+/// reads.
 #[test]
 fn long_peak_does_not_merge_separate_outages() {
     let second_crash =
@@ -255,8 +262,8 @@ fn peak_does_not_hide_slow_catch_up() {
     }
 }
 
-/// The slowdown's backlog drains between 120 s and 210 s, regardless of when the harmless fault
-/// occurs.
+/// The slowdown's backlog drains between 120 s and 210 s, so recovery must take about 90 s
+/// regardless of when the harmless fault occurs.
 #[test]
 fn harmless_fault_does_not_hide_slow_recovery() {
     let fault =
@@ -279,7 +286,8 @@ fn harmless_fault_does_not_hide_slow_recovery() {
     }
 }
 
-/// Errors stop as soon as the longer outage ends.
+/// Errors from a longer, overlapping outage must not count as slow recovery from the crash. They
+/// stop as soon as that outage ends.
 #[test]
 fn ongoing_outage_is_not_slow_recovery() {
     for start in [50, 60, 100] {

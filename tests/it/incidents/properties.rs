@@ -87,9 +87,10 @@ fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
     ))
 }
 
-/// Tripling the trial length would dilute a whole-trial average threefold. The tolerance for
-/// sampling noise is the sum of both confidence interval widths. A phase whose end is inferred from
-/// the results gets another 25%, because noise can shift that end by one time step.
+/// Tripling the trial length must not change the metrics, although it would dilute a whole-trial
+/// average threefold. The tolerance for sampling noise is the sum of both runs' confidence interval
+/// widths. If a phase's end is inferred from the results, allow another 25%, because noise can
+/// shift the end by one time step.
 #[test]
 #[ignore = "slow"]
 fn before_release_extra_steady_state_does_not_change_metrics() {

@@ -23,7 +23,8 @@ fn assert_passes(scenario: &str, flags: &str, thresholds: &[&str]) {
     assert_eq!(run.code(), 0, "{}{}", run.stdout(), run.stderr());
 }
 
-/// The nodes are 1.55 ms apart, so each read races against the preceding write's replication.
+/// The client stays in the primary's availability zone, so reading from the backup costs a 1.55 ms
+/// cross-zone round trip. Each read races against the preceding write's replication.
 #[test]
 fn client_stays_in_one_zone() {
     let scenario = "
@@ -168,7 +169,8 @@ fn zookeeper_matches_its_measured_stale_rates() {
     assert_passes(scenario, "", &thresholds);
 }
 
-/// Two vCPUs commit about 1,100 writes/s, so 800/s is heavy load and 2,000/s is an overload.
+/// Under heavy load, the verdict is inconclusive until the user sets `concurrency`. The preset's
+/// two vCPUs commit about 1,100 writes/s, so 800/s is heavy load and 2,000/s is an overload.
 #[test]
 fn busy_queue_requires_explicit_capacity() {
     let scenario = app_scenario("system = 'postgres-async'", "IAD");
@@ -308,7 +310,8 @@ fn global_table_reads_wait_out_clock_uncertainty() {
     );
 }
 
-/// An item lives in one partition, which serves 1,000 writes or at most 6,000 reads per second.
+/// A DynamoDB item lives in one partition, which serves at most 1,000 writes/s or 6,000 reads/s. A
+/// run that exceeds either limit must not pass.
 #[test]
 fn hot_dynamodb_item_never_passes() {
     for preset in ["dynamodb", "dynamodb-mrec", "dynamodb-mrsc"] {
@@ -330,8 +333,8 @@ fn hot_dynamodb_item_never_passes() {
     }
 }
 
-/// From Sydney, the 800 ms commit wait leaves a write just under a second. The new leader is
-/// farther away, but that isn't an outage.
+/// With the 800 ms commit wait, a write from Sydney normally takes just under 1 s. Failover to a
+/// more distant leader adds latency, which must not count as an outage.
 #[test]
 fn commit_wait_is_not_downtime() {
     let scenario = app_scenario(

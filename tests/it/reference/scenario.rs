@@ -9,7 +9,8 @@ use edgelag_test_support::lab;
 
 use super::pages::{anchor, cell, page_header};
 
-/// One TOML assignment per line. Each section shows the first one that sets its key.
+/// Example settings, one TOML assignment per line. A key's reference section shows the first
+/// example that sets that key.
 const EXAMPLES: &str = include_str!("examples.txt");
 
 /// A type that several keys use. It gets one section, which all of them link to.
@@ -400,8 +401,8 @@ fn sentence(text: &str) -> String {
     text[..1].to_uppercase() + &text[1..] + period
 }
 
-/// Takes the clause that states a default out of a description. Doc comments state it in prose, so
-/// that editors show it too.
+/// Splits `description` into the remaining text and the default value, if a clause states one. Doc
+/// comments give defaults in prose so that they also appear in editor tooltips.
 fn split_default(description: &str) -> (String, Option<String>) {
     const PREFIXES: [&str; 6] = [
         "by default, ",
@@ -438,7 +439,7 @@ fn split_default(description: &str) -> (String, Option<String>) {
     (rest, default)
 }
 
-/// Returns the first example that sets `key`, to a table if `is_table`.
+/// Returns the first example that sets `key`. If `is_table` is true, the value must be a table.
 fn example(key: &str, is_table: bool) -> &'static str {
     fn sets(value: &toml::Value, path: &[&str], is_table: bool) -> bool {
         match (value, path) {
@@ -457,12 +458,14 @@ fn example(key: &str, is_table: bool) -> &'static str {
         .unwrap_or_else(|| panic!("examples.txt doesn't set `{key}`"))
 }
 
-/// An example isn't a whole scenario, so it may lack keys. Those that it has must be valid.
+/// Every key in an example must be valid. Missing keys are fine, since an example isn't a complete
+/// scenario.
 #[test]
 fn examples_deserialize() {
     let mut errors = Vec::new();
     for example in EXAMPLES.lines() {
-        // The unknown key stops the loader before it looks up locations and namespaces.
+        // Add an unknown key, `zzz`, so that the loader stops before it looks up locations and
+        // namespaces.
         let output = lab::try_load(&format!("{example}\nzzz = 0"), "").unwrap_err();
         let is_invalid = output.lines().any(|line| {
             line.starts_with("error") && !line.contains("missing key") && !line.contains("zzz")

@@ -106,9 +106,10 @@ fn latency_chart_matches_exponential_quantiles() {
     assert_eq!(chart_names(&visuals), ["map", "latency"]);
 }
 
-/// Cache entry ages are uniform when a write lands, so a fraction t / TTL has expired t seconds
-/// later. The formula also accounts for the 0.2 s per 10.2 s cycle in which the key isn't cached.
-/// With 2,000 writes, four standard errors come to 4 percentage points.
+/// The stale fraction must fall linearly after a write. Cache entry ages are uniformly distributed,
+/// so a fraction t / TTL of the entries expire within t seconds. The expected value also accounts
+/// for the key being uncached for 0.2 s of every 10.2 s cycle. With 2,000 writes, four standard
+/// errors come to 4 percentage points.
 #[test]
 fn staleness_decays_linearly_on_linear_axis() {
     let dir = run(include_str!("visuals/straight-line.toml"), "");

@@ -24,8 +24,8 @@ const CACHED: &str = r#"
     write_keys.shuffled = false
 "#;
 
-/// Adds servers at 80% utilization, so each sampled trial needs multiple passes to model their
-/// queue.
+/// A scenario fragment that adds servers at 80% utilization. Modeling their queue takes multiple
+/// passes per sampled trial.
 const SERVERS: &str = r#"
     [site.store]
     at = "FRA"

@@ -149,8 +149,9 @@ fn page_explains_stale_read_despite_shared_servers_or_caches() {
     }
 }
 
-/// Most writes go to cold keys, whose few stale reads come from the second tier. Nearly all stale
-/// reads are edge hits on hot keys, though, so the report should pick one of those.
+/// The report's example stale read should be an edge cache hit on a hot key, like nearly all stale
+/// reads here. Most writes go to cold keys, but those produce only a few stale reads, from the
+/// second cache tier.
 #[test]
 #[ignore = "slow"]
 fn example_stale_read_shows_dominant_cause() {
@@ -208,7 +209,8 @@ fn history_export_rejects_sampled_scenario() {
     dir.edgelag(suggested_command).run().exits(0);
 }
 
-/// The offered load is 100,000 reads/s × 1 ms, enough to saturate 100 servers.
+/// The offered load is 100,000 reads/s × 1 ms = 100 servers, so the run must fail with one server
+/// and succeed with 200.
 #[test]
 #[ignore = "slow"]
 fn overloaded_sample_never_passes() {

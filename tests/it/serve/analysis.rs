@@ -37,8 +37,8 @@ fn explains_stale_read() {
     }
 }
 
-/// This service lets customers set a TTL of 30 s or more, but gives them no control over purging or
-/// replicas.
+/// Suggested fixes must be ones a customer can apply. The modeled service allows any TTL of 30 s or
+/// more, but offers no control over purging or replicas.
 #[test]
 fn advice_respects_managed_service_limits() {
     let limits = "limits = { min_ttl = '30s', adjustable = ['ttl'], source = 'made up' }";
@@ -69,10 +69,10 @@ fn self_hosted_store_gets_all_fixes_and_no_advice() {
     assert_eq!(why["advice"], serde_json::json!([]));
 }
 
-/// Covers three pitfalls:
+/// Checks that `why` avoids three pitfalls when it replays the session:
 ///
-/// - The rejected bulk write must not allocate a key ID, because the replay wouldn't. With two
-///   copies on three replicas, the ID determines the key's placement.
+/// - The rejected bulk write must not allocate a key ID, or live and replayed IDs would diverge.
+///   The ID determines which two of the three replicas store the key.
 /// - The trace stores the key encoded, so the diagram has to decode it.
 /// - The read sets its own `cache_ttl`, so changing a scenario TTL can't fix it.
 #[test]

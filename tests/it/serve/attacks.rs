@@ -137,7 +137,8 @@ fn stored_html_is_not_executable() {
     }
 }
 
-/// The session logs two writes and two reads. Tokyo's second read is the stale one.
+/// All four operations (two writes and two reads) must be in the log after the server is killed.
+/// Stderr must also report Tokyo's stale read.
 #[test]
 fn log_survives_kill() {
     let mut server = super::analysis::session_with_stale_read("--no-traffic --log log");

@@ -233,7 +233,7 @@ fn scenario_overrides_min_expiry() {
     assert_eq!(put(&format!("expiration={}", now + 6_000)).status_code, 200);
 }
 
-/// Only live keys count toward the limit. Overwrites, deleted keys, and reads of missing keys
+/// Only live keys count toward `limits.keys`. Overwrites, deleted keys, and reads of missing keys
 /// don't.
 #[test]
 fn full_namespace_rejects_new_keys() {

@@ -49,8 +49,8 @@ fn put(server: &Server, session: &str, key: &str, bytes: usize) -> u16 {
         .status_code
 }
 
-/// Asserts that exactly `count` values fit. Writes each value to its own session, then expects a
-/// 507 for one more write in the session named `further`.
+/// Asserts that the server has room for exactly `count` values of size `bytes`. Writes each value
+/// to its own session, then expects HTTP 507 for one more write in the session named `further`.
 #[track_caller]
 fn assert_capacity(server: &Server, count: usize, bytes: usize) {
     for session in 0..count {
@@ -135,8 +135,8 @@ fn huge_advance_is_rejected_or_instant() {
     assert_eq!(idle.get("NRT", "k").as_str().unwrap(), "value");
 }
 
-/// Checks for head-of-line blocking. A blocked put would finish only after the stalled uploads
-/// timed out, so finding them still open proves that it didn't wait.
+/// Checks for head-of-line blocking. If the put had queued behind the stalled uploads, they would
+/// have timed out before it finished, so their connections must still be open.
 #[test]
 fn stalled_uploads_do_not_block_other_puts() {
     for length in ["Content-Length: 20000000", "Transfer-Encoding: chunked"] {
@@ -249,7 +249,8 @@ fn explanation_cannot_exhaust_memory() {
     assert_eq!(put(&server, MAIN_SESSION, "1", 1), 200);
 }
 
-/// With all 100 keys written, background traffic adds about 220,000 reads in 11 s.
+/// Background traffic on the 100 keys adds about 220,000 reads in 11 s. That's too many to evaluate
+/// fixes, but `why` must still explain the stale read.
 #[test]
 #[ignore = "slow"]
 fn long_session_explanation_skips_fixes() {

@@ -164,8 +164,8 @@ fn expiration_is_relative_to_wall_clock() {
     assert_eq!(server.get("CDG", "k").status_code, 404);
 }
 
-/// Listings and values stay cached for 60 s. Each poll takes 0.1 s, so the change appears after
-/// about 600 polls.
+/// Polling alone must advance the manual clock. Listings and values stay cached for 60 s and each
+/// poll takes 0.1 s, so a write becomes visible after about 600 polls.
 #[test]
 #[ignore = "slow"]
 fn polling_loop_terminates() {

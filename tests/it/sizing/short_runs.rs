@@ -86,7 +86,8 @@ fn expensive_trials_reduce_trial_count() {
     );
 }
 
-/// Four simulated seconds are too few to observe the stall or the signup flow.
+/// Four 1 s trials are too short to observe a rare server stall or a rare flow, so both verdicts
+/// must be inconclusive.
 #[test]
 fn unobserved_events_are_inconclusive() {
     for name in ["rare-stall", "rare-flow-is-dropped"] {
@@ -158,9 +159,9 @@ fn busy_namespace_does_not_mask_quiet_namespace_failure() {
     }
 }
 
-/// The flow generates all the writes. It fails if Tokyo cached the key less than 60 s before the
-/// final read, which has probability 50 / 120. Other clients' reads have a negligible effect on
-/// that probability.
+/// The flow generates all the writes, so write throughput must match its 0.2/s arrival rate. The
+/// flow fails if Tokyo cached the key less than 60 s before the final read, which has probability
+/// 50 / 120. Other clients' reads have a negligible effect on that probability.
 #[test]
 #[ignore = "slow"]
 fn oversampling_preserves_flow_rate_and_failure_rate() {
@@ -197,7 +198,8 @@ fn rare_or_slow_causes_never_pass() {
     }
 }
 
-/// A 100,000 s delay with probability 1e-7 adds 10 ms to each mean.
+/// A 100,000 s delay with probability 1e-7 adds 10 ms to the true mean. The confidence interval
+/// must cover that mean even though the run is too short to observe the delay.
 #[test]
 fn mean_accounts_for_unobserved_tail_delays() {
     let spiky = "mixture = [{ weight = 1_000_000, of = '0ms' }, { weight = 0.1, of = '100000s' }]";
@@ -262,7 +264,8 @@ fn historical_reads_do_not_cache_expired_values() {
     );
 }
 
-/// For half the keys, the latest write set an expiry, and nearly all of those values have expired.
+/// Half the source keys were last written with a 1 s expiry, and nearly all of those have expired.
+/// Half the reads from the derived namespace should therefore find nothing.
 #[test]
 fn derived_namespace_starts_with_unexpired_source_values() {
     let scenario = "namespace.kv = { keys = 100_000, replicas = ['IAD'] }
@@ -314,8 +317,9 @@ fn intervals_cover_unobserved_stale_reads() {
     }
 }
 
-/// Frankfurt polls a single key, so writes to other keys provide no evidence about its reads. The
-/// polled key is stale 0.1% of the time and receives 200 of every 5,200 reads.
+/// Frankfurt polls one key, which is stale 0.1% of the time and receives 200 of every 5,200 reads,
+/// so the true stale rate exceeds the threshold. Writes to other keys say nothing about the polled
+/// key and must not count as evidence for a pass.
 #[test]
 fn hot_key_needs_own_writes_to_pass() {
     let scenario = "network.rtt.constant = '0ms'
@@ -326,7 +330,8 @@ fn hot_key_needs_own_writes_to_pass() {
     assert_ne!(check["status"], "pass", "{check}");
 }
 
-/// Each read fans out to nine replicas, so trials cost far more than predicted.
+/// Each read fans out to nine replicas, so trials cost far more than predicted. The run must stop
+/// after its two pilot trials.
 #[test]
 #[ignore = "slow"]
 fn before_release_expensive_first_round_stops_after_pilot() {
@@ -356,8 +361,8 @@ fn failed_run_does_not_suggest_more_effort() {
     );
 }
 
-/// Only 1% of elections take over 19 s. If trials were pooled, the error rate after 19 s would be
-/// too low to count as an outage.
+/// The longest outage must reflect the 1% of elections that take over 19 s. If trials were pooled,
+/// the error rate after 19 s would be too low to count as an outage.
 #[test]
 #[ignore = "slow"]
 fn more_trials_do_not_hide_slowest_election() {

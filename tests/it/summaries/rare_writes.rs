@@ -117,8 +117,9 @@ fn namespace_without_observed_writes_affects_verdict() {
     run_summary(&with_limit("5s"), "--set duration=off --set trials=off", 1);
 }
 
-/// One write per hour leaves reads one version behind for 30 s on average, so the true mean is 30 /
-/// 3600 = 0.008.
+/// Trials too short to see a write must be inconclusive. Each hourly write leaves reads one version
+/// behind for 30 s on average, so the true mean of `read.behind` is 30 / 3600 = 0.008, which
+/// exceeds the threshold.
 #[test]
 fn trials_without_writes_do_not_prove_freshness() {
     let rare = SHOP.replace("12/h", "1/h").replace("5min", "10s");

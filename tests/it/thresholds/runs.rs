@@ -47,8 +47,8 @@ fn summary_omits_staleness_without_writes() {
     );
 }
 
-/// Reads are frequent enough to measure the full 10 s outage. Writes are so sparse that most or all
-/// of the outage can fall between two of them.
+/// The measured outage must be the full 10 s regardless of the threshold's limit. Only reads are
+/// frequent enough to measure it, since most or all of the outage can fall between two writes.
 #[test]
 fn longest_outage_is_independent_of_limit() {
     let text = with_rare_writes()
@@ -71,8 +71,9 @@ fn longest_outage_is_independent_of_limit() {
     assert!(!stdout.contains('≥'), "{stdout}");
 }
 
-/// No write commits during the outage, so reads that wait it out are fresh and dilute the overall
-/// stale rate. Outside the outage, each key gets 0.8 writes/s and is cached for 0.3 s.
+/// The threshold must fail on the stale rate outside the outage, when each key gets 0.8 writes/s
+/// and is cached for 0.3 s. No write commits during the outage, so reads that wait it out are fresh
+/// and dilute the overall rate.
 #[test]
 fn outage_does_not_mask_stale_reads() {
     let outage = indoc! {"

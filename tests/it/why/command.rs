@@ -203,8 +203,9 @@ No stale reads: all 1 measured reads of key 8 in trial 0 returned the newest
     );
 }
 
-/// The cache fetches the key at 08:00:01, and the client overwrites it a second later. A 5 s TTL
-/// makes the next three reads stale, while a 500 ms TTL forces a refetch.
+/// `--at` accepts a timestamp from the trace. The cache fetches the key at 08:00:01, and the client
+/// overwrites it a second later. A 5 s TTL makes the next three reads stale, while a 500 ms TTL
+/// forces a refetch.
 #[test]
 fn selects_trace_read_by_timestamp() {
     let text = indoc! {r#"
@@ -560,7 +561,7 @@ fn escapes_malicious_names() {
         roxmltree::Document::parse(&svg).expect("it is well-formed");
     }
 
-    // A suggested setting must still parse when it contains one of these names.
+    // A suggested setting must still parse when it contains a malicious name.
     let json = dir
         .edgelag("why small.toml -o out --format json")
         .run()
@@ -570,7 +571,7 @@ fn escapes_malicious_names() {
     dir.edgelag("check small.toml").set(setting).run().exits(0);
 }
 
-/// `why` explains one read by default.
+/// `--count` sets how many reads `why` explains. It defaults to 1 and must be positive.
 #[test]
 #[ignore = "slow"]
 fn count_option_limits_explained_reads() {

@@ -230,8 +230,9 @@ fn ttl_fix_also_scales_refresh_ahead() {
     );
 }
 
-/// A purged edge refetches the old value from the upper cache, which has a 60 s TTL. The edge then
-/// serves that value until the next write, 20 min later on average.
+/// The suggested second purge must wait out the upper cache's 60 s TTL. With only one purge, the
+/// edge refetches the old value from the upper cache and serves it until the next write, 20 min
+/// later on average.
 #[test]
 #[ignore = "slow"]
 fn second_purge_waits_for_upper_cache_expiry() {
@@ -331,8 +332,9 @@ fn fixes_for_threshold(preset: &str, duration: &str, threshold: &str) -> Fixes {
         client.users.mix = {{ read = 0.95, update = 0.05 }}"})
 }
 
-/// A cached value can be stale for a full TTL, and the minimum TTL in Workers KV is 30 s. Migrating
-/// to another system ranks first only if no configuration change passes.
+/// Migrating to another system ranks first only if no configuration change passes. A cached value
+/// can be stale for a full TTL, and Workers KV's minimum TTL is 30 s, so a shorter TTL can meet a
+/// 45 s limit but not a 10 s limit.
 #[test]
 #[ignore = "slow"]
 fn migration_is_last_resort() {
@@ -343,8 +345,9 @@ fn migration_is_last_resort() {
     }
 }
 
-/// A fix that switches systems must drop the user's TTL, which would otherwise put a cache in front
-/// of the new system.
+/// Running with a fix's settings must reproduce the stale rate that `why` reports. A fix that
+/// switches systems has to drop the user's TTL, which would otherwise put a cache in front of the
+/// new system.
 #[test]
 fn suggested_settings_reproduce_reported_stale_rate() {
     for more in [
@@ -458,8 +461,9 @@ fn suggests_only_customer_adjustable_settings() {
     assert!(locked.names().is_empty() && locked.json["results"].is_null());
 }
 
-/// Both presets count time spent in the upper tier against the TTL, so staleness barely exceeds one
-/// TTL. Neither system supports purging.
+/// The TTL fix must set both the edge and upper TTLs. Workers KV and DNS count time spent in the
+/// upper tier against the TTL, so staleness barely exceeds one TTL. Neither system supports
+/// purging.
 #[test]
 #[ignore = "slow"]
 fn ttl_fix_applies_to_both_service_tiers() {

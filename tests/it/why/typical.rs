@@ -64,10 +64,12 @@ fn why_omits_chart_already_in_report() {
     );
 }
 
-/// Lesson 5 has a 60 s TTL and averages 20 s between writes. Under 10% of stale reads return a
-/// value that was overwritten within a second of being cached, yet the median-age read is one of
-/// those outliers. The chosen read must be typical in both intervals: from cache fill to overwrite,
-/// and from overwrite to read.
+/// The chosen read must be typical on two measures: the time from cache fill to overwrite, and the
+/// time from overwrite to read.
+///
+/// Picking the read with the median age doesn't ensure that. In lesson 5 (60 s TTL, 20 s between
+/// writes on average), that read's value was overwritten within a second of being cached, which is
+/// true of under 10% of stale reads.
 #[test]
 fn typical_read_is_not_outlier_in_either_interval() {
     let text = include_str!("../../../src/teach/lessons/05-what-a-ttl-costs/scenario.toml");

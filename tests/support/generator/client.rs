@@ -160,8 +160,8 @@ fn arrivals(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
     all([arrivals, per_location()])
 }
 
-/// Sets `per_location`, marked as droppable because the loader rejects it alongside location
-/// weights.
+/// Sets `per_location`. The setting is marked optional because the loader rejects it if the
+/// locations have weights.
 fn per_location() -> SettingsStrategy {
     maybe(100, set("per_location", true))
 }

@@ -4,7 +4,8 @@ use super::part::{SettingsStrategy, all, array, fields, flag, maybe, nothing, on
 use super::settings::Settings;
 use super::{Context, Scenarios, client};
 
-/// The namespaces and optional name that flow steps use to address a key.
+/// A key that flow steps access: the namespace it's written to, the one it's read from, and an
+/// optional name.
 #[derive(Clone, Copy)]
 struct Key {
     written_to: &'static str,

@@ -37,8 +37,8 @@ fn round_trip(context: &Context) -> SettingsStrategy {
     let mut kinds = vec![set("constant", constant); 4];
 
     let has_rarities = context.allows(Feature::Rarities);
-    // Geographic RTTs need a matching time scale. A nanosecond timer would fire millions of times
-    // per round trip.
+    // Use geographic RTTs only if the time scale is realistic. With nanosecond ticks, a timer would
+    // fire millions of times per round trip.
     let has_real_delays = context.has_random_delays && context.fits_geography();
     if has_real_delays {
         kinds.push(set("geo.profile", one_of(["backbone", "public-internet"])));

@@ -50,8 +50,8 @@ fn sizes_with_replication_factor(replicas: usize) -> SettingsStrategy {
     })
 }
 
-/// Generates a quorum scope, with R and W small enough to fit in every region. Without `regions`,
-/// each location is its own region.
+/// Generates a quorum `scope` and region layout, with R and W no larger than the smallest region's
+/// replica count. Without `regions`, each location is its own region.
 fn regional_sizes(context: &Context) -> SettingsStrategy {
     let mut layouts = vec![fields("r = 1, w = 1")];
     for split in 1..context.replicas.len() {
@@ -192,14 +192,14 @@ pub fn multi_primary(context: &Context) -> SettingsStrategy {
     )
 }
 
-/// Generates settings for propagating writes to followers. `branching_factors` lists the choices
-/// for tree fan-out, and an empty slice disables it.
+/// Generates settings for propagating writes to followers. `branching_factors` lists the possible
+/// relay tree widths. Pass an empty slice to exclude tree fan-out.
 fn fan_out(context: &Context, branching_factors: &[u32]) -> SettingsStrategy {
     let lag = maybe(60, set("lag", lag(context)));
     let period = context.ticks(&[3, 10, 25, 35, 60, 200]);
 
-    // Only primary-backup supports `pull_on_write`, and it is also the only policy that passes
-    // branching factors.
+    // Only primary-backup supports `pull_on_write`. A nonempty `branching_factors` identifies that
+    // policy, since the others pass an empty slice.
     let on_write = maybe(
         if branching_factors.is_empty() { 0 } else { 30 },
         set("pull_on_write", true),
@@ -474,8 +474,8 @@ pub fn consensus_with(context: &Context, reads: &[Reads]) -> SettingsStrategy {
     set("replication.consensus", settings)
 }
 
-/// Assigns consensus roles. The replica at index `leader` leads. One other replica may become a
-/// witness or arbiter, and another a learner.
+/// Assigns consensus roles, with `leader` as the leader's replica index. One other replica may
+/// become a witness or arbiter, and another a learner.
 fn members(context: &Context, leader: usize) -> SettingsStrategy {
     let mut others = context.replicas.clone();
     let mut members = vec![set("leader", others.remove(leader))];

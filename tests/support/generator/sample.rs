@@ -239,8 +239,8 @@ impl GeneratedScenario {
         100 * self.locations("locations.edges").len() as u64
     }
 
-    /// Picks an alternative based on the scenario's seed, so the printed scenario is enough to
-    /// reproduce the choice.
+    /// Picks an element of `alternatives` using the scenario's seed, so the choice can be
+    /// reproduced from the scenario's TOML alone.
     pub fn pick<T: Copy>(&self, alternatives: &[T]) -> T {
         alternatives[self.number("seed") as usize % alternatives.len()]
     }

@@ -130,8 +130,8 @@ impl Settings {
         self
     }
 
-    /// Returns whether other settings are nested under `setting`'s key. Nested settings shadow an
-    /// empty table or a default such as `at = "edges"`.
+    /// Returns whether other settings are nested under `setting`'s key. If so, they override its
+    /// value, which may be an empty table or a default such as `at = "edges"`.
     fn is_shadowed(&self, setting: &Setting) -> bool {
         let is_inside = |other: &Setting| other.key != setting.key && other.is_within(&setting.key);
         self.0.iter().any(is_inside)

@@ -46,8 +46,8 @@ pub(super) fn dedicated_cache(context: &Context) -> SettingsStrategy {
     ])
 }
 
-/// Generates a `site` table that serves the two `request_kinds`, or nothing if no resource limit is
-/// drawn.
+/// Generates a `site` table with random resource limits, including servers for the two
+/// `request_kinds`. Omits the table if no limit is chosen.
 fn site(context: &Context, at: SettingsStrategy, request_kinds: [&str; 2]) -> SettingsStrategy {
     let bandwidth = match context.clock {
         Clock::Seconds => "100kbit/s".into(),

@@ -18,8 +18,8 @@ const LIMITS: [&str; 3] = [
 /// The number of progress reports allowed before a trial is canceled.
 const MAX_REPORTS: u32 = 12;
 
-/// Trials with more operations than this skip `check_executions_agree`, where a single large trial
-/// would take as long as thousands of other inputs.
+/// `check_executions_agree` skips trials that exceed this operation count. Checking one large trial
+/// would take as long as fuzzing thousands of other inputs.
 const MAX_OPERATIONS: f64 = 20_000.0;
 
 /// CPU time allowed before a run is canceled.

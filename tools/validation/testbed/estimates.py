@@ -2,7 +2,7 @@
 
 A prediction uses ten trials. A measurement uses the method of batch means, splitting one run into
 ten equal intervals. Either way, Student's t-distribution with nine degrees of freedom applies. For
-setups with more than ten runs and trials, this is conservative: intervals are up to 10% too wide.
+setups with more than ten runs and trials, this is conservative: intervals are up to 18% too wide.
 """
 
 import math

@@ -62,7 +62,7 @@ fn units(count: f64) -> Duration {
     Duration::from_nanos_f64(count * 1e12)
 }
 
-/// The reference CDFs are textbook formulas, evaluated with `std` math functions.
+/// Checks samples against textbook CDFs, evaluated with `std` math functions.
 #[test]
 #[ignore = "slow"]
 fn basic_distributions_fit_cdf() {

@@ -25,8 +25,8 @@ struct DiskState {
     steps: Vec<Step>,
 }
 
-/// A per-thread fault injector. Directories capture it when opened and pass it on to their files,
-/// so it still applies when another thread uses them.
+/// A per-thread fault injector. Each `Directory` and its files keep the injector from the thread
+/// that opened the directory, so faults still fire on other threads.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct FaultInjector(Arc<Mutex<DiskState>>);
 

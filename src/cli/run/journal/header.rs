@@ -32,7 +32,7 @@ pub struct JournalHeader {
     pub edits: Edits,
     /// The shard this journal covers, or `None` if the run isn't sharded.
     pub shard: Option<Shard>,
-    /// Whether the run is a search, where each step has different cases.
+    /// Whether the run searches for a setting's best value. Each search step has different cases.
     pub is_search: bool,
     /// The run's cases, in scenario order.
     pub cases: Vec<PlannedCase>,
@@ -72,7 +72,7 @@ enum StoredContent {
     Hash([u8; 32]),
 }
 
-/// Specifies where a header must be loadable, which determines the size limit for embedded files.
+/// Where a header will be loaded. This determines the size limit for embedded files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Portability {
     /// The header stays on the machine that wrote it, so it can reference large traces by path.
@@ -109,8 +109,8 @@ impl JournalHeader {
         })
     }
 
-    /// Reloads the scenario and verifies that its case IDs match the header. `origin` is the
-    /// header's label in error messages, such as "the task".
+    /// Reloads the scenario and verifies that its case IDs match the header. `origin` names the
+    /// header's source in error messages, such as "the task".
     pub(crate) fn load(&self, origin: &str) -> Result<LoadedScenario, CliError> {
         let mut loaded = self.request()?.load()?;
         loaded.name.clone_from(&self.scenario);

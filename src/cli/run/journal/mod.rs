@@ -34,8 +34,8 @@ pub(super) struct Journal {
     file: Mutex<PlainFile>,
     header: JournalHeader,
     index: TrialIndex,
-    /// Maps a case ID and trial number to the entry's file offset. In a search, this covers every
-    /// step.
+    /// Maps a case ID and trial number to the entry's file offset. During a search, this includes
+    /// trials from all search steps.
     offsets: BTreeMap<(CaseId, u32), u64>,
     /// The append offset, just past the last valid entry.
     end: u64,
@@ -204,7 +204,7 @@ impl Journal {
             return Err(self.read_error(error));
         };
 
-        // The checksum passed, so corruption can't explain a mismatch.
+        // The checksum passed, so a trial that doesn't match `case` can't be blamed on corruption.
         if !matches_case(&observations, case) {
             return Err(CliError::user(format!(
                 "trial {} in {} does not match its scenario and was not written by edgelag\n  = \

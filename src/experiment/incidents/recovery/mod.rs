@@ -29,7 +29,7 @@ const RELATIVE_TOLERANCE: f64 = 0.1;
 /// An excess must be larger than this many standard errors to be significant.
 const STANDARD_ERRORS: f64 = 4.0;
 
-/// Recovery is confirmed once a signal has stayed normal for as long as it was elevated, plus this
+/// Recovery is confirmed once a signal's time back at normal exceeds its recovery time by this
 /// margin.
 const CONFIRMATION_MARGIN: Duration = Duration::from_secs(30);
 
@@ -139,7 +139,8 @@ pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Afte
     aftermaths
 }
 
-/// Adjusts each namespace's recovery time for `overlap`, in the episode where the overlap starts.
+/// Extends each namespace's recovery time to account for `overlap`. Updates only the episode in
+/// which the overlap starts.
 fn extend_recoveries(
     aftermaths: &mut [Aftermath],
     overlap: &Overlap,
@@ -183,11 +184,11 @@ fn names_where(incidents: &[Incident], has_kind: fn(IncidentKind) -> bool) -> BT
         .collect()
 }
 
-/// Returns true if degradation after `episode` is attributed to its ongoing incidents, so the
-/// recovery clock starts only when they end.
+/// Returns true if the recovery clock should start only after the incidents that outlast `episode`
+/// have ended. Any degradation until then is attributed to those incidents.
 ///
-/// An ongoing peak doesn't defer recovery from a fault or cold start, because a system must recover
-/// from those under any load.
+/// An ongoing peak doesn't defer recovery from a fault or cold start, because a system must be able
+/// to recover under any load.
 fn is_recovery_deferred(episode: &Episode, peaks: &BTreeSet<String>) -> bool {
     episode.is_nested() && (!episode.ongoing.is_subset(peaks) || episode.ended.is_subset(peaks))
 }
@@ -229,8 +230,8 @@ fn finish_interrupted_recoveries(
 
 /// Returns the bins that represent the steady state after an episode.
 ///
-/// Caches that fill together expire in waves. To average those out, the window spans a whole number
-/// of TTLs if that fits in the second half of the calm period.
+/// Caches that fill together expire in waves. To average out the waves, the bins span a whole
+/// number of TTLs, provided at least one TTL fits in the second half of the calm period.
 fn end_state_bins(case: &Case, grid: &TimeGrid, episode: &Episode) -> Vec<usize> {
     let half = episode.calm_until.since(episode.active.end).half();
     let tiers = case
@@ -397,7 +398,8 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
     let policy = &case.namespaces[index].policy;
     vec![
         request_signal(ANOMALY_FLOOR, |bin| (bin.disrupted, bin.requests)),
-        // After a failover, clients near the old leader read from a follower.
+        // A failover can permanently raise the stale read rate, because clients near the old leader
+        // then read from a follower.
         Signal {
             follows_leader: policy.promotes() || policy.election().is_some(),
             ..request_signal(ANOMALY_FLOOR, |bin| (bin.stale, bin.reads))
@@ -634,8 +636,8 @@ impl Scan<'_> {
             let counts = signal.counts_in(bin, omitted);
             observed = observed + counts;
 
-            // Credit each bin with only the tolerance it uses. Otherwise, quiet bins would build up
-            // enough slack to mask a late catch-up burst.
+            // Cap each bin's absolute tolerance at its actual deviation (or one event, if larger).
+            // Otherwise, quiet bins would accumulate enough slack to mask a late catch-up burst.
             let needed = baseline.excess(counts).abs().max(signal.weight);
             negligible += needed.min(signal.floor * counts.exposure);
 

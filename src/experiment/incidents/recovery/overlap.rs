@@ -20,7 +20,7 @@ use crate::trials::CaseTrials;
 /// Degradation that stops within this time of a fault's end is attributed to that fault.
 const ATTRIBUTION_WINDOW: Duration = Duration::from_secs(5);
 
-/// The interval from an incident's end until all faults still active at that point have ended.
+/// The interval from an incident's end to the end of the last fault that was still active then.
 pub(super) struct Overlap {
     pub(super) times: Range<Time>,
     /// The next incident's start time, or [`Time::NEVER`] if there is none.
@@ -144,7 +144,7 @@ fn keep_longer(time: &mut IntervalEstimate, mut other: IntervalEstimate) {
     raise_upper_bound(time, other);
 }
 
-/// Raises the upper confidence bound in `time` to at least the one in `other`.
+/// Raises `time`'s upper confidence bound to match `other`'s, if `other`'s is higher.
 fn raise_upper_bound(time: &mut IntervalEstimate, other: IntervalEstimate) {
     if let (Some((_, high)), Some((_, other_high))) = (&mut time.interval, other.interval) {
         *high = high.max(other_high);

@@ -48,8 +48,8 @@ const CUSTOM_PRICED: &str = indoc! {"
     storage = { each_gb = 0.02, each_region = true }
 "};
 
-/// A month is 2,592 times the 1,000 s measurement period, which gives 25.92 million reads, 2.592
-/// million writes, and 259,200 deletes.
+/// Checks line items and totals for two namespaces. A month is 2,592 times the 1,000 s measurement
+/// period, which gives 25.92 million reads, 2.592 million writes, and 259,200 deletes.
 ///
 /// - `listed` gets 10 million reads, 1 million writes, 1 million deletes, and 1 of its 3 GB free.
 ///   Overage costs 0.50 per million reads, 5.00 per million writes, and 0.50 per GB.
@@ -110,9 +110,10 @@ fn run_with_value_size(size: &str) -> Summary {
     summary(&scenario, Execution::Sequential)
 }
 
-/// A 10^9 GB value never fits in the cache, so a trial's 10,000 reads fetch 10^13 GB (× 2,592 per
-/// month). Each of the three replicas stores 3,000 values. With Pareto sizes, 1 value in 42
-/// saturates at the maximum of 1.8 · 10^10 GB.
+/// Checks that costs stay correct when byte totals exceed `u64::MAX`. A 10^9 GB value never fits in
+/// the cache, so a trial's 10,000 reads fetch 10^13 GB (× 2,592 per month). Each of the three
+/// replicas stores 3,000 values. With Pareto sizes, 1 value in 42 saturates at the maximum of 1.8 ·
+/// 10^10 GB.
 #[test]
 fn huge_byte_totals_do_not_overflow() {
     let constant = run_with_value_size("size.constant = '1000000000GB'");
@@ -130,8 +131,8 @@ fn huge_byte_totals_do_not_overflow() {
     assert!(actual > 10.0 * 1.8e10 * 3.0 * 0.02, "{actual}");
 }
 
-/// Eleven 1 MB reads per second add up to 11 GB of egress in 1,000 s, cached or not. A month is
-/// 2,592 times as long.
+/// Checks that each read is billed for egress once, whether or not it hits the cache. Eleven 1 MB
+/// reads per second add up to 11 GB in 1,000 s, and a month is 2,592 times as long.
 #[test]
 fn hits_count_as_egress_once() {
     let cached = LISTED.replace("count = 3_000", "count = 1").replace(
@@ -149,8 +150,9 @@ fn hits_count_as_egress_once() {
     }
 }
 
-/// Writes arrive every 400 ms against a quota of one per second, so every third write succeeds.
-/// That's 1,000 writes in 1,200 s, and a month is 2,160 times as long.
+/// Checks that only successful writes are billed. Writes arrive every 400 ms against a quota of one
+/// per second, so every third write succeeds. That's 1,000 writes in 1,200 s, and a month is 2,160
+/// times as long.
 #[test]
 fn rejected_writes_cost_nothing() {
     let rate_limited = LISTED
@@ -185,8 +187,8 @@ fn monthly_cost_is_independent_of_duration() {
     }
 }
 
-/// Recomputes the Student's t interval from the five trials' read counts. Standard tables give t(4,
-/// 0.975) = 2.776445.
+/// Checks the cost's confidence interval against a Student's t interval computed from the five
+/// trials' read counts. Standard tables give t(4, 0.975) = 2.776445.
 #[test]
 fn cost_interval_matches_per_trial_costs() {
     let text = fixed_rate_workload(LISTED);

@@ -70,8 +70,8 @@ fn successful_flows_report_time_and_retries() {
     assert_eq!(run.number(max_retries), 3.0);
 }
 
-/// Flows from `a` run out of retries at 2.2 s, so they all fail. The failures count toward `a` even
-/// though the reads happen at `b`.
+/// Flows that start at location `a` run out of retries at 2.2 s, so they all fail. The failures
+/// must be attributed to `a`, even though the reads happen at `b`.
 #[test]
 fn failures_are_grouped_by_cause_and_user_location() {
     let run = Run::new(&with_two_retries());
@@ -99,9 +99,9 @@ fn flow_time_is_missing_when_all_flows_fail() {
     );
 }
 
-/// With no failures and an effective sample size of n, the upper bound is 1 − 0.05^(1/n). For
-/// `CACHED_SITE`, n counts the 20 deployments (4 trials × 5) rather than the 10,000 visits. For
-/// `SIGNUP`, all 800 flows (4 trials × 200) count, since each reads back its own write.
+/// With no failures and an effective sample size of n, the failure rate's upper confidence bound is
+/// 1 − 0.05^(1/n). For `CACHED_SITE`, n is the 20 deployments (4 trials × 5), not the 10,000
+/// visits. For `SIGNUP`, n is all 800 flows (4 trials × 200), since each reads back its own write.
 #[test]
 fn zero_failure_bound_depends_on_change_count() {
     for (text, changes) in [(CACHED_SITE, 20.0), (SIGNUP, 800.0)] {
@@ -239,8 +239,9 @@ fn deployment_counts_only_when_selected_or_failing() {
     assert_eq!(failure_rate.flow.as_deref(), Some("deploy"));
 }
 
-/// The users' location is down for 20 s out of 100. During the outage, the first step fails
-/// immediately.
+/// The users' location is down for 20 s out of 100, and every flow in that period fails
+/// immediately. By default, the failure rate must cover only the outage, so it is 100% rather than
+/// 20%.
 #[test]
 fn flow_failures_default_to_fault_period() {
     let text = r#"

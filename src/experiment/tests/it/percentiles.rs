@@ -44,10 +44,11 @@ fn geo_profile_is_reported_only_when_used() {
     }
 }
 
-/// A write waits for two 30 s batch timers whose phases are drawn once per trial. The delay is a
-/// sum of two uniforms, so its p99 is 60 s − 30 s · √0.02 = 55.76 s. Averaging per-trial p99s would
-/// give 44.7 s. The estimator used to do that once each trial had 1,000 samples, so the longer
-/// duration guards against a regression.
+/// Checks that the p99 staleness estimate is correct for both short and long trials.
+///
+/// A write waits for two 30 s batch timers whose offsets are drawn once per trial. The delay is a
+/// sum of two uniform variables, so its p99 is 60 s − 30 s · √0.02 = 55.76 s. The estimator used to
+/// average per-trial p99s once each trial had 1,000 samples, which gave 44.7 s.
 #[test]
 #[ignore = "slow"]
 fn percentile_is_independent_of_duration() {

@@ -25,7 +25,7 @@ use crate::args::{ProbeArgs, StoreCommand};
 pub(super) const READERS: u32 = 8;
 /// How often a sleeping thread checks for signals.
 const SIGNAL_POLL_INTERVAL: Duration = Duration::from_millis(50);
-/// Messages truncate unexpected command output to this length.
+/// The maximum number of characters of unexpected command output to quote in a message.
 const MAX_QUOTED_CHARACTERS: usize = 200;
 
 /// A single probe run. Dropping it kills any processes that the user's commands left behind.
@@ -210,8 +210,8 @@ impl<'a> Probe<'a> {
 
             let read_start = Instant::now();
             let process = self.spawn(schedule.get, 0, Stdio::null());
-            // Check for lateness after spawning, which can take longer than the wakeup on a busy
-            // machine.
+            // Check for lateness after the spawn. On a busy machine, spawning can delay a read more
+            // than a late thread wakeup does.
             if start.elapsed() < due + interval {
                 schedule.on_time_reads.fetch_add(1, Ordering::Relaxed);
             }

@@ -63,8 +63,8 @@ fn warn_missing_values(reads: &[&TimedOperation], location: &str) {
     }
 }
 
-/// Warns if too many reads missed their slot. Reads held up by a busy machine or by other reads
-/// undersample the store's slow periods.
+/// Warns if too many reads started late or were skipped. When a busy machine or earlier reads hold
+/// up the schedule, the probe undersamples the store's slow periods.
 pub(super) fn warn_late_reads(measurement: &Measurement) {
     let due = measurement.scheduled_reads;
     let late = due.saturating_sub(measurement.on_time_reads);

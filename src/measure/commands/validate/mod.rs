@@ -92,8 +92,8 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     Ok(exit_code(results.verdict()))
 }
 
-/// Returns the scenario's only case. Requires exactly one case and one namespace, because
-/// measurements don't identify either.
+/// Returns the scenario's only case. Fails unless there is exactly one case and one namespace,
+/// because measurements don't say which case or namespace they belong to.
 fn only_case(scenario: &Scenario) -> Result<&Case, CliError> {
     match &scenario.cases[..] {
         [case] if case.namespaces.len() == 1 => Ok(case),
@@ -135,7 +135,8 @@ fn predict_values(
     Ok(predictions)
 }
 
-/// Compares each measurement with its prediction. Fails if no measurement has one.
+/// Compares each measurement with its prediction. Fails if the scenario predicts none of the
+/// measured values.
 fn compare(predictions: Vec<Prediction>) -> Result<Validation, CliError> {
     let mut results = Validation::default();
     for prediction in predictions {

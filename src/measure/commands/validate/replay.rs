@@ -1,5 +1,6 @@
 //! Predicts staleness for a recorded history using trace-driven simulation. The simulator replays
-//! the recorded operations, and both histories then go through the same analysis.
+//! the recorded operations, and the recorded and simulated histories then go through the same
+//! analysis.
 
 use std::path::Path;
 
@@ -29,7 +30,7 @@ const FIRST_TRIAL: TrialArgs = TrialArgs {
     trial: 0,
 };
 
-/// Replays recorded histories through a scenario in place of its own clients.
+/// Runs a scenario with its clients replaced by a recorded history's operations.
 pub(super) struct Replay<'a, 'l> {
     /// Must have exactly one case and one namespace.
     pub(super) scenario: &'a Scenario,
@@ -164,9 +165,9 @@ impl Replay<'_, '_> {
     }
 }
 
-/// Strips the sampling error from a replayed estimate. Both histories contain the same operations,
-/// so the measured interval already accounts for it. An unbounded interval is kept because it marks
-/// the value as a lower bound.
+/// Strips the confidence interval from a replayed estimate. The recorded and simulated histories
+/// contain the same operations, so the measurement's interval already covers the sampling error. An
+/// unbounded interval is kept because it marks the value as a lower bound.
 fn without_sampling_error(estimate: IntervalEstimate) -> IntervalEstimate {
     IntervalEstimate {
         interval: estimate.interval.filter(|(_, high)| high.is_infinite()),

@@ -23,9 +23,8 @@ pub(super) enum Column {
     /// The row's timestamp.
     Date,
     Requests(CountUnit),
-    /// A latency statistic. If the header names a time unit, `unit` is its length in nanoseconds
-    /// and applies to unitless cells. If the header names an operation, as in `GET p99`, then
-    /// `operation` is set.
+    /// A latency statistic. `unit` is the header's time unit in nanoseconds, if any, and applies to
+    /// cells without their own unit. `operation` is set if the header names one, as in `GET p99`.
     Latency {
         metric: DashboardMetric,
         operation: Option<Operation>,
@@ -150,7 +149,7 @@ impl Column {
         }))
     }
 
-    /// Returns whether both columns supply the same value, ignoring units. Date and instance
+    /// Returns whether both columns report the same quantity, ignoring units. Date and instance
     /// columns never conflict.
     pub(super) fn conflicts_with(self, other: Column) -> bool {
         let without_unit = |column| match column {

@@ -124,8 +124,8 @@ impl Layout {
             return Err(SkipReason::invalid(total, "one instance or location"));
         }
 
-        // Headers like `GET p99` split a row into one window per operation. Only the window for the
-        // row's own operation contributes traffic, which avoids double counting.
+        // Headers like `GET p99` split a row into one window per operation. To avoid double
+        // counting, only this initial window adds to the request rate.
         let mut by_operation = BTreeMap::from([(operation, template.clone())]);
         for (column, cell) in self.cells(row) {
             let (column_operation, metric, value) = match column {

@@ -43,7 +43,7 @@ impl DashboardMetric {
     }
 }
 
-/// The request volume behind a window's metrics.
+/// The request volume that a window's metrics were computed from.
 #[derive(Clone, Copy, Default)]
 pub(super) enum Weight {
     Count(f64),
@@ -172,8 +172,8 @@ impl Windows {
             }
 
             let mut rate = rates.iter().sum::<f64>() / rates.len().max(1) as f64;
-            // Rows for `Operation::Any` include reads and writes. The read and write groups sort
-            // first and are already counted, so subtract their rates.
+            // Rows for `Operation::Any` include reads and writes. The read and write groups were
+            // added earlier in this loop, so subtract their rates to avoid double counting.
             if group.operation == Operation::Any
                 && let Some(counts) = traffic.by_location.get(&group.location_name)
             {
@@ -211,8 +211,8 @@ fn sums_by_date(
         }
     }
 
-    // Instances can join and leave, but summing them requires aligned samples. At least one series
-    // must cover every timestamp.
+    // Summing rates across instances requires aligned timestamps. Instances can join and leave, so
+    // require only that one series covers every timestamp.
     if series.len() > 1 && series.values().all(|dates| dates.len() < sums.len()) {
         let problem = "its instances have different times, so their rates can't be added";
         return Err(FormatError::Invalid(problem.to_owned()));
@@ -318,8 +318,8 @@ struct WeightedSum {
 /// Averages the windows' latency statistics and records the result.
 ///
 /// The average is weighted by request volume only if every window has a request count or rate.
-/// Otherwise, all windows count equally, since giving the unknown ones a weight of 1 would make
-/// them negligible next to the rest.
+/// Otherwise, all windows count equally, since a default weight of 1 would make windows with
+/// unknown volume negligible.
 fn add_averages(group: RequestGroup, windows: &[Window], measurements: &mut Measurements) {
     let warning = format!(
         "the values of {} rows are averaged; for percentiles, that is an approximation",

@@ -154,8 +154,8 @@ fn recorded_seconds(intervals: &[Interval], measurements: &mut Measurements) -> 
     };
     let span = last.start + last.length - first.start;
 
-    // Take the union of the intervals, because different tags overlap and can start a few
-    // milliseconds apart.
+    // Measure the union of the intervals, because intervals with different tags overlap and can
+    // start a few milliseconds apart.
     let mut seconds = 0.0;
     let mut end = first.start;
     for interval in intervals {

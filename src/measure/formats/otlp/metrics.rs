@@ -144,8 +144,8 @@ impl Export {
         }
     }
 
-    /// Records the data points and returns `true` if `metric` is the selected latency metric. The
-    /// first histogram with a time unit is the one selected.
+    /// Records `metric`'s data points if it is the file's latency metric, and returns whether it
+    /// is. The latency metric is the first histogram with a time unit.
     fn add_metric(
         &mut self,
         metric: &Metric,
@@ -181,8 +181,7 @@ impl Export {
 }
 
 impl Metric {
-    /// Returns the metric's unit in nanoseconds, or `None` for non-time metrics such as sizes and
-    /// counts.
+    /// Returns nanoseconds per unit, or `None` for non-time metrics such as sizes and counts.
     fn nanos_per_unit(&self) -> Option<f64> {
         match self.unit.as_str() {
             "s" | "seconds" => Some(SECOND),

@@ -205,7 +205,8 @@ fn rejects_duplicate_column() {
     );
 }
 
-/// Tracking 20,000 writes at 20,000 locations would need 10 GB.
+/// Checks that a history with 20,000 writes and 20,000 reader locations is rejected. Tracking every
+/// pair would take 10 GB.
 #[test]
 fn small_file_cannot_exhaust_memory() {
     let mut text = format!("{HISTORY_COLUMNS}\n");
@@ -216,7 +217,8 @@ fn small_file_cannot_exhaust_memory() {
     assert!(error.starts_with("it has 400000000 pairs"), "{error}");
 }
 
-/// In floating-point seconds, the read's start and the write's end would round to the same value.
+/// Checks that a read that starts 10 ns before a write ends isn't counted as stale. In
+/// floating-point seconds, the two timestamps would round to the same value.
 #[test]
 fn unix_timestamps_keep_nanosecond_precision() {
     const START: i64 = 1_800_000_000_000_000_000;

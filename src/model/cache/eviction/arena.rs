@@ -53,8 +53,7 @@ struct ArenaNode {
     is_cached: bool,
     /// How much cache capacity the object consumes.
     weight: u64,
-    /// The neighbor toward the list's newest end. Free slots reuse this field as the free list
-    /// link.
+    /// The next newer node in the list. Free slots reuse this field as the free list link.
     newer: Option<Slot>,
     older: Option<Slot>,
     /// A policy-defined counter or flag, initially 0.
@@ -205,7 +204,7 @@ impl Arena {
         self.node(slot).list_id
     }
 
-    /// Returns the neighbor of `slot` toward the newest end of its list.
+    /// Returns the next newer node in `slot`'s list.
     pub(super) fn newer(&self, slot: Slot) -> Option<Slot> {
         self.node(slot).newer
     }
@@ -235,7 +234,8 @@ impl Arena {
     /// Consecutive keys map to consecutive buckets for locality. Keys are numbered by popularity or
     /// first use, so the hottest buckets fit in a few CPU cache lines.
     fn bucket(&self, object: Object) -> usize {
-        // Fibonacci hashing: a stride of about 2³² over the golden ratio spreads namespaces apart.
+        // Fibonacci hashing: a stride of about 2³² divided by the golden ratio spreads namespaces
+        // apart.
         const NAMESPACE_STRIDE: u32 = 0x9E37_79B1;
 
         let offset = u32::from(object.namespace().0).wrapping_mul(NAMESPACE_STRIDE);

@@ -4,7 +4,7 @@
 use super::EvictionPolicy;
 use super::arena::{Arena, List, Object, Slot};
 
-/// Arena marks that record whether an object was hit since the hand last passed it.
+/// Arena marks that record whether an object has been hit since the eviction sweep last passed it.
 const UNVISITED: u32 = 0;
 const VISITED: u32 = 1;
 

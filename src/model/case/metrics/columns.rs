@@ -11,7 +11,8 @@ use crate::case::FlowFailure;
 use crate::price::CostItem;
 use crate::workload::OpKind;
 
-/// A row's subject, as shown in a table's `op` column and selected by a threshold's `op` label.
+/// What a result row measures, as shown in the `op` column and selected by a threshold's `op`
+/// label.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum OpLabel {
     /// All operations combined, or no specific operation. For costs, this is the total bill.
@@ -61,7 +62,7 @@ impl fmt::Display for OpLabel {
 }
 
 edgelag_base::named! {
-    /// A metric's summary statistic, or a single cause within a failure rate.
+    /// A metric's summary statistic, or the failure rate for a single cause.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
     #[non_exhaustive]
     pub enum Stat {

@@ -39,7 +39,7 @@ pub enum Prerequisite {
     FlowRetries,
     /// A flow step with a fallback.
     FlowFallbacks,
-    /// A flow step whose required version changes over time.
+    /// A flow step with a version requirement on keys that clients write.
     FlowChanges,
 }
 

@@ -256,8 +256,8 @@ impl MetricKey {
         }
     }
 
-    /// Returns true if the key averages over time, and so has no whole-run value in a case with
-    /// incidents. Maximums are exempt because incident-free time can't dilute them.
+    /// Returns true if this key is a time average, which cases with incidents don't report for the
+    /// whole run. Returns false for maximums, because incident-free time can't dilute them.
     pub fn is_time_average(self) -> bool {
         matches!(
             self.coverage(),
@@ -301,8 +301,8 @@ impl fmt::Display for MetricKey {
             OpLabel::READ | OpLabel::UPDATE | OpLabel::DELETE => write!(f, "{op}.{name}"),
             OpLabel::AllWrites => write!(f, "write.{name}"),
             OpLabel::Tier(_) => write!(f, "{name}{{tier={op}}}"),
-            // The `write` prefix also matches updates, so it's only exact if the metric has no
-            // update rows.
+            // The `write.` prefix also selects updates, so it can stand for plain writes only if
+            // the metric has no update rows.
             OpLabel::WRITE if !ops.contains(&OpLabel::UPDATE) => write!(f, "write.{name}"),
             _ => write!(f, "{name}{{op={op}}}"),
         }?;

@@ -92,8 +92,8 @@ pub enum IndependenceUnit {
     Fetches,
     /// Each write burst is one sample, since a failover loses all unreplicated writes at once.
     Bursts,
-    /// Each change that could break a flow is one sample, since one deployment can affect many
-    /// flows.
+    /// Each data change that could break a flow is one sample, since a single change, such as a
+    /// deployment, can affect many flows.
     Changes,
 }
 
@@ -128,10 +128,10 @@ pub struct MetricDefinition {
     /// Whether the metric describes flows, which can span namespaces. Flow metrics are attributed
     /// to the user's location.
     pub is_flow_metric: bool,
-    /// Whether the metric only counts requests or bytes, which makes it insensitive to short
-    /// queueing delays.
+    /// Whether the metric is a plain request or byte count, and thus insensitive to short queueing
+    /// delays.
     pub counts_traffic: bool,
-    /// The feature that a case needs to report this metric.
+    /// The feature that a case must use for this metric to be reported.
     pub requires: Prerequisite,
     /// The conditions that a run must exercise before a threshold on this metric can pass.
     pub tested_by: TestedBy,

@@ -21,7 +21,8 @@ use crate::workload::OpKind;
 
 /// The quantile treated as worst-case lag. Longer lags are too rare to move a metric.
 const MAX_LAG_QUANTILE: f64 = 0.9999;
-/// A staleness bound can be ignored if lag almost always stays within this fraction of it.
+/// Sampling can ignore a staleness bound if worst-case replication lag is at most this fraction of
+/// the bound.
 const SAFE_LAG_FRACTION: f64 = 0.5;
 
 /// The minimum spacing, in TTLs, at which periodic writes count as independent. A write can reset a
@@ -72,15 +73,16 @@ impl Case {
         self.first_obstacle(SamplingDimension::Keys)
     }
 
-    /// Returns the first obstacle to thinning this group's reads, or `None` if reads that trigger
-    /// no fetch have no side effects.
+    /// Returns the first obstacle to thinning this group's reads (simulating only a weighted
+    /// fraction of them), or `None` if thinning is safe. Thinning requires that a read have no side
+    /// effects unless it triggers a fetch.
     pub fn thinning_obstacle(&self, clients: &ClientGroup) -> Option<SamplingObstacle> {
         self.client_group_obstacle(clients, SamplingDimension::HotReads)
             .or_else(|| self.namespace_obstacle(clients.namespace, SamplingDimension::HotReads))
     }
 
-    /// Returns the first obstacle to time sampling, or `None` if a window with margins is
-    /// representative of the incident-free time around it.
+    /// Returns the first obstacle to time sampling, or `None` if a sampling window, padded with
+    /// unmeasured traffic, can represent the incident-free time around it.
     pub fn time_sampling_obstacle(&self) -> Option<SamplingObstacle> {
         self.first_obstacle(SamplingDimension::Time)
     }
@@ -159,7 +161,8 @@ impl Case {
             }
         }
 
-        // The key count is set on the step, so the client group's constraints don't cover it.
+        // Check for multi-key flow steps separately, because the client group's constraints don't
+        // include the step's key count.
         let has_several_keys = self.step_for(clients).is_some_and(|step| step.keys > 1);
         if has_several_keys && SamplingBlocker::SeveralKeys.blocks(dimension) {
             return Some(obstacle(SamplingBlocker::SeveralKeys));
@@ -192,7 +195,8 @@ impl Case {
         let (earlier, step) = (&flow.steps[..step.index], &flow.steps[step.index]);
         let namespace = &self.namespaces[step.namespace];
         if dimension == SamplingDimension::QuietTime {
-            // A flow's weight doesn't correct for oversampled writes to a different item.
+            // This step picks its own item, and the flow's sample weight doesn't correct for
+            // oversampled writes to that item.
             return flow.writing_steps().next().is_none()
                 && namespace.tiers().all(|tier| tier.purge.is_none());
         }
@@ -363,8 +367,8 @@ impl Case {
             SamplingBlocker::HedgedReads => first_rules.is_some() || latency_depends_on_key,
             SamplingBlocker::MeasuredHedges => first_rules.is_none() && latency_depends_on_key,
             SamplingBlocker::AccessDelay => first_rules.is_some_and(|rules| rules.purge.is_some()),
-            // With a cache in front, hits can be thinned: we know how long they will keep returning
-            // a value, and so won't trigger a write.
+            // Reads behind a cache can still be thinned. Only a missing value triggers a write, and
+            // we know how long the cache will keep returning a value.
             SamplingBlocker::WritesOnMiss => {
                 dimension == SamplingDimension::Time || first_rules.is_none()
             }
@@ -391,8 +395,8 @@ impl Case {
         }
     }
 
-    /// Returns true if the writes drawn for the gaps between windows would be biased. The sampler
-    /// draws them at the aggregate rate, which ignores each home location's daily cycle.
+    /// Returns true if the writes generated between sampling windows would be biased. The sampler
+    /// generates them at the aggregate rate, ignoring the daily cycle at each key's home location.
     fn has_biased_gap_writes(&self, index: NamespaceIx) -> bool {
         self.clients(index).any(|clients| {
             let has_homes = clients.write_keys.iter().any(|keys| keys.home.is_some());
@@ -409,8 +413,9 @@ impl Case {
     /// After head-of-line blocking, the delayed messages are acknowledged or forwarded in a burst.
     /// Background traffic treats their departures as independent.
     fn depends_on_bunching(&self, index: NamespaceIx) -> bool {
-        /// The write latency error measured against full runs, as a fraction of the delay *spread*
-        /// (p99 minus minimum). Reads that go through the log showed twice this error.
+        /// The error that sampling adds to write latency, measured against unsampled runs, as a
+        /// fraction of the network delay *spread* (p99 minus minimum). The error was twice as large
+        /// with reads that go through the log.
         const WRITE_LATENCY_ERROR: f64 = 0.07;
         const NEGLIGIBLE_ERROR: f64 = 0.01;
 
@@ -469,8 +474,8 @@ impl Case {
         let namespace = &self.namespaces[index];
         let policy = &namespace.policy;
 
-        // A synchronized follower read waits for every earlier commit. Sampling drops most commits,
-        // so almost no read would wait.
+        // A follower read that syncs with the leader waits for every earlier commit. Sampling drops
+        // most commits, so it would miss nearly all of these waits.
         if policy.reads_sync_with_leader() {
             return true;
         }

@@ -12,7 +12,7 @@ use crate::faults::{FaultEffect, LinkImpairment};
 use crate::hedge_delay::HedgeAfter;
 use crate::station::{ServiceKind, StationSpec, waiting_probability};
 
-/// The per-request probability of triggering a storm that is low enough to ignore.
+/// The highest per-request probability of a hedge storm that we ignore.
 const NEGLIGIBLE_RISK: f64 = 1e-9;
 
 impl Case {

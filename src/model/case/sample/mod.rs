@@ -53,24 +53,24 @@ pub struct SamplingPlan {
     pub margin: Duration,
     /// The time at the start of a margin during which caches warm up and queueing is disabled.
     pub cache_fill_time: Duration,
-    /// The time until which all traffic is simulated, because a cold-start backlog drains too
-    /// quickly for a sample to resolve. [`Time::MIN`] if there is no such backlog.
+    /// When sampling starts. Earlier traffic is simulated in full, because a cold-start backlog
+    /// drains too quickly for a sample to capture. [`Time::MIN`] if there is no such backlog.
     pub unsampled_until: Time,
     /// Oversampling settings for rare writes, or `None` if every window uses the real write rates.
     pub rare_writes: Option<RareWrites>,
-    /// Sorted, disjoint intervals during which a new write would still be in flight when a fault
-    /// starts. Each stratum has one key with no write in these intervals, and may have a second key
-    /// with one.
+    /// Sorted, disjoint intervals just before faults. A write issued in one of them is still in
+    /// flight when the fault starts. Each stratum samples one key that isn't written during these
+    /// intervals, and may add a second key that is.
     pub writes_in_flight: Vec<Range<Time>>,
     /// Flows too rare to show up on randomly drawn keys. Each stratum may add a key on which one of
     /// these flows starts inside a measured window. Empty if `rare_writes` is set.
     pub rare_flows: Vec<FlowIx>,
-    /// Whether bounded caches reach the same occupancy as without time sampling. If not, hit ratios
-    /// are still valid, but evictions and cache contents are unknown.
+    /// Whether bounded caches fill as much as they would without time sampling. If false, hit
+    /// ratios are still valid, but evictions and cache contents are unknown.
     pub fills_caches: bool,
     /// Estimated work per trial, in operations.
     pub operations: f64,
-    /// The weights implied by this plan, indexed by namespace.
+    /// The mean sample weights under this plan, indexed by namespace.
     pub weights: Vec<TypicalWeights>,
 }
 
@@ -213,7 +213,8 @@ impl Case {
             .is_some_and(|sample| sample.rare_flows.contains(&flow))
     }
 
-    /// Returns true unless sampling leaves bounded caches too empty to measure evictions.
+    /// Returns true if evictions can be measured, which is the case unless sampling underfills the
+    /// bounded caches.
     pub fn measures_evictions(&self) -> bool {
         let sample = self.sample.as_ref();
         sample.is_none_or(|sample| sample.fills_caches)

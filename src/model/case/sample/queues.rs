@@ -23,14 +23,14 @@ use crate::station::{
 };
 use crate::workload::OpKind;
 
-/// The highest waiting probability for an uncontended queue. Waits this rare don't show up at p99.9
-/// or below.
+/// A queue counts as uncontended if requests wait with at most this probability. Waits this rare
+/// don't show up at p99.9 or below.
 const MAX_WAITING_PROBABILITY: f64 = 1e-4;
-/// The highest rejection probability we ignore. Error rate thresholds can be very strict, so this
-/// limit is far below the one for waiting.
+/// The highest rejection probability we ignore. It's far below `MAX_WAITING_PROBABILITY` because
+/// error rate thresholds can be very strict.
 const MAX_REJECTION_PROBABILITY: f64 = 1e-9;
-/// The assumed bound on tail queue length, as a multiple of the length under exponential service
-/// times.
+/// A safety factor for highly variable service times. We assume that tail queue lengths are at most
+/// this many times those under exponential service times.
 const MAX_VARIABILITY: f64 = 10.0;
 
 /// The required headroom below capacity, in standard errors of the measured load. Waits scale with
@@ -40,8 +40,8 @@ const HEADROOM_SIGMAS: f64 = 8.0;
 /// How far load must exceed capacity to count as overload, in standard errors.
 const OVERLOAD_SIGMAS: f64 = 4.0;
 
-/// The largest burst we ignore at a link or quota, as a fraction of the normal fluctuation in
-/// requests in service (√concurrency).
+/// The largest burst we ignore at a link or quota, as a fraction of √concurrency, the typical
+/// fluctuation in the number of requests in service.
 const NEGLIGIBLE_BURST: f64 = 0.1;
 /// The longest wait we ignore, as a fraction of the one-way delay between replicas.
 const NEGLIGIBLE_WAIT: f64 = 0.03;
@@ -136,8 +136,8 @@ impl QueueSize {
     }
 }
 
-/// Which way a trial errs when sampling leaves a queue's load uncertain. Trials alternate between
-/// the two biases, and confidence intervals cover both.
+/// Whether a trial overestimates or underestimates queueing when sampling leaves the load
+/// uncertain. Trials alternate between the two biases, and confidence intervals cover both.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum QueueBias {
     Pessimistic,
@@ -303,8 +303,8 @@ impl<'a> QueueRules<'a> {
         }
     }
 
-    /// Returns true if a retry can arrive before a short queue has drained, which would correlate
-    /// it with the rejected attempt.
+    /// Returns true if a rejected request can be retried before a short queue has drained. The two
+    /// attempts then have correlated outcomes.
     fn retries_hit_full_queue(&self, size: QueueSize, service: f64) -> bool {
         /// Queues with at least this many slots fill up only under overload, and then stay full
         /// regardless of retry timing.
@@ -424,9 +424,8 @@ impl<'a> QueueRules<'a> {
         trips.min().map_or(f64::INFINITY, Duration::as_secs_f64)
     }
 
-    /// Returns the namespaces whose writes or fetches may use `resource`. The first cache tier
-    /// doesn't count, because its reads come straight from clients regardless of what happens
-    /// upstream.
+    /// Returns the namespaces whose writes or fetches may use `resource`. Ignores use by the first
+    /// cache tier, whose reads come straight from clients regardless of what happens upstream.
     fn namespaces_using(&self, resource: Resource) -> impl Iterator<Item = NamespaceIx> {
         let case = self.case;
         case.namespace_indices()
@@ -571,7 +570,7 @@ impl Case {
 
     /// Estimates how many writes reach a replica at once due to batching or head-of-line blocking.
     fn write_burst_size(&self, index: NamespaceIx) -> f64 {
-        /// Delays rarer than one in this many draws are ignored.
+        /// Sets the tail cutoff: delays with a probability below 1 / `DRAWS` are ignored.
         const DRAWS: f64 = 100.0;
 
         let Namespace {

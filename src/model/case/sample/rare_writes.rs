@@ -1,9 +1,10 @@
-//! Oversamples writes to keys that rarely change, which most sampling windows would otherwise miss.
+//! Oversamples writes to keys that rarely change, since most sampling windows would miss them.
 //!
-//! Periods are paired up, and a key can be *split* across a pair: one window is forced to have a
-//! write in or near it, and the other to have none. If 1% of real windows have a write, the two
-//! represent 1% and 99% of the pair's time. This is stratified sampling, so counts stay unbiased
-//! and the key's weights still sum to the full duration.
+//! Time sampling simulates one window per period. Periods are paired up, and a key can be *split*
+//! across a pair: one window is forced to have a write in or near it, and the other to have none.
+//! If 1% of real windows have a write, the two windows represent 1% and 99% of the pair's time.
+//! This is stratified sampling, so counts stay unbiased and the key's weights still sum to the full
+//! duration.
 //!
 //! Rare purge losses are stratified the same way. After a key's writes are drawn, a window either
 //! loses one of their purges or loses none, and is weighted accordingly.
@@ -13,16 +14,17 @@ use edgelag_base::math::{exp_m1, ln_1p};
 
 use crate::case::{CacheGroup, Case};
 
-/// An event is rare if its expected count per sampling window, including margins, is below this
-/// value. At this value, about 40% of windows contain the event without oversampling.
+/// An event is rare if its expected count per padded sampling window is below this cutoff. At the
+/// cutoff, about 40% of windows contain the event without oversampling.
 const RARE_BELOW: f64 = 0.5;
 
 /// Parameters for oversampling rare writes. Requires equal-length periods with no incidents.
 #[derive(Clone, Copy, Debug)]
 pub struct RareWrites {
-    /// The sampling window length plus both margins, in seconds.
+    /// The sampling window length in seconds, including the extra time simulated before and after
+    /// it.
     pub padded_window: f64,
-    /// The number of windows per period.
+    /// The number of real windows that each sampled window represents.
     pub windows: f64,
 }
 

@@ -71,8 +71,8 @@ impl TypicalWeights {
         self.writes.typical * self.time.typical
     }
 
-    /// Returns the typical weight for `op`. Labels that aren't specifically reads or writes get the
-    /// larger of the two weights.
+    /// Returns the typical weight for `op`. If `op` isn't specifically a read or a write, returns
+    /// the larger of the read and write weights.
     pub fn weight_for(self, op: OpLabel) -> f64 {
         match op {
             OpLabel::Op(OpKind::Read) => self.read_weight(),

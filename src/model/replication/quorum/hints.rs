@@ -39,7 +39,8 @@ impl HintsSpec {
         Ok(())
     }
 
-    /// Returns whether `home`'s known downtime was within the hint window when `write` started.
+    /// Returns false if, when `write` started, `home` had been marked down for longer than the hint
+    /// window.
     pub(super) fn is_within_window(
         &self,
         home: ReplicaIx,
@@ -50,8 +51,8 @@ impl HintsSpec {
             return true;
         };
 
-        // `down_since` is `NEVER` unless the replica is marked down. In that case `since` saturates
-        // to zero, which fits any window.
+        // If the replica isn't marked down, `down_since` is `NEVER`, so `since` saturates to zero
+        // and the check passes.
         let down_since = placement.down_since(write.coordinator, home);
         write.started_at.since(down_since) <= window
     }

@@ -225,9 +225,9 @@ impl Quorum {
             .is_some_and(GossipScheduleSpec::expires_tombstones)
     }
 
-    /// Returns whether write timing has a closed form. That requires single-round-trip reads and
-    /// rules out regions, a ring, and anti-entropy. The caller must check separately that writes go
-    /// to all replicas.
+    /// Returns whether write timing has a closed form, which requires single-round-trip reads and
+    /// no regions, ring partitioning, or anti-entropy. The caller must check separately that writes
+    /// go to all replicas.
     pub(super) fn is_isolable(&self) -> bool {
         self.read_plan().path() == ReadPath::Collected
             && self.pool.regions.is_none()
@@ -320,9 +320,9 @@ impl Quorum {
         }
     }
 
-    /// Creates hints for home replicas that missed the acknowledgment timeout and are within the
-    /// hint window. The coordinator holds the hints, except in a sloppy quorum, where the stand-ins
-    /// do.
+    /// Creates a hint for each home replica that didn't ack in time, unless it has been down for
+    /// longer than the hint window. Stand-ins hold the hints in a sloppy quorum, and the
+    /// coordinator holds them otherwise.
     fn store_hints(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         let Some(hints) = &self.hints else {
             return;

@@ -130,8 +130,8 @@ pub(crate) enum ReadRepair {
 }
 
 impl QuorumSpec {
-    /// Rejects sloppy quorums that are invalid for every `n`. Call this first, so the user isn't
-    /// told to change `n` when that can't help.
+    /// Rejects sloppy quorum settings that no value of `n` can fix. Call this before validating
+    /// `n`, so that the error doesn't wrongly suggest changing it.
     pub(super) fn check_sloppy(&self, replica_count: u16) -> Result<(), ConfigError> {
         if !self.sloppy {
             return Ok(());

@@ -101,8 +101,8 @@ fn ec2_matches_published_prices() {
     assert_price("ec2-m5", Storage, 0.0, 242.0 * GB, 19.36);
 }
 
-/// Prices a three-region catalog with 2 kB items, 40,000 operations/s, and 3% writes over one month
-/// (2,592,000 s):
+/// Checks the monthly (2,592,000 s) cost of a three-region DynamoDB table with 2 kB items, 40,000
+/// operations/s, and 3% writes:
 /// - Reads: 100,569.6 million × 0.5 units × $0.125 per million = $6,285.60
 /// - Writes: 3,110.4 million × 2 units × $0.625 per million × 3 regions = $11,664
 ///

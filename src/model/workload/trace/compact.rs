@@ -123,7 +123,8 @@ impl CompactRows {
     /// For example, a 1 s period moves four rows stamped 5 s to 5, 5.25, 5.5, and 5.75 s. A group
     /// is squeezed as needed to end before the next timestamp or the trial's `duration`.
     pub fn spread(&mut self, period: Duration, duration: Time) {
-        // Iterate in reverse to carry along the next group's original timestamp.
+        // Iterate in reverse so that `next_time` holds the next group's timestamp from before it
+        // was spread.
         let mut next_time = duration;
         for group in self.rows.chunk_by_mut(|a, b| a.at == b.at).rev() {
             let time = group[0].at;
@@ -280,8 +281,9 @@ mod tests {
         Time::ZERO + millis(time)
     }
 
-    /// Computed by hand: the third of four tied rows moves by half of the 1 s period. In the second
-    /// assertion, the row at 3 s cuts the 10 s period short.
+    /// Checks that tied rows are spaced evenly, using hand-computed times. For example, the third
+    /// of four tied rows moves by half of the 1 s period. In the second assertion, the row at 3 s
+    /// cuts the 10 s period short.
     #[test]
     fn spreads_tied_rows_in_order() {
         assert_eq!(

@@ -22,7 +22,8 @@ pub fn parse_date_time(text: &[u8]) -> Option<u64> {
     let local_time = pieces.date().to_datetime(pieces.time()?);
     let mut nanos = offset.to_timestamp(local_time).ok()?.as_nanosecond();
 
-    // jiff clamps leap seconds to `:59`, which would make time run backward.
+    // jiff clamps a leap second (`:60`) to `:59`. Add the second back so that `:60.1` doesn't sort
+    // before `:59.9`.
     let after_minutes = text.get("2016-12-31T23:59".len()..);
     if after_minutes.is_some_and(|rest| rest.starts_with(b":60")) {
         nanos += 1_000_000_000;
@@ -50,8 +51,8 @@ fn truncate_to_nanoseconds(text: &[u8]) -> Cow<'_, [u8]> {
 mod tests {
     use super::*;
 
-    /// Expected values come from GNU `date --date=… +%s`. Following POSIX, the leap second maps to
-    /// the first second of 2017.
+    /// Checks parsed timestamps against values from GNU `date --date=… +%s`. Following POSIX, the
+    /// leap second at the end of 2016 maps to the first second of 2017.
     #[test]
     fn parses_valid_timestamps() {
         for (text, nanos) in [

@@ -32,7 +32,7 @@ const COMMON_NAMES: [&str; 16] = [
 /// The maximum length of a plausible column name.
 const MAX_NAME_BYTES: usize = 40;
 
-/// The most column names to list in an error message.
+/// The maximum number of column names to list in an error message.
 const MAX_LISTED_COLUMNS: usize = 20;
 
 /// The zero-based field index of each trace column.
@@ -136,11 +136,11 @@ impl FirstLine<'_> {
             .ok_or_else(|| self.missing_column_error(setting, setting))
     }
 
-    /// Resolves the scenario's `columns.<setting>` key, whose value is `selector`, to a field
-    /// index.
+    /// Returns a column's field index. `selector` is the scenario's `columns.<setting>` value, if
+    /// set.
     ///
-    /// An explicit selector must match a column. If the key is unset, the lookup searches the
-    /// header for the name in `setting`, and returns `None` if there is no header or no match.
+    /// An explicit selector must match a column. Without a selector, this method uses `setting` as
+    /// the column name, and returns `None` if there is no header or no match.
     fn find(
         &self,
         selector: Option<&ColumnRef>,
@@ -225,7 +225,8 @@ impl FirstLine<'_> {
         ))
     }
 
-    /// Names the delimiter if the line appears to use semicolons or tabs instead of commas.
+    /// Returns the delimiter's name if the line appears to use semicolons or tabs instead of
+    /// commas.
     fn unsupported_delimiter(&self) -> Option<&'static str> {
         if self.fields.len() != 1 {
             None

@@ -266,8 +266,9 @@ impl CloudflareLine<IgnoredAny> {
 /// Parses a date string or Unix timestamp into nanoseconds since the epoch. Logs don't record an
 /// integer's unit, so it is inferred from the magnitude: only one unit yields a recent date.
 fn parse_timestamp(value: &Value) -> Option<u64> {
-    /// The earliest plausible timestamp (March 1973). Reading a recent timestamp in too fine a unit
-    /// makes it at least 1,000 times too small, which puts it before this cutoff.
+    /// The earliest plausible timestamp (March 1973). A recent timestamp falls below this cutoff if
+    /// the guessed unit is too small, such as milliseconds instead of seconds, because the result
+    /// shrinks by a factor of at least 1,000.
     const EARLIEST_NANOS: u64 = 100_000_000_000_000_000;
 
     if let Some(text) = value.as_str() {

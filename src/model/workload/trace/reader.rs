@@ -18,10 +18,10 @@ const YEAR_2200: u64 = 7_258_118_400_000_000_000;
 /// Timestamps in this range are probably Unix times rather than offsets into a recording.
 const PLAUSIBLE_DATES: Range<u64> = YEAR_2000..YEAR_2200;
 
-/// An error message suffix that points out that dates are also accepted.
+/// An error message suffix telling the user that dates are also accepted.
 const OR_DATE: &str = "or a date such as 2026-01-31T12:00:00Z";
 
-/// The most locations to list in an error message.
+/// The maximum number of locations to list in an error message.
 const MAX_LISTED_LOCATIONS: usize = 8;
 /// Error messages truncate quoted fields to this length.
 const MAX_QUOTED_CHARS: usize = 40;
@@ -158,14 +158,14 @@ impl TraceReader {
         parse_time_in_unit(self.spec.unit, text)
     }
 
-    /// Builds the error for an invalid timestamp. The message refers to the field as `description`,
-    /// which is either its quoted text or, if that could leak a secret, "this field".
+    /// Builds the error for an invalid timestamp. `description` identifies the field in the
+    /// message: pass the quoted field text, or "this field" if quoting could leak a secret.
     pub(super) fn invalid_time_error(&self, field: &[u8], description: &str) -> InputError {
         let unit = self.spec.unit;
         let message = format!("{description} is not a time in {}", unit.name());
 
-        // A Unix timestamp overflows if it's parsed in too coarse a unit. Look for a finer unit
-        // that yields a date before 2200.
+        // A Unix timestamp can overflow if the configured unit is too large, such as seconds
+        // instead of milliseconds. Look for a smaller unit that yields a date before 2200.
         let likely_unit = [TimeUnit::Millis, TimeUnit::Micros, TimeUnit::Nanos]
             .into_iter()
             .find(|finer| finer.parse(field).is_some_and(|nanos| nanos < YEAR_2200));

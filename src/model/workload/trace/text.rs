@@ -149,8 +149,8 @@ mod tests {
         Ok((bytes, text.sha256()))
     }
 
-    /// Concatenated gzip members form a valid gzip file (RFC 1952, section 2.2). The digest must
-    /// cover the raw bytes.
+    /// Checks that plain, gzipped, and multi-member gzip files (RFC 1952, section 2.2) all yield
+    /// the same text, and that the digest covers the raw bytes.
     #[test]
     fn decompresses_and_hashes_input() {
         let lines: Vec<u8> = (0..50_000)
@@ -190,7 +190,8 @@ mod tests {
         }
     }
 
-    /// Deflate compresses a run of identical bytes by about 1,000:1.
+    /// Checks that a long run of identical bytes, which deflate compresses by about 1,000:1, trips
+    /// the expansion limit.
     #[test]
     fn rejects_decompression_bomb() {
         let bomb = gzip(&vec![b'\n'; FILE_BYTES as usize + 1]);

@@ -101,7 +101,7 @@ fn digit(byte: u8) -> Option<u64> {
 mod tests {
     use super::TimeUnit::{Micros, Millis, Nanos, Seconds};
 
-    /// Expected values are computed by hand.
+    /// Checks integers, decimals, and scientific notation against hand-computed nanosecond values.
     #[test]
     fn parses_with_nanosecond_precision() {
         for (unit, text, nanos) in [

@@ -25,7 +25,8 @@ pub(super) struct Projection {
 
 impl Projection {
     pub(super) fn new(locations: &[Degrees], width: i32) -> Projection {
-        /// Limits the zoom. The coastline data is too coarse to recognize in a narrower view.
+        /// The minimum longitude span, which limits the zoom. The coastline data is too coarse to
+        /// recognize in a narrower view.
         const MIN_DEGREES: f64 = 24.0;
         const MIN_HEIGHT: i32 = 270 * PX;
         const MAX_HEIGHT: i32 = 390 * PX;

@@ -141,7 +141,7 @@ impl Map {
         Rect::between((0, 0), (width, 130 * PX + rows(longest.min(7), 40 * PX)))
     }
 
-    /// Groups location indices into the diagram's three columns: clients, upper caches, and
+    /// Groups location indices into the diagram's three columns: clients, upper-tier caches, and
     /// replicas.
     fn columns(&self) -> [Vec<usize>; 3] {
         let mut columns = [const { Vec::new() }; 3];
@@ -159,9 +159,9 @@ impl Map {
         columns
     }
 
-    /// Positions a marker for each location. If there are too many to label, some shrink to dots.
-    /// Full markers go to the top-ranked locations with a replica or fault, and to those with
-    /// enough room, up to a limit.
+    /// Positions a marker for each location. If there are too many to label, some shrink to dots. A
+    /// top-ranked location keeps its full-size marker if it has a replica or fault. Other locations
+    /// keep theirs only if there's room and the label budget isn't used up.
     fn markers(&self, frame: Rect) -> Vec<Marker<'_>> {
         let points = match self.projection(frame.width()) {
             Some(projection) => {
@@ -290,7 +290,7 @@ impl Map {
         Ok(obstacles)
     }
 
-    /// Returns the distinct components on the map, in request path order.
+    /// Returns the distinct components on the map, in the order that a request passes through them.
     fn components(&self) -> impl Iterator<Item = Component> {
         let components = self
             .locations()

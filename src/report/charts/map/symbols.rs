@@ -26,7 +26,7 @@ pub(crate) enum Component {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum LinkKind {
-    /// The path from clients to their upper cache or nearest replica.
+    /// The path from clients to their upper-tier cache or nearest replica.
     Route,
     Replication,
     /// A route or replication link affected by a fault.

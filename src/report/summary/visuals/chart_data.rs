@@ -111,8 +111,8 @@ impl<'a> ChartData<'a> {
         self.results(case).case
     }
 
-    /// Returns the curves for the namespace and `any_of` alternative in `case` where the selected
-    /// metric is highest.
+    /// Finds the namespace and `any_of` alternative with the highest value for the selected metric
+    /// in `case`, and returns their curves.
     pub(super) fn worst_curves(
         &self,
         case: usize,
@@ -198,8 +198,8 @@ impl<'a> ChartData<'a> {
             }
     }
 
-    /// Builds a `case, namespace` label. Omits the case if the run has only one, and likewise the
-    /// namespace, so the label may be empty.
+    /// Builds a `case, namespace` label. Each part appears only if the run has several to tell
+    /// apart, so the label may be empty.
     pub(super) fn name(&self, case: usize, namespace: &str) -> String {
         let case_name = (!self.run.is_single_case()).then(|| self.run.names.name(case));
         let namespace_name = (self.case(case).namespaces.len() > 1).then(|| escape(namespace));

@@ -115,8 +115,8 @@ pub(super) fn deciding_metrics<'s>(data: &'s ChartData, cases: &[usize]) -> Vec<
     metrics
 }
 
-/// Plots one curve for each of the best systems or variants, showing the metric that limits its
-/// search.
+/// Plots a search curve for each top-ranked system or variant, using the first metric from
+/// `deciding_metrics`.
 fn search_curves(data: &ChartData, search: &Search) -> Vec<Chart> {
     let candidates = &data.run.decision.candidates;
 

@@ -35,8 +35,8 @@ struct Overlay<'a> {
     name: String,
 }
 
-/// Plots the fraction of locations that can still return the old value against the time since a
-/// write. Returns `None` if no location is ever stale.
+/// Plots the fraction of locations that may still be stale, as a function of time since the write.
+/// Returns `None` if no location is ever stale.
 pub(super) fn staleness(data: &ChartData) -> Option<Chart> {
     let overlays = select_overlays(data, MetricKey::MAX_STALENESS);
 
@@ -193,8 +193,8 @@ impl Overlay<'_> {
         name: &str,
         (kind, points): &(OpKind, Vec<CurvePoint>),
     ) -> (LegendEntry, Vec<SeriesPoint>) {
-        // The write latency metric pools writes, updates, and deletes, so it only matches this
-        // curve if just one of them occurs.
+        // The write latency metric pools writes, updates, and deletes. It matches this curve only
+        // if the workload has just one of those operation kinds.
         let write_kind_count = self
             .curves
             .latency

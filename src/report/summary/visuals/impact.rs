@@ -94,8 +94,8 @@ struct Exposure<'a> {
 
 /// A metric's degradation at one location during a fault.
 struct Degradation {
-    /// The increase over the baseline. For a rate, this is the plain difference. For latency, it's
-    /// relative to the latency during the fault.
+    /// The increase over the pre-fault baseline: `during - before` for a rate, and
+    /// `(during - before) / during` for latency.
     amount: f64,
     /// Whether the increase stands out from noise.
     is_significant: bool,
@@ -252,7 +252,7 @@ fn most_affected<'a>(
     locations: &IndexSet<&'a str>,
     metrics: &[MetricKey],
 ) -> Option<Vec<&'a str>> {
-    /// The gap must exceed this fraction of the worst location's degradation.
+    /// The minimum gap for a split, as a fraction of the worst location's degradation.
     const MIN_GAP: f64 = 0.2;
 
     let degradations = |location: &'a str| {

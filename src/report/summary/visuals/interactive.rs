@@ -18,8 +18,8 @@ use crate::summary::matrix::MetricMatrix;
 use crate::text::format::capitalized;
 use crate::text::names::city;
 
-/// The factor by which two confidence intervals must be separated to count as a change. The margin
-/// absorbs noise in maxima, which have no interval.
+/// A value counts as changed if its old and new confidence intervals are more than this factor
+/// apart. The margin absorbs noise in maxima, which have no interval.
 const MIN_CHANGE_FACTOR: f64 = 1.05;
 
 const FIXED_TILES: [MetricKey; 10] = [
@@ -57,8 +57,8 @@ impl Visuals {
         visuals
     }
 
-    /// Annotates each tile and map location that clearly changed with its value in `earlier`, and
-    /// overlays the earlier distributions on the new ones.
+    /// Shows the value from `earlier` on each tile and map location that clearly changed, and adds
+    /// the earlier distributions to the new charts.
     pub fn mark_changes_since(&mut self, earlier: &Visuals) {
         for tile in &mut self.tiles {
             if let Some(old) = matching_tile(tile, &earlier.tiles) {
@@ -106,8 +106,8 @@ impl Visuals {
     }
 }
 
-/// Finds the earlier tile for the same metric. Prefers an exact label match, but accepts a unique
-/// tile that names a different location or phase.
+/// Finds the earlier tile for the same metric. Prefers an exact label match. Falls back to a tile
+/// for another location or phase, provided there is exactly one.
 fn matching_tile<'a>(tile: &Tile, earlier: &'a [Tile]) -> Option<&'a Tile> {
     let name = capitalized(&tile.metric?.label());
     let prefix_matches = earlier.iter().filter(|old| old.label.starts_with(&name));

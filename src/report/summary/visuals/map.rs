@@ -25,7 +25,7 @@ pub(super) const NAME: &str = "map";
 /// which has room for individual nodes.
 const REGION_KM: f64 = 200.0;
 
-/// The number of nearest neighbors to link each replica to in a mesh. Leaderless replicas form a
+/// In a mesh, each replica is linked to this many nearest neighbors. Leaderless replicas form a
 /// full mesh, but drawing every link would obscure the map.
 const MAX_PEERS: usize = 4;
 
@@ -79,9 +79,9 @@ pub(super) fn with_results(data: &ChartData) -> Chart {
     map.into_chart(sentences.join(" "))
 }
 
-/// Picks the metric to show at each location. Prefers a non-default per-location metric, such as a
-/// threshold or objective, or an error rate that reaches its alert level. Falls back to p99
-/// latency, reads first, since read latency depends most on geography.
+/// Picks the metric to show at each location. Prefers a per-location metric that the scenario
+/// requests (in a threshold or objective, for example), or an error rate that reaches its alert
+/// level. Falls back to read p99, which depends most on geography, and then to write p99.
 fn mapped_metric(data: &ChartData, case: usize) -> Option<MetricSelector> {
     let notable_series = data.matrix.series.iter().filter(|series| {
         let is_by_location =
@@ -236,8 +236,9 @@ impl MapBuilder {
         }
     }
 
-    /// Adds links for the change stream that feeds `target`, if any. Changes are routed like writes
-    /// sent by the source replicas that commit them.
+    /// Adds links for the change stream that feeds `target`, if any. Each source replica that
+    /// commits writes is linked to the target's leader, or to the nearest target replica if there
+    /// is no leader.
     fn add_change_stream(&mut self, case: &Case, target: &Namespace) {
         let Some(stream) = &target.change_stream else {
             return;

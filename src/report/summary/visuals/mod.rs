@@ -127,8 +127,8 @@ impl Visuals {
                     .and_then(|table| bar_table::chart(bar_table::NAME, table)),
             );
         }
-        // Skip the trade-off chart under faults. It plots only two metrics, so it would flatter a
-        // case that sacrifices a third.
+        // Skip the trade-off chart if the run has faults. It plots only two metrics, so a case that
+        // does badly on a third would look better than it is.
         if visuals.impacts.is_empty() {
             visuals.charts.extend(trade_off::chart(&data));
         }

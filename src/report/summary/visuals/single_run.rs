@@ -198,10 +198,11 @@ fn request_path(data: &ChartData, index: NamespaceIx) -> Option<RequestPath> {
     Some(RequestPath { clients, hops })
 }
 
-/// Formats a hop's request rate, and explains any difference from the previous cache's `misses` per
-/// second.
+/// Formats a hop's request rate. If it differs from `misses`, the previous cache's misses per
+/// second, appends the reason.
 fn describe_traffic(per_second: f64, misses: Option<f64>, has_refreshes: bool) -> String {
-    /// Smaller relative differences are lost in rounding.
+    /// Rates within this relative difference are treated as equal, since rounding would hide the
+    /// gap.
     const TOLERANCE: f64 = 0.03;
 
     let Some(misses) = misses else {

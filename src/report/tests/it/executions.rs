@@ -111,7 +111,8 @@ fn executions_agree_on_simultaneous_operations() {
     }
 }
 
-/// Both executions must produce the same responses, response times, and counters.
+/// Sequential and partitioned execution must produce the same responses, response times, and
+/// counters.
 #[test]
 #[ignore = "slow"]
 fn executions_produce_identical_output() {
@@ -129,7 +130,7 @@ fn executions_produce_identical_output() {
     assert!(events > 1_000_000, "{events} events are too few");
 }
 
-/// With only one trial to run, the two threads split its locations between them.
+/// Splitting a single trial's locations across two threads must not change its results.
 #[test]
 #[ignore = "slow"]
 fn intra_trial_parallelism_preserves_results() {

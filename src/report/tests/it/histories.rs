@@ -306,9 +306,10 @@ fn assert_binomial(count: u32, total: u32, probability: f64) {
     );
 }
 
-/// With three locations and `route_change = 0.2`, an operation stays put with probability 0.8 and
-/// moves to each other location with probability 0.1. Sticky users move from their last location,
-/// and non-sticky users move from home. Operations are spread evenly across the 12 users.
+/// With three locations and `route_change = 0.2`, a user stays put with probability 0.8 per
+/// operation and moves to each of the other locations with probability 0.1. A move starts from the
+/// user's last location if sessions are sticky, and from the home location otherwise. Operations
+/// must be spread evenly across the 12 users.
 #[test]
 fn users_move_with_configured_probability() {
     for sticky in [true, false] {

@@ -201,8 +201,9 @@ fn assert_timelines_add_up(tables: &Tables) -> usize {
     comparisons
 }
 
-/// `why` searches a sample of writes for a typical stale read. The visibility curves must count
-/// those writes too, so no sampled time to visibility may exceed its location's maximum.
+/// The visibility curves must include the writes that `why` samples to find a typical stale read.
+/// No sampled write may take longer to become visible at a location than the maximum on that
+/// location's curve.
 #[test]
 #[ignore = "slow"]
 fn visibility_curves_include_sampled_writes() {
@@ -323,7 +324,8 @@ arrivals.poisson = "1/s"
 mix.write = 1
 "#;
 
-/// London and `=cell()` (in Chad) are closest to Frankfurt, while Tokyo is closest to Singapore.
+/// London and the location named `=cell()` (in Chad) must use the upper tier in Frankfurt, and
+/// Tokyo must use the one in Singapore.
 #[test]
 fn readers_use_nearest_upper_tier() {
     let case = &load(TIERS).cases[0];

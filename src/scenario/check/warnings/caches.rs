@@ -199,8 +199,8 @@ struct UncacheableKey {
     response: &'static str,
 }
 
-/// Estimates which key with an uncacheable response is the most popular. Returns `None` if the tier
-/// can cache every response.
+/// Estimates the hottest key whose response can't be cached. Returns `None` if the tier can cache
+/// every response.
 fn hottest_uncacheable_key(rules: &TierSpec, namespace: &Namespace) -> Option<UncacheableKey> {
     // The version numbers are arbitrary. Cacheability depends only on whether the version is a
     // tombstone.
@@ -233,8 +233,9 @@ fn can_share_fetch(rules: &TierSpec, version: Version) -> bool {
 /// Warns when a scenario changes the edge TTL but leaves a longer upper-tier TTL in place. The
 /// edges just refetch stale values from the upper tier, so the change has little effect.
 ///
-/// The edge TTL may vary between cases or override a preset. To detect an override, this function
-/// calls `changes_only_edge(case_index, namespace_name)`.
+/// The edge TTL counts as changed if it varies between cases or overrides a preset.
+/// `changes_only_edge(case_index, namespace_name)` reports whether a case overrides the preset's
+/// edge TTL but not its upper-tier TTL.
 pub(crate) fn limiting_upper_ttls(
     cases: &[Case],
     changes_only_edge: impl Fn(usize, &str) -> bool,
@@ -281,8 +282,8 @@ pub(crate) fn limiting_upper_ttls(
     warnings
 }
 
-/// Returns the upper-tier TTL if it is constant across cases while the edge TTL varies and drops
-/// below it at least once.
+/// Returns the upper-tier TTL if all cases share it, their edge TTLs differ, and at least one edge
+/// TTL is shorter than the upper-tier TTL.
 fn fixed_upper_ttl(ttls_by_case: &[TierTtls]) -> Option<Duration> {
     let first = ttls_by_case.first()?;
 

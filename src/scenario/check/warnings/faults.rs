@@ -12,8 +12,8 @@ use super::key_in;
 use crate::check::faults::has_replica_at;
 use crate::check::warnings::Warning;
 
-/// A fault is reported as rare if it has fewer expected occurrences than this in the first round of
-/// trials. Even at a Poisson mean of 3, the probability of never seeing the fault is 5% (e⁻³).
+/// A fault is reported as rare if it's expected to occur fewer than this many times in the first
+/// round. Even at a Poisson mean of 3, the probability of never seeing the fault is 5% (e⁻³).
 const MIN_EXPECTED_OCCURRENCES: f64 = 3.0;
 
 /// Locations closer together than this are assumed to be in the same city.

@@ -50,7 +50,8 @@ pub(crate) fn flow_warnings(file: &ScenarioFile, case: &Case) -> Vec<Warning> {
 ///
 /// - No client writes its key, but a step writes another key in the namespace, which suggests a
 ///   typo.
-/// - It follows a step on another key and both keys are written, yet it accepts any version.
+/// - The read accepts any version, even though it follows a step on a related key and clients write
+///   both keys.
 fn read_warning(case: &Case, flow: &Flow, index: usize) -> Option<String> {
     let step = &flow.steps[index];
     if step.kind != OpKind::Read {

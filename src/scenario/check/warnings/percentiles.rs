@@ -6,8 +6,8 @@ use edgelag_base::{Duration, Quantity};
 use super::Warning;
 use crate::text::{Node, Table, element_key};
 
-/// A missing percentile triggers a warning if its upper bound is at least this many times its lower
-/// bound.
+/// An unspecified percentile triggers a warning if the known percentiles on either side of it
+/// differ by at least this factor.
 const BOUNDS_RATIO_LIMIT: f64 = 2.0;
 
 /// Recursively lints the duration percentile tables in `node`, such as

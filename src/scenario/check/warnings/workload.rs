@@ -54,13 +54,14 @@ fn hot_writes_warning(case: &Case, clients: &ClientGroup) -> Option<Warning> {
     })
 }
 
-/// Returns the key distribution that this group's writes implicitly share with reads. Returns
-/// `None` if the group sets `write_keys` or `at_home`, replays a trace, or shares its distribution
-/// with no reads.
+/// Returns the read key distribution if this group's writes use it by default. Returns `None` if
+/// the group sets `write_keys` or `at_home`, if it replays a trace, or if no reads use the
+/// distribution.
 fn shared_popularity<'c>(case: &'c Case, clients: &'c ClientGroup) -> Option<&'c Popularity> {
     match (&clients.read_keys, &clients.write_keys) {
         (None, None) if clients.trace.is_none() => {
-            // Ignore reads that follow a write, since they reuse its key under any distribution.
+            // Ignore reads in flows that start with a write. They reuse the written key regardless
+            // of the distribution.
             let has_readers = case.clients(clients.namespace).any(|readers| {
                 readers.read_keys.is_none()
                     && readers.reads_per_second() > 0.0

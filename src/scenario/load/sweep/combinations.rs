@@ -28,10 +28,11 @@ pub(in crate::load) fn replica_combination_paths(document: &Document) -> Vec<Str
     paths
 }
 
-/// A cap on the sweep's total case count, which each combinations axis multiplies.
+/// Tracks a sweep's case count against its limit. Each `{ choose, from }` axis multiplies the case
+/// count by its number of combinations.
 #[derive(Clone, Copy)]
 pub(super) struct CaseBudget {
-    /// The sweep's case count before this axis is added.
+    /// The sweep's case count, excluding the axis being expanded.
     pub(super) cases_so_far: u64,
     pub(super) limit: u64,
 }
@@ -98,8 +99,8 @@ impl Combinations {
     }
 }
 
-/// Resolves `from` to candidate locations. A provider or territory expands to its members, minus
-/// any listed in `plus`.
+/// Resolves `from` to candidate locations. A cloud provider, country, or continent expands to its
+/// locations, minus any listed in `plus`.
 fn candidates(spec: &CombinationsSpec) -> Result<Vec<Spanned<String>>, Diagnostic> {
     let span = spec.from.span();
     let group = match spec.from.get_ref() {
@@ -213,7 +214,7 @@ fn binomial(n: u64, k: u64) -> Option<u64> {
 }
 
 /// Adds a hint to use `plus` if an error points at a replica role, such as `primary`. Call this for
-/// cases whose replicas come from a combination, which may omit that replica.
+/// cases whose replicas come from a combination, which may omit the location assigned to that role.
 pub(in crate::load) fn add_help_for_roles(errors: Diagnostics, document: &Document) -> Diagnostics {
     for path in namespace_paths(document, &["replication"]) {
         for policy in document.entries(&path) {

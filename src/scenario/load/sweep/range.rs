@@ -107,7 +107,7 @@ struct RangeTable<'a> {
 
 impl RangeTable<'_> {
     fn read(&self, max_steps: u64) -> Result<NumberRange, Diagnostics> {
-        // Validate every key before bailing out, so the user sees those errors all at once.
+        // Validate every key before bailing out, so the user sees all invalid keys at once.
         let mut errors = self.unknown_key_errors();
         let from = ok_or_record(self.read_endpoint("from"), &mut errors);
         let to = ok_or_record(self.read_endpoint("to"), &mut errors);
@@ -403,8 +403,9 @@ mod tests {
         );
     }
 
-    /// Computed by hand: for k = 0 to 6, 10 · 100^(k/6) gives 10, 21.54, 46.42, 100, 215.4, 464.2,
-    /// and 1000.
+    /// Checks that intermediate values keep their unit and round to three significant digits. The
+    /// expected log-scale rates were computed by hand: for k = 0 to 6, 10 · 100^(k/6) gives 10,
+    /// 21.54, 46.42, 100, 215.4, 464.2, and 1000.
     #[test]
     fn intermediate_values_keep_unit_and_three_digits() {
         assert_eq!(
@@ -433,8 +434,8 @@ mod tests {
         );
     }
 
-    /// The expected values were computed by hand. Intermediate values use the `from` unit, and `to`
-    /// is kept verbatim.
+    /// Checks that intermediate values use the `from` unit and that `to` is kept verbatim. The
+    /// expected values were computed by hand.
     #[test]
     fn endpoints_may_use_different_units() {
         assert_eq!(
@@ -459,8 +460,9 @@ mod tests {
         );
     }
 
-    /// A distance of 10 only splits evenly into 1, 2, 5, or 10 intervals. The distance from 12 to 1
-    /// is 11, which is prime.
+    /// Checks that an integer range with a fractional step size fails and suggests a valid step
+    /// count. The range 0 to 10 splits evenly into 1, 2, 5, or 10 intervals, and 12 to 1 into just
+    /// 1 or 11.
     #[test]
     fn rejects_uneven_integer_steps() {
         let ascending = only_error("{ from = 0, to = 10, steps = 4 }");

@@ -21,8 +21,8 @@ const WILDCARD: &str = "*";
 /// The scope in which a threshold's names are resolved.
 pub(crate) struct ThresholdContext<'c> {
     pub(super) namespaces: Vec<&'c str>,
-    /// `None` if the case failed to resolve. Client, location, and incident names then go
-    /// unchecked.
+    /// The resolved case. If resolution failed, this is `None`, and client, location, and incident
+    /// names aren't validated.
     pub(super) case: Option<&'c Case>,
 }
 

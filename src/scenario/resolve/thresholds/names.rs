@@ -141,7 +141,7 @@ pub(super) fn diagnose_metric_name(
     let name = match find_by_display_label(&spaced) {
         Some(metric) => metric.to_string(),
         // Keep the original error if the name is valid, as in `stale_rate 1%`, or describes a
-        // complement.
+        // metric's complement, such as availability.
         None if is_metric(words[0]) || help_for_complement(&spaced).is_some() => return None,
         None => suggest_metric(&spaced.replace(' ', "_"))?,
     };

@@ -245,8 +245,8 @@ fn resolve_op_label(
     Err(ThresholdError::new(label.value_range.clone(), message).help(help))
 }
 
-/// Returns whether `op` is the only kind of write in the case. Only then can a threshold on `op`
-/// use the all-writes metric without being diluted by other writes.
+/// Returns whether `op` is the only kind of write in the case. If so, a threshold on `op` can use
+/// the metric for all writes, since no other kind can dilute it.
 fn is_only_write_kind(op: OpLabel, context: &ThresholdContext) -> bool {
     let mut write_kinds = WRITE_KINDS.to_vec();
     write_kinds.retain(|&kind| performs(context, kind));

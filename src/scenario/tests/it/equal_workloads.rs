@@ -72,7 +72,7 @@ fn equivalent_spellings_compare_equal() {
         (r#"locations.edges = ["FRA", "SIN"]"#, ""),
     ]);
 
-    // Replicas and caches belong to the system, so changing them leaves the workload equal.
+    // Replicas and caches aren't part of the workload, so the comparison ignores them.
     assert_equal(&[(r#"["IAD"]"#, "['FRA']\ncache.edge.ttl = '5s'")]);
 }
 

@@ -15,7 +15,7 @@ fn with_settings(text: &str, settings: &[&str]) -> Case {
     load_with(text, &settings).cases.remove(0)
 }
 
-/// Returns the `keep` duration for the visitors' asset read, in seconds.
+/// Returns the `keep` setting on the second step of the `visitors` flow, in seconds.
 fn keep_secs(case: &Case) -> f64 {
     let requirement = case.flows[1].steps[1].requirement.unwrap();
     requirement.keep.unwrap().as_secs_f64()
@@ -174,8 +174,8 @@ fn warns_about_misspelled_key_name() {
     );
 }
 
-/// The warning reports that writes mostly hit the most-read keys. A flow that reads and writes the
-/// same key overlaps by design, so it must not trigger the warning.
+/// The warning that writes mostly hit the most-read keys appears only once per sweep. A flow that
+/// deliberately reads and writes the same key must not trigger it.
 #[test]
 fn hot_write_warning_appears_once_and_only_if_actionable() {
     let skewed = UNCACHED_SITE.replace(
@@ -225,8 +225,9 @@ fn flows_are_in_steady_state_at_time_zero() {
     assert!((rate - 5.0).abs() < 0.8, "{rate}");
 }
 
-/// A flow's namespaces start before time zero by either the step's delay or the TTL plus 1 s for
-/// lag. Network latency adds less than a second, so the test rounds down.
+/// Namespaces used by the same flow start together, while an unrelated namespace still starts at
+/// time zero. The head start covers the step's delay, or the cache TTL plus 1 s for lag. Network
+/// latency adds less than a second, so the test rounds down.
 #[test]
 fn only_flow_namespaces_share_start_time() {
     let text = formatdoc! {"

@@ -3,7 +3,7 @@
 use edgelag_model::replication::ReplicationSpec;
 use edgelag_test_support::generator::Scenarios;
 
-/// Property tests only cover the policies that the generator produces.
+/// The generator must produce every replication policy, or property tests would silently skip some.
 #[test]
 fn generator_covers_all_replication_policies() {
     let schema = schemars::schema_for!(ReplicationSpec);

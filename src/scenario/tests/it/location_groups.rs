@@ -81,8 +81,8 @@ fn territory_selects_scenario_locations() {
     assert_eq!(names(case, at), ["FRA", "aws:eu-north-1"]);
 }
 
-/// The three list entries split the 9 ops/s evenly, so `JP` and `Tokyo` put 6 ops/s in Japan. A
-/// territory spreads its traffic over its cities, which become the default edges.
+/// Clients in a territory are spread over its cities, which become the default edges. `JP`,
+/// `Oregon`, and `Tokyo` split 9 ops/s evenly, so Japan gets 6 ops/s.
 #[test]
 fn territory_clients_expand_to_cities() {
     let text = TEXT

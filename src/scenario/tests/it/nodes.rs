@@ -92,8 +92,9 @@ fn clients_share_zone_with_first_node() {
     }
 }
 
-/// Write latency is the client's round trip to the leader plus the leader's round trip to its
-/// second-nearest follower, which completes the 3-of-5 majority.
+/// A commit stays local if the leader's location holds a majority (3 of 5 nodes). Write latency is
+/// the client's round trip to the leader plus the leader's round trip to its second-nearest
+/// follower.
 #[test]
 fn commit_crosses_locations_only_with_minority_leader() {
     let led_by = |leader: &str| format!("consensus.leader = '{leader}'");
@@ -112,7 +113,8 @@ fn commit_crosses_locations_only_with_minority_leader() {
     assert_write_millis(&scenario(FIVE_NODES, &led_by("FRA"), CONSTANT_RTT), 1.55);
 }
 
-/// All three Frankfurt nodes become learners, leaving the two Amsterdam nodes as the only voters.
+/// Listing Frankfurt in `learners` applies to all three of its nodes, leaving the two Amsterdam
+/// nodes as the only voters.
 #[test]
 fn location_role_applies_to_all_nodes() {
     let policy = "consensus = { leader = 'Amsterdam', learners = ['Frankfurt'] }";

@@ -187,9 +187,9 @@ fn replica_locations(scenario: &Scenario) -> Vec<&str> {
     locations
 }
 
-/// Applies `--regions` to every preset with up to five locations. Loading may fail only with a
-/// single location. The first replica must be in the first location, and the replica locations must
-/// match the requested list exactly unless a note explains the difference.
+/// Applies `--regions` to every preset, using lists of up to five locations. Loading must succeed
+/// for two or more locations. The first replica must be in the first location, and the replica
+/// locations must match the list exactly unless a note explains the difference.
 #[test]
 #[ignore = "slow"]
 fn regions_relocates_every_preset_or_explains_mismatch() {

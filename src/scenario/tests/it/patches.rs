@@ -116,7 +116,7 @@ fn lookup<'t>(table: &'t Table, path: &str) -> Option<&'t Value> {
     inner.fold(table.get(first), |value, key| value?.get(key))
 }
 
-/// The expected values come from the guide's merge rules.
+/// Checks patches against the merge rules in the user guide.
 #[test]
 fn tables_merge_and_everything_else_replaces() {
     let no_files = |_: &str| Err("there are no files".to_owned());
@@ -199,7 +199,8 @@ fn assignments(sample: &GeneratedScenario) -> Vec<(String, String)> {
         .collect()
 }
 
-/// Patches each random scenario with settings taken from the previous one.
+/// All patch mechanisms must agree on random edits. Each generated scenario is patched with
+/// settings from the previous one.
 #[test]
 fn routes_agree_on_random_edits() {
     let mut edits: Vec<(String, String)> = Vec::new();
@@ -393,7 +394,8 @@ fn cases_are_cross_product_of_variants_and_axes() {
     assert_eq!(value(&scenario, 2, "namespace.kv.cache.edge.ttl"), "\"1s\"");
 }
 
-/// `why` relies on this round trip to reload a run from the merged TOML saved with its results.
+/// Reloading a sweep's merged TOML must produce the same cases. `why` relies on this to reload a
+/// run from its results directory.
 #[test]
 fn merged_sweep_toml_round_trips() {
     let text = format!("{BASE}[sweep]\nttl = ['1s', '2s']\nnegative = [true, false]");
@@ -411,7 +413,7 @@ fn merged_sweep_toml_round_trips() {
     );
 }
 
-/// If accepted, these edits would silently do something the user didn't intend.
+/// The loader must reject edits that would silently do something the user didn't intend.
 #[test]
 fn rejects_misleading_edits() {
     let sweep = "[sweep]\n'cache.edge' = [{ ttl = '1s', coalesce = true }, { ttl = '2s', coalesce = false }]";

@@ -478,8 +478,8 @@ fn streaming_matches_in_memory_replay() {
             trace.push('\n');
         }
 
-        // Don't spread rows across their timestamp's second, because only in-memory replay supports
-        // that.
+        // Set `resolution` to zero to replay timestamps exactly. Otherwise, in-memory replay would
+        // spread rows out within each second, which streaming can't do.
         let text = world(r#"trace = { file = "t.csv", start = "9", resolution = "0s" }"#);
         let in_memory = dump_records(&load_with_file(&text, &trace));
         let from_file = dump_records(&force_streaming(load_with_file(&text, &trace)));

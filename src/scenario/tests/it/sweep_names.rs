@@ -34,8 +34,8 @@ fn values_can_have_names() {
     assert_eq!(scenario.axes[0].numbers, [2.0, 9.0]);
 }
 
-/// The two long lists differ only in the middle, so a narrow table column would make them look
-/// identical.
+/// Long values get numeric labels such as `#2`. These two lists differ only in the middle, so they
+/// would look identical if truncated to fit a table column.
 #[test]
 fn long_unnamed_values_are_numbered() {
     let lists = ["LHR", "CDG"]

@@ -140,8 +140,8 @@ fn namespaces_can_have_different_systems() {
     assert_eq!(labels(&varied), ["etcd", "dynamo-quorum"]);
 }
 
-/// A system's settings always have the lowest precedence, even when a later layer selects the
-/// system.
+/// `cache = 'off'` must remove the system's cache settings even when `--on` selects the system
+/// afterward, because a system's settings always have the lowest precedence.
 #[test]
 fn removed_system_table_stays_removed() {
     let flags = [
@@ -285,8 +285,8 @@ fn warns_when_fault_omits_region_alias() {
     }
 }
 
-/// Both short keys could be ambiguous: Spanner defines `consensus.reads`, and DynamoDB defines a
-/// `writes` price.
+/// The `--set` shorthands `reads` and `writes` must resolve to the only client group's rates, even
+/// though Spanner defines `consensus.reads` and DynamoDB defines a `writes` price.
 #[test]
 fn short_key_reads_sets_sole_client_rate() {
     let flags = [

@@ -33,8 +33,9 @@ fn load_with(text: &str, setting: Setting) -> Result<Scenario, String> {
         .map_err(|error| error.to_string())
 }
 
-/// Users copy names from result tables into thresholds. Every metric must therefore resolve by
-/// name, and a table label that differs from the name must produce an error that suggests it.
+/// Users copy metric names and labels from result tables into thresholds. Every name must therefore
+/// resolve, and a label that differs from its metric's name must produce an error that suggests the
+/// name.
 #[test]
 fn metrics_are_discoverable_by_name_and_label() {
     let percentiles = [
@@ -78,8 +79,9 @@ fn every_summary_row_works_as_threshold() {
     }
 }
 
-/// Regression test: a user copied a name from an older table, and the error suggested
-/// `t_visibility`, which the scenario doesn't measure.
+/// Synonyms for staleness must produce an error that suggests `staleness.max`. Regression test: a
+/// name copied from an older result table used to suggest `t_visibility`, which the scenario
+/// doesn't measure.
 #[test]
 fn staleness_synonyms_suggest_staleness_max() {
     for threshold in [
@@ -139,8 +141,8 @@ fn update_threshold_excludes_other_writes() {
     assert_eq!(threshold.limit, 0.01);
 }
 
-/// The suggestion has to flip the operator and limit too. Swapping only the metric name would
-/// invert the threshold's meaning.
+/// The error for `availability > 99.9%` must suggest `error_rate < 0.1%`. Swapping only the metric
+/// name would invert the threshold's meaning.
 #[test]
 fn complement_suggestion_inverts_limit() {
     for (threshold, expected) in [
@@ -184,7 +186,8 @@ fn suggestions_preserve_meaning() {
     }
 }
 
-/// Taken literally, `error_rate < 1` would pass unless every request failed.
+/// `error_rate < 1` is rejected as a likely typo for `1%`. Taken literally, it would pass unless
+/// every request failed.
 #[test]
 fn rejects_missing_percent_sign() {
     let message = error(&with_thresholds(&["error_rate < 1"], EXACT));

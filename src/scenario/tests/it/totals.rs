@@ -28,7 +28,8 @@ fn error(top_level: &str, client: &str) -> String {
     try_load(&scenario_toml(top_level, client), "time,key\n1,a\n").unwrap_err()
 }
 
-/// Every form below averages 10 operations per second over the 60 s trial.
+/// Each way of specifying traffic must average 10 operations per second over the 60 s trial, summed
+/// across locations. `per_location` and `traffic` multiply that total.
 #[test]
 fn all_traffic_forms_are_totals() {
     for form in [

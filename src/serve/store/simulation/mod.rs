@@ -23,8 +23,8 @@ use crate::store::recording::Recorder;
 use crate::store::resources::{MemoryLimit, Quota};
 use crate::store::values::{Content, Values};
 
-/// Minimum simulated time that a list or stale read consumes under a manual clock. Without it, a
-/// client polling for a new value would hit the same stale cache entry forever.
+/// Minimum simulated time that a key listing or a stale read takes under a manual clock. Without
+/// this minimum, a client polling for a new value would hit the same stale cache entry forever.
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A session's live trial and the values its clients have stored.
@@ -43,7 +43,7 @@ pub(super) struct Simulation<'s> {
     in_progress: Vec<Batch>,
     /// Pending clock advances, sorted by target time.
     advances: Vec<Advance>,
-    /// Values from puts that the simulator hasn't yet assigned a version.
+    /// Values from puts that are still waiting for the simulator to assign a version.
     pending_values: Vec<PendingValue>,
     /// Record indices of each key's recent puts and deletes, newest first.
     recent_writes: BTreeMap<(NamespaceIx, KeyId), VecDeque<usize>>,

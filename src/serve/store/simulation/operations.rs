@@ -69,10 +69,10 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// Admits the whole batch or rejects it.
+    /// Admits or rejects the batch as a whole.
     ///
-    /// A rejected request must not allocate key IDs. A replay only assigns IDs to the keys it sees,
-    /// so its IDs would diverge from the session's.
+    /// A rejected request must not allocate key IDs. It never appears in the recording, so
+    /// allocating would make the session's IDs diverge from the replay's.
     fn admit(
         &self,
         entry_point: &EntryPoint,

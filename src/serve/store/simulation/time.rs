@@ -13,7 +13,7 @@ use crate::store::error::StoreError;
 
 /// Maximum wall-clock time the session thread sleeps before catching up with a running clock.
 const MAX_IDLE: StdDuration = StdDuration::from_millis(100);
-/// How much simulated time each `catch_up` step runs past the next event.
+/// Each `catch_up` step advances simulated time to the next event plus this amount.
 const STEP: Duration = Duration::from_millis(10);
 /// Maximum number of steps to run before handling the next request.
 const STEPS_BETWEEN_REQUESTS: u32 = 100;
@@ -69,8 +69,9 @@ impl Simulation<'_> {
         }
     }
 
-    /// Runs a bounded number of steps toward the first pending advance's target, or toward the
-    /// running clock's time if no advance is pending. Replies to the advances that complete.
+    /// Advances simulated time by a bounded number of steps, then replies to any completed advance
+    /// requests. The target time comes from the first pending advance request, or from the running
+    /// clock if none is pending.
     pub(super) fn catch_up(&mut self) -> Result<(), CliError> {
         self.drop_abandoned_advances();
         let requested_time = self.advances.first().map(|advance| advance.until);
@@ -106,8 +107,8 @@ impl Simulation<'_> {
         Ok(())
     }
 
-    /// Cancels advances whose clients have disconnected and subtracts their remaining time from
-    /// later targets.
+    /// Drops advance requests whose clients have disconnected. Requests are cumulative, so later
+    /// requests' target times move earlier by the canceled amount.
     fn drop_abandoned_advances(&mut self) {
         let mut from = self.live.now();
         let mut canceled_time = Duration::ZERO;

@@ -68,8 +68,8 @@ impl ReplicaGroup<'_> {
             return cause;
         }
 
-        // Skip any lost versions before the missed one. They never committed, so they can't make a
-        // read stale.
+        // Skip lost versions that precede the first missed write. They never committed, so they
+        // can't make a read stale.
         let before_missed = missed.map_or(version, |number| Version::present(number - 1));
         match self.commits.lost_writes.loss_after(key, before_missed) {
             Some(LossCause::Promotion) => Cause::Promotion,

@@ -24,9 +24,9 @@ use crate::trial::{OpScope, Trial};
 #[derive(Debug, Default)]
 pub(crate) struct LostWrites {
     by_key: FxHashMap<KeyId, BTreeMap<u32, LostVersion>>,
-    /// Versions that the ledger considers discarded due to clock skew, but that replicas keep
-    /// because the superseding write was lost or belongs to another term. Maps the key and version
-    /// number to the commit time, if the commit was measured.
+    /// Versions that replicas keep even though the ledger considers them discarded due to clock
+    /// skew. This happens when the superseding write was lost or belongs to another term. Maps the
+    /// key and version number to the commit time, if the commit counts toward the metrics.
     kept: BTreeMap<(KeyId, u32), Option<Time>>,
     /// Whether the lost-write count depends on versions that the ledger may have freed.
     pub(crate) needs_freed: bool,
@@ -36,8 +36,8 @@ pub(crate) struct LostWrites {
 struct LostVersion {
     /// The preceding version's number.
     previous: u32,
-    /// The newest version number lost in the same event. That version would have overwritten this
-    /// one.
+    /// The newest version number lost in the same event. Had that version survived, it would have
+    /// overwritten this one.
     newest: u32,
     loss: LossCause,
     /// The commit time, saved here once the ledger frees its own record.
@@ -70,7 +70,8 @@ impl LostWrites {
             number = lost.previous;
         }
 
-        // The loop above skips versions that the ledger considers discarded.
+        // Also mark the `kept` versions. The loop above skips them because the ledger considers
+        // them discarded.
         let kept = self.kept.range((key, after + 1)..).map(|(&id, _)| id);
         for (_, number) in kept.take_while(|&id| id <= (key, up_to)) {
             let lost = LostVersion {
@@ -238,8 +239,8 @@ impl ReplicaGroup<'_> {
     }
 
     /// Marks a new write as lost right away if its coordinator still follows a deposed primary.
-    /// Unless clocks are modeled, this skips a write whose version the current leader has already
-    /// reached.
+    /// Does nothing if clocks aren't modeled and the current leader already has `new` or a later
+    /// version.
     #[inline]
     pub(crate) fn lose_if_deposed(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if let Some(old) = self.terms.old_at(coordinator)
@@ -253,8 +254,8 @@ impl ReplicaGroup<'_> {
         }
     }
 
-    /// Records `new` if replicas will keep it despite its older timestamp. This happens, for
-    /// example, when the write that would supersede it was lost in a failover.
+    /// Adds `new` to `kept` if replicas will store it even though an earlier write has a later
+    /// timestamp. This happens, for example, when the earlier write was lost in a failover.
     pub(crate) fn record_if_kept(&mut self, coordinator: LocationIx, key: KeyId, new: Version) {
         if !self.spec.has_faults || self.commits.ordinal(key, new).superseded_by().is_none() {
             return;
@@ -366,8 +367,9 @@ mod tests {
         lost.by_key[&KEY].keys().copied().collect()
     }
 
-    /// The destroyed disk had the only copies of versions 3 to 5, but version 4 was already in
-    /// flight to another replica. Version 6 is written after the loss.
+    /// Checks that a lost version is recovered once a replica stores it. A disk failure loses
+    /// versions 3 to 5 while 4 is in flight. After 4 arrives, only 5 stays lost, even when 6 is
+    /// written.
     #[test]
     fn in_flight_version_is_recovered() {
         let mut lost = lose(&[(2, 5)]);

@@ -30,8 +30,8 @@ impl ReceivedChanges {
         }
     }
 
-    /// Records a change that commits at `now`. Ignores an out-of-order change unless the stream
-    /// overwrites.
+    /// Records a change that commits at `now`. Ignores an out-of-order change unless `overwrites`
+    /// is set.
     pub(crate) fn add(&mut self, key: KeyId, version: Version, now: Time) {
         let versions = self.stored.entry(key).or_default();
         let current = versions.last().map_or(0, |last| last.version.number());
@@ -52,8 +52,8 @@ impl ReceivedChanges {
     }
 
     /// Determines whether a read was stale because a change hadn't arrived or had been overwritten.
-    /// Returns `None` if the stream isn't to blame, because a missed version was already current at
-    /// `read_at`.
+    /// Returns `None` if the change stream isn't to blame: at `read_at`, this namespace's current
+    /// version was newer than the one the read returned.
     ///
     /// `first_missed` is when the earliest missed write committed in the source namespace.
     pub(crate) fn staleness_cause(

@@ -22,7 +22,7 @@ use crate::write_log::ScheduledEvent;
 const PREFETCH_BATCH_SIZE: usize = 64;
 
 /// Returns true if the reads can run key by key. Keys must be independent, the expected read count
-/// must not exceed `max_reads`, and stream and key indices must fit in a `DrawnRead`.
+/// must not exceed `max_reads`, and every stream index and key number must fit in a `DrawnRead`.
 pub(super) fn is_eligible(
     trial: &Trial,
     arrival_streams: &[ArrivalStream],

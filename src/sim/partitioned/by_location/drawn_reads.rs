@@ -48,8 +48,8 @@ impl DrawnRead {
         }
     }
 
-    /// Returns true if this read arrives before `next_event`, breaking ties by priority, or if no
-    /// event is pending.
+    /// Returns true if `next_event` is `None` or this read arrives before it. Ties are broken by
+    /// priority.
     #[inline]
     pub(super) fn is_before(
         &self,

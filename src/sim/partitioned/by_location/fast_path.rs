@@ -60,8 +60,8 @@ impl ReadWorker<'_> {
         served
     }
 
-    /// Serves leading reads from one cache entry, stopping at `holds_until`, the next event, or a
-    /// read with a different cache or arrival stream. Returns the number served.
+    /// Serves a prefix of `reads` from one cache entry, stopping at `holds_until`, the next event,
+    /// or a read with a different cache or arrival stream. Returns the number served.
     fn serve_hits(
         &mut self,
         route: ReadRoute,

@@ -29,10 +29,11 @@ use crate::trial_error::TrialError;
 use crate::world::World;
 use crate::write_log::{NamespaceLog, ScheduledEvent};
 
-/// Runs a trial on `threads` pool threads, or on the calling thread if `threads` is 1.
+/// Runs a trial on the thread pool with `threads` workers, or on the calling thread if `threads` is
+/// 1.
 ///
-/// A location group can run key by key if its keys are independent and it expects at most
-/// `max_reads_by_key` reads. Other groups run in time order.
+/// A location group can run key by key if its keys are independent and its expected read count is
+/// at most `max_reads_by_key`. Other groups run in time order.
 pub(crate) fn run(
     trial: &Trial,
     max_reads_by_key: f64,
@@ -165,7 +166,7 @@ fn append_each(
 
 /// A per-thread worker that simulates reads, one location group at a time.
 struct ReadWorker<'a> {
-    /// A world that gets its writes from the log instead of simulating them.
+    /// The simulation state. Its writes are replayed from the log instead of being simulated.
     world: World<'a>,
     /// Scratch space for the current group's reads.
     drawn_reads: DrawnReads,

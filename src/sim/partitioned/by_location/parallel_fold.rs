@@ -6,8 +6,8 @@ use edgelag_base::parallel;
 
 use crate::trial_error::TrialError;
 
-/// Folds `parts` on `threads` pool threads, or on the calling thread if `threads` is 1. Each thread
-/// creates an accumulator with `init` and adds parts to it with `fold`.
+/// Folds `parts` on the thread pool with `threads` workers, or on the calling thread if `threads`
+/// is 1. Each thread creates an accumulator with `init` and adds parts to it with `fold`.
 ///
 /// Parts are assigned to threads nondeterministically, so the combined result must not depend on
 /// their order. Accumulators can be large, so at most `threads` are created.
@@ -40,7 +40,8 @@ pub(super) fn parallel_fold<P: Sync, R: Send>(
 mod tests {
     use super::*;
 
-    /// Uses parts of uneven cost, with thread counts both below and above the part count.
+    /// Checks that each part is folded exactly once, with at most one accumulator per thread. Uses
+    /// parts of uneven cost, and thread counts both below and above the part count.
     #[test]
     fn folds_each_part_once_with_bounded_accumulators() {
         let pool = parallel::Pool::new(4).expect("threads can be started");

@@ -22,8 +22,8 @@ use crate::hold::Hold;
 use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
 
-/// How often a recovered replica repeats its catch-up request while older writes are still in
-/// flight.
+/// How often a recovered replica repeats its catch-up request while writes that started before its
+/// recovery are still in flight.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Handshake round trips needed to open a log replication connection. Restarted Redis 7.0 and
@@ -172,7 +172,7 @@ impl ReplicaGroup<'_> {
     /// Sends the missed writes whose replication lag has elapsed since the previous response.
     pub(super) fn send_next_batch(&mut self, context: &mut Context, replica: ReplicaIx) {
         let status = &mut self.membership[replica];
-        // An earlier batch superseded this timer.
+        // Ignore this timer if the next batch has since been rescheduled.
         if status.next_batch != context.now() {
             return;
         }
@@ -220,7 +220,8 @@ impl ReplicaGroup<'_> {
         })
     }
 
-    /// Returns `true` if `replica` is a follower that delays replay.
+    /// Returns `true` if `replica` is a follower with a delay between storing a write and applying
+    /// it.
     fn has_replay_lag(&self, replica: ReplicaIx) -> bool {
         let lags = self.spec.policy.lags();
         self.leader() != Some(replica) && lags.is_some_and(|lags| lags.delays_replay(replica))
@@ -281,8 +282,9 @@ impl ReplicaHandler<'_, '_> {
         self.apply_if_stored(replica);
     }
 
-    /// Applies a catch-up write (or queues it for replay) once a server has stored it. Drops the
-    /// write if the replica is down or has left `term`, the term it was sent in.
+    /// Applies a catch-up write (or queues it for replay) once a server has stored it. `term` is
+    /// the term the write was sent in. Drops the write if the replica is down or is now in a
+    /// different term.
     pub(crate) fn finish_missed_write(&mut self, write: ReceivedWrite, term: Term) {
         let replica = write.replica;
         if self.group.membership[replica].is_up() && term == self.group.replica_term(replica) {

@@ -73,7 +73,8 @@ impl ReplicaGroup<'_> {
     /// Picks a candidate and schedules the election result. Does nothing if no replica can lead.
     fn start_election(&mut self, context: &mut Context, old_leader: ReplicaIx, rules: Election) {
         let outcome = if rules.is_promotion() {
-            // The timeout keeps running even while no backup is eligible.
+            // The promotion timeout runs from the primary's failure, even while no backup is
+            // eligible.
             let now = context.now();
             let due = self.membership.leadership.fail(now) + rules.timeout;
             let backup = self.backup_to_promote(context, old_leader);
@@ -93,8 +94,8 @@ impl ReplicaGroup<'_> {
         self.schedule_change(context, delay, elected);
     }
 
-    /// Finds the follower whose election timer fires first. Returns the time until it wins a
-    /// majority, along with the follower.
+    /// Returns the follower whose election timer fires first, and how long it takes to win a
+    /// majority.
     fn first_candidate(&self, context: &Context, rules: Election) -> Option<(Duration, ReplicaIx)> {
         let (timer, candidate) = self
             .placement
@@ -135,7 +136,7 @@ impl ReplicaGroup<'_> {
     }
 
     /// Returns the new leader at the end of an election, or `None` if the election failed. A
-    /// failover manager ignores `candidate` and picks a backup at this point.
+    /// failover manager ignores `candidate` and promotes whichever backup is now the best choice.
     fn winner(&self, context: &mut Context, candidate: ReplicaIx) -> Option<ReplicaIx> {
         if !self.spec.policy.promotes() {
             return self.can_lead(context, candidate).then_some(candidate);

@@ -57,7 +57,8 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// Starts the failback timer once the preferred location is healthy, and cancels it if not.
+    /// Starts the failback timer once a replica in the preferred location can take over. Cancels
+    /// the timer if none can.
     pub(super) fn review_failback(&mut self, context: &mut Context) {
         let Some(delay) = self.spec.policy.election().and_then(|rules| rules.failback) else {
             return;

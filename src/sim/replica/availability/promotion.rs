@@ -43,16 +43,16 @@ impl ReplicaGroup<'_> {
         let is_isolated = (0..location_count)
             .map(LocationIx::from_position)
             .all(|other| other == location || !faults.are_connected(location, other));
-        // A partition between the only two locations isolates both. Assume that only the one named
-        // in the fault loses contact with the failover manager.
+        // If the case has only two locations, a partition isolates both. Assume that only the
+        // location named in the fault loses contact with the failover manager.
         is_isolated && (location_count > 2 || faults.is_cut_at(location))
     }
 
     /// Picks the nearest live, electable backup that follows `primary`.
     ///
     /// If the primary is up but isolated, the backup must be across the partition and not isolated
-    /// itself. Otherwise, an isolated backup is a last resort. A backup that hasn't learned of the
-    /// primary's disk loss also ranks lower.
+    /// itself. If the primary is down, an isolated backup is a last resort. A backup also ranks
+    /// lower if it missed the new term that the primary started after a disk loss.
     pub(super) fn backup_to_promote(
         &self,
         context: &Context,

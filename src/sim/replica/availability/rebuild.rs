@@ -41,8 +41,8 @@ impl ReplicaGroup<'_> {
     }
 
     /// Returns the rebuild time: one round trip to the nearest reachable peer with intact data.
-    /// Without such a peer, returns zero if no copy survives or traffic has ended, and `None` if
-    /// `replica` must wait for a source.
+    /// Returns `None` if `replica` must wait for such a peer, or zero if waiting is pointless
+    /// because no copy survives or traffic has ended.
     fn rebuild_duration(&self, context: &Context, replica: ReplicaIx) -> Option<Duration> {
         let location = self.placement.at[replica];
         let mut has_surviving_copy = false;

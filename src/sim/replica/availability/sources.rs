@@ -10,8 +10,8 @@ use crate::group::membership::MissedWrite;
 
 impl ReplicaGroup<'_> {
     /// Diffs `replica` against `sources` and returns the newest missing version per key, or the
-    /// join if replicas merge values. Includes writes that a source has received but not yet
-    /// applied.
+    /// merged version if replicas merge values. Includes writes that a source has received but not
+    /// yet applied.
     pub(super) fn missing_from(
         &mut self,
         replica: ReplicaIx,

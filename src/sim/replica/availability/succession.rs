@@ -30,8 +30,8 @@ impl ReplicaGroup<'_> {
             initial: self.initial_versions,
         };
 
-        // A leader from an older term never learned that its predecessor restarted without its
-        // disk, so it still has writes that we counted as lost.
+        // If the new leader is a term behind, it never learned that its predecessor restarted after
+        // a disk loss. It still has writes that we counted as lost, so restore them.
         let term = self.replica_term(leader);
         if term != self.terms.current() {
             self.terms.revive(term, &surviving, cause);

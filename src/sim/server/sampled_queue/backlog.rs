@@ -14,11 +14,11 @@ const SUSPECT_QUANTA: f64 = 10.0;
 /// The backlog depth, in quanta, above which an overload is likely.
 const CONVINCING_QUANTA: f64 = 30.0;
 
-/// The minimum backlog depth, in quanta, that counts as an overload under steady load. A real
-/// backlog keeps growing in that case, so detection can afford to wait.
+/// The minimum backlog depth, in quanta, that counts as an overload under steady load. A steady
+/// overload grows the backlog indefinitely, so detection can afford to wait.
 const STEADY_QUANTA: f64 = 50.0;
 
-/// The minimum queue capacity, in quanta, that the fluid model can resolve.
+/// The smallest queue capacity, in quanta, that the fluid model can represent accurately.
 const MIN_CAPACITY_QUANTA: f64 = 60.0;
 
 /// A utilization estimate and its standard error.
@@ -97,7 +97,8 @@ impl Backlog {
         self.is_real = self.seconds > 0.0 && (self.is_real || self.shows_overload());
     }
 
-    /// Enqueues `work` seconds of work unless the backlog has reached its ceiling.
+    /// Adds `work` seconds to the backlog, unless the backlog has already reached both the queue
+    /// capacity and `MIN_CAPACITY_QUANTA`.
     pub(super) fn add(&mut self, work: f64) {
         if self.seconds < self.ceiling() {
             self.seconds += work;

@@ -10,12 +10,12 @@ use std::ops::AddAssign;
 /// The number of requests between change-point tests.
 const BUCKET_REQUESTS: u64 = 16;
 
-/// The number of buckets left at a given size after the two oldest merge. The merges form an
-/// exponential histogram.
+/// The number of buckets of each size that the exponential histogram retains. Once a size has two
+/// extra buckets, its two oldest merge.
 const BUCKETS_PER_SIZE: usize = 4;
 
-/// The z-score above which a change is significant. False positives occur about once in millions of
-/// tests.
+/// The z-score above which a load change is significant. The false positive rate is one in a few
+/// million tests.
 const CRITICAL_Z_SCORE: f64 = 5.0;
 
 /// Running sums for estimating the load over an interval.

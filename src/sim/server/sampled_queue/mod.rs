@@ -51,8 +51,8 @@ pub(super) struct SampledQueue<'a> {
     pub(super) background: Option<Service<'a>>,
     /// `None` before the first request.
     last_arrival: Option<Time>,
-    /// Seconds of the last gap between sampling windows that are still to be extrapolated, using
-    /// the current window's load.
+    /// The part of the latest gap between sampling windows that hasn't been extrapolated yet, in
+    /// seconds. It will be extrapolated from the current window's load.
     pending_gap: f64,
     peak_utilization: f64,
     rng: Rng,
@@ -62,8 +62,9 @@ pub(super) struct SampledQueue<'a> {
 struct MachineGroup {
     machines: Range<u32>,
     backlog: Backlog,
-    /// One queue per machine at most. Machines share queues if the step budget can't keep that many
-    /// in sync with simulated time, or above `MAX_SHADOWS`. Never empty.
+    /// The group's shadow queues: at least one, and at most one per machine. Machines share queues
+    /// if the group has more than `MAX_SHADOWS` machines, or if the step budget can't keep a queue
+    /// per machine in sync with simulated time.
     shadows: Vec<ShadowQueue>,
 }
 
@@ -215,8 +216,9 @@ impl<'a> SampledQueue<'a> {
         }
     }
 
-    /// Advances to an arrival at `now` and returns the seconds since the previous one. A gap
-    /// between sampling windows is extrapolated instead of counted.
+    /// Advances to an arrival at `now` and returns the seconds since the previous arrival. The
+    /// result excludes any gap between sampling windows; the backlog is extrapolated across the gap
+    /// instead.
     ///
     /// Returns `None` during a gap and during the cache warm-up that follows it.
     fn advance_to(&mut self, now: Time) -> Option<f64> {

@@ -13,11 +13,12 @@ use rand::RngExt;
 use edgelag_base::dist::{Dist, standard_exponential};
 use edgelag_base::{Duration, Rng, Time};
 
-/// The budget that each sampled request adds, in steps. One step simulates one synthetic request.
+/// The number of steps that each sampled request adds to the step budget. One step simulates one
+/// synthetic request.
 pub(super) const STEPS_PER_VISIT: f64 = 12.0;
 
-/// A utilization change larger than this grants extra steps, so that the queue can reach its new
-/// steady state. Above a utilization of 1, the threshold is relative.
+/// When utilization changes by more than this amount, the queue gets extra steps to reach its new
+/// steady state. Above a utilization of 1, the amount is a fraction of the utilization.
 const SETTLING_THRESHOLD: f64 = 0.05;
 const SETTLING_STEPS_PER_SLOT: f64 = 20.0;
 const MAX_STEP_BUDGET: f64 = 100_000.0;
@@ -123,8 +124,8 @@ pub(super) struct ShadowQueue {
     concurrency: u32,
     slots: Option<u32>,
     clock: f64,
-    /// A min-heap of the times when the servers used so far become free. Times are stored as `f64`
-    /// bits, which preserve the order of positive values.
+    /// A min-heap of the times at which servers become free, omitting servers that have never been
+    /// used. Times are stored as `f64` bits, which preserve the order of positive values.
     free_at: BinaryHeap<Reverse<u64>>,
     /// The service start time of each waiting request.
     starts: VecDeque<f64>,

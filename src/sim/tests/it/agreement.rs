@@ -60,8 +60,9 @@ fn time_to_visibility_matches_probes() {
     }
 }
 
-/// Time to visibility is computed from a single write's delays. That doesn't work when reads depend
-/// on the whole log or a replica can roll back, so those policies rely on probes and client reads.
+/// Checks that policies don't report time to visibility if their reads depend on the whole log or
+/// their replicas can roll back. The metric is computed from a single write's delays, so these
+/// policies rely on probes and client reads instead.
 #[test]
 fn history_dependent_reads_have_no_time_to_visibility() {
     for replication in [
@@ -134,8 +135,9 @@ fn propagation_matches_probes() {
     }
 }
 
-/// Without coalescing, a slow fetch can overwrite a newer value. A probe may then see a write
-/// before the cache serves it permanently.
+/// Without coalescing, a slow fetch can overwrite a newer value, so a probe may see a write that
+/// the cache later reverts. The propagated fraction can therefore trail the fraction of fresh
+/// probes, but must not exceed it.
 #[test]
 fn without_coalescing_propagation_is_no_faster_than_probes() {
     let result = run_edge_cache("coalesce = false");

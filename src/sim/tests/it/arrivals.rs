@@ -132,8 +132,8 @@ fn reads(case: &Case) -> Vec<Read> {
         .collect()
 }
 
-/// At its peak, a 21× flash crowd sends 20 of every 21 reads, all to the hot key. It averages half
-/// its peak rate on each ramp and sends nothing outside its window.
+/// Checks that a flash crowd reads only the hot key, and only during its window. At its peak, a 21×
+/// crowd sends 20 of every 21 reads. It averages half its peak rate while ramping up or down.
 #[test]
 fn flash_crowd_reads_hot_key_within_window() {
     let clients = indoc! {r#"

@@ -49,8 +49,8 @@ fn executions_agree_on_probes() {
     }
 }
 
-/// Tombstones expire immediately, so deleted values get resurrected. Without a timeout, a session
-/// that saw the delete would wait for it forever.
+/// Tombstones expire immediately, so deleted values get resurrected. A session that saw a delete
+/// then waits for a version that no longer exists, and its reads must time out rather than hang.
 #[test]
 fn session_token_for_expired_tombstone_times_out() {
     let text = indoc! {r#"
@@ -103,7 +103,8 @@ fn trace_ttl_overrides_tier_ttl() {
     }
 }
 
-/// Both rows have the same timestamp, but the zero-latency read completes before the delete starts.
+/// A read and a delete share a timestamp in the trace. The zero-latency read is listed first, so it
+/// must complete before the delete starts.
 #[test]
 fn instant_read_precedes_write_in_next_row() {
     for policy in ["single = {}", "quorum = { r = 1, w = 1 }"] {
@@ -159,7 +160,8 @@ fn only_independent_keys_are_partitioned() {
     }
 }
 
-/// Jitter is high enough to reorder writes to different keys unless the log delivers them in order.
+/// Splitting a trial across threads must preserve the replication log's order across keys. Jitter
+/// is high enough that writes would otherwise be reordered.
 #[test]
 fn threads_preserve_log_order() {
     let text = indoc! {r#"
@@ -202,8 +204,8 @@ fn tracked_deletes_detect_resurrection() {
     check_executions(text);
 }
 
-/// The outage hits the third replica of `b`. That index is out of range in `a`, the namespace with
-/// replication lag.
+/// An outage in namespace `b` must not affect namespace `a`, which has replication lag. The outage
+/// hits the third replica of `b`, an index that is out of range in `a`.
 #[test]
 fn outage_is_scoped_to_namespace() {
     let text = indoc! {r#"
@@ -227,8 +229,8 @@ fn outage_is_scoped_to_namespace() {
     check_executions(text);
 }
 
-/// When the location goes down, about ten in-flight reads fail simultaneously. The budget covers
-/// only ten retries, so both executions must break the tie the same way.
+/// When a location goes down, about ten in-flight reads fail simultaneously. The retry budget
+/// covers only ten retries, so both execution modes must retry the reads in the same order.
 #[test]
 fn executions_agree_on_retry_order() {
     let text = indoc! {r#"
@@ -262,7 +264,8 @@ fn executions_agree_on_retry_order() {
 fn key_order_matches_time_order() {
     let mut compared = 0;
     Scenarios::simultaneous_events().check(240, |sample| {
-        // Staleness bounds and some log reads can only be simulated chronologically.
+        // Skip cases that can't be simulated key by key, such as those with bounded-staleness reads
+        // or some reads that go through the replication log.
         if sample.case().needs_time_order() {
             return;
         }

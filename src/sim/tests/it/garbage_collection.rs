@@ -42,8 +42,9 @@ fn bytes_without_gc(case: &Case) -> Vec<u8> {
     comparable_bytes(trial.expect("it exceeds no limit"))
 }
 
-/// The collector retains a version for the 1 s TTL plus a 10 s margin, or at worst twice that. This
-/// leaves at most 11,000 of the 150,000 commits (standard deviation 400).
+/// The garbage collector retains a version for 11 s (the 1 s TTL plus a 10 s margin), or 22 s at
+/// worst. The trial makes about 150,000 commits (standard deviation 400), of which at most 11,000
+/// should remain.
 #[test]
 #[ignore = "slow"]
 fn old_commits_are_freed() {
@@ -83,7 +84,8 @@ fn old_commits_are_freed_after_fault() {
     assert!(comparable_bytes(trial) == bytes_without_gc(case));
 }
 
-/// Responses take up to 30 s, so they can refer to commits that have already been freed.
+/// Responses take up to 30 s, so they can refer to commits that have already been freed. The
+/// simulator must detect this, rerun the trial, and produce the same results as with no GC.
 #[test]
 #[ignore = "slow"]
 fn premature_gc_reruns_trial() {
@@ -98,8 +100,9 @@ fn premature_gc_reruns_trial() {
 
 /// Asserts that aggressive GC gives the same results as no GC.
 ///
-/// With no margin for in-flight messages, some trials free commits prematurely and others don't.
-/// Both paths must be exercised at least `min_per_path` times.
+/// Aggressive GC leaves no margin for in-flight messages, so it sometimes frees commits too early.
+/// At least `min_per_path` trials must free commits too early, and at least that many must free
+/// them safely.
 fn assert_gc_preserves_results(scenarios: &Scenarios, cases: usize, min_per_path: usize) {
     let mut safe_trials = 0;
     let mut premature_trials = 0;
@@ -134,7 +137,7 @@ fn gc_preserves_results() {
     assert_gc_preserves_results(&Scenarios::all_settings(), 400, 5);
 }
 
-/// Traces are excluded because replaying one disables garbage collection.
+/// Checks that GC doesn't change results under faults. Excludes trace replay, which disables GC.
 #[test]
 #[ignore = "slow"]
 fn gc_preserves_results_during_faults() {
@@ -146,7 +149,8 @@ fn gc_preserves_results_during_faults() {
     assert_gc_preserves_results(&scenarios, 400, 10);
 }
 
-/// Excluding faults and traces lets more scenarios free commits before the trial ends.
+/// Checks that GC doesn't change results in fault-free scenarios. Excluding faults and trace replay
+/// lets more scenarios free commits before the trial ends.
 #[test]
 #[ignore = "slow"]
 fn gc_preserves_read_checks_and_conflicts() {

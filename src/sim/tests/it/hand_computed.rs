@@ -464,9 +464,9 @@ fn backoff_grows_as_configured() {
     }
 }
 
-/// The retry budget is a token bucket that holds 10 retries, starts full, and gains 0.5 per
-/// operation. The first rejected write drains it, and the next 20 writes earn and spend 10 more.
-/// The 40 reads would earn 20, but the cap leaves only 10 for the final write.
+/// The retry budget is a token bucket that holds 10 tokens, starts full, and gains 0.5 per
+/// operation. The first rejected write spends all 10 on retries, and the next 20 writes earn and
+/// spend 10 more. Then 40 reads earn 20 tokens, but the cap limits the final write to 10 retries.
 #[test]
 fn retry_budget_is_capped_at_ten() {
     let text = throttled_scenario("0.0002/s", "retries = 100, backoff = '0s', budget = 0.5");

@@ -104,7 +104,8 @@ fn isolated_writes_match_tracked_writes() {
     }
 }
 
-/// Sampling isolated writes dominates this trial's run time, so it has to report progress.
+/// Checks that a trial keeps reporting progress while it samples isolated writes, which takes most
+/// of its run time here.
 #[test]
 fn sampling_reports_progress() {
     let scenario = load(&scenario_toml(POLICIES[0], 1_000_000));
@@ -149,9 +150,9 @@ fn sampling_can_be_interrupted() {
     assert!(trial.is_err());
 }
 
-/// Writes commit instantly at `slow`, which takes 1 s to serve a read. They reach `late`, which
-/// responds instantly, after 70.03 ms. Reads must turn fresh at exactly that delay, even though
-/// histogram buckets are up to 0.1% wide.
+/// Replica `slow` commits writes instantly but takes 1 s to answer reads. Replica `late` answers
+/// instantly but receives writes after 70.03 ms. Reads must become fresh exactly 70.03 ms after a
+/// commit, even though histogram buckets are up to 0.1% wide.
 #[test]
 fn counts_are_exact_at_configured_delays() {
     let result = run(r#"

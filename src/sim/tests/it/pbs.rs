@@ -242,8 +242,9 @@ fn lnkd_ssd() {
     assert_matches_table("\"lnkd-ssd\"", LNKD_SSD, 1e6, &[]);
 }
 
-/// This distribution is heavy-tailed: 2 million writes leave a 1.3% standard error at p99.9. Using
-/// 10 million keeps sampling noise well below the 3% tolerance.
+/// Reproduces the paper's LNKD-DISK results. The delays are heavy-tailed, so 2 million writes give
+/// a 1.3% standard error at p99.9. Using 10 million keeps sampling noise well below the 3%
+/// tolerance.
 #[test]
 #[ignore = "slow"]
 fn before_release_lnkd_disk() {

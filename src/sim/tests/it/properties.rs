@@ -287,7 +287,8 @@ fn assert_requests_add_up(counters: &LocationCounters, sample: &GeneratedScenari
         assert!(tier.hits + tier.coalesced <= tier.requests);
     }
 
-    // Forwarded requests only match misses when there are no background refreshes.
+    // Background refreshes send extra requests upstream, so skip comparing each tier's forwarded
+    // requests with its misses when they're enabled.
     let text = sample.text();
     if text.contains("stale_while_revalidate") || text.contains("refresh_") {
         return;
@@ -308,8 +309,9 @@ fn assert_requests_add_up(counters: &LocationCounters, sample: &GeneratedScenari
     }
 }
 
-/// Returns whether a tier beyond the first can reuse every fetched response for coalesced requests.
-/// If it can't, a waiting request issues its own fetch but still counts as coalesced.
+/// Returns whether the upper cache tier `tier` can always share a fetched response with coalesced
+/// requests. When a response can't be shared, a waiting request issues its own fetch but still
+/// counts as coalesced.
 fn reuses_all_responses(sample: &GeneratedScenario, tier: &str) -> bool {
     let setting = |key: &str| sample.get(&format!("namespace.kv.cache.{tier}.{key}"));
     let zero = "0ms".into();
@@ -320,7 +322,8 @@ fn reuses_all_responses(sample: &GeneratedScenario, tier: &str) -> bool {
         && setting("negative") != Some(&false.into())
 }
 
-/// A read is fresh if it is zero versions behind, so the curve must start at 1 − stale rate.
+/// A read is fresh if it is zero versions behind, so the versions-behind curve must start at 1 −
+/// stale rate.
 #[test]
 #[ignore = "slow"]
 fn versions_behind_curve_starts_at_fresh_rate() {

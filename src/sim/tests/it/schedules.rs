@@ -38,8 +38,9 @@ fn schedule_is_periodic_per_key_and_location() {
     }
 }
 
-/// Each cycle is one miss followed by hits until the TTL expires. The trial spans a fractional
-/// number of cycles, so the hit ratio only matches if caches also start in steady state.
+/// Checks that the hit ratio is 1 − 1/n, where each cycle of n polls is one miss followed by hits
+/// until the TTL expires. The trial spans a fractional number of cycles, so the formula holds only
+/// if caches start in steady state.
 #[test]
 fn one_poll_per_cycle_misses() {
     for (ttl, polls_per_cycle) in [("20s", 1.0), ("40s", 2.0), ("60s", 3.0), ("140s", 5.0)] {

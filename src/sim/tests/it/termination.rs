@@ -103,7 +103,8 @@ fn assert_hits_timer_limit(help: &str, system: &str, faults: &str) {
     }
 }
 
-/// Left unchecked, each of these periodic timers would fire at least 100,000 times.
+/// Checks that each kind of periodic timer trips the timer limit. Without the limit, each would
+/// fire at least 100,000 times.
 #[test]
 fn every_repeating_timer_is_limited() {
     let partition = partition_fault("1000h");

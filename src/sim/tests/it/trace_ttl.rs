@@ -17,8 +17,8 @@ enum Expected {
     Write,
 }
 
-/// Latency distinguishes hits (instant) from misses (100 ms). A TTL starts when the fetch completes
-/// and defaults to 10 s.
+/// Checks which TTL each cache entry gets, using latency to tell hits (instant) from misses (100
+/// ms). A TTL starts when the fetch completes and defaults to 10 s.
 #[test]
 fn entries_expire_by_row_ttl() {
     use Expected::{Hit, Miss, StaleHit, Write};

@@ -39,7 +39,8 @@ fn assert_tracing_is_transparent(sample: &GeneratedScenario) -> usize {
     traced.trace.steps.len()
 }
 
-/// Covers every replication policy, including under faults.
+/// Checks that tracing leaves results unchanged for every replication policy, with and without
+/// faults.
 #[test]
 #[ignore = "slow"]
 fn tracing_changes_nothing_under_any_policy() {
@@ -52,7 +53,8 @@ fn tracing_changes_nothing_under_any_policy() {
     assert!(steps > 10_000, "{steps}");
 }
 
-/// Covers random cache configurations with many simultaneous events.
+/// Checks that tracing leaves results unchanged for random cache configurations with many
+/// simultaneous events.
 #[test]
 #[ignore = "slow"]
 fn tracing_changes_nothing_in_any_cache() {

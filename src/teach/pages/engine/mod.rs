@@ -13,8 +13,8 @@ pub(crate) enum Engine<'a> {
 }
 
 impl Engine<'_> {
-    /// Returns the `script-src` source and the extra directive that this engine needs in the
-    /// Content Security Policy.
+    /// Returns this engine's Content Security Policy additions: a `script-src` value (possibly
+    /// empty) and an extra directive.
     pub(crate) fn csp_additions(self) -> (&'static str, &'static str) {
         match self {
             Engine::Server => ("", "connect-src 'self';"),

@@ -52,8 +52,8 @@ pub(crate) fn render(playground_url: Option<&str>, engine: Option<Engine>) -> St
     document.into_string()
 }
 
-/// Builds a policy that allows the page's inline script, style sheet, and `data:` images, plus
-/// whatever `engine` requires.
+/// Builds a Content Security Policy that allows the page's inline script, style sheet, and `data:`
+/// images, plus whatever `engine` requires.
 fn content_security_policy(script: &str, engine: Option<Engine>) -> String {
     let (wasm_source, engine_directive) = engine.map_or(("", ""), Engine::csp_additions);
     let script_hash = csp_hash(script);

@@ -22,8 +22,8 @@ const STYLE: &str = concat!(
     include_str!("../playback/world.css"),
 );
 
-/// Renders the playground page, which opens `initial_scenario` or, if that is `None`, the builder's
-/// default.
+/// Renders the playground page. The page starts with `initial_scenario` if given, or with the
+/// scenario builder's default otherwise.
 pub(super) fn render(
     initial_scenario: Option<&ScenarioText>,
     game_url: Option<&str>,

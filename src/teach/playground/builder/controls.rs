@@ -1,4 +1,4 @@
-//! Defines the builder's form controls and the design that each choice produces.
+//! Defines the scenario builder's form controls and how each choice changes the `Design`.
 
 use std::mem::discriminant;
 
@@ -15,7 +15,7 @@ use super::field::{Field, display};
 use super::slo::Slo;
 use crate::playground::error::RequestError;
 
-/// Replica locations to use when the user switches from a preset to a plain policy.
+/// Replica locations to use when the user switches from a preset to a generic replication policy.
 const DEFAULT_REPLICAS: [&str; 3] = ["IAD", "FRA", "SIN"];
 
 const EDIT_FILE_HINT: &str = "Edit the scenario file to change this.";
@@ -108,8 +108,8 @@ impl Control {
         }
     }
 
-    /// Returns the design that results from `choice`, which is a choice's label or a text box's
-    /// contents.
+    /// Returns a copy of `design` with the user's input applied. `choice` is the selected option's
+    /// label or a text box's contents.
     pub(super) fn choose(&self, choice: &str, design: &Design) -> Result<Design, RequestError> {
         let reject = |reason: &str| RequestError::Impossible(reason.to_owned());
         if let Some(reason) = self.disabled {
@@ -188,8 +188,8 @@ fn clients(design: &Design, case: &Case) -> Control {
     }
 }
 
-/// Builds a checkbox for each builder city and any other `selected` location. `apply` maps a new
-/// selection to its design.
+/// Builds a checkbox for each city that the builder offers, plus any other location in `selected`.
+/// `apply` returns the design for a new selection.
 fn location_checkboxes(
     case: &Case,
     selected: &[String],

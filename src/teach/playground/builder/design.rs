@@ -90,7 +90,7 @@ impl Design {
             .iter()
             .find(|group| group.name == *client)?;
 
-        // A control that covered only part of the traffic would misrepresent the simulation.
+        // A client control edits only one group, so it would be misleading if there were others.
         let is_only_client = case.client_groups.iter().all(|group| group.name == *client);
         let location_count = traffic.get("at").and_then(Value::as_array).map(Vec::len);
         let lists_all_locations = is_only_client && location_count == Some(client_group.at.len());
@@ -149,7 +149,8 @@ impl Design {
         self.purges = None;
     }
 
-    /// Drops the settings that only made sense for the previous system.
+    /// Drops the settings that don't carry over when switching to or from a preset, such as server
+    /// capacity.
     pub(super) fn reset_system_settings(&mut self) {
         self.values
             .retain(|field, _| !Field::CAPACITY.contains(field));
@@ -237,8 +238,8 @@ impl Design {
         settings
     }
 
-    /// Returns the settings under the namespace's table. An empty table is a marker: when an edit
-    /// drops it, the file loses that table and all its keys.
+    /// Returns the settings under the namespace's table. An empty table is a marker: if an edit
+    /// removes the marker, the whole table is deleted from the file.
     fn store_settings(&self) -> Vec<(&'static str, Option<Value>)> {
         let text = |text: &str| Some(Value::from(text));
         let table_if = |is_needed: bool| is_needed.then(|| Value::from(Table::new()));

@@ -61,7 +61,7 @@ fn set(mut table: &mut dyn TableLike, path: &[String], value: &str) -> Option<()
     value.decor_mut().clear();
     let is_marker = value.as_inline_table().is_some_and(InlineTable::is_empty);
     if is_marker && table.get(last).is_some_and(Item::is_table_like) {
-        // The table already exists, and may have keys that no control covers.
+        // Keep the existing table, which may have keys that the builder doesn't manage.
         return Some(());
     }
 

@@ -103,7 +103,8 @@ pub(super) fn apply_change(change: &Change) -> Result<ChangeResult, RequestError
 
     if new.policy != old.policy && (new.has_preset() || old.has_preset()) {
         new.reset_system_settings();
-        // A hosted service may not allow the previous system's cache.
+        // When switching to a hosted service, reset the cache settings, since the service may not
+        // support them.
         if new.values.contains_key(&Field::Ttl) && controls::is_hosted(&editor.write(&new)?.case) {
             new.reset_cache();
         }
@@ -204,7 +205,7 @@ impl<'a> Editor<'a> {
     }
 }
 
-/// Rejects a TTL that the preset forbids. The loader only warns about it.
+/// Rejects a TTL below the preset's minimum, which the scenario loader treats as just a warning.
 fn check_min_ttl(case: &Case) -> Result<(), RequestError> {
     let mut violations = case
         .namespace_indices()

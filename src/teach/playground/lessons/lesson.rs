@@ -50,9 +50,11 @@ pub struct Lesson {
     pub hint: String,
     /// The lesson's takeaway.
     pub summary: String,
-    /// Names the guarantee that the story violates and says whether the solution restores it.
+    /// Text that names the guarantee violated in `story` and says whether the task's solution
+    /// restores it.
     pub guarantee: String,
-    /// Introduces the key shown on the map and relates the map's terms to the story.
+    /// Text that introduces the key shown on the map and explains what map terms like "replica"
+    /// mean in this lesson.
     pub map_subject: Option<String>,
     /// The map narration: three paragraphs, each starting with a timestamp. If `None`, the lesson
     /// has no map.
@@ -104,17 +106,17 @@ pub struct QuizOption {
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct LessonResult {
-    /// The answer, if the question is yes-or-no. The value is then shown after it as evidence.
+    /// The answer to a yes-or-no question, shown before `value`. `None` for other questions.
     pub(crate) yes_or_no: Option<String>,
     /// The expected value, expressed in `unit`.
     pub value: f64,
     /// The unit for both `value` and numeric predictions.
     pub unit: LessonUnit,
-    /// The text that follows the value to complete the sentence.
+    /// The text displayed after the value, such as "of the readers see a stale rating."
     pub label: String,
     /// Identifies the source row in `summary.csv` by its `op`, `metric`, and `stat` columns.
     pub row: [String; 3],
-    /// Selects the part of the row's estimate that `value` represents.
+    /// Whether `value` is the summary row's point estimate or its upper confidence bound.
     #[serde(default)]
     pub reading: ResultTransform,
 }
@@ -185,16 +187,16 @@ impl LessonUnit {
 #[derive(Clone, PartialEq, Debug, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Control {
-    /// The setting's student-facing name, in the story's terms.
+    /// The setting's student-facing name, worded to match the lesson text.
     pub label: String,
     /// The setting's dotted key, in `--set` syntax.
     pub(crate) key: String,
     /// The buttons, in display order.
     pub choices: Vec<Choice>,
-    /// The label of the initial choice, which matches the story.
+    /// The label of the initially selected choice, which matches the lesson's unmodified scenario.
     pub start: String,
-    /// The label of a choice that solves the task when every other control is also set to its
-    /// solution.
+    /// The label of this control's choice in the task's reference solution. Selecting `solution` on
+    /// every control solves the task.
     pub solution: String,
 }
 

@@ -94,8 +94,8 @@ pub(crate) fn run_attempt(attempt: &Attempt) -> Result<Outcome, RequestError> {
     }
     let results = run(lesson, settings)?;
 
-    // The sequence diagram illustrates the story's failure, so it only applies to the initial
-    // settings.
+    // The sequence diagram shows the anomaly in the lesson's unmodified scenario, so draw it only
+    // for the initial settings.
     let has_initial_settings = lesson
         .controls
         .iter()
@@ -131,8 +131,8 @@ pub(crate) fn run_attempt(attempt: &Attempt) -> Result<Outcome, RequestError> {
 }
 
 /// Returns the status to show the student. An equality threshold passes if it held in this run,
-/// even without a guarantee: students only have to eliminate the anomaly from the experiment, not
-/// prove it impossible.
+/// even if the simulated system doesn't guarantee it. Students need to make the anomaly disappear,
+/// not prove it impossible.
 fn lesson_status(check: &Check) -> Status {
     let is_exact = check.threshold.operator == Operator::Equal;
     match check.inconclusive_reason {

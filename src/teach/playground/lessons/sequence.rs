@@ -98,7 +98,8 @@ impl Diagram<'_> {
         }
     }
 
-    /// Builds a step for each replica response that arrives by the time `read` ends, in send order.
+    /// Builds a diagram step for each replica response to `read`, in send order. Skips responses
+    /// that haven't arrived when the read ends.
     fn responses(&self, read: &RecordedOperation, ordinal: &str) -> Vec<LaneStep> {
         let timely_messages = self.recording.messages.iter().filter(|message| {
             Some(message.request) == read.request

@@ -81,8 +81,8 @@ fn caches_with_zipf_keys() {
     assert_formula(&rows, "read origin_requests rate", 32.832_199_055_806_726);
 }
 
-/// The expected value was summed over a million keys in Python: Σ p · 200pT / (1 + 200pT), with TTL
-/// T = 10 s and popularity p ∝ k^(−0.99) at rank k.
+/// Checks the TTL cache formula on a million keys. The expected value was summed in Python: Σ p ·
+/// 200pT / (1 + 200pT), with TTL T = 10 s and popularity p ∝ k^(−0.99) at rank k.
 #[test]
 fn formulas_hold_for_many_keys() {
     let text = cache_scenario("ttl = '10s'")
@@ -92,7 +92,8 @@ fn formulas_hold_for_many_keys() {
     assert_formula(&rows, "read hit_ratio rate", 0.366_223_965_850_910_1);
 }
 
-/// The cache holds 500 of 10,000 keys, whose popularity is Zipf with exponent 0.8.
+/// Checks the predicted hit ratio for a cache that holds 500 of 10,000 keys, with Zipf popularity
+/// (exponent 0.8).
 #[test]
 fn bounded_caches() {
     for (eviction, hit_ratio) in [
@@ -106,8 +107,8 @@ fn bounded_caches() {
     }
 }
 
-/// A hot key keeps missing while its fetch is in flight. This approximation has no published
-/// values, so the test checks it against the simulation.
+/// With slow fetches, a hot key keeps missing while its fetch is in flight. The approximation for
+/// this effect has no published values, so the test checks it against the simulation.
 #[test]
 #[ignore = "slow"]
 fn bounded_caches_with_slow_fetches() {
@@ -153,8 +154,8 @@ fn caches_with_purges() {
     }
 }
 
-/// Users read their own writes back after d = 10 s. The total read rate is λ = 0.5/s, and the TTL
-/// is T = 60 s.
+/// Checks the read-your-writes formula for users who read their own writes back after d = 10 s. The
+/// total read rate is λ = 0.5/s, and the TTL is T = 60 s.
 #[test]
 fn read_your_writes_with_ttl_cache() {
     let steps = "steps = [{ write = 'store' }, { read = 'store', at = 'edge', after = '10s' }]";
@@ -168,8 +169,8 @@ fn read_your_writes_with_ttl_cache() {
     );
 }
 
-/// Message delays are exponential, with mean `write_mean` for write requests and 1 ms for
-/// everything else.
+/// Checks the partial quorum formulas. Message delays are exponential, with mean `write_mean` for
+/// write requests and 1 ms for everything else.
 #[test]
 fn partial_quorums() {
     struct Point {
@@ -249,7 +250,8 @@ fn quorum(r: u16, w: u16, network: &str) -> ScenarioText {
         .clients("users", "here", users)
 }
 
-/// Updates arrive at 2/s, and each has a 0.3 s race window between its read and its commit.
+/// Checks the lost-update formulas at 2 updates/s, with a 0.3 s race window between each update's
+/// read and its commit.
 #[test]
 fn lost_updates() {
     let text = scenario()
@@ -266,7 +268,7 @@ fn lost_updates() {
     );
 }
 
-/// The store is an M/M/5 queue with an offered load of 4 erlangs.
+/// Checks the queueing formulas on an M/M/5 queue with an offered load of 4 erlangs.
 #[test]
 fn multi_server_queue() {
     let text = scenario()
@@ -282,7 +284,7 @@ fn multi_server_queue() {
     assert_formula(&rows, "* utilization rate", 0.8);
 }
 
-/// Each change violates an assumption behind the formulas, so it must suppress all predictions.
+/// A scenario that violates any one of the formulas' assumptions must get no predictions.
 #[test]
 fn unsupported_scenarios_have_no_theory() {
     let baseline = || {

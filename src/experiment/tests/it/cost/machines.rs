@@ -110,8 +110,8 @@ fn presets_bill_simulated_machines() {
     assert!(billed_presets >= 10, "{billed_presets} presets");
 }
 
-/// A replica counts as one machine regardless of concurrency. Prices only vary by region if the
-/// namespace uses a price list.
+/// Checks that a replica with unlimited concurrency is billed as one machine and triggers a
+/// warning. The namespace uses no price list, so every region costs the same.
 #[test]
 fn unlimited_replica_bills_one_machine_and_warns() {
     let kv = namespace("kv", "['IAD', 'FRA', 'SIN']", "machine_per_month = 10");

@@ -151,10 +151,12 @@ fn intervals_cover_unsampled_values() {
     assert_covered(text, 5_000, true_values.map(|estimate| estimate.value));
 }
 
+/// Checks that the confidence interval covers the true rejection rate, even though most rejections
+/// hit long-tail keys, where the sample observes none. The sample sees only a few, on the most-read
+/// keys, which are always included.
+///
 /// With a quota of one write per second, each accepted write blocks its key for 1 s (dead time), so
-/// a key with m writes/s rejects a fraction m / (1 + m) of them. The most-read keys are always
-/// sampled and see a few rejections. Most rejections hit the long tail, where the sample observes
-/// none.
+/// a key with m writes/s rejects a fraction m / (1 + m) of its writes.
 #[test]
 #[ignore = "slow: 125 trials"]
 fn rare_event_interval_accounts_for_unsampled_keys() {

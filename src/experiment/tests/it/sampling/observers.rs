@@ -76,8 +76,9 @@ fn check_sampled(threshold: &str, store: &str) -> Check {
 }
 
 /// The lossy store misses one write in a million and repairs it within a minute. Two trials (20,000
-/// writes) will rarely observe a miss, but the verdict must still allow for one. For the quorum
-/// store, the 2 s TTL and subsecond delays guarantee staleness under 5 s.
+/// writes) rarely observe a miss, but one is possible, so a 5 s staleness threshold must be
+/// inconclusive. The quorum store passes, because its 2 s TTL and subsecond delays guarantee
+/// staleness under 5 s.
 #[test]
 fn sampled_max_passes_only_if_guaranteed() {
     let lossy_store = "replication.stores = { ack = 'first', read = 'nearest', \

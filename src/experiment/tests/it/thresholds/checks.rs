@@ -36,9 +36,9 @@ fn exact_values_pass_or_fail() {
     );
 }
 
-/// One trial gives no confidence interval, apart from the upper bound on unobserved events.
-/// However, a single observation can fail a `max` threshold, and a threshold guaranteed by the
-/// configuration passes regardless of trial count.
+/// A single trial gives no confidence interval (except an upper bound on the rate of events that
+/// never occurred), so percentile thresholds are inconclusive. One observation can still fail a
+/// `max` threshold, and a threshold guaranteed by the configuration still passes.
 #[test]
 fn one_trial_decides_only_by_bounds() {
     let text = EXACT.replace("trials = 3", "trials = 1");
@@ -85,7 +85,8 @@ fn max_passes_only_with_analytical_bound() {
     }
 }
 
-/// A 1 µs TTL makes stale reads possible but too rare to observe.
+/// A 1 µs TTL makes stale reads possible but too rare to observe, so `stale_rate == 0` must be
+/// inconclusive.
 #[test]
 fn zero_passes_only_if_guaranteed() {
     let cached = with_cache(&EXACT.replace("80ms", "0ms"), "1us");
@@ -112,8 +113,9 @@ fn latency_is_checked_during_fault() {
     }
 }
 
-/// Adding a timeout makes failures possible. By the rule of three, 480 successful writes then only
-/// bound the error rate at 3/480.
+/// An error-rate threshold passes outright if operations can't fail. Adding a timeout makes the
+/// verdict inconclusive: by the rule of three, 480 successful writes show only that the error rate
+/// is below 3/480.
 #[test]
 fn infallible_operations_need_no_samples() {
     assert_eq!(
@@ -130,10 +132,12 @@ fn infallible_operations_need_no_samples() {
     );
 }
 
-/// A 40 s trial completes 16,000 reads with no errors or stale values, but that proves little. The
-/// daily 10 s fault never fires. Counting the 5 s timeout, only two such faults fit in the trial,
-/// so it counts as two independent samples and the lower bound on availability is 0.05^(1/2) = 22%.
-/// No writes occur either, so no read could be stale.
+/// Checks that 16,000 fresh, successful reads in one 40 s trial can't pass a strict error or
+/// staleness threshold.
+///
+/// The daily 10 s fault never fires. With the 5 s timeout added, only two such faults fit in the
+/// trial, so the effective sample size is 2 and the lower bound on availability is 0.05^(1/2) =
+/// 22%. No writes occur either, so no read could be stale.
 #[test]
 fn uneventful_trial_proves_neither_availability_nor_freshness() {
     let writers = indoc! {"
@@ -254,8 +258,9 @@ fn write_metrics_include_updates() {
     }
 }
 
-/// Both placements leave some clients over 16,000 km away (Paris to Sydney, Melbourne to London).
-/// That round trip takes more than 160 ms at the speed of light in fiber.
+/// Both placements must fail the 150 ms threshold, because each leaves some clients over 16,000 km
+/// from the replica (Paris to Sydney, Melbourne to London). That round trip takes more than 160 ms
+/// at the speed of light in fiber.
 #[test]
 fn worst_location_decides_verdict() {
     let text = r#"trials = 3
@@ -304,7 +309,8 @@ fn location_without_responses_is_inconclusive() {
     );
 }
 
-/// With one server and 5 ms per read, 190 and 210 reads/s give an offered load of 95% and 105%.
+/// With one server and 5 ms per read, 190 reads/s (95% offered load) must pass. At 210 reads/s
+/// (105%), the case must fail even if it has no thresholds.
 #[test]
 #[ignore = "slow"]
 fn only_unstable_queue_fails_automatically() {

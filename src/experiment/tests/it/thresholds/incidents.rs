@@ -46,8 +46,8 @@ fn failures_are_measured_during_fault() {
     assert_eq!(checks[4].status, Status::Pass);
 }
 
-/// The slow link causes no errors, so pooling both faults would dilute the error rate to 8% (55 s
-/// of errors in 660 s).
+/// The verdict must come from the outage alone. The other fault, a slow link, causes no errors, so
+/// pooling the two would dilute the error rate to 8% (55 s of errors in 660 s).
 #[test]
 #[ignore = "slow"]
 fn threshold_defaults_to_worst_fault() {
@@ -76,7 +76,8 @@ fn threshold_defaults_to_worst_fault() {
     );
 }
 
-/// Outages cover a sixth of the run. With this seed, none overlaps the peak.
+/// Random outages cover a sixth of the run, so `error_rate == 0` must fail even though the peak has
+/// no errors. With this seed, no outage overlaps the peak.
 #[test]
 fn peak_does_not_hide_random_outages() {
     let incidents = indoc! {"
@@ -111,7 +112,8 @@ fn hit_ratio_is_checked_during_fault() {
     assert_between(&hits, 0.37, 0.49);
 }
 
-/// The one-minute outage fails most reads while it lasts, but it covers less than 1% of the run.
+/// Most reads fail during the one-minute outage, so a 2% error threshold must fail even though the
+/// outage covers less than 1% of the run.
 #[test]
 fn location_threshold_is_checked_during_fault() {
     let during_fault = check("error_rate{location=FRA} < 2%", OUTAGE);

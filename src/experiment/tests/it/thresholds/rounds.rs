@@ -59,8 +59,9 @@ fn ttl_sweep() -> String {
     TTL.replace("trials = 16", "effort = 0.05")
 }
 
-/// The five cases have stale rates of 3.2%, 7.5%, 15.6%, 29.3%, and 48.6%. The third makes 2/9
-/// fetches per second.
+/// The five cases have stale rates of 3.2%, 7.5%, 15.6%, 29.3%, and 48.6%, against a 22% threshold.
+/// All but the third must stop after one round. The third is the best passing case, at 2/9 fetches
+/// per second.
 #[test]
 fn clear_verdicts_stop_after_first_round() {
     let cases = search(&["stale_rate < 22%"], &ttl_sweep());

@@ -66,8 +66,8 @@ fn read_only_namespace_is_ignored_unless_selected() {
     );
 }
 
-/// A pass would be misleading: if reads filled the cache, values could stay stale for the full 1 s
-/// TTL.
+/// A write-only workload must not pass a 500 ms staleness threshold. If reads filled the cache,
+/// values could stay stale for the full 1 s TTL.
 #[test]
 fn cache_staleness_needs_reads() {
     let only_writes = with_cache(&EXACT.replace(MIX, "mix.write = 1"), "1s");

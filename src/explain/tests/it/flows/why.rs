@@ -126,6 +126,8 @@ fn explain_typical(text: &str, settings: &[&str]) -> ExplainedFlow {
     explanations.remove(0)
 }
 
+/// Checks the explanation for a stale cached page that references deleted assets.
+///
 /// Visits start failing 10 s after the new assets commit and keep failing until the cached page
 /// expires. The new page commits 5 s after the assets and the TTL is 60 s, so failures end within
 /// 65 s of the asset commit, plus network delay.
@@ -144,7 +146,7 @@ fn stale_page_requires_deleted_assets() {
     let age = flow.flow().required_retention.unwrap().as_secs_f64();
     assert!((10.0..65.5).contains(&age), "{age}");
 
-    // Assets aren't cached, so the store reads them during the step's round trip.
+    // Assets aren't cached, so the read reaches the store shortly after the step starts.
     let since_commit = flow
         .last
         .operation
@@ -174,7 +176,7 @@ fn stale_page_requires_deleted_assets() {
     );
 }
 
-/// The two writes have the same commit time, so the narrative has to break the tie by step order.
+/// Checks that the narrative lists two writes with the same commit time in flow step order.
 #[test]
 fn simultaneous_writes_keep_step_order() {
     for (first, second) in [("assets", "pages"), ("pages", "assets")] {
@@ -187,6 +189,9 @@ fn simultaneous_writes_keep_step_order() {
     }
 }
 
+/// Checks that the narrative shows the cache fetching assets that are newer than the visitor's
+/// page.
+///
 /// Visitors request the assets 30 s after the page. Each key gets one read per second, so almost
 /// every visitor hits a cache entry that an earlier visitor filled.
 #[test]
@@ -201,8 +206,8 @@ fn shows_cache_that_fetched_too_new_version() {
     assert_contains_all(&chart, &["Cache (assets)"]);
 }
 
-/// A flow can fail without a stale read. With caching off, the visitor reads the page before the
-/// new one commits, then reads the assets 30 s later.
+/// Checks that a flow that fails without a stale read isn't described as stale. With caching off,
+/// the visitor reads the page before its next version commits, then reads the assets 30 s later.
 #[test]
 fn page_left_open_is_not_labeled_stale() {
     let settings = [
@@ -216,7 +221,8 @@ fn page_left_open_is_not_labeled_stale() {
     assert!(!chart.contains("stale"), "{chart}");
 }
 
-/// The failing asset read falls in the 5 s gap between the page commit and the asset commit.
+/// Checks that the narrative blames the uncommitted asset write when a visitor reads the assets in
+/// the 5 s gap between the page commit and the asset commit.
 #[test]
 fn page_deployed_first_lacks_assets() {
     let ExplainedFlow { flow, text, .. } = explain_typical(DEPLOYMENT, &WRONG_ORDER);
@@ -238,8 +244,8 @@ fn page_deployed_first_lacks_assets() {
     );
 }
 
-/// All four attempts reach the backup before the user's write does. The backup is missing earlier
-/// writes to the key too, but the narrative must focus on the user's write.
+/// Checks that the narrative blames the job's own write, even though the backup is also missing
+/// earlier writes to the key. All four read attempts reach the backup before the job's write does.
 #[test]
 fn retries_run_out_before_own_write_replicates() {
     for second in [30, 60, 90] {
@@ -357,8 +363,8 @@ fn recorded_failures_match_counters() {
     }
 }
 
-/// Of the two conflicting steps, one must see the write that explains the failure and the other
-/// must miss it, unless deployments overlap.
+/// Checks that when two steps see mismatched versions, one saw the write that the explanation
+/// blames and the other missed it. Overlapping deployments are exempt.
 #[test]
 #[ignore = "slow"]
 fn decisive_write_separates_steps() {
@@ -380,8 +386,8 @@ fn decisive_write_separates_steps() {
     }
 }
 
-/// Checks that explanations are consistent in random scenarios with any policy, including faults,
-/// caches, updates, and change streams.
+/// Checks that explanations are consistent across random scenarios that combine any replication
+/// policy with faults, caches, updates, and change streams.
 #[test]
 #[ignore = "slow"]
 fn explains_failed_flows_in_random_scenarios() {

@@ -139,8 +139,8 @@ fn user_preferences() {
     assert_explanations_hold(&read_scenario("user-preferences"), &settings, 1);
 }
 
-/// Only the three cases with R + W ≤ 3 have stale reads. With R = 1 and W = 2, the stale rate is
-/// 0.2%.
+/// Checks the explanations across quorum sizes. Only the three cases with R + W ≤ 3 have stale
+/// reads. With R = 1 and W = 2, the stale rate is 0.2%.
 #[test]
 #[ignore = "slow"]
 fn quorum_n_r_w() {
@@ -165,7 +165,8 @@ access.lognormal = { median = "2ms", sigma = 0.5 }
 sessions = { users = 80, route_change = "2%" }
 "#;
 
-/// Only the first eight presets produce stale reads. The other six are strongly consistent.
+/// Checks the explanations for 14 presets. The first eight produce stale reads, and the other six
+/// are strongly consistent.
 #[test]
 #[ignore = "slow"]
 fn representative_presets() {

@@ -46,8 +46,8 @@ impl GroundTruth<'_> {
             .at[replica]
     }
 
-    /// Returns every statement that the narrative is allowed to make, derived independently of the
-    /// timeline.
+    /// Returns every statement that the narrative is allowed to make. The statements are derived
+    /// independently of the timeline that the narrative is built from.
     fn facts(&self) -> Vec<Fact> {
         let read = &self.explained.facts.read;
         let mut facts = Vec::new();

@@ -25,8 +25,8 @@ fn rejects_mostly_unreadable_log() {
     assert_contains_all(&error, &["18000 of", "line 2"]);
 }
 
-/// Prometheus treats any decrease as a counter reset, so this series represents 330,000 requests in
-/// one hour.
+/// Checks that requests on both sides of a counter reset are counted. Prometheus treats any
+/// decrease as a reset, so this series represents 330,000 requests in one hour.
 #[test]
 fn counter_reset_loses_no_traffic() {
     let counts = [1, 61, 121, 181, 241, 301, 30].iter().enumerate();
@@ -46,7 +46,8 @@ fn counter_reset_loses_no_traffic() {
     assert_contains_all(&calibrate("query", &text), &["\"91.7/s\"", "1 restart"]);
 }
 
-/// The log is bimodal: 180 requests take 0 ms and 20 take 80 ms.
+/// Checks that a bimodal log (180 requests at 0 ms, 20 at 80 ms) yields a sharp step in the
+/// quantile table, and that the fast requests are excluded when marked as cache hits.
 #[test]
 fn service_time_keeps_ties_and_excludes_cache_hits() {
     let log = |hit: &str, miss: &str| -> String {
@@ -74,7 +75,8 @@ fn service_time_keeps_ties_and_excludes_cache_hits() {
     );
 }
 
-/// Two edges each serve one hit and one miss per second for 10 s.
+/// Checks that each CDN edge becomes its own client group. Two edges each serve one hit and one
+/// miss per second for 10 s.
 #[test]
 fn cdn_logs_keep_edge_locations() {
     let mut cloudfront = "#Version: 1.0\n#Fields: date time x-edge-location cs-method cs-uri-stem sc-status x-edge-result-type time-taken\n".to_owned();

@@ -20,7 +20,7 @@ use super::try_calibrate;
 const MAX_CHANGE: f64 = 0.2;
 /// Extra relative tolerance, because fragments round rates to three significant digits.
 const ROUNDING_TOLERANCE: f64 = 0.005;
-/// The distance between corrupted lines.
+/// One in every `STRIDE` lines is corrupted.
 const STRIDE: usize = 10;
 
 struct Corruption {
@@ -263,7 +263,8 @@ fn silent_changes(intact: &Calibration, damaged: &Calibration, effect: Effect) -
         let rates = &damaged.operation_rates;
         changes.extend(excessive_changes(&intact.operation_rates, rates));
 
-        // Ignore omitted latencies, since they can't mislead the user.
+        // Ignore latencies that are missing from the corrupted file's fragment, since they can't
+        // mislead the user.
         let mut latencies = intact.typical_latencies.clone();
         latencies.retain(|name, _| damaged.typical_latencies.contains_key(name));
         changes.extend(excessive_changes(&latencies, &damaged.typical_latencies));

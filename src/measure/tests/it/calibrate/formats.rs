@@ -68,8 +68,9 @@ const OTLP_HISTOGRAM: &str = r#"
   }
 }]}]}]}"#;
 
-/// The 10 ms, 100 ms, and 1 s buckets hold 50%, 40%, and 10% of the samples. That puts p90 at
-/// exactly 100 ms and p70 halfway through the second bucket.
+/// Checks the percentiles derived from Prometheus and OTLP histograms. The 10 ms, 100 ms, and 1 s
+/// buckets hold 50%, 40%, and 10% of the samples, so p50 is exactly 10 ms and p90 is exactly 100
+/// ms.
 #[test]
 fn interpolates_within_histogram_buckets() {
     let counts = prometheus_histogram(["500", "900", "1000"]);
@@ -140,7 +141,7 @@ const PGBENCH_INTERVALS: &str = "\
 1800000005 100 7000000 0 20000 90000
 ";
 
-/// Builds an HdrHistogram percentile table with ten samples per millisecond value.
+/// Builds an HdrHistogram percentile table with ten samples at each millisecond from 1 to 100.
 fn percentile_table() -> String {
     let mut table = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n".to_owned();
     for time in 1..=100 {

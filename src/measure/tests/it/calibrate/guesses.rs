@@ -97,8 +97,8 @@ fn response(series: &[Value]) -> String {
     json!({ "data": { "resultType": "matrix", "result": series } }).to_string()
 }
 
-/// The series sums several counters at 100 requests per second in total. When one counter resets,
-/// the sum drops only partway.
+/// Checks that the rate stays at 100 requests per second when one of several summed counters
+/// resets, so that the sum drops without reaching zero.
 #[test]
 fn handles_partial_reset_in_summed_counters() {
     for lost in [0, 10_000, 500_000, 1_000_000] {

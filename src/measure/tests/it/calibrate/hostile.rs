@@ -3,8 +3,8 @@
 use super::specimens::hdr_histogram;
 use super::{calibrate, try_calibrate};
 
-/// These files are decompression bombs. Each one-byte count expands to 16 bytes in memory, so every
-/// file would need at least 1 GiB.
+/// Checks that decompression bombs are rejected. Each one-byte bucket count expands to 16 bytes in
+/// memory, so loading any of these files would take at least 1 GiB.
 #[test]
 #[ignore = "slow"]
 fn small_histogram_log_cannot_exhaust_memory() {
@@ -23,7 +23,8 @@ fn small_histogram_log_cannot_exhaust_memory() {
     }
 }
 
-/// Relies on `calibrate` to check that the fragment loads in a scenario.
+/// Checks that invisible characters in location names become underscores. The `calibrate` helper
+/// also checks that the fragment loads in a scenario.
 #[test]
 fn sanitizes_invisible_characters_in_names() {
     for hidden in ['\u{202e}', '\u{200b}', '\u{1b}', '\u{7f}', '\u{e0041}'] {

@@ -57,8 +57,8 @@ fn encoding_does_not_affect_result() {
     }
 }
 
-/// The first 50 of 200 transactions are about 60 ms slower. At 10 transactions per second, that
-/// makes a 5 s warm-up.
+/// Checks that a 5 s warm-up is reported and its latencies are excluded. The log has 200
+/// transactions at 10 per second, and the first 50 are about 60 ms slower.
 #[test]
 fn excludes_warmup() {
     let mut log = String::new();
@@ -83,9 +83,10 @@ fn excludes_warmup() {
     assert_text(text, stored("calibrate/a_warm_up_is_left_out"));
 }
 
-/// Models ten closed-loop workers and a 10 ms service time. The first request doesn't queue, but
-/// from the tenth on, each waits behind nine others. Only the last is fast again, because the other
-/// workers have finished.
+/// Checks that latencies dominated by queueing aren't used as service times. The log models ten
+/// closed-loop workers and a 10 ms service time. The first request doesn't queue, but from the
+/// tenth on, each waits behind nine others. The last request is fast because the other workers have
+/// finished.
 #[test]
 fn rejects_saturated_server_latencies() {
     let mut text = "response-time,offset\n".to_owned();
@@ -204,8 +205,8 @@ fn two_buckets(name: &str, low: &str, high: &str, below_high: &str) -> String {
     prometheus(&[(&low, "1000"), (&high, below_high), (&all, "10000")])
 }
 
-/// The highest finite bound is 100 ms. It covers 20% of the samples in the first two histograms and
-/// 99% in the third.
+/// Checks that percentiles in the `+Inf` bucket are reported as "above 100ms", the highest finite
+/// bound. That bucket holds 80% of the samples in the first two histograms and 1% in the third.
 #[test]
 fn overflow_bucket_yields_only_lower_bounds() {
     let name = r#""__name__":"http_request_duration_milliseconds_bucket","#;
@@ -229,7 +230,8 @@ cannot read file: no usable times or requests (format: Prometheus query)
     );
 }
 
-/// k6 didn't emit `expected_response` until version 0.31.
+/// Checks that failures are detected from the HTTP status alone, since k6 didn't emit
+/// `expected_response` until version 0.31.
 #[test]
 fn detects_k6_failures_by_status() {
     let text = indoc! {"

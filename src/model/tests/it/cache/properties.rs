@@ -138,7 +138,8 @@ fn belady_hits(trace: &Trace, limit: usize) -> usize {
         next_use[index] = seen.insert(*key, index).unwrap_or(usize::MAX);
     }
 
-    // Entries sort by next use. The key keeps objects that are never used again distinct.
+    // Entries sort by next use. Including the key prevents collisions between objects that are
+    // never used again.
     let mut cache: BTreeSet<(usize, u32)> = BTreeSet::new();
     let mut hits = 0;
     for (index, &Request { key, .. }) in trace.requests.iter().enumerate() {
@@ -152,7 +153,7 @@ fn belady_hits(trace: &Trace, limit: usize) -> usize {
     hits
 }
 
-/// No policy evicts until the cache is full, so only compulsory misses remain.
+/// A cache that fits every object never evicts, so each object must miss only on its first access.
 #[test]
 fn large_cache_misses_each_object_once() {
     for trace in traces() {

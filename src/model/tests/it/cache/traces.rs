@@ -23,7 +23,7 @@ pub(super) struct Trace {
 const REQUESTS: usize = 6_000;
 const UNIT_SIZE_LIMITS: [u64; 5] = [20, 37, 100, 256, 999];
 
-/// Names the trace in which some objects meet or exceed the cache capacity.
+/// The name of the trace in which some objects are at least as large as the cache.
 pub(super) const LARGE_OBJECTS: &str = "large objects";
 
 pub(super) fn traces() -> Vec<Trace> {

@@ -33,8 +33,8 @@ fn with_refinements(sample: &GeneratedScenario) -> Option<GeneratedScenario> {
     Some(sample.with(&fields.join(", "))).filter(GeneratedScenario::is_valid)
 }
 
-/// Asserts that both executions agree on random scenarios, calling `on_compared` after each
-/// comparison.
+/// Asserts that sequential and partitioned execution agree on random scenarios, calling
+/// `on_compared` after each comparison.
 fn assert_agreement(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
     let mut with_fewer_events = 0;
     let mut partitioned_by_key = 0;
@@ -96,9 +96,9 @@ fn assert_agreement_on_flows(cases: usize, mut on_compared: impl FnMut(&Generate
     );
 }
 
-/// Asserts that both executions agree under weighted sampling, which needs longer trials and more
-/// traffic. Hot-key reads are sampled based on cache state, so they expose any difference between
-/// the two executions' caches.
+/// Asserts that both execution modes agree under weighted sampling, which needs longer trials and
+/// more traffic. Hot-key reads are sampled based on cache state, so they expose any cache
+/// difference between the modes.
 fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&GeneratedScenario)) {
     let scenarios = Scenarios::read_heavy()
         // Sampling rarely pays off for short, low-traffic trials.
@@ -114,8 +114,8 @@ fn assert_agreement_on_samples(cases: usize, mut on_compared: impl FnMut(&Genera
         let Some(sampled) = full.sampled() else {
             return;
         };
-        // Compare errors too: if sampling can't handle the load, every execution must reject it the
-        // same way.
+        // Compare errors too. If sampling can't handle the load, every execution mode must return
+        // the same error.
         let trial_bytes = |execution, threads| {
             let trial = run_trial(sampled.case(), 0, execution, threads, &|_| true);
             trial.map(|trial| TrialResult { events: 0, ..trial }.to_bytes())
@@ -263,7 +263,8 @@ fn generator_covers_all_cache_options() {
     coverage.assert_complete();
 }
 
-/// Also checks coverage, so adding a setting breaks this test until the generator produces it.
+/// Compares the execution modes and checks that the scenarios cover the schema. Adding a setting
+/// breaks this test until the generator produces that setting.
 #[test]
 #[ignore = "slow"]
 fn before_release_executions_agree_on_all_settings() {
@@ -275,7 +276,8 @@ fn before_release_executions_agree_on_all_settings() {
     coverage.assert_complete();
 }
 
-/// Uses a much larger sample, because past divergences affected as few as 1 in 8,000 scenarios.
+/// Compares the execution modes on 21,000 scenarios, because past bugs affected as few as 1 in
+/// 8,000.
 #[test]
 #[ignore = "slow"]
 fn before_release_executions_agree_on_rare_combinations() {

@@ -33,8 +33,8 @@ fn slow_store_behind_ttl(ttl: &str) -> ScenarioText {
         )
 }
 
-/// Each of the 100 keys gets 2 reads/s, so with a 1 s TTL, one read in three misses. The offered
-/// load is 200/3 misses/s × 30 ms = 2.0.
+/// Cache misses alone can trigger the overload warning. Each of the 100 keys gets 2 reads/s, so
+/// with a 1 s TTL, one read in three misses. The offered load is 200/3 misses/s × 30 ms = 2.0.
 #[test]
 fn warns_when_cache_misses_overload_servers() {
     assert_text(
@@ -94,7 +94,8 @@ fn random_fault(rate: &str) -> ScenarioText {
         )
 }
 
-/// At 10 faults per day, a 10-minute trial averages 0.07 faults, or about 0.3 across four trials.
+/// A fault that is too rare to affect the results gets a warning. At 10 faults per day, a 10-minute
+/// trial averages 0.07 faults, or about 0.3 across four trials.
 #[test]
 fn warns_on_rare_faults() {
     assert_text(
@@ -172,7 +173,8 @@ fn limited_link(bandwidth: &str) -> ScenarioText {
         )
 }
 
-/// The link needs 100 reads/s × 1 kB = 0.8 Mbit/s.
+/// The traffic is 100 reads/s × 1 kB = 0.8 Mbit/s, which overloads a 400 kbit/s link but not a 1
+/// Mbit/s link.
 #[test]
 fn warns_on_overloaded_link() {
     assert_text(
@@ -252,7 +254,8 @@ reads of the same key of `store` wait for one another in edge: the edge cache do
     ));
 }
 
-/// With a zero TTL, the edge cache forwards every read to the upper tier.
+/// The coalescing warning also covers the upper tier, which receives every read when the edge TTL
+/// is zero.
 #[test]
 fn warns_when_upper_tier_serializes_reads() {
     let upper = |edge_ttl: &str| {
@@ -283,9 +286,10 @@ fn service_time(time: &str) -> ScenarioText {
         )
 }
 
-/// A p50 of 12 ms and a p99 of 80 ms only bound the mean from below, at 0.49 · 12 + 0.01 · 80 ms.
-/// The log-normal fit has a mean of 17 ms. With a p90 of 500 ms instead, the tail is unconstrained,
-/// and the fit has σ = ln(500/12) / 1.2816 and a mean of 12 · exp(σ²/2) = 830 ms.
+/// The loader warns when percentiles don't pin down a distribution. A p50 of 12 ms and a p99 of 80
+/// ms allow any mean above 0.49 · 12 + 0.01 · 80 ms, and the log-normal fit gives 17 ms. With a p90
+/// of 500 ms in place of the p99, the tail is unconstrained, and the fit has σ = ln(500/12) /
+/// 1.2816 and a mean of 12 · exp(σ²/2) = 830 ms.
 #[test]
 fn warns_when_percentiles_underdetermine_distribution() {
     assert_text(

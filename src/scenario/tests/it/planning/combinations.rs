@@ -21,8 +21,8 @@ fn replicas(case: &Case) -> String {
     names.join(" ")
 }
 
-/// The built-in locations include 20 AWS regions and four Japanese cities. Pinning Virginia leaves
-/// 19 regions to choose from, and four cities form six pairs.
+/// `from` accepts a cloud provider or a territory. Pinning Virginia leaves 19 of the 20 built-in
+/// AWS regions to choose from, and Japan's four cities form six pairs.
 #[test]
 fn providers_and_territories_expand_to_locations() {
     let cases =

@@ -1,5 +1,5 @@
-//! Tests flows that read back their own writes, and checks that a session guarantee counts only the
-//! operations that exercise it.
+//! Tests flows that read back their own writes, and checks that session guarantee metrics count
+//! only operations that could violate the guarantee.
 
 use indoc::indoc;
 
@@ -10,13 +10,16 @@ use edgelag_test_support::lab::{first_history, load, rows, run};
 
 use super::FOUR_CITIES;
 
+/// Checks the stale read-back rate on asynchronous Postgres against a hand calculation.
+///
 /// Four of the six locations read from a replica. The write's response and its replication message
 /// travel the same distance, so network delay cancels out. Storing the write takes 1.75 ms and the
-/// read takes 1 ms, so a read-back after 20 ms is stale if replay takes over 19.25 ms.
+/// read takes 1 ms, so a read-back after 20 ms is stale if replay lag exceeds 19.25 ms.
 ///
-/// The preset's replay lag is log-normal (median 10 ms, σ = 1), so that happens with probability 1
-/// − Φ(ln 1.925) = 0.26, or 0.17 across all locations. This is an upper bound: reads from London
-/// and Tokyo take a detour that gives the replica a few extra milliseconds.
+/// The preset's replay lag is log-normal (median 10 ms, σ = 1), so a replica read is stale with
+/// probability 1 − Φ(ln 1.925) = 0.26, which averages to 0.17 across all locations. This is an
+/// upper bound: reads from London and Tokyo take a detour that gives the replica a few extra
+/// milliseconds.
 #[test]
 #[ignore = "slow"]
 fn one_in_six_local_read_backs_is_stale() {
@@ -45,7 +48,9 @@ fn with_read_back(read_options: &str) -> String {
     FOUR_CITIES.replace(r#"namespace = "kv""#, &steps) + "arrivals.poisson = '5/s'\n"
 }
 
-/// With zero network latency, each read-back directly follows its write in the history.
+/// A read-back goes to the write's location if sessions are sticky, and to the client's home
+/// location otherwise. Zero network latency keeps each write and its read-back adjacent in the
+/// history.
 #[test]
 fn read_back_location_respects_stickiness() {
     for sticky in [true, false] {
@@ -66,8 +71,8 @@ fn read_back_location_respects_stickiness() {
     }
 }
 
-/// The purge lands well before the read-back, and must reach even a cache that only read-backs
-/// populate.
+/// Purges must reach every cache, including those filled only by read-backs. Each purge arrives
+/// well before the read-back, so no read-back should miss its write.
 #[test]
 fn purge_reaches_read_back_caches() {
     let cache = "cache.edge = { ttl = '1h', purge = { by = 'key', delay = '10ms' } }\nkeys.count";
@@ -80,7 +85,7 @@ fn purge_reaches_read_back_caches() {
     }
 }
 
-/// A read-only workload can't violate any session guarantee.
+/// A read-only workload can't violate any session guarantee, so the summary has no violation rows.
 #[test]
 fn unexercised_guarantee_has_no_row() {
     let text = format!("{FOUR_CITIES}reads = '100/s'\nsessions.users = 12");
@@ -109,8 +114,9 @@ fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
         }
 }
 
-/// Checks the counters against a brute-force comparison of each operation with all earlier ones.
-/// Every violation must come from an operation that exercises the guarantee.
+/// Checks the session guarantee counters against a brute-force comparison of each operation with
+/// all earlier ones. Every violation must come from an operation counted as able to violate the
+/// guarantee.
 #[test]
 #[ignore = "slow"]
 fn counts_only_operations_that_exercise_guarantee() {

@@ -69,7 +69,8 @@ fn peak_multiplies_steady_traffic() {
     );
 }
 
-/// The bursts fill every other bucket, and the peak starts with the second burst.
+/// A peak scales the rate within bursts and leaves the gaps empty. The bursts fill alternate 5 s
+/// buckets, and the peak starts with the second burst.
 #[test]
 fn peak_multiplies_bursts() {
     let bursts = "arrivals.bursts = { at = ['0s', '10s', '20s', '30s', '40s', '50s'], \
@@ -82,8 +83,9 @@ fn peak_multiplies_bursts() {
     assert_counts(bursts, expected);
 }
 
-/// At midnight UTC, only Singapore (07:00 local solar time) and Tokyo (09:00) are active. Both run
-/// at twice their mean rate, so the total is unchanged.
+/// A peak applies on top of the daily traffic curve. At midnight UTC, only Singapore (07:00 local
+/// solar time) and Tokyo (09:00) send traffic. Both run at twice their mean rate, so the total
+/// matches the daily mean.
 #[test]
 fn peak_multiplies_diurnal_traffic() {
     let mut weights = [0; 24];
@@ -95,8 +97,8 @@ fn peak_multiplies_diurnal_traffic() {
     assert_counts(&traffic, FACTORS.map(|factor| 2_000.0 * factor));
 }
 
-/// The bursts span 0–8 s, 20–28 s, and 40–48 s. The peak overlaps the second burst by 3 s and the
-/// third by 5 s.
+/// A peak scales only the part of a burst that it overlaps. The bursts span 0–8 s, 20–28 s, and
+/// 40–48 s, so a peak from 25 s to 45 s covers 3 s of the second and 5 s of the third.
 #[test]
 fn peak_can_start_mid_burst() {
     let case = case_with(indoc! {"
@@ -111,7 +113,8 @@ fn peak_can_start_mid_burst() {
     assert_poisson(history.records.len(), expected);
 }
 
-/// The trial ends halfway through the ramp-up, when the multiplier has reached 3.
+/// The predicted operation count excludes any part of a peak after the trial ends. This trial ends
+/// halfway through the ramp-up, when the multiplier has reached 3.
 #[test]
 fn trial_end_truncates_peak() {
     let case = case_with(&format!(
@@ -150,8 +153,9 @@ fn sequential_and_partitioned_execution_agree() {
     assert!(partitioned.to_bytes() == sequential.to_bytes());
 }
 
-/// At the baseline 120 requests/s, one server with a 2 ms service time has a load of 0.24. The load
-/// averages 0.72 over the trial but hits 1.2 at the peak, when writes reach 100/s.
+/// Overload and limit warnings use the peak rate. At the baseline 120 requests/s, one server with a
+/// 2 ms service time has a load of 0.24. The load averages 0.72 over the trial but hits 1.2 at the
+/// peak, when 100 writes/s also exceeds the 90/s limit.
 #[test]
 fn load_and_limits_are_checked_at_peak() {
     let site = indoc! {"

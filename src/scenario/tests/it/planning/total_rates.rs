@@ -136,8 +136,8 @@ fn invalid_total_rates_are_reported() {
     messages.assert_eq(stored("planning/mistakes_in_total_rates"));
 }
 
-/// Switching between `arrivals` and total rates with a single key would silently drop the inherited
-/// operations that the key doesn't cover.
+/// Overriding inherited `arrivals` with a single total rate such as `reads`, or vice versa, is an
+/// error. Allowing it would silently drop the other inherited operations.
 #[test]
 fn rejects_override_that_drops_operations() {
     for (inherited, override_key) in [

@@ -49,8 +49,9 @@ fn cosmos_read_latency_applies_to_any_workload() {
     }
 }
 
-/// Replication lag is under 1 s for 85% of writes, which puts the median for the Frankfurt backup
-/// near 0.5 s. Network delay alone would be 0.05 s.
+/// The preset's replication lag must carry over to a custom workload. Lag is under 1 s for 85% of
+/// writes, which puts the Frankfurt backup's median near 0.5 s. Network delay alone would be 0.05
+/// s.
 #[test]
 fn primary_backup_lag_applies_to_any_workload() {
     let result = run_custom_workload("primary-backup", "FRA");

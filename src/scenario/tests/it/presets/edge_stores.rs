@@ -27,8 +27,8 @@ fn dns_fails_after_ttl_during_zone_outage() {
 }
 
 /// The client caches a record for its 5 s maximum TTL or the rest of the resolver's 30 s TTL,
-/// whichever is shorter. At 5 reads/s, about 1 read in 25 misses. If the 5 s were measured from the
-/// resolver's zone query, 5 in 6 would miss.
+/// whichever is shorter. At 5 reads/s, about 1 read in 25 should miss. If the client's TTL wrongly
+/// started when the resolver fetched the record, 5 reads in 6 would miss.
 #[test]
 fn dns_client_with_short_max_ttl_still_hits() {
     let result = run(
@@ -54,8 +54,8 @@ fn dns_client_with_short_max_ttl_still_hits() {
     assert!(max_staleness < 30.1, "{max_staleness} s");
 }
 
-/// Turso's Scaler plan delays each commit by up to 25 ms (mean 12.5 ms, standard deviation 7.2 ms).
-/// Over 720 writes, the standard error is 0.27 ms.
+/// Mean write latency should be 12.5 ms, because Turso's Scaler plan delays each commit by up to 25
+/// ms (standard deviation 7.2 ms). Over 720 writes, the standard error is 0.27 ms.
 #[test]
 fn turso_batches_commits() {
     let result = run(

@@ -39,7 +39,7 @@ fn warns_when_value_size_exceeds_limit() {
     assert!(warnings[0].contains("values of 500 kB; the limit is 400 KiB"));
 }
 
-/// The rate applies at each of two locations, so 51/s adds up to 102 writes/s.
+/// The 100/s limit applies to the total write rate, so 51/s at each of two locations exceeds it.
 #[test]
 fn warns_when_write_rate_exceeds_limit() {
     let violations_at = |rate: &str| {

@@ -7,9 +7,9 @@ use edgelag_test_support::lab;
 
 use super::{find, load, run_preset};
 
-/// Per Cloudflare's data location docs, an object is created near its first user. When users access
-/// only their home keys, a read in a city that hosts objects costs 1 ms of service time and no WAN
-/// hop.
+/// Per Cloudflare's data location docs, an object is created near its first user. Here, every user
+/// is in a city that hosts objects and accesses only local keys, so a read costs 1 ms of service
+/// time and no WAN hop.
 #[test]
 fn durable_object_is_placed_near_user() {
     let settings = [
@@ -62,9 +62,11 @@ fn durable_object_writes_survive_disk_loss() {
 }
 
 /// Per Cassandra's `dynamo.adoc`, a read queries only the required number of replicas, plus one
-/// more if the response is slow. Mean service time is 0.1 ms × e^(1.35² / 2), with a coefficient of
-/// variation of 2.3. Total busy time over 60,000 reads thus has a 1% standard error, and
-/// speculative retries add at most 1%.
+/// more if the response is slow.
+///
+/// The test infers replicas per read from server busy time. Mean service time is 0.1 ms × e^(1.35²
+/// / 2), with a coefficient of variation of 2.3. Total busy time over 60,000 reads thus has a 1%
+/// standard error, and speculative retries add at most 1%.
 #[test]
 #[ignore = "slow"]
 fn cassandra_queries_only_required_replicas() {

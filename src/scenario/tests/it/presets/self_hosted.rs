@@ -120,10 +120,10 @@ fn run_mongodb_secondary(setting: &str) -> CaseResult {
 }
 
 /// A secondary receives a write 100 ms before the commit and learns of the commit 100 ms after it.
-/// Read concern "local" returns uncommitted values in the first window, and "majority" returns
-/// stale values in the second. With one write per key per second, each window catches 1 − exp(−0.1)
-/// = 9.5% of reads. For comparison, MongoDB 8.3 returned no stale reads and 14% uncommitted reads
-/// with "local", and 8.3 ± 0.8% stale reads with "majority".
+/// Read concern "local" returns uncommitted values in the 100 ms before the commit, and "majority"
+/// returns stale values in the 100 ms after. With one write per key per second, 1 − exp(−0.1) =
+/// 9.5% of reads fall in each window. For comparison, MongoDB 8.3 returned no stale reads and 14%
+/// uncommitted reads with "local", and 8.3 ± 0.8% stale reads with "majority".
 ///
 /// With 28,800 reads and 9,600 writes, the standard error is 0.2 percentage points. The tolerance
 /// is four standard errors, plus 0.4 points for storage latency.

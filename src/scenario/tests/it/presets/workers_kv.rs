@@ -103,9 +103,9 @@ fn writes_reach_all_stores_in_published_time() {
     assert_near("p99", result.write("latency", "p99").value, 4_380.0);
 }
 
-/// One application reports put latencies of 200 to 350 ms (github.com/Holojerm/frontier-terminal,
+/// One application reports `put` latencies of 200 to 350 ms (github.com/Holojerm/frontier-terminal,
 /// 2026-11). Each city's median must be within a factor of 2.5 of that range. Regression test: a
-/// put from Frankfurt used to take 3.5 ms.
+/// `put` from Frankfurt used to take 3.5 ms.
 #[test]
 fn put_latency_is_plausible_in_each_city() {
     for city in ["FRA", "LHR", "IAD", "SJC", "SYD"] {
@@ -120,8 +120,8 @@ fn put_latency_is_plausible_in_each_city() {
     }
 }
 
-/// The write quota admits about 4,000 writes across all trials, which leaves 40 samples above the
-/// p99.
+/// Checks KV Instant's propagation time and read latency percentiles. The write quota admits about
+/// 4,000 writes across all trials, which leaves 40 samples above the p99.
 #[test]
 #[ignore = "slow"]
 fn instant_propagation_matches_published_times() {

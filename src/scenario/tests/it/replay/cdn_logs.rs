@@ -95,8 +95,8 @@ fn cloudfront_log_preserves_locations() {
     assert_eq!(result.origin_fraction().value, 0.5);
 }
 
-/// Each edge server delivers a separate log file, and a CloudFront distribution's field list can
-/// change between files.
+/// Concatenated logs must replay in time order, even if the field list changes between files.
+/// CloudFront delivers a separate log file for each edge server.
 #[test]
 fn concatenated_cloudfront_logs_are_sorted() {
     let log = [
@@ -110,6 +110,7 @@ fn concatenated_cloudfront_logs_are_sorted() {
     assert_eq!(replay(&log.concat()), expected);
 }
 
+/// RFC 3339 timestamps and Unix seconds, milliseconds, and nanoseconds must all replay identically.
 /// Unix time 1767607200 is 2026-01-05T10:00:00Z (verified with `date`).
 #[test]
 fn parses_all_cloudflare_timestamp_formats() {

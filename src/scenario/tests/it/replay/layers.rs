@@ -85,7 +85,7 @@ error: `arrivals` and `trace` cannot be combined: a trace sets the times of oper
 
 /// Sweep points share one parsed trace unless the swept setting changes which rows are replayed, as
 /// `duration` does. Sweeping two durations opens the file four times, because the loader resolves
-/// each case a second time to give all cases the same default times.
+/// each case a second time to give all cases the same default warm-up and duration.
 #[test]
 fn sweep_reads_trace_once() {
     let text = trace_scenario();

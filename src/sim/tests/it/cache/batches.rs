@@ -20,9 +20,10 @@ fn expected_stale_rate() -> f64 {
     purge_probability * if_purged + (1.0 - purge_probability) * if_kept
 }
 
-/// Each batch that purges the key causes one miss in that period's λT reads. For reference, a naive
-/// simulation gives 53.8% stale reads and 96.6% hits, whereas delaying each purge independently by
-/// up to 10 s gives 36.9% and 92.5%.
+/// Checks the stale rate and hit ratio against their closed forms. Each batch that purges the key
+/// causes one miss among that period's λT reads. For reference, a naive simulation gives 53.8%
+/// stale reads and 96.6% hits, whereas delaying each purge independently by up to 10 s gives 36.9%
+/// and 92.5%.
 #[test]
 fn stale_rate_and_hit_ratio_match_closed_form() {
     let hits = 1.0 - (1.0 - f64::exp(-WRITE_RATE * PERIOD)) / (READ_RATE * PERIOD);
@@ -48,7 +49,8 @@ fn loss_drops_whole_batch() {
     agrees_within(0.005, "hits", result.read("hit_ratio", "rate"), hits, 0.0);
 }
 
-/// The delay from a write to the next batch is uniform between zero and the batch period.
+/// Maximum staleness should approach the batch period, because the delay from a write to the next
+/// batch is uniform over that period.
 #[test]
 fn stale_value_lasts_until_next_batch() {
     let result = lab::run(&batched(1, ""));

@@ -25,8 +25,8 @@ fn hits_with_ttl_from(start: &str) -> IntervalEstimate {
     run(&twenty_keys(&caches, 2.0, 0.05, 120).text()).metric("local", "hit_ratio", "rate")
 }
 
-/// Values are at most 63 s old, so the one-hour TTL never expires first, even when measured from
-/// the origin.
+/// The 3 s cap should give the same hit ratio for both `ttl_from` settings. Values are at most 63 s
+/// old, so the one-hour TTL never expires before the cap, even with `ttl_from = 'origin'`.
 #[test]
 fn cap_starts_at_fill_regardless_of_ttl_from() {
     // Each miss is followed by λ × 3 s = 6 hits on average.
@@ -35,8 +35,8 @@ fn cap_starts_at_fill_regardless_of_ttl_from() {
     }
 }
 
-/// Returns the maximum read staleness in seconds when editors send `mix` through capped
-/// write-through local caches.
+/// Returns the maximum read staleness in seconds when an `editors` client group sends the
+/// operations in `mix` through write-through local caches with `ttl_capped` set.
 fn max_stale_secs_with_editors(edge: &str, mix: &str) -> f64 {
     let caches = format!(
         "cache.local = {{ ttl = '1h', ttl_capped = true, write_through = 1, sub_caches = 2 }}, \
@@ -47,9 +47,9 @@ fn max_stale_secs_with_editors(edge: &str, mix: &str) -> f64 {
     max_stale_secs(&run(&text.text()))
 }
 
-/// Two processes each cache their own writes, so neither sees the other's later writes until the
-/// local entry expires. The edge tier's `ttl` caps a cached value's lifetime, and its
-/// `negative_ttl` caps a cached delete's.
+/// Checks that the edge tier's `ttl` caps locally cached values, while its `negative_ttl` caps
+/// locally cached deletes. Two processes each cache their own writes, so neither sees the other's
+/// later writes until the local entry expires.
 #[test]
 fn positive_and_negative_entries_have_separate_caps() {
     for (edge, mix) in [
@@ -100,9 +100,9 @@ fn capped_by_upper(upper: &str) -> String {
     twenty_keys(&caches, 2.0, 0.05, 100).text()
 }
 
-/// With `refresh_with_edge`, any read in an entry's last 5 s refreshes both tiers. That window is
-/// empty with probability e^(−10), so almost every read hits. Without the refresh, 1 read in 61
-/// would miss.
+/// With `refresh_with_edge`, any read in an entry's last 5 s refreshes both tiers. The probability
+/// of no reads in those 5 s is e^(−10), so almost every read should hit. Without the refresh, 1
+/// read in 61 would miss.
 #[test]
 fn refresh_ahead_uses_capped_expiry() {
     let result = run(&capped_by_upper("ttl = '30s', refresh_with_edge = true"));

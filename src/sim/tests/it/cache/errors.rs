@@ -99,7 +99,8 @@ fn retries_fail_independently() {
     agrees_within(0.05, "requests", requests, 17.5, 0.0);
 }
 
-/// The fault lasts until the trial ends, so only writes still in flight at that point can succeed.
+/// Checks that commits never outnumber successful writes at a 100% error rate. A few writes can
+/// still succeed: those in flight when the fault lifts at the end of the trial.
 #[test]
 fn failed_write_does_not_commit() {
     for execution in [Execution::Partitioned, Execution::Sequential] {
@@ -116,9 +117,10 @@ fn failed_write_does_not_commit() {
     }
 }
 
-/// With a 1 ms TTL, nearly every read fetches and falls back to the expired entry on error. The old
-/// value thus stays visible until a fetch succeeds. Successes occur at 10/s × 0.5 across 10 keys,
-/// so the mean wait is 2 s, compared with 1 ms without errors.
+/// Checks that measured staleness includes entries served by `stale_if_error`. With a 1 ms TTL,
+/// nearly every read fetches, and a failed fetch returns the expired entry. The old value thus
+/// stays visible until a fetch succeeds. Successes occur at 10/s × 0.5 across 10 keys, so the mean
+/// wait is 2 s, compared with 1 ms without errors.
 #[test]
 fn observers_see_stale_if_error_entries() {
     let cache = "cache.edge = { ttl = '1ms', stale_if_error = '1h' }";

@@ -6,8 +6,8 @@ use edgelag_model::cache::EvictionSpec;
 use edgelag_sim::{Execution, record_trial, run_trial};
 use edgelag_test_support::lab::{load, without_events};
 
-/// Covers every eviction policy, with writes, deletes, TTL expiry, and replicas at up to two of the
-/// three locations.
+/// Compares metrics with and without history recording under every eviction policy. The scenarios
+/// include writes, deletes, TTL expiry, and replicas at one or two of the three locations.
 #[test]
 #[ignore = "slow"]
 fn recording_does_not_change_metrics() {

@@ -217,8 +217,8 @@ fn combined_rules_match_reference_model() {
     }
 }
 
-/// Returns a cache configuration for each order-preserving assignment of the rules to tiers. A
-/// single rule set is assigned only to the local and edge tiers.
+/// Returns a cache configuration for each way to assign the rule sets, in order, to the local,
+/// edge, and upper tiers. A lone rule set is never assigned to the upper tier.
 fn tier_configs(tiers: &[Rules]) -> Vec<String> {
     let names: &[&[&str]] = match tiers.len() {
         1 => &[&["local"], &["edge"]],
@@ -267,9 +267,9 @@ fn capped_entry_expires_with_upstream_entry() {
     assert!(max_stale_secs(&without_cap) > 30.5);
 }
 
-/// After a purge, the first tier refills from the second, which can serve the old value for up to
-/// 60 s. Once the second tier's entry expires, stale reads are attributed to the first tier. With a
-/// one-hour TTL, the first tier accounts for about 95% of stale reads.
+/// After a purge, the downstream tier refills from the upstream tier, which can serve the old value
+/// for up to 60 s. Once the upstream entry expires, stale reads must be attributed to the
+/// downstream tier. With a one-hour TTL, that tier accounts for about 95% of stale reads.
 #[test]
 #[ignore = "slow"]
 fn cause_moves_downstream_after_upstream_expiry() {
@@ -296,9 +296,9 @@ fn cause_moves_downstream_after_upstream_expiry() {
     }
 }
 
-/// Every stale value enters the cache when it refills from the lagging backup after a purge, and
-/// then stays for up to a minute. The backup itself is stale for only 2 s after each write, or 1 −
-/// e^(−2μ) of the time, which bounds the fraction of reads it can be blamed for.
+/// After a purge, the cache refills from the lagging backup and keeps the stale value for up to a
+/// minute. The backup is stale for only 2 s after each write, so at most 1 − e^(−2μ) of all reads
+/// can be blamed on it. Later stale reads must be blamed on the cache.
 #[test]
 fn cause_moves_to_cache_after_replica_catches_up() {
     let writes = 0.01;

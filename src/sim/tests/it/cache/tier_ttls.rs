@@ -63,7 +63,8 @@ fn sweep_sets_multiple_keys_jointly() {
     }
 }
 
-/// Lowering only the edge TTL has little effect while the upper tier still caches for 60 s.
+/// Sweeping the edge TTL below the upper tier's 60 s TTL has little effect, so it must trigger a
+/// warning.
 #[test]
 fn edge_only_sweep_warns() {
     let shorter = with_sweep("'namespace.kv.cache.edge.ttl' = ['30s', '60s']");

@@ -109,8 +109,8 @@ fn chained_lags_add_up() {
     assert_stale(&text, 1.0 - (-WRITES * 3.0).exp());
 }
 
-/// The pause covers 100 of the 400 measured seconds, or about 20 writes per key. A read s seconds
-/// into the pause is stale with probability 1 − exp(−λs).
+/// The stream is paused for 100 of the 400 measured seconds, which delays about 20 writes per key.
+/// A read s seconds into the pause is stale with probability 1 − exp(−λs).
 #[test]
 #[ignore = "slow"]
 fn paused_stream_delays_changes() {
@@ -144,8 +144,8 @@ fn out_of_order_overwrites_raise_stale_rate() {
 }
 
 /// The two namespaces replay different columns of one trace, so they encounter the keys in
-/// different orders. Key x is written at 10 s with a 5 s lifetime, and y at 20 s. The change to x
-/// must reach the same key at 11 s and carry its expiry time.
+/// different orders. Key x is written at 10 s with a 5 s lifetime, and y at 20 s. The stream must
+/// apply the first write to x, not y, at 11 s and preserve its expiry time.
 #[test]
 fn replayed_changes_preserve_key_and_expiry() {
     let rows = indoc! {"

@@ -227,9 +227,9 @@ fn latency_only_fault_has_zero_recovery_time() {
     assert_eq!(result.metric("*", "recovery", "per_incident").value, 0.0);
 }
 
-/// Every key is overwritten during the fault and the TTL is one hour, so in every trial reads go
-/// stale and never recover. The recovery time is right-censored at 35 s: a shorter threshold fails,
-/// and a longer one is inconclusive.
+/// Every key is overwritten during the fault and the TTL is one hour, so reads stay stale to the
+/// end of every trial. The recovery time is right-censored at 35 s, so `recovery < 10s` fails and
+/// `recovery < 1h` is inconclusive.
 #[test]
 fn censored_recovery_fails_only_shorter_threshold() {
     let text = scenario()

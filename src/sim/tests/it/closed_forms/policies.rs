@@ -258,8 +258,9 @@ fn local_and_remote_reads_share_confirmations() {
     agrees_within_resolution("mean", at_leader.unwrap().estimate, 0.011 * 1.5);
 }
 
-/// Once a confirmation has been pending for 500 ms, the next read resends the request. The original
-/// response must still complete it, which caps read latency at two 600 ms confirmations.
+/// Once a leadership confirmation has been pending for 500 ms, the next read resends the request.
+/// The response to the original request must still count, so no read waits longer than two 600 ms
+/// round trips.
 #[test]
 fn slow_confirmation_completes_despite_resend() {
     let text = five_locations(
@@ -277,7 +278,8 @@ fn slow_confirmation_completes_despite_resend() {
     assert!(result.read("latency", "mean").value >= 0.6);
 }
 
-/// The only replica, `r3`, is a 69 ms RTT from the client at `r1`.
+/// Read and write latency must equal the 69 ms RTT from the client at `r1` to the only replica,
+/// `r3`.
 #[test]
 fn single_replica_latency_equals_rtt() {
     let text = five_locations("r3", "single = {}")

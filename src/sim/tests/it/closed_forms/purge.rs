@@ -43,8 +43,8 @@ fn run_purge_by_key(extra_fields: &str) -> CaseResult {
     run(&purge_scenario("200000s", &purge, "2/s", "0.2/s").text())
 }
 
-/// Covers the lossless case, p = 0. Only one location has readers, so each write sends exactly one
-/// purge.
+/// Checks the module's stale rate formula with no purge loss (p = 0). Only one location has
+/// readers, so each write sends exactly one purge.
 #[test]
 #[ignore = "slow"]
 fn reads_are_stale_until_purge_arrives() {
@@ -63,8 +63,8 @@ fn reads_are_stale_until_purge_arrives() {
     }
 }
 
-/// Covers loss probabilities of 0.1 and 1. When every purge is lost, all reads after the first
-/// write are stale. The slack allows for trials whose first write comes late.
+/// Checks the stale rate at purge loss probabilities of 0.1 and 1. When every purge is lost, all
+/// reads after the first write are stale. The slack allows for trials whose first write comes late.
 #[test]
 #[ignore = "slow"]
 fn lost_purges_leave_stale_entries() {

@@ -160,8 +160,8 @@ fn three_of_five_with_heterogeneous_rtts() {
     quorum.assert_latency(78.320_640_964_716_96, &percentiles);
 }
 
-/// The expected values come from numerically integrating the Poisson binomial tail for two of three
-/// acks.
+/// Checks two-of-three write latency with a different log-normal RTT per replica. The expected
+/// values come from numerically integrating the tail of the ack count, which is Poisson binomial.
 #[test]
 #[ignore = "slow"]
 fn two_of_three_with_heterogeneous_rtts() {

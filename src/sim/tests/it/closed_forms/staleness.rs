@@ -77,8 +77,8 @@ fn assert_matches_example(example: &TtlExample) {
 
     assert_lag_distribution(&result, &example.lag_pmf);
     for &(seconds, fraction) in &example.stale_by_tail {
-        // Allow for histogram quantization. Buckets are 0.1% wide, and the density is below 1.2/T
-        // times the hit ratio.
+        // Allow for histogram quantization. Buckets are 0.1% wide, and the probability density of a
+        // read's staleness is below 1.2/T times the hit ratio.
         let density = 1.2 * example.hit_ratio / example.ttl;
         let slack = 0.001 * seconds * density;
         agrees_with_slack("overdue", result.stale_by(seconds), fraction, slack);

@@ -1,4 +1,5 @@
-//! Tests the `staleness` metric, which measures how long an old value stays readable after a write.
+//! Tests the `staleness` metric, which measures the *staleness window*: how long an old value stays
+//! readable after a write.
 //!
 //! A window still open when the trial ends is right-censored. For example, a 70 s trial can't
 //! observe a true median of 145 s, so it must report a lower bound.
@@ -257,8 +258,8 @@ fn stale_reads_alone_yield_max() {
     );
 }
 
-/// Location `r` must count even though its only reads come from a flow's read-back step. Writes
-/// reach it after the 3 s lag plus half an RTT.
+/// The staleness metric must include location `r`, even though its only reads come from a flow's
+/// read-back step. Writes reach `r` after the 3 s lag plus half an RTT.
 #[test]
 fn window_includes_read_back_location() {
     let text = r#"
@@ -285,8 +286,8 @@ fn window_includes_read_back_location() {
     assert!((staleness.overall(Stat::P50).value - 3.0005).abs() < 0.003);
 }
 
-/// A 70 s trial is long enough to observe the 60 s TTL in Workers KV. A lagging store can add a few
-/// seconds.
+/// A 70 s trial must be long enough to report a p99 and maximum staleness near the 60 s TTL of
+/// Workers KV. Replication lag can add a few seconds.
 #[test]
 fn trial_barely_longer_than_ttl_yields_estimate() {
     let staleness = StalenessWindow::new(
@@ -307,8 +308,9 @@ fn trial_barely_longer_than_ttl_yields_estimate() {
     }
 }
 
-/// Only 1% of writes are tracked. The worst case is an untracked write that reaches a store late,
-/// leaving the old value cached for another full 60 s TTL.
+/// The maximum staleness must include untracked writes. Visibility tracking samples only 1% of
+/// writes and misses the worst case: a write that reaches a store late, leaving the old value
+/// cached for another full 60 s TTL.
 #[test]
 #[ignore = "slow"]
 fn max_includes_untracked_writes() {
@@ -578,8 +580,9 @@ fn window_ends_at_last_eligible_replica() {
     }
 }
 
-/// Sydney lags by about 100 ms, but only matters if its response can beat the local replica's. That
-/// takes a full RTT of local delay from service time, queueing, or a fault.
+/// The Sydney replica lags by about 100 ms, but counts toward staleness only if it can respond
+/// before the local replica. For that to happen, service time, queueing, or a fault must delay the
+/// local replica by a full RTT.
 #[test]
 fn window_ignores_replicas_that_cannot_respond_first() {
     let scenario = indoc! {r#"
@@ -640,7 +643,8 @@ fn run_with_token(namespace: &str, when_behind: &str) -> StalenessWindow {
 }
 
 /// The normal read path is never stale, because it goes through a zero-TTL upper cache next to the
-/// primary. Reads with a session token bypass that tier and hit the lagging backup.
+/// primary. Reads with a session token bypass that tier and go to the backup, so the staleness
+/// window must include the backup's 5 s lag.
 #[test]
 fn window_covers_reads_bypassing_upper_tier() {
     let namespace = indoc! {"

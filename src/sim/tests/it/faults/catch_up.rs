@@ -45,8 +45,8 @@ fn versions_behind(scenario: &Scenario) -> u32 {
     read.expect("there is a read").versions_behind()
 }
 
-/// The store requests its missed writes at 15 s. By hand calculation, they arrive within 50 ms,
-/// well before the read at 20 s.
+/// Store `b` requests its missed writes at 15 s and should receive them within 50 ms, so the read
+/// at 20 s must be fresh.
 #[test]
 fn recovered_store_catches_up() {
     for fault in FAULTS {
@@ -137,8 +137,8 @@ fn outdated_read_times(policy: &str, serves: bool) -> Vec<u64> {
 
 /// A follower 100 ms from the leader is down from 10 s to 20 s, while one key takes 100 writes/s.
 /// At 20.1 s, the leader learns of a 10.2 s backlog, or 1,020 writes. Replay at 1,000/s delivers
-/// the last one 1.12 s later, and the lag returns to 100 ms (10 writes). A backup needs another 0.8
-/// s to open its connection, plus 80 ms for the extra backlog.
+/// the last one 1.12 s later, and the lag returns to 100 ms (10 writes). Under primary-backup,
+/// catching up takes another 0.8 s to open the connection, plus 80 ms for the extra backlog.
 ///
 /// While catching up, the follower serves its pre-outage data, like a Redis replica, PostgreSQL hot
 /// standby, or etcd member. With `serves = false`, other replicas take its reads.

@@ -125,7 +125,8 @@ fn phase_metrics_show_burst_overload() {
     assert_near(median, baseline.value + 0.5, 0.01);
 }
 
-/// Tripling the baseline of 50 reads/s raises the load to 0.75.
+/// A traffic peak must get its own phase. This peak triples the baseline of 50 reads/s, which
+/// raises utilization to 0.75.
 #[test]
 fn traffic_peak_counts_as_incident() {
     let steady = BURST.split("[client.sale]").next().unwrap();
@@ -156,8 +157,8 @@ fn warns_about_overload_during_peak() {
     assert!(load(&BURST.replace("350/s", "140/s")).warnings().is_empty());
 }
 
-/// Each replica runs at a load of 10/s × 60 ms = 0.6, which doubles when the other replica's
-/// clients fail over to it.
+/// Each replica runs at a load of 10/s × 60 ms = 0.6. Failover doubles the survivor's load to 1.2,
+/// which must trigger an overload warning.
 #[test]
 fn warns_about_overload_after_failover() {
     let servers = indoc! {"
@@ -208,7 +209,8 @@ fn steady_load_has_no_spurious_peak() {
     assert!((sum / f64::from(RUNS) - 0.25).abs() < 0.003, "{sum}");
 }
 
-/// The burst lasts only a sixth of a time slice. Its load is (50/s + 110/s) × 5 ms = 0.8.
+/// The reported peak must match the burst's load of (50/s + 110/s) × 5 ms = 0.8, even though the
+/// burst lasts only a sixth of a time slice.
 #[test]
 fn sub_slice_peak_is_not_diluted() {
     let text = BURST.replace(
@@ -241,8 +243,8 @@ fn short_peak_reports_mean_load_at_any_duration() {
     }
 }
 
-/// The peak doubles the baseline load of 20/s × 35 ms = 0.7. It spans only 48 reads per trial, so
-/// searching all time slices couldn't distinguish it from noise.
+/// The reported peak load must be twice the baseline of 20/s × 35 ms = 0.7. The peak spans only 48
+/// reads per trial, so a search for the busiest time slice couldn't distinguish it from noise.
 #[test]
 fn measures_peak_load_from_few_requests() {
     let steady = BURST.split("[client.sale]").next().unwrap();
@@ -320,7 +322,8 @@ fn single_incident_uses_combined_phases() {
     assert!(case.separate_incidents().is_empty());
 }
 
-/// Two reads start during each of the 300 faults (100 ms each), and one of the two fails.
+/// With 300 faults, there are too many to report separately, so their phases are pooled. Two reads
+/// start during each 100 ms fault and one fails, for 50% availability.
 #[test]
 fn many_incidents_have_only_combined_phases() {
     let faults: Vec<String> = (0..300)
@@ -406,8 +409,9 @@ fn censored_outage_gives_lower_bound() {
     assert!(summary.get(&kv(), MetricKey::RECOVERY).is_none());
 }
 
-/// The hour-long second outage is right-censored, and its observed part is shorter than the 10 s
-/// first outage.
+/// The trial ends shortly into an hour-long outage, so an earlier 10 s outage is the longest
+/// observed. That 10 s must be reported as a lower bound, because the later outage is
+/// right-censored.
 #[test]
 fn short_censored_outage_still_gives_lower_bound() {
     let early = site_down("early", "a", 20, 10);

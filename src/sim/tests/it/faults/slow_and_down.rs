@@ -1,4 +1,4 @@
-//! Checks slowdowns and requests lost in site failures against hand-computed results.
+//! Checks the effects of slowdowns and site failures against hand-computed results.
 
 use snapbox::str;
 
@@ -52,7 +52,8 @@ fn slowdown_delays_requests_started_during_fault() {
     }
 }
 
-/// A 16 ms request every 10 ms is a load of 1.6.
+/// During the slowdown, requests arrive every 10 ms and take 16 ms, so the warning must report a
+/// load of 1.6.
 #[test]
 fn warns_about_overload_from_slowdown() {
     let warnings = load(&slow_server(&[("one", 4.0)])).warnings().concat();

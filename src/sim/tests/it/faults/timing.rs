@@ -61,7 +61,8 @@ fn untimed_fault_is_steady_state() {
     }
 }
 
-/// If the partition healed when the trial ended, writes still in flight would succeed.
+/// Checks that a partition with no `start` or `for` never heals. If it healed when the trial ended,
+/// writes still in flight would succeed.
 #[test]
 fn untimed_fault_outlasts_trial() {
     for retries in ["", ", retries = { retries = 2, backoff = '1s' }"] {

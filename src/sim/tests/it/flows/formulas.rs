@@ -261,7 +261,7 @@ fn retries_wait_out_replication_lag() {
 }
 
 /// Attempts start at 200, 700, and 1,200 ms. An attempt that hits a negative cache entry always
-/// fails, so the last actual fetch determines the failure rate.
+/// fails, so the failure rate depends on the last attempt that reaches the store.
 #[test]
 #[ignore = "slow"]
 fn retries_within_negative_ttl_do_not_help() {

@@ -220,7 +220,8 @@ fn read_twice(sample: &GeneratedScenario, keep_millis: u64) -> TrialResult {
     with_flow(&sample, &format!("{{ read = 'kv' }}, {second}")).trial()
 }
 
-/// On the last step, `keep` affects only the flow's outcome, so both trials run identical
+/// Checks that retaining overwritten versions for longer (`keep`) never adds flow failures. Setting
+/// `keep` on the last step affects only the flow's outcome, so both trials run identical
 /// operations.
 #[test]
 #[ignore = "slow"]
@@ -242,8 +243,8 @@ fn consensus_with_confirmed_reads(context: &Context) -> SettingsStrategy {
     policy::consensus_with(context, &[Reads::ReadIndex, Reads::Log])
 }
 
-/// Under these policies, a read that starts after a write completes either sees the write or
-/// returns an error.
+/// With a single replica, a strict quorum, or consensus with confirmed reads, a read that starts
+/// after a write completes must either see the write or return an error.
 #[test]
 fn strong_reads_guarantee_read_your_writes() {
     let mut succeeded = 0;

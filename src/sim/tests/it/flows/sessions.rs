@@ -139,8 +139,8 @@ fn overwriting_earlier_step_fails_flow() {
     }
 }
 
-/// The last update's write makes a round trip to IAD, so it often times out even though it takes
-/// effect.
+/// Checks that a lost update fails the flow even if the client retries. The last step's write makes
+/// a round trip to IAD, so it often takes effect but times out, triggering a retry.
 #[test]
 fn retry_does_not_mask_overwrite() {
     let steps = "{ read = 'kv' }, { update = 'kv', at = 'IAD' }, { update = 'kv' }";

@@ -26,8 +26,9 @@ fn visitors(second: &str) -> String {
     client("visitors", "poisson = '10/s'", &steps)
 }
 
-/// Every deploy writes `b` before `a`, and reads are always fresh, so `b` is never too old, even if
-/// deploys finish out of order.
+/// Every deploy writes `b` before `a`, and reads are always fresh, so a visitor who sees a deploy
+/// in `a` also sees it in `b`. No visit should fail with `TooOld`, even if deploys finish out of
+/// order.
 #[test]
 fn reordered_changes_cause_no_too_old_failures() {
     let steps = "{ read = 'a' }, { write = 'b', after.exponential.mean = '5s' }, { write = 'a' }";
@@ -62,8 +63,8 @@ fn expired_value_satisfies_at_least_but_not_same() {
 }
 
 /// Each deploy writes one key in `a` and 20 in `b`. The 19 extra writes have no counterpart in `a`,
-/// so they must not count as version mismatches. With no caching or network delay, the remaining
-/// pair always matches.
+/// so they must not count as version mismatches. With no caching or network delay, the one key
+/// written in both namespaces can't cause a mismatch either.
 #[test]
 #[ignore = "slow"]
 fn change_links_only_items_written_by_both_steps() {
@@ -73,8 +74,9 @@ fn change_links_only_items_written_by_both_steps() {
     assert!(failure_rate(FlowFailure::TooNew, 1_000, &tables) <= 0.0);
 }
 
-/// With 1 s polls and a 2.5 s TTL, every third poll misses. The hit ratio is exactly 2/3 only if
-/// each batch covers every key.
+/// Checks that a multi-key read never picks the same key twice. With 1 s polls and a 2.5 s TTL,
+/// every third poll misses, so the hit ratio is exactly 2/3 as long as each poll reads every key
+/// once.
 #[test]
 fn batch_keys_are_distinct() {
     for (keys, skew) in [(2, 0.0), (20, 0.0), (20, 4.0)] {
@@ -101,7 +103,8 @@ fn batch_keys_are_distinct() {
     }
 }
 
-/// FRA lags by a minute, so the final read always misses the flow's write.
+/// Checks that a read must still see the flow's write when another read comes between them. FRA
+/// lags by a minute, so the final read always violates read-your-writes.
 #[test]
 fn intermediate_read_keeps_read_your_writes_requirement() {
     let lagging = "[namespace.db]

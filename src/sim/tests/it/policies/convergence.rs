@@ -6,8 +6,8 @@ use edgelag_test_support::generator::{Feature, Scenarios};
 
 use super::fault_scenarios;
 
-/// Under these policies, every write eventually reaches every replica, even after an outage. All
-/// replicas must therefore end the trial on the same version, with no newer one committed.
+/// Tests the policies that eventually deliver every write to every replica, even after an outage.
+/// All replicas must end the trial on the same version, and no committed version may be newer.
 #[test]
 #[ignore = "slow"]
 fn replicas_converge_to_newest_version() {

@@ -160,8 +160,9 @@ fn lease_does_not_bound_write_through_staleness() {
     assert!((600.0..700.0).contains(&bound), "{bound}");
 }
 
-/// The maximum of n exponential lags is roughly ln(n) times the mean. Over a month with four
-/// backups, n is 1e7 at 1 write/s and 5e10 at 5,000 writes/s.
+/// Checks that the staleness bound covers the worst replication lag expected in a month. The
+/// maximum of n exponential lags is roughly ln(n) times the mean. With four backups, n is 1e7 at 1
+/// write/s and 5e10 at 5,000 writes/s.
 #[test]
 fn bound_covers_monthly_maximum() {
     for (writes, monthly_maximum) in [(1, 16.2), (5_000, 24.7)] {

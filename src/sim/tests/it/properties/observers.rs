@@ -114,7 +114,8 @@ fn observers_change_nothing() {
     assert!(compared >= 300, "{compared} are too few");
 }
 
-/// Keeps some coverage in the fast suite, because probes share code paths with clients.
+/// Runs a short version of `observers_change_nothing` in the fast suite, because probes share code
+/// paths with clients.
 #[test]
 fn observers_change_nothing_smoke() {
     assert!(assert_undisturbed(&coupled().replace("duration", "4s"), 30) >= 20);

@@ -103,8 +103,9 @@ fn lost_purges_change_nothing() {
     );
 }
 
-/// Without expiry, a cache serves its first value forever, and a purge can only replace that value
-/// with a more recent read from the single store.
+/// Checks that purges never make reads staler, given one replica and no cache expiry. An unpurged
+/// cache serves its first value forever, and a purge can only replace that value with one at least
+/// as new.
 ///
 /// Both conditions matter. With multiple replicas, a refetch could return an older version. With a
 /// TTL, the unpurged entry could happen to refresh at a better time.

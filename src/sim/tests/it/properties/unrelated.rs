@@ -64,8 +64,9 @@ fn staleness_values(sample: &GeneratedScenario) -> Option<Vec<(&'static str, &'s
     Some(values.collect())
 }
 
-/// Every fault forces the observers to recheck all tracked writes. If outages at an unrelated
-/// location change `staleness`, the observers must have been missing a state change.
+/// Every fault forces the observers to recheck all tracked writes. Outages at an unrelated location
+/// trigger extra rechecks, which must not change `staleness`. Any difference means the observers
+/// missed a state change in the baseline run.
 #[test]
 #[ignore = "slow"]
 fn redundant_rechecks_leave_staleness_unchanged() {

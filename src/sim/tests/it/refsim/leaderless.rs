@@ -10,7 +10,8 @@ struct Leaderless {
     writes_per_second: u32,
     keys: &'static str,
     quorum: Quorum,
-    /// This field and the next three are the W, A, R, and S delays in the model's specification.
+    /// The write request delay. The reference model calls this field and the next three W, A, R,
+    /// and S, respectively.
     write_request: &'static str,
     write_ack: &'static str,
     read_request: &'static str,

@@ -12,12 +12,12 @@ use edgelag_test_support::sample_comparison::SamplingComparison;
 /// capacity left unused when one sampled entry represents many keys.
 const TOLERANCE: f64 = 0.01;
 
-/// Checks the median time of the last arrival against its closed form.
+/// Checks the median arrival time of the last message to arrive against its closed form.
 ///
 /// Suppose messages are sent at rate λ during a window w, with exponential delays of mean m. At
-/// time x after the window, λ m (1 − e^(−w/m)) e^(−x/m) are still in flight on average. Setting
-/// that to ln 2 gives the median. Using 20,000 draws adds an error of 0.01 m, as does the lookup
-/// table at the highest rate.
+/// time x after the window, an average of λ m (1 − e^(−w/m)) e^(−x/m) messages are still in flight.
+/// The median is the x at which that average equals ln 2. Sampling noise over 20,000 draws is 1% of
+/// m, and the `Stragglers` lookup table adds another 1% at the highest rate.
 #[test]
 fn last_arrival_matches_closed_form() {
     let mean = Duration::from_millis_f64(1.0);
@@ -82,8 +82,8 @@ fn writes_block_behind_background_traffic() {
     }
 }
 
-/// Sampling can't model follower reads: 0.36% of them blocked in a full run, but none did in a
-/// sampled run.
+/// Sampling must reject follower reads because it can't model their wait for the log: 0.36% of them
+/// blocked in a full run, but none did in a sampled run.
 #[test]
 fn rejects_follower_reads() {
     let follower = log_scenario(r#"consensus = { leader = "FRA", reads = "follower" }"#);

@@ -68,8 +68,8 @@ fn window_margin_covers_purges_and_expired_entries() {
         .assert_agree("failed", 0.0, |result| result.read("error_rate", "rate"));
 }
 
-/// A limit of one write per minute acts as a 60 s dead time, so a key with m writes/s has a
-/// rejection probability of 60 m / (1 + 60 m).
+/// A limit of one write per minute blocks a key for 60 s after each accepted write (the dead time).
+/// If a key gets m writes/s, each is rejected with probability 60m / (1 + 60m).
 #[test]
 #[ignore = "slow"]
 fn per_key_write_quota_matches_dead_time_model() {
@@ -79,7 +79,7 @@ fn per_key_write_quota_matches_dead_time_model() {
         client.users.writes = '30/s'";
     let accepted = complement(run(&scenario("24h", rest)).write("error_rate", "throttled"));
 
-    // Allow 1% for the finite window margin, plus 2% for three standard errors.
+    // Allow 1% for sampling window edge effects, plus 2% for three standard errors.
     assert!((accepted.value / 0.1 - 1.0).abs() < 0.03, "{accepted:?}");
 }
 

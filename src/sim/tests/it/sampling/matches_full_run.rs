@@ -18,13 +18,13 @@ use edgelag_test_support::lab::{RESOLUTION, load_with};
 use edgelag_test_support::repository;
 
 const FULL_TRIALS: u32 = 6;
-/// Detecting bias takes a narrow confidence interval, and sampled trials are cheap, so we run more
-/// of them.
+/// Trials per sampled run. Detecting bias takes a narrow confidence interval, and sampled trials
+/// are cheap, so we run more of them than full trials.
 const SAMPLED_TRIALS: u32 = 20;
 /// Fraction of operations to sample when the scenario doesn't set a sample size.
 const SAMPLE_FRACTION: f64 = 0.1;
 /// Maximum ratio of planned to requested sample size. The planner can exceed the requested size by
-/// half to cover cold keys.
+/// 50% to cover cold keys.
 const MAX_SIZE_RATIO: f64 = 1.5;
 /// Largest difference we attribute to noise, in combined margins of error (just over five standard
 /// errors).
@@ -32,7 +32,8 @@ const MAX_DISTANCE: f64 = 2.5;
 /// Approximate number of correlated metrics that exceed their margins of error together, such as
 /// the overall, per-phase, and per-location hit ratios.
 const CORRELATED_METRICS: f64 = 3.0;
-/// Relative underestimate allowed for a maximum that isn't reported as a lower bound.
+/// How far the true maximum may exceed an observed maximum that has no confidence interval, as a
+/// fraction of the observed value.
 const MAXIMUM_TOLERANCE: f64 = 0.2;
 
 /// One metric's values from a full run and a sampled run of the same scenario.
@@ -136,8 +137,8 @@ fn selectors(case: &Case) -> Vec<(String, MetricSelector)> {
     all
 }
 
-/// Returns the dimensions (`"keys"`, `"time"`, or `"reads"`) that the plan reduces by less than
-/// half.
+/// Returns the dimensions (`"keys"`, `"time"`, or `"reads"`) that `plan` doesn't downsample by at
+/// least 2×.
 fn unsampled_dimensions(plan: &SamplingPlan, case: &Case) -> Vec<&'static str> {
     let samples_keys = plan
         .items

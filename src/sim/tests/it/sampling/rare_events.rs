@@ -64,7 +64,8 @@ fn assert_agrees(label: &str, estimate: IntervalEstimate, expected: f64, precisi
     assert!(margin <= precision * expected, "{comparison}");
 }
 
-/// With randomly placed sampling windows, only about one trial in three would contain a write.
+/// Checks the sampled stale rate against its closed form when writes are rare. If sampling windows
+/// were placed at random, only about one trial in three would contain a write.
 #[test]
 #[ignore = "slow"]
 fn rare_writes_cause_stale_reads_without_bias() {

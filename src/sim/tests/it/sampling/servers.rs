@@ -230,7 +230,8 @@ fn busy_queues_need_independent_arrivals() {
     }
 }
 
-/// At 0.35 ms per request, replica utilization is 77%. Hedging every read would push it to 112%.
+/// Checks that sampling reports a queue as unmodeled if hedging could overload it. At 0.35 ms per
+/// request, replica utilization is 77%, and hedging every read would push it to 112%.
 #[test]
 #[ignore = "slow"]
 fn hedges_must_fit_spare_capacity() {
@@ -282,7 +283,8 @@ fn detects_cache_and_link_bursts() {
     assert_eq!(link.reason, "with writes that go to several replicas");
 }
 
-/// A quota only starts rejecting excess traffic once its initial burst allowance runs out.
+/// A quota rejects nothing until its initial burst allowance runs out. The run must last long
+/// enough to show the steady-state rejection rate: 20% for 5,000 reads/s against a 4,000/s quota.
 #[test]
 #[ignore = "slow"]
 fn run_outlasts_quota_burst_allowance() {
@@ -293,7 +295,9 @@ fn run_outlasts_quota_burst_allowance() {
     assert_agrees("failed", run(text).read("error_rate", "rate"), 0.2, 0.05);
 }
 
-/// Pulling every 5 s at 200 writes/s delivers bursts of 1,000 writes.
+/// Checks that sampling reports even a lightly loaded queue as unmodeled if its servers can't
+/// absorb a burst. Pulling every 5 s at 200 writes/s delivers 1,000 writes at once, which
+/// overwhelms 40 servers but not 1,100.
 #[test]
 #[ignore = "slow"]
 fn quiet_queues_need_burst_headroom() {
@@ -306,7 +310,8 @@ fn quiet_queues_need_burst_headroom() {
     );
 }
 
-/// With 100,000 Zipf-distributed keys, the hottest gets 1 / H = 8% of reads, or 250/s (H is the
+/// Checks that sampling reports a quota as unmodeled if the hottest partition could exceed it. With
+/// 100,000 Zipf-distributed keys, the hottest key gets 1 / H = 8% of reads, or 250/s (H is the
 /// 100,000th harmonic number).
 #[test]
 #[ignore = "slow"]

@@ -129,8 +129,8 @@ fn assert_counts_scale_with_weight(case: &Case, seen: &mut BTreeSet<&'static str
     }
 }
 
-/// Asserts that no maxima or disruptions were recorded. Comparing merged totals wouldn't catch
-/// them.
+/// Asserts that `counters` has no maximum values (such as max latency) and no disruptions.
+/// Comparing merged totals can't detect a zero-weight key leaking into these fields.
 fn assert_no_maxima(counters: &NamespaceCounters) {
     for kind in OpKind::ALL {
         assert_eq!(counters.all.op(kind).latency.max(), None);
@@ -184,8 +184,8 @@ fn rare_counts(trial: &TrialResult) -> [(&'static str, bool); 15] {
 
 const ALL_METRICS: &str = include_str!("all_metrics.toml");
 
-/// Covers isolated writes, which are unweighted and incompatible with the faults in
-/// [`ALL_METRICS`].
+/// A scenario for the `visibility.isolated_writes` measurement, which is unweighted and
+/// incompatible with the faults in [`ALL_METRICS`].
 const ISOLATED_WRITES: &str = r#"
     trials = 1
     duration = "10s"
@@ -417,8 +417,8 @@ fn huge_traffic(duration: &str) -> String {
         .replace("60s", duration)
 }
 
-/// A day at 10 billion reads/s is 8.64e14 reads. The result must still pass the journal's
-/// compatibility check.
+/// Checks that counters don't overflow in a day at 10 billion reads/s (8.64e14 reads). The result
+/// must also pass `is_compatible_with`, which validates saved trials.
 #[test]
 fn counters_hold_quadrillion_operations() {
     let text = huge_traffic("24h");
@@ -432,8 +432,9 @@ fn counters_hold_quadrillion_operations() {
     assert!(result.is_compatible_with(&result, 0));
 }
 
-/// The peak rules out time sampling, so the planned weight per read would be 2e12, which overflows
-/// 32 bits. Each read takes 1 ns to serve, so busy nanoseconds should match the read count.
+/// Checks that server busy time stays accurate under huge weights. The traffic peak rules out time
+/// sampling, so the planned weight per read is 2e12, which overflows 32 bits. Each read takes 1 ns
+/// to serve, so busy nanoseconds should match the read count.
 #[test]
 fn server_load_survives_huge_weights() {
     let huge = huge_traffic("24h").replace("20_000", "1_000");

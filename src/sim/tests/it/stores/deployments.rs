@@ -121,7 +121,8 @@ fn flapping_link_does_not_reduce_staleness() {
     }
 }
 
-/// The failover at 60 s loses the preceding 30 s of writes, or 30% of the 100 s trial.
+/// Catching up after a brief link failure must not bypass the 30 s lag. The crash at 60 s still
+/// loses the preceding 30 s of writes, or 30% of the 100 s trial.
 #[test]
 fn catch_up_does_not_rescue_lagging_writes() {
     let text = scenario(
@@ -165,8 +166,9 @@ fn catch_up_progress_survives_restart() {
     }
 }
 
-/// A sloppy quorum's fallback replica starts empty and responds first to a third of reads. With R =
-/// 2, a home replica supplies the value. With few keys, read repair quickly fills the fallback.
+/// A sloppy quorum's fallback replica starts empty and responds first to a third of reads, which
+/// return "not found" if R = 1. If R = 2, a home replica supplies the value. With few keys, read
+/// repair quickly fills the fallback.
 #[test]
 fn fallback_replica_starts_empty() {
     for conflicts in ["arrival", "siblings"] {
@@ -197,9 +199,9 @@ fn fallback_replica_starts_empty() {
     }
 }
 
-/// Failover finishes within 5 s, but clients take 30 s to detect the fault. With a 1 s timeout,
-/// only requests sent in the last of those 30 s reach the new primary. Under a partition, those
-/// requests fail too.
+/// Failover finishes within 5 s, but clients take 30 s to detect the fault. After a crash, writes
+/// fail for 29 s, because those sent in the final second reach the new primary within their 1 s
+/// timeout. Under a partition, writes fail for the full 30 s.
 #[test]
 fn clients_switch_after_detection_time() {
     for policy in ["primary-backup.promote_after = '5s'", "consensus = {}"] {
@@ -226,8 +228,9 @@ fn clients_switch_after_detection_time() {
     }
 }
 
-/// The old primary accepts writes during the 20 s partition and the 10 s detection time. If it's
-/// fenced after 5 s, it stays fenced, so only 75 s of writes commit.
+/// The old primary accepts writes during the 20 s partition and the following 10 s of detection
+/// time, so the loss rate is 30/100. If it's fenced after 5 s, it rejects writes for the other 25
+/// s, and the loss rate is 5/75.
 #[test]
 fn split_brain_outlasts_partition_by_detection_time() {
     for (fence, lost) in [("", 0.3), ("fence_after = '5s'", 5.0 / 75.0)] {
@@ -273,7 +276,8 @@ fn quota_banks_one_period_of_capacity() {
     }
 }
 
-/// If the token bucket started full, it would hide the throttling for days or months.
+/// A quota just below the offered load must reject the excess right away. If the token bucket
+/// started full, it would hide the throttling for days or months.
 #[test]
 fn quota_just_below_load_throttles_excess() {
     for (quota, excess) in [("7150/h", 50.0 / 7200.0), ("4665600/month", 0.1)] {
@@ -330,9 +334,10 @@ fn jobs(policy: &str, read: &str) -> String {
     )
 }
 
-/// A read falls back if the lag exceeds 10 ms (the read's delay minus 0.5 ms of write transit) plus
-/// a backoff of 50 to 200 ms. The probability is e^(−1/6) × 60 × (e^(−50/60) − e^(−200/60)) / 150 =
-/// 13.5%.
+/// A read falls back to the primary if the lag (exponential, mean 60 ms) outlasts its one retry.
+/// The write has 10 ms to replicate (the read's 10.5 ms delay minus 0.5 ms in transit), plus a
+/// backoff of 50 to 200 ms. The fallback probability is e^(−1/6) × 60 × (e^(−50/60) − e^(−200/60))
+/// / 150 = 13.5%.
 #[test]
 fn read_falls_back_to_primary() {
     let text = jobs(
@@ -437,7 +442,7 @@ fn cache_memory_counts_live_entries() {
 }
 
 /// With cache-aside and r reads/s per key, each key is rewritten every 60 s + 1/r. The 30 s trial
-/// covers half a TTL, so it would expose hot keys expiring in lockstep.
+/// covers only half a TTL, so its write rate would be off if hot keys expired in lockstep.
 #[test]
 fn cache_aside_writes_after_each_miss() {
     for (keys, reads, duration) in [(1_000.0, 10.0, "300s"), (200.0, 100.0, "30s")] {

@@ -63,8 +63,9 @@ fn partitioned_primary_loses_accepted_writes() {
     }
 }
 
-/// `a` is partitioned from 10 s to 70 s and fenced from 20 s, which cuts the loss rate to 10/140.
-/// Without promotion, no writes are lost, but writers at `b` get no response for 60 s.
+/// `a` is partitioned from 10 s to 70 s. Fencing it at 20 s limits the loss to 10 s of writes, out
+/// of 140 s accepted at `a` and `b` combined. Without promotion, no writes are lost, but writers at
+/// `b` get no response for 60 s.
 #[test]
 fn fencing_limits_write_loss() {
     let text = cluster("a b c", "promote_after = '10s', fence_after = '10s'", "a b");
@@ -120,8 +121,8 @@ fn unhealed_split_brain_counts_as_loss() {
 }
 
 /// A partition separates `a` and `b` from the other three replicas. `a` keeps committing with acks
-/// from `b`, and both later discard those writes, for a loss rate of 60/190. When `a` is isolated
-/// alone, it can't commit, so it loses nothing.
+/// from `b`, and both later discard those writes, for a loss rate of 60/190. If the partition
+/// isolates only `a`, then `a` can't commit and loses nothing.
 #[test]
 fn minority_backups_also_lose_writes() {
     let policy = "promote_after = '10s', mode.semi-synchronous = 1";

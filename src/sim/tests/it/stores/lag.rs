@@ -37,8 +37,8 @@ fn stale_rate(result: &CaseResult) -> f64 {
 }
 
 /// Configured lag percentiles describe the whole delay from commit to backup, so 50%, 5%, and 1% of
-/// writes must exceed p50, p95, and p99. Taking a running maximum of independent lags used to
-/// inflate the median to 7.5 s at 50 writes/s.
+/// writes must exceed p50, p95, and p99. An earlier model kept writes in order by taking a running
+/// maximum of independent lags, which inflated the median from 0.8 s to 7.5 s at 50 writes/s.
 #[test]
 #[ignore = "slow"]
 fn lag_percentiles_hold_at_any_write_rate() {
@@ -227,7 +227,8 @@ fn lags_apply_per_replica() {
     assert_staleness_window(chain, "c", 40.0 + 40.0);
 }
 
-/// The vote from `b` commits each write at 80 ms.
+/// Checks when writes become readable at follower `c`. The vote from `b` commits each write at 80
+/// ms.
 ///
 /// - With a 120 ms lag, `c` receives the write at 160 ms and the commit notice at 240 ms. With the
 ///   same delays, MongoDB 8.3 served 16% stale reads at read concern "local" and 31% at "majority".
@@ -354,11 +355,13 @@ fn ahead_rate_with_partitioned_leader(warmup: &str, duration: &str) -> f64 {
     result.read("ahead_rate", "rate").value
 }
 
-/// A partition isolates leader `a` and all writers at 2 s. `a` serves their uncommitted writes
-/// until a new leader is elected, by 4.1 s. After that, no replica may return them.
+/// A partition isolates leader `a` and all writers at 2 s. Reads at `a` see uncommitted writes
+/// until a new leader is elected, no later than 4.1 s. After the election, no replica may return
+/// those writes.
 #[test]
 fn uncommitted_writes_roll_back() {
-    // `a` serves half the reads, and over 1 − e^(−2.5) of its keys have an uncommitted write.
+    // `a` serves half the reads, and at least 1 − e^(−2.5) ≈ 92% of its keys have an uncommitted
+    // write.
     assert!(ahead_rate_with_partitioned_leader("2500ms", "3s") > 0.4);
     assert!(ahead_rate_with_partitioned_leader("5s", "8s") <= 0.0);
 }
@@ -414,8 +417,9 @@ fn setting_overrides_one_replica_lag() {
     assert_eq!(seconds, [1, 2]);
 }
 
-/// Overriding the regions remaps per-replica lags by position. The third replica keeps its lag even
-/// though `SYD` is now second. With only two regions, the lag is dropped.
+/// When regions are overridden, per-replica lags follow list position rather than name. The lag
+/// configured for `SYD` stays with the third replica even after `SYD` moves to second. With only
+/// two regions, the lag is dropped.
 #[test]
 fn region_override_remaps_lags_by_position() {
     let policy = "primary-backup = { primary = 'IAD', per_replica.SYD.replay_lag = '1h' }";
@@ -442,8 +446,9 @@ fn region_override_remaps_lags_by_position() {
     }
 }
 
-/// A warning about sparse percentiles must name the right consequence. Mean lag determines how long
-/// a key is stale after a write, while only service times affect concurrency.
+/// When a distribution specifies too few percentiles, the warning must say what that affects. For
+/// lag, it's the stale read rate, since mean lag determines how long a key stays stale. Only
+/// service time warnings should mention concurrency.
 #[test]
 fn sparse_percentile_warning_names_consequence() {
     let percentiles = "{ p50 = '12ms', p99 = '800ms' }";

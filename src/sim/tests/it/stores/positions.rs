@@ -71,8 +71,8 @@ fn latency(record: &Record) -> Duration {
 }
 
 /// A write commits every second, and the follower gets the commit notice 12.04 s later. A read at
-/// time t needs the last write before t − 10 s, which committed U(0, 1 s) before that cutoff. The
-/// read therefore waits 2.04 s − U for any key. With a single key, it's always stale.
+/// time t needs the last write before t − 10 s, which committed U(0, 1 s) before that cutoff. A
+/// read of any key therefore waits 2.04 s − U(0, 1 s). With a single key, every read is stale.
 #[test]
 fn historical_read_waits_for_fixed_timestamp() {
     for keys in [1, 1000] {
@@ -173,9 +173,9 @@ fn partitioned_replica_stops_serving_all_keys() {
     }
 }
 
-/// The backup lags by 1.04 s. A read waits for the write five versions behind the latest, or for
-/// the latest write that is at least 300 ms old. The primary applied those 500 ms and 300 ms ago,
-/// respectively, plus U(0, 100 ms).
+/// The backup lags by 1.04 s. Depending on the bound, a read waits for the write five versions
+/// behind the latest, or for the latest write that is at least 300 ms old. When the read arrives,
+/// that write is 500 ms or 300 ms old, plus U(0, 100 ms), so the mean wait is 490 ms or 690 ms.
 #[test]
 fn bounded_read_waits_for_position_fixed_on_arrival() {
     for (bound, mean) in [("versions = 5", 0.49), ("age = '300ms'", 0.69)] {

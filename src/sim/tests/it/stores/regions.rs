@@ -87,7 +87,8 @@ fn disk_loss_drops_unapplied_writes() {
     assert_eq!((lost.value * lost.n as f64).round(), 2.0 * 20.0);
 }
 
-/// Merges and atomic updates would start from the applied value and miss any pending writes.
+/// The loader must reject merges and atomic updates when `replay_lag` is set. Both build on the
+/// replica's current value, which excludes writes still awaiting replay.
 #[test]
 fn replay_lag_rejects_merging_and_atomic_updates() {
     for (setting, message) in [

@@ -65,8 +65,8 @@ fn equidistant_replicas_split_reads() {
     }
 }
 
-/// With probability 2/3, a read lands on a different replica than the key's latest write did.
-/// Earlier writes don't matter, since the latest one supersedes them.
+/// A read can be stale only if a different replica accepted the key's latest write, which happens
+/// with probability 2/3. Earlier writes don't matter, since the latest one supersedes them.
 #[test]
 fn equidistant_primaries_split_writes() {
     let result = lab::run(&equidistant_scenario(
@@ -171,8 +171,8 @@ fn read_back_scenario(write_at: &str, lag: &str, after: &str, extra: &str) -> St
 
 const WITHIN_TEN_SECONDS: &str = "{ uniform = { min = '0s', max = '10s' } }";
 
-/// `r` serves nothing but read-backs. Each write reaches it 3 s plus half a round trip after the
-/// commit.
+/// The staleness metric must include `r`, even though `r` serves only read-backs. Each write
+/// reaches `r` 3 s plus half a round trip after the commit.
 #[test]
 fn read_back_location_counts_toward_visibility() {
     let result = lab::run(&read_back_scenario("p", "3s", "'100ms'", ""));
@@ -278,8 +278,9 @@ fn flow_tokens_are_per_namespace() {
     assert_eq!(lab::run(text).missed_own_writes().value, 1.0);
 }
 
-/// A write reaches the backup 5 s after the user's acknowledgment. Read-backs are uniform over 10
-/// s, so half arrive early, by 2.5 s on average.
+/// A write reaches the backup 5 s after the user gets the ack. Read-back delays are uniform over 10
+/// s, so the metrics must show half the reads either waiting (2.5 s on average) or going to the
+/// primary.
 #[test]
 fn metrics_report_token_cost() {
     let waiting = run_with_token("wait");
@@ -296,8 +297,8 @@ fn metrics_report_token_cost() {
     );
 }
 
-/// Followers learn about commits 1 s after the leader. Instead of returning stale data, they block
-/// a read at least until they have the key's latest write.
+/// Followers learn about commits 1 s after the leader does. Instead of returning stale data, they
+/// block a read at least until they have the key's latest write.
 #[test]
 fn follower_reads_wait() {
     let follower = "consensus = { leader = 'primary', reads = 'follower', commit_notice = '1s' }";

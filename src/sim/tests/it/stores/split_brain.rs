@@ -57,10 +57,9 @@ fn partition(seconds: u32) -> String {
     "}
 }
 
-/// The partition doesn't stop `a` from replicating to `b` in 100 ms, so token reads see their
-/// user's write before timing out. A read misses that write only if it's still waiting when the
-/// partition heals at the end of the trial. That affects the last 90 ms of 100 s, or 0.09% of
-/// reads.
+/// The partition doesn't stop `a` from replicating to `b` in 100 ms, so reads with a session token
+/// see their user's write before timing out. The exceptions are reads still waiting when the
+/// partition heals at the end of the trial: those from the last 90 ms of 100 s, or 0.09%.
 #[test]
 fn token_holds_on_old_primary_side() {
     let users = indoc! {"
@@ -110,8 +109,8 @@ fn token_does_not_wait_for_lost_write() {
     }
 }
 
-/// `b` stays connected to `a` and receives its writes in 0.5 ms. Writes across the partition don't
-/// count against the staleness bound at `b`, so no read blocks.
+/// `b` stays connected to `a` and receives its writes in 0.5 ms. Writes on the other side of the
+/// partition don't count against the staleness bound at `b`, so no read blocks.
 #[test]
 #[ignore = "slow"]
 fn backup_on_old_primary_side_stays_within_bounds() {
@@ -145,11 +144,11 @@ fn throttled_writers_do_not_wait_for_old_primary() {
     }
 }
 
-/// The partition lasts from 10 s to 70 s. Writes succeed for 100 s at `a` and 90 s at `c`, and `a`
-/// loses the 60 s it accepted while partitioned, so the loss rate is 60/190.
+/// The partition lasts from 10 s to 70 s. Writes succeed for 100 s at `a` and 90 s at `c`. `a`
+/// loses the 60 s of writes it accepted while partitioned, so the loss rate is 60/190.
 ///
-/// Each primary timestamps its writes with a single clock, so none is superseded, even though `a`
-/// runs 5 s ahead of its successor.
+/// No write should count as superseded, even though `a`'s clock runs 5 s ahead of its successor's,
+/// because each primary timestamps its writes with a single clock.
 #[test]
 #[ignore = "slow"]
 fn lost_writes_supersede_nothing() {

@@ -94,8 +94,8 @@ fn replica_stores_version_before_serving_it() {
     let mut checked = 0;
     with_slow_disk().check(200, |sample| {
         let slow = sample.case().stations[0].at;
-        // A coordinator that stores locally does so before accepting the write, so `age` excludes
-        // the delay.
+        // A coordinator stores its local copy before accepting the write, so that copy's `age`
+        // excludes the disk delay.
         let stores_first = sample.case().namespaces[0].policy.coordinator_stores();
 
         for arrival in arrivals(sample) {

@@ -61,8 +61,8 @@ fn assert_matches_full_trial(sample: &GeneratedScenario) -> usize {
     }
 }
 
-/// Covers random cache configurations with many simultaneous events and no read-modify-write
-/// updates.
+/// Compares single-key and full trials for random cache configurations with many simultaneous
+/// events and no read-modify-write updates.
 #[test]
 #[ignore = "slow"]
 fn single_key_matches_full_trial_for_any_cache() {
@@ -72,7 +72,8 @@ fn single_key_matches_full_trial_for_any_cache() {
     assert!(compared > 1_000, "{compared}");
 }
 
-/// Covers random policies with read-modify-write updates, which make writes depend on reads.
+/// Compares single-key and full trials for random policies with read-modify-write updates, which
+/// make writes depend on reads.
 #[test]
 fn single_key_matches_full_trial_for_any_policy() {
     let scenarios = with_outages_and_caches().sometimes(Feature::Outages, 25);

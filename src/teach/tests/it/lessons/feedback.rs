@@ -10,8 +10,8 @@ fn predict(lesson: &Lesson, prediction: f64) -> Value {
     send_request(&json!({ "request": "predict", "lesson": lesson.name, "prediction": prediction }))
 }
 
-/// These examples were graded by hand. The correct values for lessons 1, 2, 7, 8, 9, and 6 are 63
-/// ms, 76%, 117 s, 80%, 63%, and 6.6%.
+/// Checks grading against hand-graded predictions. The correct answers are 63 ms (lesson 1), 76%
+/// (lesson 2), 6.6% (lesson 6), 117 s (lesson 7), 80% (lesson 8), and 63% (lesson 9).
 #[test]
 fn grades_predictions_by_closeness() {
     let examples = [
@@ -23,8 +23,8 @@ fn grades_predictions_by_closeness() {
         (2, 66.0, "Too low"),
         (7, 120.0, "Right"),
         (7, 90.0, "Too low"),
-        // A 90% failure rate looks close to 80%, but users would see their own writes half as
-        // often.
+        // A 90% failure rate looks close to 80%, but it implies half the read-your-writes success
+        // rate (10% vs. 20%).
         (8, 90.0, "Too high"),
         (8, 100.0, "Too high"),
         (9, 62.5, "Right"),
@@ -46,8 +46,8 @@ fn grades_predictions_by_closeness() {
     }
 }
 
-/// The exact result must be graded right, and each common mistake must trigger its explanation at
-/// both ends of its range.
+/// Predicting the exact result must be graded as correct. Predicting either end of a common
+/// mistake's range must return that mistake's explanation.
 #[test]
 #[ignore = "slow"]
 fn numeric_predictions_get_matching_feedback() {

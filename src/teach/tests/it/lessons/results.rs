@@ -91,7 +91,8 @@ fn numbers_with_unit(text: &str, unit: LessonUnit) -> Vec<f64> {
     numbers
 }
 
-/// Students could mistake a different number within 10% of the result for a conflicting value.
+/// Checks that explanations contain no other number within 10% of the lesson's result, since
+/// students could read it as a contradiction.
 #[test]
 fn explanations_avoid_numbers_close_to_result() {
     for lesson in lessons() {
@@ -135,7 +136,8 @@ fn quoted_numbers_match_report() {
         assert!(text.contains(&format!(" {value}")), "{value} in: {text}");
     }
 
-    // Lesson 2's narrative quotes lesson 1, and lesson 4 has no stale reads.
+    // With `r=1`, lesson 2 must reproduce the 42% fresh-read rate that it cites from lesson 1.
+    // Lesson 4 must have no stale reads.
     assert_eq!(reported_value(2, &["r=1"], FRESH), "42%");
     assert_eq!(reported_value(4, &[], STALE), "0%");
 
@@ -152,8 +154,9 @@ fn write_all_does_not_guarantee_monotonic_reads() {
     assert_ne!(reported_value(4, &["r=1", "w=3"], regressed), "0%");
 }
 
-/// Expected error rates are derived by hand: bookings fail wherever clients can't reach a majority.
-/// The tolerance allows for an election of up to 2 s in the 120 s partition.
+/// Checks each replica placement's error rate against a hand-derived value: bookings fail wherever
+/// clients can't reach a majority. The tolerance allows for an election of up to 2 s during the 120
+/// s partition.
 #[test]
 #[ignore = "slow"]
 fn lesson_12_only_majority_side_stays_available() {
@@ -174,7 +177,8 @@ fn lesson_12_only_majority_side_stays_available() {
     }
 }
 
-/// The expected loss is 100 orders/s × replication lag, regardless of failover time.
+/// Checks that a failover loses 100 orders/s × the replication lag, no matter how long the failover
+/// takes.
 #[test]
 #[ignore = "slow"]
 fn lesson_13_failover_loss_is_proportional_to_lag() {
@@ -191,9 +195,10 @@ fn lesson_13_failover_loss_is_proportional_to_lag() {
     assert_eq!(lost_orders(&["lag=20ms"]), 2.0);
 }
 
-/// Visits arrive at λ = 0.1/s, or 360 per hour. With TTL T and old scripts retained for R, λ²(T −
-/// R)² / (2(1 + λT)) of those 360 fail. Evaluating by hand gives 23.9 for (T, R) = (600 s, 60 s),
-/// 7.38 for (600 s, 300 s), and 1.38 for (120 s, 60 s).
+/// Checks how often a cached page references a deleted script. Visits arrive at λ = 0.1/s, or 360
+/// per hourly deployment. With page TTL T and script retention time R, the expected number of
+/// failed visits per deployment is λ²(T − R)² / (2(1 + λT)). Evaluating by hand gives 23.9 for (T,
+/// R) = (600 s, 60 s), 7.38 for (600 s, 300 s), and 1.38 for (120 s, 60 s).
 #[test]
 #[ignore = "slow"]
 fn lesson_6_blank_pages_match_closed_form() {
@@ -213,7 +218,8 @@ fn lesson_6_blank_pages_match_closed_form() {
     }
 }
 
-/// Lesson 11 claims that Singapore still lags three and a half minutes after the partition heals.
+/// Checks that lesson 11's scenario timing matches its text, which says that Singapore still lags
+/// three and a half minutes after the partition heals.
 #[test]
 fn lesson_11_partition_heals_210_seconds_before_end() {
     let scenario = lesson(11).scenario;

@@ -117,7 +117,8 @@ fn student_text_has_no_keys_or_code() {
     }
 }
 
-/// Expected outcomes come from the lessons' hints and summaries.
+/// Checks that tempting but incomplete fixes fail and that a valid alternative passes. Expected
+/// outcomes come from the lessons' hints and summaries.
 #[test]
 #[ignore = "slow"]
 fn shortcuts_fail_and_alternative_solutions_pass() {
@@ -147,7 +148,7 @@ fn shortcuts_fail_and_alternative_solutions_pass() {
     }
 }
 
-/// Returns the operation that a lesson's replay features for this scenario text.
+/// Records the scenario `text` as a replay of `lesson` and returns the highlighted operation.
 fn featured_operation(lesson: &Lesson, text: &str) -> Value {
     let recording =
         send_request(&json!({ "request": "record", "name": lesson.name, "text": text }));

@@ -45,8 +45,8 @@ fn is_selected(text: &str, control: &str, choice: &str) -> bool {
         .any(|candidate| candidate["label"] == choice && candidate["is_selected"] == true)
 }
 
-/// Tries every enabled choice from four starting configurations. Each must produce a valid scenario
-/// whose controls reflect the choice.
+/// Tries every enabled choice in the builder, starting from each of four configurations. Each
+/// choice must produce a valid scenario and show up in the controls.
 #[test]
 #[ignore = "slow"]
 fn every_choice_takes_effect() {
@@ -209,7 +209,8 @@ fn adding_second_replica_makes_first_primary() {
     assert!(is_selected(&text, "Primary location", "Frankfurt"));
 }
 
-/// Dropping the cache would eliminate its stale reads and make the preset look better than it is.
+/// Selecting a preset must keep the user's cache. Dropping the cache would eliminate its stale
+/// reads and make the preset look better than it is.
 #[test]
 fn preset_keeps_selected_cache() {
     let text = apply_clicks(
