@@ -222,6 +222,15 @@ fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f6
     };
     let backlog = peak_backlog.max(fault_backlog);
 
+    // Handing leadership back disturbs requests once more, so recovery only starts after that.
+    let failback = case
+        .namespaces
+        .iter()
+        .filter(|namespace| namespace.has_faults)
+        .filter_map(|namespace| namespace.policy.election()?.failback)
+        .max()
+        .map_or(0.0, Duration::as_secs_f64);
+
     let mut end: f64 = 0.0;
     for &IncidentTimes { start, length } in incidents {
         let start = start.map(Duration::as_secs_f64);
@@ -236,7 +245,7 @@ fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f6
         let padding = MIN_PADDING.max(length / 2.0) + scale.min(MAX_RECOVERY_RATIO * length);
         let padding = padding + backlog * length;
         let start = start.unwrap_or(warmup + padding);
-        end = end.max(warmup.max(start + length) + padding);
+        end = end.max(warmup.max(start + length) + failback + padding);
     }
     end
 }
