@@ -144,7 +144,7 @@ def capacity():
 
 def flows():
     """Renders the validation results for flow failures, retries, and durations."""
-    return metrics_table("failed flows", "retries", "longest")
+    return metrics_table("failed flows", "retries")
 
 
 def metrics_table(*prefixes):
