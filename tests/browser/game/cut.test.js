@@ -21,7 +21,10 @@ async function choosePolicy(game, cutCity, policy) {
 
   const counts = { dog: 0, cat: 0, none: 0 };
   for (const [city, reads] of Object.entries(expected)) {
-    const responses = await game.page.evaluate((city) => answersWithCut(city, player.outage), city);
+    const responses = await game.page.evaluate(
+      (city) => responsesWithOutage(city, player.outage),
+      city,
+    );
     assert.deepEqual(toReads(responses), reads);
 
     const actual = await game.pictureIn(city);

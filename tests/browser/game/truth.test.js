@@ -21,7 +21,7 @@ test("map reads match the simulator's history", async (t) => {
   assert.equal(await page.evaluate(() => CACHES.length), Object.keys(TRIAL).length);
 
   for (const [city, reads] of Object.entries(TRIAL)) {
-    const responses = await page.evaluate((city) => answersUntil(city, Infinity), city);
+    const responses = await page.evaluate((city) => responsesUntil(city, Infinity), city);
     assert.deepEqual(toReads(responses), reads);
   }
 });

@@ -1,8 +1,8 @@
 // Declares the page globals used by `page.evaluate` callbacks so that the tests type-check.
 
 declare var answerAt: any;
-declare var answersUntil: any;
-declare var answersWithCut: any;
+declare var responsesUntil: any;
+declare var responsesWithOutage: any;
 declare var simulateReaderResponse: any;
 declare var byId: any;
 declare var CACHES: any;
