@@ -79,7 +79,7 @@ Measure a real store:
 
 Test your code:
   serve      Serve the simulated store to Workers, wrangler and tests
-  history    Export the operations of one trial
+  history    Export a trial's operations
 
 Learn and look up:
   play       Start the game, lessons, and playground for your browser
