@@ -18,8 +18,8 @@ pub(crate) enum Outcome {
 }
 
 impl Outcome {
-    /// Classifies an HTTP status code. Two nonstandard codes count as failures: 0, which tools log
-    /// for no response, and 499, which nginx logs when the client disconnects.
+    /// Classifies an HTTP status code. Failures include the nonstandard codes 0 (no response) and
+    /// 499 (nginx's code for a client disconnect).
     pub(crate) fn from_status(status: u16) -> Outcome {
         match status {
             0..100 | 408 | 429 | 499.. => Outcome::Failed,

@@ -157,9 +157,9 @@ pub(crate) const MIN_STRATA: u32 = 64;
 /// The fraction of a trial's operations allotted to one hot key's thinned reads.
 pub(crate) const HOT_KEY_FRACTION: f64 = 1.0 / 200.0;
 
-/// The fraction of a trial's operations allotted to all thinned reads when there are few keys. This
-/// must stay well below the 50% that the planner budgets when choosing time windows, or no schedule
-/// with thinning would fit.
+/// The fraction of a trial's operation budget for thinned reads when there are few keys. Keep it
+/// well below 0.5: the planner picks time windows to fit half the budget, so it would reject every
+/// schedule with thinning.
 pub(crate) const ALL_KEYS_FRACTION: f64 = 0.2;
 
 /// The minimum number of reads that thinning keeps per cache entry, since the entry's fetch has to

@@ -92,8 +92,8 @@ fn solves_each_sweep_point() {
     }
 }
 
-/// The offered load is 12 slow servers or 6 fast ones. Dividing by the 70% utilization limit gives
-/// 17.1 and 8.6, which round up to 18 and 9 servers.
+/// The offered load would saturate 12 slow servers or 6 fast ones. Dividing by the 70% utilization
+/// limit gives 17.1 and 8.6, which round up to 18 and 9 servers.
 #[test]
 fn solves_each_variant() {
     let variants = "[variant.slow]\nservice = '20ms'\n[variant.fast]\n";

@@ -19,7 +19,8 @@ pub struct SearchOutcome {
     pub scenario: Scenario,
 }
 
-/// A search step's per-case assessments, or `None` if any trials are missing.
+/// The result of one search step: an assessment for each case, or `Ok(None)` if any trials are
+/// missing.
 type StepResult<E> = Result<Option<Vec<Assessment>>, E>;
 
 impl Pipeline<'_> {

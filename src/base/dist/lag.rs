@@ -27,9 +27,9 @@ const DRAWS: usize = 4_096;
 /// estimates too noisy.
 const DRAWS_PER_BAND: usize = 32;
 
-/// How far the slice height advances from one cycle to the next, modulo 1. Stepping by the inverse
-/// golden ratio gives a low-discrepancy sequence, which spaces rare peaks more evenly than random
-/// heights would, so even short trials see the tail.
+/// The per-cycle increment, modulo 1, of the height used for slice sampling (see the module docs).
+/// Stepping by the inverse golden ratio gives a low-discrepancy sequence, which spaces rare peaks
+/// more evenly than random heights would, so even short trials see the tail.
 const SLICE_STEP: f64 = 0.618_033_988_749_894_9;
 
 /// A lag distribution, preprocessed into the sawtooth cycles that [`Lag`] follows.

@@ -17,7 +17,7 @@ use crate::report::render_page;
 use crate::results_dir::{ForeignFiles, ResultsDir, default_dir};
 use crate::source::{InputScenario, rerun};
 
-/// The results directory that receives an explanation.
+/// The results directory where `edgelag why` writes its output.
 pub(crate) struct Destination {
     path: PathBuf,
     dir: ResultsDir,

@@ -58,8 +58,7 @@ pub(super) enum ExecutionConstraint {
 /// severe.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum NonPoissonCause {
-    /// Arrivals are independent, but their rate varies. The queue model used for sampling tracks
-    /// the varying rate.
+    /// Arrivals are independent, but their rate varies. The sampled queue model accounts for this.
     Variation,
     /// The arrival rate varies by an amount that can't be predicted without simulating.
     Surges,

@@ -378,8 +378,8 @@ fn find_location_columns(titles: &[ColumnTitle]) -> (Option<usize>, Option<usize
     }
 }
 
-/// Returns true if there are at least three titles and the first two look like a pair, such as
-/// `Region A` and `Region B`.
+/// Returns true if the first two titles share a prefix, like `Region A` and `Region B`, and the
+/// third is a latency column or starts with a different word.
 fn starts_with_pair(titles: &[ColumnTitle]) -> bool {
     let [first, second, third, ..] = titles else {
         return false;

@@ -479,8 +479,8 @@ mod tests {
                 candidates.extend(region.possible);
             }
 
-            // One random draw picks both the region and the order of tied replicas within it, so
-            // some candidates may never be queried.
+            // The region and the tie-break share one random draw, so some combinations never occur
+            // and some candidates may never be queried.
             regions.dedup();
             if regions.len() > 1 && reads_to == ReadsTo::Nearest {
                 assert!(queried.is_subset(&candidates), "{key:?}");

@@ -29,7 +29,8 @@ pub enum InputContent {
     Text(String),
     /// A reference to a file that is binary or too large to embed in `run.json`.
     File {
-        /// The path, relative to the original command's working directory.
+        /// The file's path, either absolute or relative to the original command's working
+        /// directory.
         path: String,
         /// The file's hex-encoded SHA-256 digest.
         sha256: String,

@@ -69,8 +69,8 @@ struct Key {
 /// A key's match priority, from highest to lowest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum KeyKind {
-    /// A client's request rate, even if unset. Policies, quotas, and prices also have `reads` and
-    /// `writes` keys, but users typically mean the traffic.
+    /// A client's request rate, set or not. Ranks first because a bare `reads` or `writes` usually
+    /// means traffic, not the policy, quota, or price key of the same name.
     Rate,
     /// A field that the scenario sets.
     Set,

@@ -110,8 +110,8 @@ impl ArrivalQueue {
         *self.merged_ttls.get(self.cursor)?
     }
 
-    /// Returns the newly merged operations for prefetching, or an empty slice once any of them has
-    /// been popped.
+    /// Returns the latest merged batch so the caller can prefetch its data. Empty after the batch's
+    /// first pop.
     #[inline]
     pub(crate) fn just_merged(&self) -> &[NextArrival] {
         if self.cursor == 0 { &self.merged } else { &[] }

@@ -44,7 +44,7 @@ pub(crate) struct Observers {
     probed_writes: Vec<ProbedWrite>,
     /// Indexed by namespace.
     tracked_writes: Vec<TrackedWrites>,
-    /// The what-if query, if [`ask`](crate::ask) is running this trial.
+    /// The what-if query, if `run_what_if` is running this trial.
     query: Option<WhatIfQuery>,
     /// Responses to `query` received so far.
     responses: Vec<HypotheticalRead>,

@@ -558,8 +558,8 @@ impl DrawnItems {
         let mut rng = parent.substream(group as u64).rng();
         let mut drawn = DrawnItems::default();
         for (position, order) in orders.iter().enumerate() {
-            // An item appears in every popularity ranking but must get only one chance to be drawn,
-            // so assign it to the ranking where its stratum is smallest.
+            // Every ranking contains every item. To avoid drawing an item twice, draw it only from
+            // the ranking where its stratum is narrowest.
             let owned_at = |rank| {
                 let item = order.item_at(rank);
                 let owner = (0..orders.len()).min_by_key(|&other| orders[other].width_at(item));

@@ -1,6 +1,6 @@
 // Mouse, touch, and keyboard drivers with a common interface, so one playthrough tests all three.
 
-/** Exceeds the number of focusable elements in any scene. */
+/** Enough Tab presses to reach every focusable element in any scene. */
 const MAX_TAB_PRESSES = 49;
 
 export class Keyboard {

@@ -4,8 +4,8 @@ use indoc::indoc;
 
 use edgelag_test_support::lab::load_with_file;
 
-/// No traffic precedes a trace, so unless `start = 'cold'`, the trace itself must be long enough to
-/// warm the caches.
+/// Trace replay adds no warm-up traffic, so the trace must be long enough to warm the caches unless
+/// `start = 'cold'`.
 #[test]
 fn trace_must_cover_cache_warmup() {
     let text = indoc! {r#"
