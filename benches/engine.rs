@@ -14,7 +14,7 @@ fn main() {
     divan::main();
 }
 
-/// Jobs per sample.
+/// Jobs simulated per benchmark run.
 const JOBS: u64 = 200_000;
 /// Jobs per second. Together with `SERVICE_RATE`, this gives 80% utilization.
 const ARRIVAL_RATE: f64 = 800.0;

@@ -18,7 +18,7 @@ fn main() {
 /// event's size.
 type Event = [u64; 3];
 
-/// Must be a power of two, so that wrapping the index doesn't add a division to the measurement.
+/// A power of two, so that index wraparound doesn't add a division to the benchmark.
 const DELAY_COUNT: usize = 1 << 16;
 
 /// Exponential delays with a 50 ms mean, precomputed to keep the RNG out of the timed loop.

@@ -6,9 +6,9 @@
     benches/audit/length.py --seed 1 --show 7
 
 Each random scenario mixes three to five features, with delays ranging from milliseconds to days.
-The audit runs it with default settings and with 8x longer trials, and fails on any statistically
-significant difference. It also reports runs that are rejected, use over twice the CPU budget or
-1 GB of memory, or can't decide a threshold set to twice the long run's value.
+The audit runs it with default settings and with 8x longer trials, and fails if a metric differs by
+well over its margin of error. It also reports runs that are rejected, use over twice the CPU budget
+or 1 GB of memory, or can't decide a threshold set to twice the long run's value.
 """
 
 import argparse

@@ -32,7 +32,7 @@ impl GarbageCollection {
         }
     }
 
-    /// Returns `true` if the caller should collect now, given whether its data has grown large.
+    /// Returns `true` if the caller should garbage collect now.
     #[inline]
     pub fn is_due(self, is_large: bool) -> bool {
         match self {

@@ -40,8 +40,8 @@ pub const LOCATIONS: usize = 2_000;
 /// Maximum number of probe delays in `visibility.delays`.
 pub(crate) const DELAYS: usize = 1_000;
 
-/// Maximum number of `[network.link]` entries. Each link adds six delay distributions, one per
-/// message type, and the network indexes all its distributions with a `u16`.
+/// Maximum number of `[network.link]` entries. Each link adds up to six delay distributions, one
+/// per message type, and the network indexes all its distributions with a `u16`.
 pub const LINKS: usize = 1_000;
 
 /// Maximum number of location pairs matched by `network.link` entries, summed over all entries.

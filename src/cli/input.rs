@@ -128,7 +128,7 @@ pub fn is_io_failure(error: &io::Error) -> bool {
 pub(super) struct IoFailureFlag(Arc<AtomicBool>);
 
 impl IoFailureFlag {
-    /// Sets the flag if `result` is a real I/O failure, and returns `result` unchanged.
+    /// Records whether `result` is an I/O failure (not a user error) and returns it unchanged.
     fn record<T>(&self, result: io::Result<T>) -> io::Result<T> {
         if let Err(error) = &result
             && error.kind() != ErrorKind::Interrupted

@@ -269,7 +269,8 @@ impl Signals {
     ) -> Result<R, CliError> {
         let (done_tx, done_rx) = mpsc::channel();
 
-        // The scope joins the watcher, so it can't exit the process after this function returns.
+        // Use a scoped thread so that the watcher can't exit the process after this function
+        // returns.
         thread::scope(|scope| {
             thread::Builder::new()
                 .spawn_scoped(scope, move || self.watch(&done_rx, before_exit))

@@ -83,7 +83,7 @@ impl MeasurementFile {
 
 /// Measurements from a single file or a multi-file log.
 pub(crate) struct MeasurementSource {
-    /// The path to the first file.
+    /// The file path. A multi-file log uses its first file.
     pub(crate) path: String,
     pub(crate) file_count: usize,
     pub(crate) format: &'static str,

@@ -11,7 +11,8 @@ use crate::observation::Observation;
 /// The intended use of a measurement file, which determines the samples to keep.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReadPurpose {
-    /// Model the store itself. Excludes latencies from cache hits, warm-up, and server saturation.
+    /// For fitting a store model. Excludes latencies from cache hits, warm-up, and server
+    /// saturation.
     Calibration,
     /// Check a simulation against reality. Keeps the latencies that calibration excludes, because
     /// the slowest requests can decide the verdict.

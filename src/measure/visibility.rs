@@ -11,8 +11,8 @@ use edgelag_stats::{CensoredDuration, IntervalEstimate, censored_quantiles, esti
 
 use crate::history::MeasuredHistory;
 
-/// Caps memory use. Each write is tracked at every location that reads its key, at 24 bytes per
-/// (write, location) pair. The limit is this many pairs plus one per operation.
+/// Caps memory use by tracking at most this many (write, reader location) pairs, plus one per
+/// operation. Each pair takes 24 bytes.
 const MAX_TRACKED_WRITES: usize = 10_000_000;
 
 /// Staleness, read latency, and time to visibility as observed from one location.
@@ -23,17 +23,17 @@ pub struct Visibility {
     /// The stale-read fraction, grouped by the version returned. All stale reads of a version stem
     /// from one late update, so each version counts as one independent sample.
     stale_by_version: Vec<Fraction>,
-    /// Each write's time to visibility, clustered by the first read from which the write stayed
-    /// visible. Delays in a cluster are correlated because they end at the same read.
+    /// Each write's time to visibility, clustered by the first read after the last one to miss the
+    /// write. Delays in a cluster are correlated because they end at the same read.
     delays: Vec<Vec<DelayBounds>>,
 }
 
 /// Bounds on when a write became permanently visible, in seconds since its commit.
 #[derive(Clone, Copy, PartialEq, Debug)]
 struct DelayBounds {
-    /// When the last read to miss the write started.
+    /// The start time of the last read that missed the write.
     at_least: f64,
-    /// When the following read ended, or `None` if no read followed (right-censored).
+    /// When the read after the last stale one ended, or `None` if there was none (right-censored).
     at_most: Option<f64>,
 }
 

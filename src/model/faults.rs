@@ -189,8 +189,8 @@ fn sample_periods(
         let gap_seconds = standard_exponential(&mut rng) / per_second;
         let start = inactive_since + Duration::from_secs_f64(gap_seconds);
 
-        // Validation only bounds occurrences in the measurement window, so a long cooldown needs
-        // its own cap.
+        // Validation caps fault occurrences only in the measurement window. Cap them here too, in
+        // case the cooldown is long.
         if start >= busy_period.end || periods.len() as f64 > 3.0 * Fault::MAX_OCCURRENCES {
             return periods;
         }
@@ -203,8 +203,8 @@ fn sample_periods(
     }
 }
 
-/// Samples active periods backward in time to cover a warm-up longer than the burn-in. The latest
-/// period ends at `range.end`.
+/// Samples a fault's occurrences backward in time, for a warm-up that is longer than the fault
+/// process's burn-in. The last one ends at `range.end`.
 fn sample_earlier_periods(
     per_second: f64,
     duration: &Dist<Duration>,
@@ -233,14 +233,14 @@ pub enum FaultEffect {
     Link {
         /// The affected links' endpoints.
         ends: LinkEnds,
-        /// The impairment applied to messages on those links.
+        /// How the fault drops or delays messages.
         impairment: LinkImpairment,
     },
     /// Takes down entire locations or just their caches.
     Site {
         /// The locations that are down.
         at: Vec<LocationIx>,
-        /// Whether replicas keep their data.
+        /// Whether replica data survives the outage.
         disk: DiskState,
         /// How clients at these locations react.
         clients: SiteClients,
@@ -370,7 +370,7 @@ impl FaultEffect {
 /// The links that a fault impairs, given as a source set and a destination set of locations.
 #[derive(Clone, Debug)]
 pub struct LinkEnds {
-    /// Source set membership, indexed by location.
+    /// Whether each location is a source.
     pub from: Vec<bool>,
     /// Destination set membership, indexed by location.
     pub to: Vec<bool>,

@@ -93,7 +93,7 @@ impl PartitionLimit {
 /// The request type, which determines the limits that apply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum QuotaRequest {
-    /// Counts against `requests` and `reads`.
+    /// Counts against the `requests` and `reads` quotas.
     Read,
     /// Counts against `requests`, `writes`, and `writes_per_key`.
     Write,
@@ -119,7 +119,7 @@ enum Bucket {
 /// full.
 #[derive(Clone, Debug, Default)]
 pub struct ExhaustedLimits {
-    /// The per-partition limits that start exhausted.
+    /// The per-partition limits whose token buckets start empty.
     pub per_partition: Vec<PartitionLimit>,
     /// Whether `writes_per_key` starts exhausted.
     pub per_key: bool,
@@ -222,7 +222,8 @@ impl Quota {
         self.next_start(bucket, rate, now).since(now) <= max_backlog(rate)
     }
 
-    /// Returns when the bucket's virtual server would start a request arriving at `now`.
+    /// Returns when a request arriving at `now` would reach the front of the bucket's virtual
+    /// queue.
     fn next_start(&self, bucket: Bucket, rate: RateLimit, now: Time) -> Time {
         match self.busy_until.get(&bucket) {
             Some(&busy_until) => busy_until.max(now),
@@ -290,7 +291,7 @@ mod tests {
         }
     }
 
-    /// At 0.5/s, tokens become available at 0, 2, and 4 s, and no earlier.
+    /// At 0.5 requests/s, the quota must admit requests at 0, 2, and 4 s, and no earlier.
     #[test]
     fn supports_fractional_rates() {
         let mut quota = quota("requests = '0.5/s'");

@@ -59,7 +59,7 @@ fn load_conditions(case: &Case) -> impl Iterator<Item = LoadCondition> {
     peak_conditions.chain(fault_conditions)
 }
 
-/// A candidate time for the highest load.
+/// A time at which load may peak.
 struct BusyTime {
     when: String,
     time: Time,
@@ -247,7 +247,7 @@ fn fail_over_clients(case: &mut Case, namespace: NamespaceIx, effect: &FaultEffe
 /// The load on a station or link, along with when that load occurs.
 pub struct TimedLoad<L> {
     pub load: L,
-    /// A [`LoadCondition::when`] phrase, or `None` if this is the mean load over the run.
+    /// A phrase such as "at the busiest time of day", or `None` for the mean load over the run.
     when: Option<String>,
 }
 
@@ -284,8 +284,8 @@ pub struct PeakLoads {
 
 /// Finds the highest load on each station and link across the mean and all load conditions.
 pub fn highest_loads(case: &Case, mean: &OfferedLoads) -> PeakLoads {
-    /// A load must beat the current maximum by this ratio, so a rounding error never gets reported
-    /// as a peak.
+    /// The factor by which a load must exceed the current maximum. This keeps rounding errors from
+    /// being reported as peaks.
     const MIN_RATIO: f64 = 1.0 + 1e-9;
 
     let mut highest = PeakLoads {

@@ -116,8 +116,8 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
         .map(|stall| stall.requests.min(MAX_OPERATIONS))
         .fold(MIN_OPERATIONS, f64::max);
 
-    // Measure for at least `scale` seconds, roughly the settling time, or settling would dominate
-    // the trial's cost.
+    // Measure for at least the settling time (roughly `scale`), so that reaching steady state
+    // doesn't dominate the trial's cost.
     let min_seconds = scale
         .max(operations / rate)
         .max(closed_loop_seconds)
@@ -137,8 +137,8 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
     seconds.max(min_seconds).min(max_trial_seconds(case))
 }
 
-/// Returns how many seconds it takes for every namespace, flow, and random fault to produce enough
-/// events.
+/// Returns the seconds needed to reach the target event count for every namespace, flow, and random
+/// fault.
 fn time_for_rare_events(case: &Case) -> f64 {
     let mut rates = Vec::new();
     for index in case.namespace_indices() {
@@ -250,8 +250,8 @@ fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f6
     end
 }
 
-/// Rounds up to 1, 2, 3, 5, 10, 20, or 30 seconds, minutes, or hours, and beyond 20 hours to whole
-/// days.
+/// Rounds a duration up to 1, 2, 3, 5, 10, 20, or 30 units (seconds, minutes, or hours). Above 20
+/// hours, rounds up to whole days.
 fn round_up(seconds: f64) -> f64 {
     const STEPS: [f64; 7] = [1.0, 2.0, 3.0, 5.0, 10.0, 20.0, 30.0];
 

@@ -301,7 +301,7 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
         timeout: _,
         replica_service: _,
         cache_service: _,
-        // Drifting clocks have no steady state.
+        // Ignore clock drift, which never reaches a steady state.
         clock_drift: _,
     } = Delays::planned(case, index);
 
@@ -410,7 +410,7 @@ fn time_to_rewrite(case: &Case, index: NamespaceIx) -> Duration {
     Duration::from_secs_f64(RELAXATION_TIMES * write_interval)
 }
 
-/// Returns how long past events keep affecting the results of any namespace.
+/// Returns how long a past event can affect results, taking the maximum over all namespaces.
 pub(crate) fn time_scale(case: &Case) -> Duration {
     case.namespace_indices()
         .map(|index| memory_horizon(case, index))
@@ -487,7 +487,7 @@ struct QuotaLoad {
     rate: RateLimit,
     /// The load on the busiest token bucket, as a multiple of `rate`.
     load: f64,
-    /// Whether some buckets may see less than `load`, due to key skew or cache hits.
+    /// Whether key skew or cache hits may leave some token buckets below `load`.
     is_upper_bound: bool,
 }
 
@@ -532,7 +532,7 @@ impl QuotaLoad {
         /// The number of rate limit periods that an empty bucket takes to refill at 50% load.
         const PERIODS_TO_REFILL: f64 = 2.0;
 
-        // Below the limit, P(bucket is empty) ≈ e^(−2 (1 − ρ) burst).
+        // Below the rate limit, P(token bucket is empty) ≈ e^(−2 (1 − ρ) burst) at load ρ.
         let spare_tokens = self.rate.burst() - 1.0;
         if (1.0 - self.load) * spare_tokens > RELAXATION_TIMES {
             return Duration::ZERO;
@@ -658,7 +658,7 @@ fn longest_stale_if_error(case: &Case, index: NamespaceIx) -> Duration {
         return Duration::ZERO;
     }
 
-    // Cap the window at the fill time, after which every key already has a fallback entry.
+    // Cap the `stale_if_error` window at the cache fill time, when every key has a fallback entry.
     match namespace.lifetimes().map(|tier| tier.extra_on_error).max() {
         None | Some(Duration::ZERO) => Duration::ZERO,
         Some(window) => window.min(time_to_fill(case, index, cache_turnover_time(case, index))),
@@ -753,7 +753,7 @@ fn time_to_fill(case: &Case, index: NamespaceIx, turnover: Duration) -> Duration
         let time = match evicting_edge.map(|edge| edge.capacity.eviction) {
             _ if rate == 0.0 => Duration::ZERO,
             Some(EvictionSpec::Lru) => turnover,
-            // Other eviction policies retain more history than LRU.
+            // Other eviction policies keep more history than LRU, so they warm up more slowly.
             Some(_) => turnover + turnover,
             None => Duration::from_secs_f64(requests / rate),
         };
@@ -847,8 +847,8 @@ fn cache_turnover_time(case: &Case, index: NamespaceIx) -> Duration {
 
 /// Estimates how many requests it takes to see `entries` distinct keys out of `key_count`.
 pub(crate) fn requests_to_fill(entries: f64, keys: &KeyMix, key_count: f64) -> f64 {
-    /// The largest fraction of all keys to wait for, since the least popular keys may almost never
-    /// be requested.
+    /// Caps the fill target at this fraction of all keys, since the least popular keys may almost
+    /// never be requested.
     const MAX_KEY_FRACTION: f64 = 0.9;
     const MAX_REQUESTS: f64 = 1e12;
 

@@ -40,8 +40,8 @@ pub(crate) const PILOT_TRIALS: u32 = 2;
 /// setting up the trial and saving its results dominate the cost.
 pub(crate) const MIN_OPERATIONS: f64 = 15_000.0;
 
-/// The target number of times that each kind of operation, and each random fault, occurs per trial.
-/// Reaching these counts keeps the variance between trials low.
+/// Target counts per trial for each operation kind and each random fault. Meeting them keeps the
+/// variance between trials low.
 pub(crate) const TARGET_OPERATIONS_PER_KIND: f64 = 20.0;
 pub(crate) const TARGET_FAULTS: f64 = 3.0;
 
@@ -49,7 +49,7 @@ pub(crate) const TARGET_FAULTS: f64 = 3.0;
 /// stops mattering.
 pub(crate) const MIN_CYCLES: f64 = 100.0;
 
-/// The cap on operations when an unsampled trial is lengthened to meet the targets above.
+/// The operation cap when lengthening an unsampled trial to observe enough events.
 pub(crate) const MAX_OPERATIONS: f64 = 400_000.0;
 
 // Warm-up
@@ -91,9 +91,9 @@ pub(crate) const MAX_SETTLING_TIME: Duration = Duration::from_secs(3_650 * 86_40
 /// in-flight operations, which exist even without caching or replication lag.
 pub(crate) const MIN_MARGIN: Duration = Duration::from_secs(1);
 
-/// The number of rate-limited writes that a sampling window's margin must span. A key throttled by
-/// `writes_per_key` accepts writes periodically, in phase with the start of traffic, which biases
-/// short windows. A window spans twice this many writes, enough to keep the error within 1%.
+/// The minimum sampling window margin, in rate-limited writes. A key throttled by `writes_per_key`
+/// accepts writes periodically, in phase with the start of traffic, which biases short windows. A
+/// window spans twice this many writes, which keeps the error within 1%.
 pub(crate) const THROTTLED_WRITES_PER_MARGIN: f64 = 25.0;
 
 /// The minimum time to simulate in full after an incident, as a multiple of the sampling window's
@@ -117,8 +117,8 @@ pub(crate) const BUSY_QUEUE_OPERATIONS: f64 = 600_000.0;
 /// its first 100 reads unhedged, and this budget limits such reads to 1% of the total.
 pub(crate) const OPERATIONS_PER_HEDGER: f64 = 20_000.0;
 
-/// The expected number of a key's reads that thinning must keep within the time it takes to evict
-/// an idle entry. The probability of keeping none is then e⁻²⁰ ≈ 2 × 10⁻⁹.
+/// Thinning must keep this many reads per key, on average, in the time it takes to evict an idle
+/// entry. The probability of keeping none is then e⁻²⁰ ≈ 2 × 10⁻⁹.
 pub(crate) const READS_TO_STAY_CACHED: f64 = 20.0;
 
 // Sample efficiency
@@ -146,8 +146,8 @@ pub(crate) const MIN_SPEEDUP: f64 = 1.25;
 /// rare writes dedicated sampling windows.
 pub(crate) const FEW_WRITES: f64 = 10.0;
 
-/// The factor that shrinks a trial when most trials would see no write that affects staleness. Many
-/// small trials are then more informative than a few large ones.
+/// Scales down the trial size when writes that affect staleness are too rare to appear in most
+/// trials. Many small trials are then more informative than a few large ones.
 pub(crate) const SCARCE_WRITES_SCALE: f64 = 0.15;
 
 /// The minimum number of items (groups of keys sampled together) to sample. Even equally popular
@@ -158,8 +158,7 @@ pub(crate) const MIN_STRATA: u32 = 64;
 pub(crate) const HOT_KEY_FRACTION: f64 = 1.0 / 200.0;
 
 /// The fraction of a trial's operation budget for thinned reads when there are few keys. Keep it
-/// well below 0.5: the planner picks time windows to fit half the budget, so it would reject every
-/// schedule with thinning.
+/// well below 0.5, or no schedule with thinning will fit the planner's target of half the budget.
 pub(crate) const ALL_KEYS_FRACTION: f64 = 0.2;
 
 /// The minimum number of reads that thinning keeps per cache entry, since the entry's fetch has to
@@ -173,6 +172,6 @@ pub(crate) const FETCH_COST: f64 = 2.0;
 /// correlated because they depend on the same writes. The maximum possible value is 0.25.
 pub(crate) const SHARED_VARIANCE: f64 = 0.1;
 
-/// The weight of relative error in write metrics, compared to read metrics. Writes have their own
-/// metrics, so even rare ones need to be sampled.
+/// How much relative error matters in write metrics, compared to read metrics. Even rare writes
+/// must be sampled, since they have their own metrics.
 pub(crate) const WRITE_ERROR_WEIGHT: f64 = 0.1;

@@ -16,15 +16,15 @@ const STEPS_PER_DAY: u32 = 48;
 /// The severity of incidents at a given time. Comparison is lexicographic, so field order matters.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Default)]
 struct Impact {
-    /// The highest utilization of any machine whose load increases.
+    /// The highest utilization among machines that the incidents add load to.
     utilization: f64,
     /// Operations per second from clients whose location or nearest replica is hit by a fault.
     affected_traffic: f64,
     total_traffic: f64,
 }
 
-/// Returns the worst time on which to center the named incidents. `length` is the longest
-/// incident's duration.
+/// Returns the worst-case midpoint for the named incidents. `length` is the longest incident's
+/// duration.
 ///
 /// Returns `None` if traffic has no daily curve or the trial is too short to move the incidents.
 pub fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<Time> {

@@ -22,7 +22,7 @@ use edgelag_sim::{Record, TrialError, record_trial_while};
 use crate::scenario::{EXTERNAL_PREFIX, ServedScenario};
 use crate::store::{MemoryLimit, StaleRead, StoreClient, StoreError};
 
-/// Maximum session size for testing candidate fixes, which takes about 25 replays.
+/// Sessions larger than this skip fix evaluation, which takes about 25 replays.
 const MAX_OPERATIONS_FOR_FIXES: usize = 200_000;
 
 /// A stale read's explanation, plus each candidate fix's effect on all reads in the session.

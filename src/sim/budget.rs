@@ -76,7 +76,7 @@ impl RepeatingTimer {
     }
 }
 
-/// Work counters for one world, or for a whole trial after merging.
+/// Work counters for one simulation instance, or for a whole trial after merging.
 #[derive(Debug, Default)]
 pub(crate) struct Budget {
     timers: u64,
@@ -99,7 +99,8 @@ impl Budget {
         for (&(namespace, timer), &count) in &other.by_timer {
             let total = self.by_timer.entry((namespace, timer)).or_default();
             if timer == RepeatingTimer::Rebuild {
-                // Every world simulates every fault, so summing would double-count rebuilds.
+                // Every partition of a trial simulates every fault, so summing would double-count
+                // rebuilds.
                 *total = count.max(*total);
             } else {
                 *total += count;

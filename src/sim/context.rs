@@ -27,9 +27,9 @@ pub(crate) struct Context<'a> {
     /// The number of events so far that count toward simulation cost.
     pub(crate) events: u64,
     pub(crate) budget: Budget,
-    /// The last time the event loop handled an event at `READ_RESPONSE` priority or later. Writes
-    /// normally run before reads with the same timestamp. Any remaining arrivals at this timestamp
-    /// get read priority instead, so that trace rows start in row order.
+    /// When the event loop last handled an event at `READ_RESPONSE` priority or later. Remaining
+    /// arrivals with this timestamp get read priority, so that a replayed write can't overtake the
+    /// read before it in the trace.
     pub(crate) reads_started_at: Time,
 }
 

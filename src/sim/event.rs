@@ -142,7 +142,7 @@ pub(crate) enum Requester {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Waiter {
     Read(OpId),
-    /// A fetch from the adjacent cache tier on the client side.
+    /// A fetch from the next cache tier downstream.
     Fetch(FetchId),
     Probe(ProbeId),
 }
@@ -152,8 +152,8 @@ pub(crate) enum Waiter {
 pub(crate) struct HotReadId {
     /// The index of the generator that scheduled the read.
     pub(crate) source: u32,
-    /// The generator's generation counter when the read was scheduled. Resampling the next read
-    /// bumps the counter, which cancels this read.
+    /// A generation number for lazy cancellation. Resampling the next read bumps the source's
+    /// generation, which invalidates this read.
     pub(crate) draw: u32,
 }
 
@@ -222,14 +222,14 @@ pub(crate) enum FaultPhase {
 /// An event for the observers, which run after all other events with the same timestamp.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ObserverEvent {
-    /// Probes read a committed write. `delay` indexes the list of post-commit probe delays.
+    /// Probe reads are due for a committed write. `delay` indexes the post-commit probe delays.
     ProbeDue { write: ProbedWriteId, delay: u16 },
     /// A tracked write commits. This event is only used when writes are simulated ahead of reads.
     Track(TrackedWriteId),
     /// An observer checks whether a tracked write is visible at a location. `reader` indexes the
     /// observed locations.
     CheckVisibility { write: TrackedWriteId, reader: u16 },
-    /// The hypothetical reads for a `WhatIfQuery` start.
+    /// Starts the hypothetical reads for a `WhatIfQuery`.
     StartWhatIf,
 }
 

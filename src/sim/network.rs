@@ -252,7 +252,7 @@ impl Context<'_> {
                 (FaultPhase::Ends, occurrence.until),
             ];
             for (phase, at) in phases {
-                // Short faults end before they are detected.
+                // Skip detection if the fault ends first.
                 if phase == FaultPhase::Detected && at >= occurrence.until {
                     continue;
                 }

@@ -7,7 +7,7 @@ use edgelag_base::ReplicaIx;
 
 use crate::event_queue::{EventRank, Priority};
 
-/// Write messages and their effects, faults, and membership changes.
+/// The priority for faults, membership changes, and write messages and their effects.
 pub(crate) const WRITE: Priority = Priority(0);
 /// Newly issued writes.
 pub(crate) const WRITE_STARTS: Priority = Priority(1);

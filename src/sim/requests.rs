@@ -31,7 +31,7 @@ pub(crate) struct Operation {
     /// The current phase. An update reads first, then writes.
     pub(crate) phase: Phase,
     pub(crate) client: Client,
-    /// `None` until the request needs a record.
+    /// The ID of the request's record, which is allocated on demand.
     pub(crate) request_id: Option<RequestId>,
     pub(crate) rng_stream: RngStream,
     /// When the current attempt started.
@@ -57,7 +57,8 @@ impl Response {
         }
     }
 
-    /// Returns the version that was read. For an update's put, this is the base version.
+    /// Returns the version that was read. An update's put reports the version that its get
+    /// returned.
     pub(crate) fn version_read(&self) -> Version {
         self.operation.base.unwrap_or(self.result.version)
     }

@@ -65,7 +65,7 @@ pub(crate) enum ExceededLimit {
     ClosedLoops {
         /// When the overrun was detected, in simulated time.
         at: Time,
-        /// The per-trial portion of the configured limit.
+        /// This trial's share of the configured limit.
         limit: u64,
     },
 }

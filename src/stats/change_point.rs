@@ -87,7 +87,7 @@ pub fn constant_runs(bins: &[Counts]) -> Vec<Range<usize>> {
     runs
 }
 
-/// Returns the number of bins before the most likely change, if that change is significant.
+/// Returns the number of bins before the most likely change point, if it is significant.
 fn best_split(bins: &[Counts]) -> Option<usize> {
     /// Minimum log-likelihood ratio for a split. Noise alone rarely reaches it at any split point.
     const MIN_EVIDENCE: f64 = 7.0;
@@ -179,8 +179,8 @@ mod tests {
             .collect()
     }
 
-    /// Checks that the bins with 26 to 35 events stay in one run. At a 30% rate, 100 requests give
-    /// a standard deviation of 4.6 events, so that spread is just noise.
+    /// Checks that a rate change starts a new run but noise doesn't. Bins with 26 to 35 events stay
+    /// together, since 100 requests at a 30% rate have a standard deviation of 4.6.
     #[test]
     fn splits_on_steps_but_not_noise() {
         let bins = per_hundred(&[100.0, 100.0, 26.0, 35.0, 31.0, 28.0, 0.0, 1.0]);

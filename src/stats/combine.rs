@@ -10,7 +10,7 @@ impl TrialEstimate {
     pub fn pooled_with(self, other: &TrialEstimate) -> TrialEstimate {
         let total = self.estimate.n as f64 + other.estimate.n as f64;
         let weight = other.estimate.n as f64 / total;
-        // Interpolating avoids rounding error when both fractions are equal, so 1 stays exactly 1.
+        // This form of the weighted mean is exact when `a == b`, so pooling 1 with 1 gives 1.
         let mut pooled = self.combine(other, |a, b| a + weight * (b - a));
 
         if let Some(sample_size) = &mut pooled.variation.effective_sample_size {

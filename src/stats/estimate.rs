@@ -97,8 +97,8 @@ impl TrialEstimate {
             return self;
         }
 
-        // An observed maximum's interval is a hard bound rather than sampling error, so it needs no
-        // correction.
+        // An observed maximum's interval is a hard bound, not sampling error, so don't widen it for
+        // interim analyses.
         let is_hard_bound = self.variation.censored.is_none()
             && (self.estimate.is_lower_bound() || self.variation.deviations.is_empty());
         self.variation.analyses = analyses;
@@ -125,9 +125,9 @@ impl TrialEstimate {
         self
     }
 
-    /// Sets how much one typical event adds to a rate estimated from a weighted sample. The
-    /// interval then accounts for events of that weight even if the trials saw only lighter events,
-    /// or none.
+    /// Sets a typical event's contribution to a rate estimated from a weighted sample. The
+    /// confidence interval allows for such events even if the trials saw none with a weight that
+    /// high.
     #[must_use]
     pub fn with_event_weight(mut self, weight: f64) -> TrialEstimate {
         self.variation.event_weight = weight;
@@ -182,7 +182,7 @@ impl TrialEstimate {
         self
     }
 
-    /// Recomputes the interval. Call this after changing the value or the variation.
+    /// Recomputes the confidence interval. Call this after changing the value or `variation`.
     fn update_interval(&mut self) {
         self.estimate.interval = self.variation.interval(self.estimate.value, CONFIDENCE);
     }
@@ -345,8 +345,8 @@ mod tests {
         assert_eq!(ratio_with_interval(&[(3.0, 10)]).unwrap().interval, None);
     }
 
-    /// With zero events observed, the upper limit is the Poisson bound of 3.69 times the event
-    /// weight.
+    /// With zero events observed, the upper confidence bound is 3.69 (the Poisson bound) × the
+    /// event weight.
     #[test]
     fn rate_allows_for_unseen_heavy_events() {
         let rate = estimate_mean(&[0.0; 8]).unwrap().with_event_weight(2.0);

@@ -33,8 +33,8 @@ impl EvenSplit {
         amount / portion_count + u128::from(u128::from(self.turn) < amount % portion_count)
     }
 
-    /// Returns this portion of `sum`, a total over `count` values. Every portion keeps the original
-    /// mean, up to rounding.
+    /// Splits `sum`, the total of `count` values, and returns this portion's share. The split
+    /// preserves the mean, up to rounding.
     pub fn split_sum(self, sum: u128, count: u64) -> u128 {
         let Some(mean) = sum.checked_div(u128::from(count)) else {
             return self.split_amount(sum);

@@ -21,7 +21,7 @@ impl InterimAnalyses {
         }
     }
 
-    /// Returns the number of analyses, including the final one.
+    /// Returns the number of interim analyses plus the final analysis.
     pub fn count(self) -> u32 {
         self.extra + 1
     }

@@ -102,8 +102,8 @@ impl KaplanMeier {
         counts
     }
 
-    /// Treats each unresolved duration as complete, with a length of `nanos` or its censoring time,
-    /// whichever is greater.
+    /// Replaces each still-censored duration with `nanos` or its censoring time, whichever is
+    /// greater.
     #[must_use]
     pub fn impute_unresolved(mut self, nanos: u64) -> KaplanMeier {
         for group in &mut self.groups {

@@ -68,7 +68,7 @@ fn difference_interval(
         return Some((value - half_width, value + half_width));
     }
 
-    // The lower limit corresponds to underestimating `a` and overestimating `b`.
+    // The difference is `b - a`, so its lower limit assumes that `a` is too low and `b` too high.
     let margins_a = a.variation.zero_event_margins(a.estimate.value, confidence);
     let margins_b = b.variation.zero_event_margins(b.estimate.value, confidence);
     let below = hypot(hypot(half_width, margins_a.above), margins_b.below);
@@ -165,9 +165,9 @@ mod tests {
         assert_eq!(difference(&never(), &never(), Identical), no_difference);
     }
 
-    /// The zero-event bound for 20 samples is 1 − 0.05^(1/20) = 0.1391, so two observed rates of 0
-    /// can differ by that much. For observed rates of 0 and 1, the true difference can fall short
-    /// of 1 by √2 · 0.1391 = 0.1967.
+    /// With no events in 20 samples, the true rate can be up to 1 − 0.05^(1/20) = 0.1391, so the
+    /// interval for the difference of two such rates must be ±0.1391. For observed rates of 0 and
+    /// 1, it must extend √2 · 0.1391 = 0.1967 below 1.
     #[test]
     fn zero_event_rates_may_still_differ() {
         let (low, high) = difference(&never(), &never(), MayDiffer).interval.unwrap();
@@ -189,8 +189,8 @@ mod tests {
         censored_quantiles(&trials, &[0.5]).remove(0)
     }
 
-    /// Ten recoveries taking 1 to 10 s give a median whose upper limit is 9 s. Ten trials censored
-    /// at 50 s give a median of at least 50 s, so the difference's lower limit must be 41 s.
+    /// With ten recoveries of 1 to 10 s, the median is at most 9 s (its upper confidence limit).
+    /// With ten censored at 50 s, it's at least 50 s. The difference's lower limit must be 41 s.
     #[test]
     fn observed_recovery_beats_censored_recovery() {
         let fast_median =
@@ -260,9 +260,9 @@ mod tests {
         2.0 * t_half_width(&estimate.variation.deviations, CONFIDENCE).unwrap()
     }
 
-    /// [`draw_variants`] has a true difference of 0.2. Coverage over 4,000 runs must be 93.5% to
-    /// 96.5% (five binomial standard deviations is 1.7 points). Pairing should shrink the interval
-    /// to √(2 · 0.3² / (2 · (1 + 0.3²))) = 0.29 of its unpaired width.
+    /// Over 4,000 runs, 93.5% to 96.5% of intervals must contain the true difference of 0.2 (five
+    /// binomial standard deviations is 1.7 points). Pairing should shrink the interval to √(2 ·
+    /// 0.3² / (2 · (1 + 0.3²))) = 0.29 of its unpaired width.
     #[test]
     fn pairing_narrows_intervals_and_keeps_coverage() {
         const RUNS: u64 = 4_000;

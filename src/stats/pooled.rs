@@ -80,7 +80,7 @@ impl<'a> PooledDistribution<'a> {
 }
 
 impl WeightedTrial<'_> {
-    /// Returns the pooled probability mass of a single value, or 0 if this trial is empty.
+    /// Returns each value's weight in the pooled distribution, or 0 if this trial is empty.
     pub(crate) fn mass_per_value(&self) -> f64 {
         self.weight / self.count.max(1) as f64
     }

@@ -1,5 +1,5 @@
-//! Confidence intervals for pooled quantiles. An interval can still be widened after its histograms
-//! are dropped.
+//! Confidence intervals for pooled quantiles. The confidence level can be raised later without
+//! keeping the histograms.
 
 use super::CONFIDENCE;
 use super::pooled::PooledDistribution;
@@ -39,11 +39,11 @@ impl QuantileInterval {
         }
     }
 
-    /// Returns the limits at `confidence`, which must be at least 95%. Higher levels round outward
-    /// to the next precomputed interval.
+    /// Returns the narrowest precomputed interval that reaches `confidence`, which must be at least
+    /// 95%.
     pub(crate) fn limits_at(&self, confidence: f64) -> Option<(f64, f64)> {
-        /// Absorbs rounding error, since adjusting 95% for a single analysis may not return exactly
-        /// 95%.
+        /// Absorbs rounding error, since the sequential testing correction may not return exactly
+        /// 95% for a single analysis.
         const TOLERANCE: f64 = 1e-9;
 
         let min_factor = student_t(self.trials, confidence)? / student_t(self.trials, CONFIDENCE)?;
@@ -64,8 +64,8 @@ impl QuantileInterval {
 
 /// Returns the quantiles at `q` − `margin` and `q` + `margin`.
 ///
-/// A limit snaps outward to its bucket's edge if that bucket holds more mass than the whole
-/// interval. Interpolating would give false precision, because the bucket could hold one repeated
+/// An endpoint snaps outward to its bucket's edge if that bucket holds more mass than the whole
+/// interval. Interpolating would give false precision, since the bucket could hold one repeated
 /// value anywhere in its range.
 fn find_limits(distribution: &PooledDistribution, q: f64, margin: f64) -> (f64, f64) {
     let lower = distribution.locate(q - margin);

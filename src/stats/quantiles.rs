@@ -318,8 +318,8 @@ mod tests {
         assert_eq!(interval(&tail_in_one_trial, 0.99), None);
     }
 
-    /// Five analyses raise the confidence level to 99%. With five trials, the margin grows by a
-    /// factor of 4.604 / 2.776 = 1.66, and for uniform data so does the interval width.
+    /// Correcting for five interim analyses raises the confidence level to 99%. With five trials of
+    /// uniform data, the interval widens by the ratio of t-values: 4.604 / 2.776 = 1.66.
     #[test]
     fn interim_analyses_widen_interval() {
         let trials = [0, 10, 20, 30, 40].map(|first| uniform_millis(first..first + 1000));

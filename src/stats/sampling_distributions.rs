@@ -43,8 +43,8 @@ pub(crate) fn student_t(trials: usize, confidence: f64) -> Option<f64> {
 
 /// Solves P(−t < T < t) = `confidence` for t, where T follows Student's t-distribution.
 fn student_t_quantile(degrees_of_freedom: f64, confidence: f64) -> f64 {
-    /// Cutoff for the series expansion. Above it, statrs loses accuracy, with a 0.3% error at a
-    /// million degrees of freedom.
+    /// Above this many degrees of freedom, use a series expansion, because statrs loses accuracy
+    /// (0.3% error at a million).
     const MAX_EXACT: f64 = 1_000.0;
 
     let q = f64::midpoint(confidence, 1.0);

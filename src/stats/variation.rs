@@ -26,12 +26,12 @@ pub struct TrialVariation {
     pub analyses: InterimAnalyses,
     /// Number of independent opportunities for the event to occur. Set only for fractions.
     pub effective_sample_size: Option<u64>,
-    /// Expected effective sample size of the events that drive a fraction, such as the writes that
+    /// Expected effective sample size of the events behind a ratio metric, such as the writes that
     /// cause stale reads. `None` if not applicable.
     pub(crate) expected_events: Option<f64>,
     /// Effective operation count. Set only for fractions from a weighted sample.
     pub(crate) effective_count: Option<u64>,
-    /// Amount that one typical event adds to a rate from a weighted sample, or 0 if not applicable.
+    /// How much one typical sampled event adds to the estimated rate, or 0 if not applicable.
     pub(crate) event_weight: f64,
     /// Extra margin on a mean's upper limit, to cover large values too rare to show up in the
     /// trials.
@@ -340,8 +340,8 @@ mod tests {
         assert!(((1.0 - p).powi(10) + 10.0 * p * (1.0 - p).powi(9) - 0.05).abs() < 1e-6);
     }
 
-    /// Garwood's Poisson tables give an upper limit of 4.7439 for one event. For large counts, the
-    /// limit is 1.645 standard deviations above the count, and must still be fast to compute.
+    /// For one event, the upper limit must match Garwood's Poisson tables (4.7439). For large
+    /// counts, it must be 1.645 standard deviations above the count and fast to compute.
     #[test]
     fn large_samples_use_poisson_bound() {
         let one_event_limit = rare_event_bound(1e-9, 1_000_000_000, 0.95) * 1e9;

@@ -150,8 +150,7 @@ fn full_utilization_counts_as_overload() {
     assert_eq!(results["thresholds"][0]["reason"], "overloaded");
 }
 
-/// Builds an overload scenario whose queue can't be modeled under sampling, because requests are
-/// hedged.
+/// Builds an overload scenario with hedged requests, which sampled queues can't model.
 fn hedged_peak() -> String {
     STORE.replace("timeout", "hedge.after = '10ms', timeout")
         + "\npeak.sale = { for = '1h', factor = 3 }\nsample = 20_000\ntrials = 4"
@@ -211,7 +210,7 @@ fn incident_defaults_to_daily_peak() {
     }
 }
 
-/// Requests fail only for the 1 s it takes to detect the outage.
+/// With failover, requests must fail only during the 1 s it takes to detect the outage.
 #[test]
 fn clients_fail_over_to_region_without_clients() {
     for cache in ["", ", cache.edge = { ttl = '10s', purge = {} }"] {
@@ -390,8 +389,8 @@ fn large_idle_cluster_recovers() {
     assert!(value(&run(scenario, "--show recovery"), "recovery") < 30.0);
 }
 
-/// A queue wait threshold must pass despite sampling. Every request right after a cold start is
-/// simulated, so those requests' waits each have a sampling weight of 1.
+/// A queue wait threshold must pass in a sampled run, even though requests right after a cold start
+/// are all simulated and so have a weight of 1.
 #[test]
 #[ignore = "slow"]
 fn short_cold_start_waits_have_confidence_interval() {

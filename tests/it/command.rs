@@ -212,7 +212,7 @@ fn stdout_write_error_fails_command() {
     );
 }
 
-/// Readers such as `head` routinely close the pipe early.
+/// Commands must succeed even if a reader such as `head` closes the pipe early.
 #[test]
 fn broken_pipe_is_ignored() {
     let dir = TestDir::with_small();
@@ -462,7 +462,7 @@ fn json_output_contains_only_json() {
     assert!(schema["properties"]["duration"].is_object());
 }
 
-/// Follows the getting-started steps from the help text.
+/// Checks that the help text's getting-started steps work.
 #[test]
 fn new_scenario_checks_and_runs() {
     let dir = TestDir::empty();

@@ -159,8 +159,8 @@ fn write_latency_sums(case_trials: &CaseTrials) -> Vec<u128> {
         .collect()
 }
 
-/// Writes bypass the cache, so removing it can't change write latency if both variants draw the
-/// same link delays.
+/// Both variants must draw the same link delays, so removing the cache, which writes bypass, can't
+/// change write latency.
 #[test]
 fn variants_share_link_delays() {
     let scenario = load_on_backbone(indoc! {r#"

@@ -171,8 +171,8 @@ fn empty_collection_clears_inherited_entries() {
     }
 }
 
-/// `"off"` works without `extends`, whether it appears in a file, in `--set`, or on one side of a
-/// comparison.
+/// A multi-case table can be `"off"` even without `extends`: in a file, in `--set`, or on one side
+/// of a comparison.
 #[test]
 fn multi_case_tables_can_be_off_without_base() {
     for (key, entries) in MULTI_CASE_TABLES {

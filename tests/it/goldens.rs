@@ -109,7 +109,7 @@ fn assert_formats_match_summary(scenario: &str) {
     assert_eq!(first_list, summary);
 }
 
-/// Covers only the two fastest published comparisons.
+/// Checks the output formats for the two published comparisons that run fastest.
 #[test]
 #[ignore = "slow"]
 fn json_and_markdown_match_published_summary() {
@@ -117,7 +117,7 @@ fn json_and_markdown_match_published_summary() {
     assert_formats_match_summary("trace-replay");
 }
 
-/// Covers the remaining published scenarios that have multiple cases.
+/// Checks the JSON and Markdown output of the slower published multi-case scenarios.
 #[test]
 #[ignore = "slow"]
 fn before_release_json_and_markdown_match_all_published_summaries() {

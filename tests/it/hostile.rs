@@ -180,8 +180,8 @@ fn rejects_symlinked_or_oversized_manifest() {
     ));
 }
 
-/// An attacker can replace the manifest, lock file, or trial store with a FIFO to make a command
-/// block.
+/// Commands must not block if an attacker replaces the manifest, lock file, or trial store with a
+/// FIFO.
 #[test]
 #[ignore = "slow"]
 fn rejects_named_pipes() {

@@ -115,8 +115,8 @@ fn down_replica_does_not_count_as_stale() {
     }
 }
 
-/// The preset promotes a standby after 30 s. The old primary later rejoins with stale data and
-/// catches up using spare capacity.
+/// The summary must report 30 s of write downtime while a standby is promoted. The old primary
+/// later rejoins with stale data and catches up using spare capacity.
 #[test]
 fn failover_summary_reports_downtime() {
     let run = Run::named("failover-summary", "--trials 10");
@@ -167,8 +167,8 @@ fn failed_reads_are_cache_misses() {
     run.assert_within("", "hit_ratio", 0.054..=0.06);
 }
 
-/// At 3x traffic, each replica gets 303 requests/s with a 20 ms service time. That load needs 6.06
-/// servers, and the replica has 4.
+/// The 3x case must fail as overloaded: 303 requests/s at 20 ms each need 6.06 servers per replica,
+/// but there are only 4.
 #[test]
 fn overloaded_case_fails_sweep_and_reports_demand() {
     let run = Run::named("junit-omits-failing-cases", "");
@@ -189,8 +189,8 @@ fn overloaded_case_fails_sweep_and_reports_demand() {
     assert!(junit.contains(r#"tests="2" failures="1""#), "{junit}");
 }
 
-/// R + W > N makes the stale rate exactly zero, so any stale read in the cached variant is a
-/// significant difference.
+/// With R + W > N, every output must report a stale rate of exactly zero, so any stale read in the
+/// cached variant is significant.
 #[test]
 fn never_is_exact_zero_in_every_file() {
     let run = Run::named("never-has-an-interval", "");
@@ -207,7 +207,7 @@ fn never_is_exact_zero_in_every_file() {
     assert_eq!(first_stale_row("out/comparison.csv")["verdict"], "b higher");
 }
 
-/// 1,000 reads per second for 30 days at $0.50 per million cost $1,296.
+/// With or without incidents, 30 days of 1,000 reads/s at $0.50 per million must cost $1,296.
 #[test]
 fn incidents_do_not_change_cost() {
     for options in ["", "--set fault=off --set peak.sale={factor=3,for='30s'}"] {
@@ -244,7 +244,7 @@ fn undelivered_change_has_bounded_staleness() {
     run.assert_within("", "staleness.max", 5.0..=20.0);
 }
 
-/// Both outputs must format the cache entry's 5-minute TTL as `300 s`.
+/// The terminal output and the chart must both show a 5-minute TTL as `300 s`.
 #[test]
 fn terminal_and_chart_format_durations_identically() {
     let dir = TestDir::empty().file("s.toml", scenario("two-formatters"));
@@ -259,8 +259,8 @@ fn terminal_and_chart_format_durations_identically() {
     assert!(chart.contains("300 s"), "{chart}");
 }
 
-/// With two caches and a 60 s TTL, 1 − (15/60)² = 94% of staleness windows exceed the 15 s
-/// threshold.
+/// The 15 s threshold must fail: with two caches and a 60 s TTL, 1 − (15/60)² = 94% of staleness
+/// windows exceed it.
 #[test]
 fn small_sample_can_fail_percentile_threshold() {
     let run = Run::named("unmarked-violation", "");
@@ -271,8 +271,8 @@ fn small_sample_can_fail_percentile_threshold() {
     );
 }
 
-/// When a write commits, the cache entry's remaining TTL is uniform between 0 and 60 s, so p99 is
-/// just under 60 s.
+/// The p99 time to visibility must be just under 60 s, since an entry's remaining TTL at commit is
+/// uniform from 0 to 60 s.
 #[test]
 fn t_visibility_is_measured_behind_cache() {
     let run = Run::named(
@@ -327,8 +327,8 @@ fn outage_behind_cache_counts_as_downtime() {
     assert!((21.0..=25.0).contains(&percent), "{percent}");
 }
 
-/// The mean rate is 1/s, and the busiest hour has twice the traffic of any other, so its rate is 2
-/// × 24/25 = 1.92/s.
+/// Thresholds must use the busiest hour's rate. With twice the traffic of other hours and a 1/s
+/// daily mean, that rate is 2 × 24/25 = 1.92/s.
 #[test]
 fn busiest_hour_is_reported_as_phase() {
     let mut hours = [1; 24];

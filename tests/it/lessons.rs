@@ -1,5 +1,5 @@
-//! Some playground lessons show a map with a narration of three timestamped events. These tests
-//! check that those events really occur in the lesson's first trial.
+//! Checks that the three timestamped events narrated on a playground lesson's map really occur in
+//! the lesson's first trial.
 
 use serde_json::{Value, json};
 
@@ -84,8 +84,8 @@ fn lesson_4_shows_non_monotonic_read() {
     assert_eq!(second.version, Some(sold_version - 1));
 }
 
-/// Two users read the same like count. Another write commits between the second user's read and
-/// write, and gets overwritten.
+/// Checks lesson 9's lost update: two users read the same like count, and the second user then
+/// overwrites a write that committed in the meantime.
 #[test]
 fn lesson_9_shows_lost_update() {
     assert_eq!(moment_times(lesson(9)), ["1.652 s", "1.795 s", "2.095 s"]);

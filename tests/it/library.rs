@@ -288,7 +288,7 @@ error: cannot read `rtt.csv`: no such file is provided
     run(&text, &Options::new().read_files(|_| Ok(matrix.into()))).unwrap();
 }
 
-/// Callers need to hold on to results and run scenarios on their own threads.
+/// Public types must be thread-safe so that callers can run scenarios on their own threads.
 #[test]
 fn public_types_are_send_and_sync() {
     fn assert_send_sync<T: Send + Sync + 'static>() {}

@@ -79,7 +79,7 @@ fn aliases_change_only_summary_names() {
     }
 }
 
-/// According to the UN, the five largest urban areas are Tokyo, Delhi, Shanghai, São Paulo, and
+/// `top = 5` must select the UN's five largest urban areas: Tokyo, Delhi, Shanghai, São Paulo, and
 /// Mexico City.
 #[test]
 fn top_selects_largest_cities() {

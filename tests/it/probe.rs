@@ -41,7 +41,7 @@ fn consecutive_reads_bracket_time_to_visibility() {
     assert_eq!(sin.time_to_visibility(0.5), (1.5, 2.625));
 }
 
-/// The expected stale rate comes from comparing every read against every write.
+/// Checks the stale rate against a brute-force comparison of every read with every write.
 #[test]
 fn exported_history_stale_rate_matches_brute_force() {
     let case = load(SMALL).cases.remove(0);
@@ -120,8 +120,8 @@ fn successful_ops(dir: &TestDir, op: &str) -> Vec<ProbeOp> {
         .collect()
 }
 
-/// These bounds hold under any machine load: a read must see a write that ended at least `LAG`
-/// before the read started, and can't see one that started less than `LAG` before the read ended.
+/// A read must see writes that ended at least `LAG` before it started, and must miss writes that
+/// started less than `LAG` before it ended. This holds under any machine load.
 #[test]
 fn measures_known_lag() {
     let dir = lagging_store();
@@ -254,8 +254,9 @@ fn probe_history(dir: &TestDir) -> Vec<Op> {
     parse(csv.as_bytes())
 }
 
-/// The first store loses the key once the measured writes start. The second loses it for just one
-/// read, which almost always precedes the first measured write.
+/// A lost key must show up as an empty read and a linearizability violation. One fake store loses
+/// the key once measured writes start. The other loses it for one read, almost always before those
+/// writes.
 #[test]
 #[ignore = "slow"]
 fn lost_value_reads_as_empty_and_violates_linearizability() {
@@ -438,7 +439,7 @@ fn signal_interrupts_wait_for_initial_value() {
 
 const LATE_READS: &str = "reads were late or not sent";
 
-/// Simulates CPU starvation by suspending the probe for at least half of its 4 s run.
+/// The probe must warn about late reads after being suspended for at least half of its 4 s run.
 #[test]
 #[ignore = "slow"]
 fn warns_when_cpu_starvation_delays_reads() {

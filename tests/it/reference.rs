@@ -27,8 +27,8 @@ fn generated_files_are_up_to_date() {
     }
 }
 
-/// The checked-in schemas are inputs to the reference pages, so they are regenerated in a separate
-/// test.
+/// Checks the committed schemas. They get their own test because the reference pages are built from
+/// them.
 #[test]
 fn schemas_are_up_to_date() {
     let files = [

@@ -107,8 +107,8 @@ error: cannot read `/dev/null`: it is not a regular file
 "#]]);
 }
 
-/// Every trial replays the same rows, so the confidence intervals need a caveat. Adding a client
-/// group with random arrivals removes it.
+/// Checks that confidence intervals get a caveat when every trial replays the same rows, but not if
+/// another client group has random arrivals.
 #[test]
 fn pure_replay_adds_interval_caveat() {
     let replay = SMALL.replace(
@@ -282,8 +282,8 @@ fn whole_second_timestamps_are_spread() {
     }
 }
 
-/// If these rows were spread across each second, most reads would start after the backup had caught
-/// up.
+/// Every read must be stale. Spreading tied rows across the second would start most reads after the
+/// backup had caught up.
 #[test]
 fn fractional_timestamps_are_not_spread() {
     let text = indoc! {r#"

@@ -39,8 +39,8 @@ fn with_namespace_line(line: &str) -> String {
     SCENARIO.replace("keys.count", &format!("{line}\nkeys.count"))
 }
 
-/// Tokyo takes 100 ms to fetch the old value and then serves it from cache for 60 s. Paris has
-/// nothing cached, so it sees the new value immediately.
+/// Tokyo must serve the old value, fetched in 100 ms, until its 60 s TTL expires. Paris has nothing
+/// cached, so it sees the write immediately.
 #[test]
 fn write_becomes_visible_when_remote_entry_expires() {
     let server = Server::start(MANUAL);
@@ -108,8 +108,8 @@ fn not_found_is_cached() {
     assert_eq!(server.get("NRT", "new").status_code, 200);
 }
 
-/// Simulated clients in each location send 1 read/s across 100 keys. If they read keys that hadn't
-/// been written yet, negative caching would hide half of the new keys in Tokyo.
+/// Simulated clients (1 read/s per location, 100 keys) must not read unwritten keys. Otherwise,
+/// negative caching would hide half of the newly written keys in Tokyo.
 #[test]
 fn simulated_clients_skip_unwritten_keys() {
     let server = Server::start("--clock manual");
@@ -120,8 +120,8 @@ fn simulated_clients_skip_unwritten_keys() {
     }
 }
 
-/// `behind` is the number of newer versions committed before the read started, and `overdue` is the
-/// time since the earliest of those commits. The read misses puts from 30 s and 20 s earlier.
+/// Checks that the log reports how many commits a read missed (`behind`) and the age of the oldest
+/// one (`overdue`). The read misses puts from 30 s and 20 s earlier.
 #[test]
 fn log_includes_read_checks() {
     let server = Server::start(MANUAL);
@@ -161,7 +161,7 @@ fn manual_session_log() -> Vec<u8> {
     server.call("GET", "/edgelag/log").into_bytes()
 }
 
-/// A manual clock removes all dependence on wall-clock time, so the logs must match byte for byte.
+/// Two identical sessions on a manual clock must produce byte-identical logs.
 #[test]
 fn manual_clock_sessions_are_deterministic() {
     let log = manual_session_log();

@@ -19,7 +19,7 @@ reads = "2/s"
 writes = "0.1/s"
 "#;
 
-/// A command whose threshold equals the true stale rate, so it stays inconclusive on any practical
+/// Sets the threshold to the true stale rate, so the verdict is inconclusive within any practical
 /// budget.
 const CLOSE_CALL: &str = "run s.toml --require stale_rate<15.63% --effort 0.05";
 
@@ -42,16 +42,16 @@ fn clear_verdict_takes_one_round() {
     }
 }
 
-/// A 24 h TTL makes almost every read stale in steady state. Measuring freshly filled caches would
-/// miss that.
+/// Even a short trial needs a full warm-up. A 24 h TTL makes almost every read stale, but only in
+/// steady state.
 #[test]
 fn short_duration_keeps_full_warmup() {
     let command = "run s.toml --set ttl=24h --duration 10s --require stale_rate<90%";
     ttl_dir().edgelag(command).run().exits(1);
 }
 
-/// With each of these settings, the system takes minutes to reach steady state. Without enough
-/// warm-up, the threshold would wrongly pass.
+/// With these settings, the system takes minutes to reach steady state. If the warm-up ended
+/// sooner, the thresholds would pass incorrectly.
 #[test]
 #[ignore = "slow"]
 fn warmup_covers_slow_settings() {
@@ -83,8 +83,8 @@ fn warmup_covers_slow_settings() {
     }
 }
 
-/// Each of the 2,000 keys is written every 1,000 s on average. With a 300 s lag, 1 − exp(−0.3) =
-/// 26% of them have a change in flight.
+/// Warm-up must cover the 300 s change stream lag. Each key averages one write per 1,000 s, so 1 −
+/// exp(−0.3) = 26% of keys have a change in flight.
 #[test]
 fn warmup_covers_change_stream_lag() {
     let dir = TestDir::empty().file(
@@ -98,8 +98,8 @@ fn warmup_covers_change_stream_lag() {
     dir.edgelag(command).run().exits(1);
 }
 
-/// The steady-state miss ratio of 20% puts the server at 88% utilization. Cold caches would send it
-/// five times that load.
+/// Checks that warm-up leaves no backlog. A 20% miss ratio puts the server at 88% utilization, and
+/// cold caches would send it five times that load.
 #[test]
 fn cache_warmup_leaves_no_backlog() {
     let dir = TestDir::empty().file(
@@ -252,8 +252,8 @@ fn closed_loop_reaches_steady_state_throughput() {
     }
 }
 
-/// The client spends 4 s fetching the 20 keys, then gets 1,000 hits/s for the 16 s until they
-/// expire. That averages 800 reads/s.
+/// Checks that throughput averages about 800 reads/s. The client spends 4 s fetching 20 keys, then
+/// gets 1,000 hits/s for 16 s until they expire.
 #[test]
 fn closed_loop_is_measured_with_warm_cache() {
     let scenario = "require = ['throughput > 700/s', 'throughput < 900/s']

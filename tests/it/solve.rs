@@ -78,7 +78,7 @@ fn min_concurrency_is_exact() {
     );
 }
 
-/// At the 70% utilization limit, each server handles 70 reads/s.
+/// At each sweep point, the solver must find a maximum of 70 reads/s per server (70% utilization).
 #[test]
 #[ignore = "slow"]
 fn solves_each_sweep_point() {
@@ -92,8 +92,8 @@ fn solves_each_sweep_point() {
     }
 }
 
-/// The offered load would saturate 12 slow servers or 6 fast ones. Dividing by the 70% utilization
-/// limit gives 17.1 and 8.6, which round up to 18 and 9 servers.
+/// Checks that each variant gets its own server count. The load saturates 12 slow or 6 fast
+/// servers, so a 70% utilization limit requires 18 or 9.
 #[test]
 fn solves_each_variant() {
     let variants = "[variant.slow]\nservice = '20ms'\n[variant.fast]\n";
@@ -233,8 +233,8 @@ fn interrupted_search_resumes_with_same_results() {
     assert!(dir.results("whole") == dir.results("resumed"));
 }
 
-/// AWS has a region in each client location. Choosing those three is the only way to keep every
-/// read local.
+/// The search must pick the AWS regions in the three client cities, the only placement that keeps
+/// every read local.
 #[test]
 #[ignore = "slow"]
 fn finds_best_placement_among_provider_regions() {
@@ -257,7 +257,8 @@ fn finds_best_placement_among_provider_regions() {
     }
 }
 
-/// The scenario doesn't set `concurrency`, so utilization is undefined at every traffic level.
+/// A utilization threshold must be rejected up front, since utilization is undefined without
+/// `concurrency`.
 #[test]
 fn rejects_uncheckable_threshold_before_search() {
     let error = run(TTL, "--require utilization<80% --maximize traffic")

@@ -208,8 +208,8 @@ fn lost_writes_match_exported_history() {
     );
 }
 
-/// Writes reach every node within 1 ms, so a hybrid logical clock has almost always seen the latest
-/// timestamp.
+/// Hybrid logical clocks should be the best fix. Writes reach every node within 1 ms, so each clock
+/// has almost always seen the latest timestamp.
 #[test]
 fn hybrid_clock_fixes_clock_skew() {
     let fixes = Fixes::with_options(
@@ -335,8 +335,8 @@ fn out_of_order_overwrite_is_distinct_cause() {
     }
 }
 
-/// Clock skew at `a` puts many timestamps out of order. The changes still arrive in commit order,
-/// so none counts as overwriting a newer one.
+/// Clock skew at `a` reorders timestamps, but changes still arrive in commit order, so they must
+/// not count as overwriting newer ones.
 #[test]
 fn in_order_change_with_older_timestamp_is_not_overwrite() {
     let text = indoc! {"
@@ -421,7 +421,7 @@ fn failover_scenario(replicas: &str) -> String {
     "}
 }
 
-/// Writes from the 2 s before the outage never reach a backup, and `p` discards them on failover.
+/// Writes from the 2 s before the outage never reach a backup, so `why` must blame the failover.
 #[test]
 #[ignore = "slow"]
 fn why_explains_write_lost_in_failover() {
@@ -437,8 +437,8 @@ fn why_explains_write_lost_in_failover() {
     }
 }
 
-/// Waiting for one backup's ack is enough to survive failover, even with two backups, because their
-/// lags are equal. The fix also makes more writes fail, so it isn't ranked best.
+/// Waiting for one backup's ack prevents lost writes on failover, even with two backups, since they
+/// lag equally. The fix also makes more writes fail, so it doesn't rank first.
 #[test]
 #[ignore = "slow"]
 fn waiting_for_backup_fixes_lost_writes() {
@@ -490,7 +490,7 @@ fn evaluates_all_read_your_writes_fixes() {
     }
 }
 
-/// The backup acks each write as soon as it arrives but doesn't apply it for another 0.8 s.
+/// Checks the explanation for a backup that acks writes on arrival but applies them 0.8 s later.
 #[test]
 fn why_explains_replay_lag() {
     let policy = "mode = 'synchronous', fan_out = 'log', replay_lag = '800ms', \

@@ -98,7 +98,8 @@ fn summary_focuses_on_namespace_with_reads() {
     assert!((45.0..=90.1).contains(&max_staleness), "{first}");
 }
 
-/// Workers KV's max staleness is roughly its 60 s TTL, while CockroachDB never serves a stale read.
+/// CockroachDB is never stale, so it must beat Workers KV, whose max staleness is roughly its 60 s
+/// TTL.
 #[test]
 #[ignore = "slow"]
 fn nonzero_max_staleness_does_not_tie_with_best() {
@@ -119,8 +120,8 @@ fn nonzero_max_staleness_does_not_tie_with_best() {
     );
 }
 
-/// Workers KV writes take about 60 s to propagate. That's almost the whole run, so most are
-/// right-censored. DynamoDB lags by only about 1 s.
+/// Checks that only Workers KV fails, even though its 60 s propagation takes almost the whole run
+/// and leaves most writes right-censored. DynamoDB lags by about 1 s.
 #[test]
 #[ignore = "slow"]
 fn slowest_system_fails_threshold_in_short_run() {
@@ -167,8 +168,8 @@ fn max_read_p99(summary: &RunSummary) -> f64 {
     slowest
 }
 
-/// The two systems place replicas differently, so only Cassandra sends Tokyo reads overseas. Once
-/// `--regions` gives them the same placement, both serve those reads locally.
+/// The summary must flag that replica locations differ, since only Cassandra sends Tokyo reads
+/// overseas. With the same `--regions`, both systems serve those reads locally.
 #[test]
 #[ignore = "slow"]
 fn setup_flags_differing_replica_locations() {
@@ -181,7 +182,7 @@ fn setup_flags_differing_replica_locations() {
     assert!(max_read_p99(&summary) < 30.0, "{summary:#?}");
 }
 
-/// Workers KV has a minimum TTL of 30 s, which leaves values stale for about that long.
+/// A TTL below Workers KV's 30 s minimum must fail even if it meets the staleness threshold.
 #[test]
 #[ignore = "slow"]
 fn forbidden_setting_never_passes() {
@@ -199,8 +200,8 @@ fn forbidden_setting_never_passes() {
     assert!(summary.tables[0].to_text().contains("not allowed"));
 }
 
-/// Sydney–Paris and London–Melbourne are both about 17,000 km, or a 170 ms round trip at the speed
-/// of light in fiber.
+/// The summary must name the slowest city. Sydney–Paris and London–Melbourne are both about 17,000
+/// km, or a 170 ms RTT in fiber.
 #[test]
 fn closest_placement_reports_worst_city() {
     let lines = run_summary(include_str!("summaries/worst-city.toml"), "", 1).lines;
@@ -212,9 +213,9 @@ fn closest_placement_reports_worst_city() {
     );
 }
 
-/// The standby is partitioned for 60 s of a 200 s run, so promoting it loses about 600 of each
-/// trial's 2,000 writes (30%). Over all three trials, three standard deviations come to 1.8
-/// percentage points.
+/// The summary must lead with lost writes. The standby is partitioned for 60 s of 200 s, so
+/// promoting it loses about 600 of each trial's 2,000 writes (30% ± 1.8 points at 3σ over three
+/// trials).
 #[test]
 fn lost_writes_come_first() {
     let lines = run_summary(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
@@ -235,7 +236,7 @@ fn eliminated_case_does_not_tie_with_winner() {
     assert!(first.contains(": TTL 5 s ("), "{first}");
 }
 
-/// Two 10 s trials are too noisy to separate the two stale rates.
+/// Two cases must tie when the trials are too noisy to distinguish their stale rates.
 #[test]
 fn indistinguishable_cases_tie() {
     let options = "--vary ttl=1s,2s --minimize stale_rate --trials 2 --duration 10s";
@@ -245,8 +246,8 @@ fn indistinguishable_cases_tie() {
     assert!(first.contains(": TTL 1 s or TTL 2 s ("), "{first}");
 }
 
-/// Max staleness is roughly the TTL, so only 20 s fails. The `--vary` values are deliberately
-/// unsorted.
+/// Max staleness is roughly the TTL, so every TTL but 20 s passes. The summary must show them as a
+/// range, even though `--vary` is unsorted.
 #[test]
 fn many_passing_values_are_shown_as_range() {
     let options = "--vary ttl=3s,20s,1s,2s,4s,5s,6s --require staleness.max<10s";
@@ -306,8 +307,8 @@ fn censored_objective_is_reported_as_unknown() {
     );
 }
 
-/// Workers KV is excluded because its TTL is below the 30 s minimum. It serves stale reads and etcd
-/// doesn't, so "No clear difference" would be wrong.
+/// Workers KV is disqualified by a TTL below its 30 s minimum. The summary must not report "No
+/// clear difference", since Workers KV serves stale reads and etcd doesn't.
 #[test]
 #[ignore = "slow"]
 fn forbidden_case_does_not_tie_with_others() {
@@ -330,8 +331,8 @@ fn forbidden_case_does_not_tie_with_others() {
     );
 }
 
-/// Coordinated omission hides the fault from the error rate: a closed-loop client fails once per
-/// timeout, while an open-loop client would keep sending requests.
+/// Throughput must reveal a fault that coordinated omission hides from the error rate: a
+/// closed-loop client fails only once per timeout.
 #[test]
 fn closed_loop_throughput_reveals_fault() {
     let closed = SMALL.replace(
@@ -418,7 +419,7 @@ fn reports_latency_during_fault() {
     );
 }
 
-/// The two European replicas still form a majority, while the Tokyo replica can't reach a quorum.
+/// The summary must show read errors only on the Tokyo side, since Europe still has a quorum.
 #[test]
 fn reports_each_partition_side() {
     let scenario = indoc! {"
@@ -440,8 +441,8 @@ fn reports_each_partition_side() {
     run_summary(scenario, "--require read.error_rate{location=NRT}<2%", 1);
 }
 
-/// During the partition, quorum writes fail in Tokyo. With a primary in Tokyo, writes fail in
-/// Frankfurt instead.
+/// The summary must name the partition side where writes fail: Tokyo under quorum, or Frankfurt
+/// with a Tokyo primary.
 #[test]
 fn compares_policies_by_worse_partition_side() {
     let scenario = indoc! {"
@@ -606,8 +607,8 @@ fn unknown_objective_is_junit_error() {
     assert!(text.contains(r#"errors="1""#), "{text}");
 }
 
-/// The fault hits an unused replica, so latency doesn't change. It also spans too few reads to
-/// estimate a p99.
+/// The p99 must show no clear difference: the fault hits an unused replica and spans too few reads
+/// for a reliable estimate.
 #[test]
 fn small_sample_percentile_shows_no_difference() {
     let scenario = indoc! {"
@@ -623,8 +624,8 @@ fn small_sample_percentile_shows_no_difference() {
     }
 }
 
-/// The cache hides each of the 24 daily writes for half a TTL on average, so 0.03% of reads are
-/// stale. Instant purges bring that to zero.
+/// A zero stale rate (instant purges) must beat a steady 0.03% (24 daily writes, each hidden for
+/// half a TTL on average).
 #[test]
 #[ignore = "slow"]
 fn zero_stale_rate_beats_small_consistent_rate() {

@@ -43,8 +43,8 @@ fn timer_limit_error_names_retry_setting() {
     }
 }
 
-/// The one-minute peak generates 50 × 1e6 × 60 = 3e9 operations, which raises the average over the
-/// hour to about 833,400/s. A ten-minute peak exceeds the limit of 2e10 operations.
+/// Checks that the size estimate includes a late peak. A one-minute peak generates 50 × 1e6 × 60 =
+/// 3e9 operations, for an hourly mean of about 833,400/s. Ten minutes exceeds the 2e10 limit.
 #[test]
 fn run_size_includes_late_peak() {
     let text = r#"trials = 4

@@ -71,8 +71,8 @@ fn suggests_metric_for_display_label() {
     messages.assert_eq(stored("thresholds/names_from_tables_are_translated"));
 }
 
-/// The error underlines the quoted location name. If the TOML string contains escapes, it
-/// underlines the whole string instead.
+/// The error must underline the misspelled location, or the whole TOML string if it contains
+/// escapes.
 #[test]
 fn mistyped_location() {
     assert_error(

@@ -88,8 +88,8 @@ fn parse_observations(table: &str) -> Vec<Observation> {
         .values
 }
 
-/// Values like `>900` and `timeout` tend to be the worst measurements, so skipping malformed rows
-/// would bias the result.
+/// A malformed row must be an error. Skipping it would bias the result, since values like `>900`
+/// and `timeout` tend to be the slowest.
 #[test]
 fn rejects_malformed_row() {
     let good = "location,operation,count,p50_ms,p99_ms\nFRA,read,1000,6.93,\n";
@@ -163,8 +163,8 @@ struct ExpectedDiagnosis {
 }
 
 impl ExpectedDiagnosis {
-    /// Runs `validate` on the percentiles of `distribution`, with a sample size of `count`, and
-    /// asserts that it reports this diagnosis.
+    /// Asserts that `validate` reports this diagnosis when given `distribution`'s percentiles and a
+    /// sample size of `count`.
     #[track_caller]
     fn assert_reported_for(&self, count: u32, distribution: QuantileFn) {
         let ExpectedDiagnosis {
@@ -191,7 +191,7 @@ fn small_sample_is_inconclusive() {
     expected.assert_reported_for(20, modeled_latency);
 }
 
-/// In the measurements, a cache serves 30% of Singapore's reads in 1 ms.
+/// Validation must detect an unmodeled cache that serves 30% of Singapore's reads in 1 ms.
 #[test]
 fn detects_unmodeled_cache() {
     let expected = ExpectedDiagnosis {
@@ -242,8 +242,8 @@ fn detects_slower_store() {
     expected.assert_reported_for(50_000, |rtt, q| modeled_latency(rtt + 15.0, q));
 }
 
-/// The measurements mimic packet loss: the slowest 2% of requests pay a 200 ms retransmission
-/// timeout.
+/// `validate` must blame the tail when the slowest 2% of measured requests pay a 200 ms
+/// retransmission timeout.
 #[test]
 fn detects_longer_tail() {
     let expected = ExpectedDiagnosis {
@@ -346,8 +346,8 @@ fn nginx_log() -> String {
     log
 }
 
-/// A single key with a 1 s TTL and 10 reads/s has a hit ratio of λT / (1 + λT) = 10/11 (Jung et
-/// al., INFOCOM 2003).
+/// Checks that `validate` compares cache metrics. One key with a 1 s TTL and 10 reads/s has a hit
+/// ratio of λT / (1 + λT) = 10/11 (Jung et al., INFOCOM 2003).
 #[test]
 #[ignore = "slow"]
 fn compares_hit_ratio_and_origin_load() {
@@ -439,7 +439,7 @@ error: the scenario has no location `writer`
 "#]]);
 }
 
-/// A 200 ms RTT reproduces the 100 ms replication lag that the probe observed.
+/// Validation must pass at a 200 ms RTT, which reproduces the probe's 100 ms replication lag.
 #[test]
 fn replays_probe_operations() {
     let same = validate_probe("200ms", "").exits(0).stdout();
@@ -455,8 +455,8 @@ fn replays_probe_operations() {
     );
 }
 
-/// With 150 ms of replication lag, the reads at 10, 60, and 110 ms are stale, one more than the
-/// probe saw. A 45 ms access delay holds the third read back until the write has replicated.
+/// With 150 ms of lag, the replay has three stale reads (at 10, 60, and 110 ms), but the probe saw
+/// two. Adding a 45 ms access delay must make the third read fresh.
 #[test]
 fn replay_applies_client_access_delay() {
     let direct = validate_probe("300ms", "").stdout();
@@ -555,8 +555,8 @@ fn validate_matching_row_with(columns: &str, rows: &str) -> CommandOutput {
         .run()
 }
 
-/// A matching read latency isn't enough to pass if another measured metric disagrees with its
-/// prediction or has none.
+/// Validation must not pass if any measured metric has a wrong or missing prediction, even when
+/// read latency matches.
 #[test]
 #[ignore = "slow"]
 fn unpredicted_metric_prevents_pass() {
@@ -781,8 +781,8 @@ fn passes_only_if_all_values_agree() {
     }
 }
 
-/// The first read caches the initial value for longer than the history lasts, so every read is
-/// stale.
+/// Checks that replayed reads go through the cache. The initial value stays cached for the whole
+/// replay, so every read is stale.
 #[test]
 fn history_replay_uses_caches() {
     let output = validate_probe("200ms", "--set cache.edge.ttl=1h")

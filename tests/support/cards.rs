@@ -15,8 +15,8 @@ pub fn directory() -> PathBuf {
     repository::root().join("tools/cards/workloads")
 }
 
-/// Returns scenario TOML that extends the card workload for `preset`. Callers can append more
-/// settings.
+/// Returns scenario TOML that extends `preset`'s workload in `tools/cards/workloads`. Callers can
+/// append more settings.
 pub fn workload(preset: &str) -> String {
     format!("extends = '{DIR_NAME}/{preset}.toml'\n")
 }

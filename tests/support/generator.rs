@@ -94,7 +94,7 @@ pub enum Feature {
 
     /// Client groups in addition to `users`.
     MoreClients,
-    /// Update operations, even if the configured mixes have none.
+    /// Adds update operations, even if no operation mix includes them.
     Updates,
     /// A client group that reads multiple keys per step.
     MultiKeyReads,
@@ -385,7 +385,7 @@ impl Scenarios {
         self
     }
 
-    /// Enables client timeouts, hedged requests, and retries, each in most scenarios.
+    /// Enables client timeouts, hedged requests, and retries, each with high probability.
     pub fn with_impatient_clients(self) -> Scenarios {
         self.sometimes(Feature::ClientTimeouts, 65)
             .sometimes(Feature::HedgedRequests, 75)

@@ -166,8 +166,8 @@ impl<'h> Sessions<'h> {
             .map(|&position| &self.ops[position])
     }
 
-    /// Returns the session predecessors of `ops[index]` that have the same key as `target` and a
-    /// newer version.
+    /// Returns the earlier operations in `ops[index]`'s session that have a newer version of
+    /// `target`'s key.
     fn newer_predecessors(&self, index: usize, target: &Op) -> impl Iterator<Item = &Op> {
         self.predecessors(index)
             .filter(move |op| op.key == target.key && op.version > target.version)

@@ -27,7 +27,7 @@ pub const TAIL_WEIGHT: f64 = 0.02;
 pub const TAIL_MIN: f64 = 140.0;
 pub const TAIL_SHAPE: f64 = 2.5;
 
-/// Draws `count` latencies from the mixture, in nanoseconds.
+/// Draws `count` latencies, in nanoseconds, from a log-normal and Pareto mixture.
 pub fn samples(count: usize) -> Vec<u64> {
     let mut components = Vec::new();
     for MixtureComponent {

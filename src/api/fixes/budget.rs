@@ -61,8 +61,8 @@ impl FixBudget {
         let effort = case.rounds.effort().unwrap_or(1.0);
         let per_case = COMPARISON_BUDGET / (fix_count + 1) as f64;
 
-        // If the trial count is fixed or `effort` is above 1, each fix gets that full amount
-        // instead of a share of the budget.
+        // A fixed trial count or an `effort` above 1 applies to each fix in full, overriding the
+        // shared budget.
         let mut trials = fixed_trials.unwrap_or(case.rounds.first());
         let mut max_fixes = fix_count;
         let setting = if fixed_trials.is_some() {

@@ -32,9 +32,8 @@ use ranking::FixRanking;
 /// Case label for the baseline, which has no fix applied.
 const BASELINE_LABEL: &str = "no change";
 
-/// The tuning target for flow fixes when no threshold provides one, as a fraction of the baseline's
-/// failures. Tuning needs a target because a fix that adds a wait has no existing duration to
-/// adjust.
+/// The fraction of baseline failures that a flow fix may leave when no threshold sets a target. A
+/// fix that adds a wait needs a target because it has no existing duration to adjust.
 const TARGET_FAILURE_FRACTION: f64 = 0.01;
 
 /// Typical number of steps in a search.

@@ -29,8 +29,8 @@ const SIDE_EFFECTS: [MetricKey; 6] = [
     MetricKey::MONTHLY_COST,
 ];
 
-/// A fix ties with the least disruptive fix if their combined side effects differ by at most this
-/// factor. The target metric breaks the tie.
+/// Fixes whose combined side effects are within this factor of the lowest count as tied. The target
+/// metric breaks the tie.
 const TIE_FACTOR: f64 = 1.5;
 
 /// Ranks the fixes in a completed comparison. Case 0 must be the baseline.
@@ -145,9 +145,8 @@ impl FixRanking<'_> {
         })
     }
 
-    /// Returns `true` if the target metric is significantly lower for `case` than for `other`. An
-    /// estimate with no finite upper bound, such as a right-censored one, can be beaten but never
-    /// beats another.
+    /// Returns `true` if the target metric is significantly lower for `case` than for `other`.
+    /// Always `false` if `case`'s estimate has no finite upper bound, e.g., due to right-censoring.
     fn beats(&self, case: usize, other: usize) -> bool {
         let (Some(objective), Some(value), Some(other_value)) =
             (self.decision.objective, self.value(case), self.value(other))

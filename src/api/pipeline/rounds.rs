@@ -33,7 +33,7 @@ impl CompletedTrials {
 }
 
 impl<'a> Pipeline<'a> {
-    /// Runs rounds of trials on `store` until no case needs more. Returns a partial set if the
+    /// Runs rounds of trials on `store` until no case needs more. Returns partial results if the
     /// store doesn't finish a round.
     ///
     /// # Errors

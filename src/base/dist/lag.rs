@@ -53,7 +53,7 @@ struct Band {
     tail_mass: f64,
     /// The fraction of cycles that visit this band.
     reach: f64,
-    /// The time at which the full cycle enters this band.
+    /// When the lag enters this band, as an offset into the full cycle.
     enters_at: f64,
     /// The time at which the full cycle exits this band, at least `high − low` after `enters_at`.
     exits_at: f64,
@@ -82,7 +82,7 @@ impl LagCycles {
             .max(1.0);
         let max_reach = |band: &Band, mass: f64| mean_cycle * mass / band.width();
 
-        // Cycles can't skip bands, so `reach` must not increase with distance from the median.
+        // A lag cycle can't skip bands, so an outer band's `reach` can't exceed an inner band's.
         for index in (0..middle).rev() {
             let inner = bands[index + 1].reach;
             bands[index].reach = inner.min(max_reach(&bands[index], masses[index]));
@@ -118,8 +118,8 @@ impl LagCycles {
         Duration::from_nanos_f64((0..SAMPLES).map(longest).sum::<f64>() / f64::from(SAMPLES))
     }
 
-    /// Returns the longest mean time that the lag stays in or above a band, in nanoseconds. Ignores
-    /// bands below the median.
+    /// Returns the longest mean time, in nanoseconds, that lag stays at or above any one level.
+    /// Ignores levels below the median.
     fn max_excursion_nanos(&self) -> f64 {
         /// Bands with less tail mass than this have too few draws to be reliable.
         const MIN_TAIL_MASS: f64 = 0.001;
@@ -137,15 +137,16 @@ impl LagCycles {
         longest
     }
 
-    /// Returns the start (peak) of the cycle for `slice`, as an offset into the full cycle. `slice`
-    /// is in [0, 1).
+    /// Returns where the cycle at height `slice`, in [0, 1), peaks, as an offset into the full
+    /// cycle.
     fn cycle_start(&self, slice: f64) -> f64 {
         let above = &self.bands[..self.middle];
         let first = above.partition_point(|band| band.reach <= slice);
         self.bands[first].enters_at
     }
 
-    /// Returns the end (trough) of the cycle for `slice`, as an offset into the full cycle.
+    /// Returns the trough of the sawtooth cycle at height `slice`, as an offset into the full
+    /// cycle.
     fn cycle_end(&self, slice: f64) -> f64 {
         let below = &self.bands[self.middle + 1..];
         let bands_reached = below.partition_point(|band| band.reach > slice);
@@ -167,8 +168,8 @@ impl Band {
     }
 }
 
-/// Bins `draws`, which must be sorted in descending order. The density changes quickly in the
-/// tails, so bands there shrink to as few as two adjacent draws.
+/// Splits `draws`, which must be sorted in descending order, into bands. Tail bands span as few as
+/// two draws, because the density changes quickly there.
 fn split_into_bands(draws: &[f64]) -> Vec<Band> {
     let last = draws.len() - 1;
     let mut bands = Vec::new();
@@ -359,9 +360,9 @@ mod tests {
         assert!((fraction_above(&first, 800.0) - 0.5).abs() < 0.11);
     }
 
-    /// Checks episode durations against known shapes. The uniform lag decays through the top 0.4 s
-    /// of its range at about one second per second. The bimodal lag rarely reaches its 1 to 2 s
-    /// mode, but then stays there for over 10 s.
+    /// Checks how long high-lag episodes last. The uniform lag drains the top 0.4 s of its range at
+    /// about 1 s per second. The bimodal lag rarely reaches its 1 to 2 s mode, but then stays there
+    /// for over 10 s.
     #[test]
     fn episode_duration_matches_time_at_high_lag() {
         let narrow = LagCycles::episode_duration(&uniform(1_000.0, 1_800.0));

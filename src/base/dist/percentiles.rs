@@ -118,7 +118,7 @@ impl Percentiles {
         Ok(percentiles)
     }
 
-    /// Bends the curve to match `mean`, starting where the quantiles constrain it least.
+    /// Adjusts the curve to match `mean`, first in the widest quantile gap, then in the tail.
     fn fit_mean(&mut self, mean: f64) -> Result<(), InputError> {
         // Add 1 to skip the curve's lower endpoint.
         let below = self.widest_gap() + 1;

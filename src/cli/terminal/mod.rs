@@ -10,7 +10,7 @@ use console::Term;
 pub use lines::wrap;
 pub(super) use scenario_lines::wrap_scenario;
 
-/// The width for results, in columns, when stdout isn't a terminal and `$COLUMNS` gives no width.
+/// The output width, in columns, when neither the terminal nor `$COLUMNS` provides one.
 const DEFAULT_WIDTH: usize = 80;
 /// The minimum wrap width, in columns.
 const MIN_WIDTH: usize = 40;

@@ -27,8 +27,8 @@ struct TrialReadCounts<'a> {
     total: u64,
 }
 
-/// Returns the namespace-wide breakdown, which lists common causes even if they never occurred. The
-/// result is empty if there were no reads.
+/// Breaks down a namespace's stale reads by cause, listing common causes even if they never
+/// occurred. Returns an empty list if there were no reads.
 pub(super) fn overall(
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,

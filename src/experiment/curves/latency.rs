@@ -63,7 +63,7 @@ fn by_operation(
 /// stop when only ten samples remain in the tail, but always reach the median.
 fn quantile_levels(count: f64, points_per_nine: f64) -> Vec<f64> {
     const TAIL_VALUES: f64 = 10.0;
-    /// A level this close to a summary percentile is considered a duplicate.
+    /// Quantile levels this close to a summary percentile count as duplicates.
     const TOLERANCE: f64 = 1e-12;
 
     let max_level = (1.0 - TAIL_VALUES / count).max(0.5) + TOLERANCE;

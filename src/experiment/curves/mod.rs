@@ -92,7 +92,7 @@ pub struct VisibilityPoint {
     pub fresh: IntervalEstimate,
 }
 
-/// The read that was stale by the longest time, measured from the write it missed.
+/// The read with the highest staleness (time since the missed write).
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct StalestRead {
     pub(crate) seconds: f64,

@@ -78,7 +78,7 @@ impl<'a> Candidate<'a> {
         Candidate { cases, assessment }
     }
 
-    /// Returns the member case with the worst threshold results.
+    /// Returns the candidate's worst case, ranked by threshold results.
     pub fn case(&self) -> &'a Case {
         self.cases[0].case
     }
@@ -126,7 +126,7 @@ impl<'a> Candidate<'a> {
         results.main_cause(selector, &value)
     }
 
-    /// Returns the name of a busy station, if any, whose capacity is a preset's assumption.
+    /// Returns the name of a busy station whose capacity is only a preset's guess, if any.
     pub fn assumed_servers(&self) -> Option<&'a str> {
         self.cases
             .iter()

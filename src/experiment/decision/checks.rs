@@ -38,7 +38,7 @@ pub enum InconclusiveReason {
     /// No trial violated the threshold, but the scenario doesn't rule out a violation. This applies
     /// to thresholds that cap a maximum or require zero.
     NotGuaranteed,
-    /// The metric is missing, or the run couldn't have produced a failing value.
+    /// The metric is missing, or the run had no way to violate the threshold.
     NoValue(MissingReason),
 }
 
@@ -151,7 +151,7 @@ impl Check {
             .find(|&factor| factor >= required_factor)
     }
 
-    /// Orders checks from best to worst, by status and then by limit usage.
+    /// Orders checks from best to worst by verdict, breaking ties by `limit_usage`.
     pub(super) fn cmp_severity(&self, other: &Check) -> std::cmp::Ordering {
         let by_status = self.status.cmp(&other.status);
         by_status.then(self.limit_usage.total_cmp(&other.limit_usage))
@@ -184,8 +184,7 @@ fn decide(threshold: &Threshold, value: &MetricValue) -> Result<Status, Inconclu
     let is_exact = threshold.operator == Operator::Equal
         || (threshold.operator == Operator::LessOrEqual && threshold.limit == 0.0);
     if is_exact {
-        // A single counterexample disproves an exact threshold, but no number of trials can prove
-        // one.
+        // One counterexample disproves an `==` or `<= 0` threshold, but trials can never prove it.
         return match (threshold.allows(value.value()), value.is_guaranteed) {
             (false, _) => Ok(Status::Fail),
             (true, true) => Ok(Status::Pass),

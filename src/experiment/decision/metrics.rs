@@ -20,8 +20,8 @@ use crate::summary::{CaseSummary, SummaryRow};
 /// A duration is displayed as a lower bound if the true value could exceed it by more than both
 /// this fraction and `MAX_UNOBSERVED_SECONDS`.
 const MAX_UNOBSERVED_FRACTION: f64 = 0.2;
-/// How far the true duration may exceed the measured one without the measurement being displayed as
-/// a lower bound. This allows for the short gaps between requests in every workload.
+/// The absolute tolerance before a measured duration is displayed as a lower bound. It allows for
+/// the short gaps between requests in every workload.
 const MAX_UNOBSERVED_SECONDS: f64 = 1.0;
 
 #[derive(Clone, PartialEq, Debug)]
@@ -71,8 +71,8 @@ pub enum UntestedReason {
     Writes,
     /// Nothing was read, so caches held no old values.
     Reads,
-    /// A flow has version requirements, but no trial measured a change, such as a deployment, that
-    /// could violate them.
+    /// No trial measured a change (such as a deployment) that could violate a flow's version
+    /// requirements.
     Changes,
     /// Nothing in the workload or the faults could trigger a violation of the guarantee.
     NotExercised,
@@ -205,7 +205,7 @@ impl MetricValue {
         let mut worst = values.into_iter().rev().max_by(by_cost)?;
         worst.is_guaranteed = all_guaranteed;
 
-        // A value that is only a lower bound could be the true worst, so widen the interval to
+        // A value known only as a lower bound may actually be the worst, so widen the interval to
         // cover it.
         let higher_is_worse = cost(1.0) > cost(0.0);
         match ceiling {
@@ -248,14 +248,13 @@ impl<'a> CaseMetrics<'a> {
         let selector = selector.into();
         let mut parts = self.parts(&selector);
 
-        // An untested flow normally makes the result unknown, so that it doesn't look healthy.
-        // However, it must not mask another flow's failures.
+        // An untested flow normally makes the metric unknown, to avoid a false pass. Ignore
+        // untested flows if they would mask another flow's failures.
         if parts.iter().flatten().any(|value| value.value() > 0.0) {
             parts.retain(|part| *part != Err(MissingReason::Untested(UntestedReason::Changes)));
         }
 
-        // Likewise, a phase with no responses must not mask another phase whose value reaches the
-        // metric's alert level.
+        // A phase with no responses must not mask an alert in another phase.
         if let Some(alert) = selector.metric.alert_level()
             && parts
                 .iter()
@@ -333,7 +332,7 @@ impl<'a> CaseMetrics<'a> {
 
     /// Evaluates the metric in each selected namespace, location, and phase.
     ///
-    /// Combinations that the metric doesn't apply to are dropped, unless nothing else is left. The
+    /// Drops combinations that the metric doesn't apply to, unless that would drop them all. The
     /// result is never empty.
     pub(super) fn parts(&self, selector: &MetricSelector) -> Vec<MetricPart> {
         if self.summary.is_invalid(selector.metric) {
@@ -497,7 +496,7 @@ impl<'a> CaseMetrics<'a> {
             return vec![Ok(MetricValue::new(row.to_trial_estimate(), scope))];
         }
 
-        // A write kind that's too rare to be sampled has a negligible effect on the mix.
+        // Ignore write kinds that are too rare to be sampled, since their effect is negligible.
         let mut parts = self.row_parts(metric, scope);
         if parts.iter().any(Result::is_ok) {
             parts.retain(|part| *part != Err(MissingReason::Untested(UntestedReason::Samples)));
@@ -547,7 +546,7 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
-    /// Returns the value of each of the metric's summary rows, or why it's missing.
+    /// Returns a value for each summary row in `metric`, or the reason it's missing.
     fn row_parts(&self, metric: MetricKey, scope: &Scope) -> Vec<MetricPart> {
         let mut parts = Vec::new();
         for key in metric.row_keys() {
@@ -721,8 +720,7 @@ impl<'a> CaseMetrics<'a> {
                 .any(|stream| stream.per_second > 0.0 && is_in_scope(stream))
     }
 
-    /// Returns true if testing the metric requires writes, but the scope's namespace is never
-    /// written.
+    /// Returns true if only writes can exercise the metric and the scope's namespace has none.
     fn lacks_writes(&self, scope: &Scope, key: MetricKey) -> bool {
         let mut namespaces = (0..self.case.namespaces.len()).map(NamespaceIx::from_position);
         let is_named =
@@ -793,8 +791,8 @@ impl CaseMetrics<'_> {
         Ok(MetricValue::new(row.to_trial_estimate(), scope))
     }
 
-    /// Returns true if testing the metric requires a change that could break `client`'s flow, such
-    /// as a deployment, but no trial measured one.
+    /// Returns true if the metric needs data changes (such as deployments) that could break
+    /// `client`'s flow, but no trial measured any.
     pub(super) fn lacks_changes(&self, metric: MetricKey, client: &str) -> bool {
         let changes = self.row(&Scope::for_flow(client), MetricKey::FLOW_CHANGES);
         metric.definition().independence_unit == IndependenceUnit::Changes
@@ -866,8 +864,7 @@ fn pool_locations(parts: Vec<MetricPart>) -> Vec<MetricPart> {
             continue;
         };
 
-        // A guarantee covers the whole namespace, so other locations can't change a guaranteed
-        // value.
+        // A guaranteed value holds for the whole namespace, so there is nothing to pool.
         if !pool.is_guaranteed {
             let combined = pool.sampled().pooled_with(&value.sampled());
             pool.estimate = combined.estimate;

@@ -15,7 +15,7 @@ use super::assessment::Assessment;
 
 /// The number of top-ranked placements to promote to full cases.
 const FINALISTS: usize = 8;
-/// Caps for picking fallback finalists, as fractions of a threshold's limit.
+/// Tighter limits for picking fallback placements, as fractions of a threshold's limit.
 ///
 /// The top placements may all have passed their single trial by luck, so the shortlist also
 /// includes the best placement under each cap. A cap of 0 picks the one with the most headroom.
@@ -31,7 +31,8 @@ pub struct PlacementSearch {
 /// A placement's result from a single trial. Lower is better.
 #[derive(Clone, Copy, Debug)]
 struct Score {
-    /// The limit usage of the placement's tightest check, where 1 is exactly at the limit.
+    /// How close the placement comes to failing its tightest threshold. Values above 1 are past the
+    /// limit.
     limit_usage: f64,
     cost: f64,
 }
@@ -53,7 +54,7 @@ impl Score {
         }
     }
 
-    /// Orders scores by how far their limit usage exceeds `usage_cap`, and then by cost.
+    /// Orders scores by how far `limit_usage` exceeds `usage_cap`, then by cost.
     fn compare(&self, other: &Score, usage_cap: f64) -> Ordering {
         let by_excess = self
             .limit_usage

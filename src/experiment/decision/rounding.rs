@@ -9,9 +9,9 @@ use edgelag_model::case::{MetricKey, MetricName, Unit};
 
 /// The smallest fraction or duration displayed by default: 0.01% or 0.1 ms.
 pub(super) const RESOLUTION: f64 = 1e-4;
-/// Above this fraction, the distance to 100% sets the precision, so 99.95% doesn't round to 100%.
+/// Fractions above this cutoff get extra digits, so 99.95% doesn't round to 100%.
 const NINES_CUTOFF: f64 = 0.99;
-/// The maximum number of digits added to distinguish a value from its limit.
+/// The maximum number of extra digits shown to distinguish a value from a threshold.
 pub const MAX_EXTRA_DIGITS: u8 = 3;
 
 /// A value scaled to a readable unit and rounded, typically to two significant digits (three at 100
@@ -94,8 +94,8 @@ impl UnitScale {
 }
 
 impl Rounded {
-    /// Rounds a metric value for display. Nonzero `extra_digits` shows tiny values as numbers
-    /// instead of bounds.
+    /// Rounds a metric value for display. If `extra_digits` is nonzero, tiny values appear as
+    /// numbers rather than, say, `<0.1 ms`.
     pub fn from_metric(metric: MetricKey, value: f64, extra_digits: u8) -> Rounded {
         // Show zero latency as `<0.1 ms`. It's only zero because the model ignores delays within a
         // location.

@@ -69,7 +69,8 @@ impl InterimResult {
             need = checks.fold(need, |need, check| need.max(trial_need(check, &metrics)));
         }
 
-        // Skip maxima. Their intervals end at a fixed bound, which more trials can't tighten.
+        // Skip `max` statistics. Their confidence intervals end at a fixed bound that more trials
+        // can't tighten.
         let shown = trials.case.featured_metrics.iter();
         let mut main = shown
             .filter(|selector| !selector.metric.is_maximum())
@@ -166,8 +167,8 @@ fn propagate_worst(group: &mut [InterimResult]) {
     }
 }
 
-/// Stops cases that can't win on the objective, and gives the full budget to those that could still
-/// overtake the leader.
+/// Stops cases that can't win on the objective, and gives the full trial budget to those that could
+/// still come out best.
 fn focus_on_objective(results: &[InterimResult], needs: &mut [TrialNeed]) {
     let Some(objective) = &results[0].assessment.objective_definition else {
         return;
@@ -243,7 +244,7 @@ fn trial_need(check: &Check, metrics: &CaseMetrics) -> TrialNeed {
         {
             TrialNeed::FullBudget
         }
-        // More trials may still hit a rare event, or sample a rare operation enough to yield a
+        // More trials may still hit a rare event, or yield enough samples of a rare operation for a
         // percentile.
         (
             Some(

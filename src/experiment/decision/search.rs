@@ -25,13 +25,14 @@ use crate::decision::metrics::{MissingReason, UntestedReason};
 /// Bisection stops once the bracket's endpoints are within this ratio.
 const RESOLUTION: f64 = 1.02;
 
-/// The maximum factor by which the search can improve on its starting value. The cap exists because
-/// values past the pass/fail boundary tend to be expensive to simulate. `MAX_WORSE_FACTOR` is
-/// larger because the only passing values may lie on the worse side.
+/// How far the search can move from its starting value in the objective's direction, as a ratio.
+/// Values past the pass/fail boundary tend to be expensive to simulate. `MAX_WORSE_FACTOR` is
+/// larger because all passing values may lie in the other direction.
 const MAX_BETTER_FACTOR: f64 = 4_096.0;
 const MAX_WORSE_FACTOR: f64 = 1e6;
 
-/// The initial step factor. It's small because the scenario's value is usually a good guess.
+/// The search's initial step multiplier. It's small because the scenario's value is usually a good
+/// guess.
 const MIN_STEP: f64 = 2.0;
 const MAX_STEP: f64 = 4.0;
 
@@ -41,8 +42,8 @@ const MIN_STEP_FROM_LOAD: f64 = 1.08;
 /// A step may deviate from its target by this factor to land on a round number.
 const STEP_TOLERANCE: f64 = 1.1;
 
-/// The search stops after this many values exhaust their trial budget without a verdict, since the
-/// budget can't resolve the boundary any further.
+/// The search stops once this many values exhaust their trial budget without a verdict, since it
+/// can't narrow the pass/fail boundary any further.
 const MAX_EXHAUSTED: usize = 3;
 
 /// The total trial budget for searching one system, variant, or sweep point, as a multiple of one
@@ -57,20 +58,20 @@ pub struct SearchAttempt {
     pub value: SearchNumber,
     /// The simulation result, or the reason the scenario or modeled system rejects the value.
     pub outcome: Result<TestedValue, String>,
-    /// Whether edgelag is unable to simulate the value. The real system might still pass.
+    /// Whether edgelag can't simulate this setting value. It might still pass on the real system.
     is_untestable: bool,
 }
 
 /// The simulation result for one setting value.
 #[derive(Clone, PartialEq, Debug)]
 pub struct TestedValue {
-    /// The index of the simulated case, or of the worst case if the value has several.
+    /// The index of the case that tested this value, or of the worst one if several did.
     pub case: usize,
     /// The verdict across all thresholds.
     pub status: Status,
     /// The source text of each threshold that didn't pass. A `None` entry represents overload.
     unmet: Vec<Option<String>>,
-    /// How close the worst check is to its limit: below 1 within the limit, and above 1 past it.
+    /// The worst threshold check's value relative to its limit. Above 1, the limit is violated.
     limit_usage: f64,
     /// Whether the case exhausted its trial budget and is still inconclusive.
     is_exhausted: bool,
@@ -153,8 +154,8 @@ impl TestedValue {
     /// Returns true if both results fail, and `self` misses an additional threshold or fails by a
     /// much wider margin.
     fn is_clearly_worse(&self, other: &TestedValue) -> bool {
-        /// The limit usage ratio above which a result is clearly worse. A step typically changes
-        /// the setting by 2x or more, so a smaller ratio may be noise.
+        /// How many times larger `limit_usage` must be to count as clearly worse. A search step
+        /// typically changes the setting by 2x or more, so a smaller ratio may be noise.
         const FACTOR: f64 = 1.5;
 
         let both_fail = self.status == Status::Fail && other.status == Status::Fail;
@@ -261,7 +262,7 @@ impl TriedValues {
             .rposition(|attempt| attempt.has_status(Status::Pass))
     }
 
-    /// Returns the index and result of the simulated attempt that came closest to passing.
+    /// Returns the index and result of the tested value that came closest to passing.
     fn closest(&self) -> Option<(usize, &TestedValue)> {
         let indexed_attempts = self.attempts.iter().enumerate();
         let tested =
@@ -330,7 +331,7 @@ impl TriedValues {
         };
 
         // Opposing thresholds, such as hit ratio and stale rate, can leave a passing range between
-        // two failures.
+        // two failing values.
         between(|a, b| !a.unmet.iter().any(|threshold| b.unmet.contains(threshold)))
             .or_else(|| beyond(first, worst, tested.get(1), ComparisonSide::Worse))
             .or_else(|| {
@@ -349,8 +350,9 @@ impl TriedValues {
             })
     }
 
-    /// Detects a plateau on `side`. Compares the outermost attempt with the nearest one whose
-    /// setting differs by roughly 2x or more, and returns both results if they're similar.
+    /// Detects a plateau at one end of the searched range. Compares the outermost value tried on
+    /// `side` with the nearest one at least about 2x away, and returns both results if they're
+    /// similar.
     fn plateau(&self, side: ComparisonSide) -> Option<(&TestedValue, &TestedValue)> {
         let mut inward: Vec<&SearchAttempt> = self.attempts.iter().collect();
         if side == ComparisonSide::Better {
@@ -388,8 +390,8 @@ impl TriedValues {
                 .is_some_and(is_futile)
     }
 
-    /// Picks a value on `side` of the attempt at `position`, bisecting toward its neighbor or
-    /// stepping outward if it has none. Returns `None` if no room is left.
+    /// Picks a new value on `side` of the one tried at `position`. Bisects toward the neighboring
+    /// value, or steps outward if there is none. Returns `None` if no room is left.
     fn bisect_or_expand(&self, position: usize, side: ComparisonSide) -> Option<String> {
         let neighbor = match side {
             ComparisonSide::Worse => position.checked_sub(1),
@@ -416,8 +418,8 @@ impl TriedValues {
         self.untried_value_near((low * high).sqrt(), (high / low).sqrt().sqrt().sqrt())
     }
 
-    /// Returns a new value one step past the outermost attempt on `side`, or `None` if the search
-    /// range is exhausted.
+    /// Returns a value one step beyond all those tried on `side`, or `None` if the search range is
+    /// exhausted.
     fn expand(&self, side: ComparisonSide) -> Option<String> {
         let (end, max_factor) = match side {
             ComparisonSide::Worse => (self.attempts.first()?, MAX_WORSE_FACTOR),
@@ -526,8 +528,8 @@ pub struct SearchProgress {
 }
 
 impl SearchProgress {
-    /// Starts a search and returns the first value to try for each series. `cases` holds the cases
-    /// that the series expanded into.
+    /// Starts a search over `cases` and returns the first value to try for each entry in
+    /// `search.series`.
     pub fn start(search: &Search, cases: &[Case]) -> (SearchProgress, Vec<SearchValue>) {
         let mut progress = SearchProgress { tried: Vec::new() };
         let mut values = Vec::new();
@@ -622,8 +624,8 @@ impl TimeSearch {
         });
     }
 
-    /// Records a result for `time` without a threshold check. `limit_usage` is the measured value
-    /// divided by the caller's limit, so values up to 1 pass.
+    /// Records a result for candidate `time`, bypassing thresholds. `limit_usage` is the measured
+    /// value divided by the caller's limit, so values up to 1 pass.
     pub fn record_limit_usage(&mut self, time: Duration, limit_usage: f64) {
         let passes = limit_usage <= 1.0;
         let tested = TestedValue {
@@ -644,7 +646,7 @@ impl TimeSearch {
         });
     }
 
-    /// Records that the scenario rejects `time`.
+    /// Records that the candidate value `time` makes the scenario invalid.
     pub fn reject(&mut self, time: Duration, reason: String) {
         self.tried.insert(SearchAttempt {
             value: to_search_number(time),
@@ -653,8 +655,8 @@ impl TimeSearch {
         });
     }
 
-    /// Returns the best passing duration. Falls back to the closest miss, then to the starting
-    /// value.
+    /// Returns the best duration that passed, or else the one closest to passing, or else the
+    /// starting value.
     pub fn solution(&self) -> Duration {
         let closest = self.tried.closest().map(|(position, _)| position);
         match self.tried.best().or(closest) {
@@ -692,17 +694,18 @@ pub struct Solutions {
 pub struct Solution {
     /// See [`SearchSeries::label`].
     pub series: String,
-    /// The best verdict that any value reached. Inconclusive if the value in `obstacle` can't be
-    /// simulated, since the pass/fail boundary is then unknown.
+    /// The best verdict among the values tried. Inconclusive if `obstacle` can't be simulated,
+    /// since the pass/fail boundary is then unknown.
     pub status: Status,
     /// The best passing attempt, if any.
     pub best: Option<SearchAttempt>,
-    /// The next attempt on the better side of `best`, or `None` if the search found no boundary. If
-    /// nothing passed, this is the closest miss, or the starting value if every value was rejected.
+    /// The attempt with the next more aggressive value after `best`, or `None` if no pass/fail
+    /// boundary was found. If nothing passed, this is the closest miss, or the starting value if
+    /// all were rejected.
     pub obstacle: Option<SearchAttempt>,
-    /// The nearest failing attempt on the worse side of `best`. If nothing passed, this is the
-    /// nearest rejected attempt on the worse side of `obstacle`, which might have passed had it
-    /// been simulated.
+    /// The nearest failing attempt with a worse value than `best`. If nothing passed, holds the
+    /// nearest rejected attempt with a worse value than `obstacle`, since a rejected value isn't
+    /// simulated and might have passed.
     pub worse_side_obstacle: Option<SearchAttempt>,
     /// The lowest value simulated, or the lowest tried if all were rejected.
     pub lowest: SearchNumber,
@@ -789,8 +792,8 @@ pub struct SolvedValue {
 mod tests {
     use super::*;
 
-    /// Runs a search against a fake simulator. `evaluate` returns the limit usage for two
-    /// thresholds, which pass below 1, or `None` to reject the value.
+    /// Runs a search against a fake simulator. `evaluate` returns each threshold's value-to-limit
+    /// ratio (below 1 passes), or `None` to reject the input.
     fn search(
         minimize: bool,
         scale: &SettingScale,
@@ -918,8 +921,7 @@ mod tests {
     }
 
     /// The search must cross a plateau of equally bad results, as when short TTLs all saturate the
-    /// servers. It must also find passing values that lie only on the better side of a failing
-    /// start.
+    /// servers. When minimizing, it must also look below a starting value that fails.
     #[test]
     fn finds_pass_beyond_plateau_and_against_objective() {
         let saturated = |value: f64| Some([(30.0 / value).min(1.4), value / 60.0]);

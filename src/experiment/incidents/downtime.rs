@@ -25,7 +25,7 @@ const MAX_DISRUPTED_FRACTION: f64 = 0.05;
 /// The log-likelihood ratio needed to confidently classify a time span as up or down.
 const MIN_EVIDENCE: f64 = 4.0;
 
-/// The 95% upper bound on an outage that no request hit, in mean interarrival times (the rule of
+/// The 95% upper bound on an undetected outage's length, in mean interarrival times (rule of
 /// three).
 const UNSEEN_GAPS: f64 = 3.0;
 
@@ -245,8 +245,8 @@ struct OutageTimer<'a> {
     /// The typical sampling weight: real requests per simulated request.
     weight: f64,
     analyses: InterimAnalyses,
-    /// The election timeout in seconds, if the episode can trigger an election. An election's
-    /// duration is randomized between one and two timeouts.
+    /// The election timeout in seconds, if these incidents can trigger an election. An election
+    /// takes a random time between one and two timeouts.
     election_timeout: Option<f64>,
 }
 
@@ -409,7 +409,7 @@ impl OutageTimer<'_> {
 
     /// Returns an upper bound on undetected downtime in a time span that looks healthy.
     fn max_undetected_seconds(&self, run: &Run, is_certain: bool) -> f64 {
-        // An error-free calm period gives no reason to suspect an outage.
+        // After an incident ends, an error-free span gives no reason to suspect an outage.
         let is_calm = run.times.start >= self.episode.active.end
             && !self.episode.is_step_change
             && !self.episode.is_nested();
@@ -457,7 +457,7 @@ impl OutageTimer<'_> {
         run: &Run,
         is_certain: bool,
     ) {
-        /// The number of simulated errors needed to time an outage from a single trial.
+        /// The minimum simulated error count for measuring an outage's duration in one trial.
         const MIN_ERRORS_PER_TRIAL: f64 = 10.0;
 
         let by_trial: Vec<Disruption> = trials

@@ -43,7 +43,7 @@ pub struct CaseSummary {
     pub(crate) assumed_servers: Option<String>,
     /// Names of the faults that were active after warm-up in at least one trial.
     pub(crate) observed_faults: FxHashSet<String>,
-    /// Stations that served too few requests to reliably hit their
+    /// Stations that served too few requests to reliably exhibit a
     /// [`Stall`](edgelag_model::station::Stall).
     pub(crate) unseen_stalls: Vec<StationIx>,
     /// The phases that thresholds are checked in. A `None` entry means the whole run.

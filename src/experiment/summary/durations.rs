@@ -92,8 +92,8 @@ pub(super) fn add_percentiles(
     add_weighted_percentiles(table, op, metric, trials, table.metric_weight(op, metric));
 }
 
-/// Adds percentile rows for values that aren't sampled per operation. `weight` is a typical value's
-/// sampling weight.
+/// Adds percentile rows for values whose typical sampling weight, `weight`, may differ from an
+/// operation's.
 pub(super) fn add_weighted_percentiles(
     table: &mut ScopeTable,
     op: OpLabel,

@@ -108,7 +108,8 @@ fn overloaded_servers(trials: &CaseTrials, phases: &Phases) -> Option<Overload> 
         .or_else(|| busiest_in(final_bins(grid, last).collect(), true))
 }
 
-/// Returns the station's utilization over `bins`, or `None` if there is no sustained overload.
+/// Returns the station's utilization in the given time bins, or `None` if there is no sustained
+/// overload.
 fn excess_demand(
     trials: &CaseTrials,
     phases: &Phases,

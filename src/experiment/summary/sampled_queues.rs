@@ -46,7 +46,7 @@ pub(super) fn cover_model_error(
         };
 
         // A pooled percentile has no interval if its entire tail comes from one queue model. Fall
-        // back to the smallest interval that contains both models' intervals.
+        // back to an interval that spans the optimistic and pessimistic models' intervals.
         let hull = best_case
             .interval
             .zip(worst_case.interval)
@@ -67,8 +67,7 @@ pub(super) fn remove_unmodeled(rows: &mut Vec<SummaryRow>, case: &Case, queue: &
         row.metric_key() == MetricKey::UTILIZATION || !queue.affects(row.metric_key())
     });
 
-    // A quota or link could throttle the load upstream, so even a lower bound on utilization is
-    // unsafe.
+    // A quota or link could throttle the load upstream, so utilization has no reliable lower bound.
     if case.resources().len() > case.limited_stations().count() {
         rows.retain(|row| !queue.affects(row.metric_key()));
     }

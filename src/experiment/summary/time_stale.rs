@@ -31,8 +31,8 @@ pub(super) fn add_max_staleness(
     }
 
     let seconds = longest.nanos as f64 / NANOS_PER_SECOND;
-    // A one-in-a-million delay can exceed the theoretical bound. Discard the bound if that
-    // happened.
+    // A one-in-a-million delay can push staleness past its theoretical bound. If so, discard the
+    // bound.
     let bound = match longest.bound {
         bound if bound < Duration::MAX && bound.as_nanos() >= longest.nanos => {
             bound.as_nanos() as f64 / NANOS_PER_SECOND
@@ -77,9 +77,8 @@ fn observation_count(counters: &LocationCounters) -> u64 {
 }
 
 /// Adds mean and percentile rows for a distribution with a right-censored tail. The mean is always
-/// a lower bound. As a sensitivity check, each percentile is recomputed with the censored windows
-/// set to twice the observed maximum. A percentile that rises above its confidence interval is also
-/// reported as a lower bound.
+/// a lower bound. A percentile is also a lower bound if setting the censored values to twice the
+/// observed maximum pushes it above its confidence interval.
 fn add_censored_windows(
     table: &mut ScopeTable,
     metric: MetricName,

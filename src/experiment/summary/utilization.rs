@@ -147,8 +147,8 @@ impl<'a> LoadSeries<'a> {
         (load.work() - STANDARD_ERRORS * variance.sqrt()) / load.length
     }
 
-    /// Estimates peak utilization. The series must cover a single phase, and `stage` is that
-    /// phase's stage. Pass `None` to ignore backlogs caused by incidents.
+    /// Estimates peak utilization over a series that must lie within one phase. Pass that phase's
+    /// `stage`, or `None` to ignore backlogs caused by incidents.
     pub(super) fn utilization(&self, stage: Option<Stage>) -> Option<TrialEstimate> {
         let busiest = self.estimate(&self.busiest_window(self.all()))?;
         let backlogs = self.backlogs(stage);
@@ -161,8 +161,8 @@ impl<'a> LoadSeries<'a> {
             return Some(saturated);
         }
 
-        // The backlog may be sampling noise, so widen the interval downward from 100%. Stop at the
-        // highest lower bound from the busiest window or any backlogged window.
+        // The backlog may be sampling noise, so extend the interval below 100%, down to the highest
+        // lower bound among the busiest and backlogged windows.
         let (low, _) = busiest.estimate.interval.unwrap_or_default();
         let best_lower_bound = backlogs
             .iter()
@@ -237,8 +237,8 @@ impl<'a> LoadSeries<'a> {
 
         let mut busiest = range.clone();
         for window in windows {
-            // Under light traffic, only idle windows have a nonnegative lower bound. Require
-            // above-average load so that an idle window isn't picked as the busiest.
+            // Under light traffic, the lower confidence bound on load is negative except in idle
+            // windows. Require above-average load so that an idle window can't win.
             let load = self.load(&window);
             let is_above_mean = load.work() / load.length > total.work() / total.length;
             if is_above_mean && self.lower_bound(&window) > self.lower_bound(&busiest) {

@@ -45,7 +45,7 @@ impl<'a> CaseTrials<'a> {
         self.numbers.insert(position, number);
         self.trials.insert(position, trial);
 
-        // Keeping the trials that happened to finish would introduce survivorship bias.
+        // If any trial was aborted, treat them all as aborted to avoid survivorship bias.
         if let Some(stopped) = self
             .trials
             .iter()

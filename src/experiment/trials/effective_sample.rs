@@ -22,8 +22,8 @@ use super::case_trials::{CaseTrials, per_trial};
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct EffectiveSample {
     trials: f64,
-    /// Number of commits. For a flow, this is the number of changes to the keys whose versions it
-    /// compares. Infinite if writes don't limit the sample size, as in a read-only namespace.
+    /// The commit count or, for a flow, the number of changes to the keys it checks. Infinite if
+    /// writes don't limit the sample size, as in a read-only namespace.
     commits: f64,
     /// Expected write count, discounted when a few writes cause most stale reads. See
     /// [`Case::effective_write_rate`].
@@ -45,8 +45,8 @@ pub(crate) struct EffectiveSample {
     /// Fraction of requests served without queueing, at the most congested station. Each such
     /// request starts a busy period, within which requests are correlated.
     idle_fraction: f64,
-    /// Number of independent requests that count as evidence that queueing doesn't cause write
-    /// errors. See `with_queue_evidence`.
+    /// Independent requests that count toward bounding the rate of write errors from queueing. See
+    /// `with_queue_evidence`.
     queue_observations: f64,
     weights: TypicalWeights,
     /// The operation type that rates and percentiles describe.
@@ -182,7 +182,7 @@ impl EffectiveSample {
         self
     }
 
-    /// Creates a baseline effective sample from the trial count alone.
+    /// Creates an `EffectiveSample` with `trial_count` trials and no observations.
     pub(crate) fn from_trial_count(trial_count: usize) -> EffectiveSample {
         EffectiveSample {
             trials: trial_count as f64,
@@ -343,8 +343,8 @@ impl EffectiveSample {
         }
     }
 
-    /// Returns the effective sample behind `metric`: tracked writes for visibility metrics, and
-    /// `op` otherwise.
+    /// Returns the effective sample for `metric`. Visibility metrics count tracked writes, and the
+    /// rest count operations of type `op`.
     pub(crate) fn for_metric(self, op: OpLabel, metric: MetricName) -> EffectiveSample {
         match metric {
             MetricName::Staleness | MetricName::TVisibility | MetricName::FreshAtCommit => {
@@ -409,7 +409,7 @@ impl EffectiveSample {
             return Some(fraction);
         }
 
-        // Stale reads cluster after writes, and those periods may be heavily oversampled.
+        // Stale reads cluster in the periods after writes, which may be heavily oversampled.
         let enrichment = if is_write_driven {
             self.enrichment
         } else {
@@ -477,7 +477,7 @@ impl EffectiveSample {
                 simulated_writes.min(self.effective_writes.unwrap_or(f64::INFINITY))
             }
             IndependenceUnit::Bursts => operations.min(self.burst_windows).min(fault_windows),
-            // Without any changes, additional trials provide no evidence.
+            // If no changes (such as deploys) committed, more trials add no evidence.
             IndependenceUnit::Changes if self.commits == 0.0 => return 1.0,
             // A flow can fail from a missed write or an operation error, so use the smaller of the
             // two sample sizes.

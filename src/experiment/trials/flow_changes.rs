@@ -18,7 +18,7 @@ pub(crate) fn changes_per_trial(trials: &CaseTrials, flow: &Flow) -> Option<Vec<
         .min_by_key(|counts| counts.iter().sum::<u64>())
 }
 
-/// Counts the changes that wrote both `first` and `second`, which may be the same key.
+/// Counts the updates to an item that wrote both keys. `first` may equal `second`.
 fn count_changes(case: &Case, trial: &TrialResult, [first, second]: [ItemKey; 2]) -> u64 {
     if first == second && case.has_non_flow_writers(first.origin) {
         // Non-flow writers spread their writes across all of an item's keys.

@@ -51,7 +51,7 @@ impl MaxStaleness {
         }
     }
 
-    /// Restricts this namespace-wide maximum to one location.
+    /// Narrows the namespace's maximum staleness to one location.
     pub(crate) fn at_location(
         self,
         case: &Case,
@@ -69,7 +69,7 @@ impl MaxStaleness {
         }
     }
 
-    /// Restricts the maximum to one phase, given that phase's counters.
+    /// Recomputes the maximum staleness from one phase's counters.
     pub(crate) fn in_phase(
         self,
         namespace: &Namespace,
@@ -81,8 +81,8 @@ impl MaxStaleness {
         }
     }
 
-    /// Builds the Kaplan-Meier staleness distribution for tracked writes. `self` must be the
-    /// maximum for the same `trials`.
+    /// Builds the Kaplan-Meier staleness distribution for tracked writes. `self` must have been
+    /// computed from the same `trials`.
     pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> KaplanMeier {
         let distribution = KaplanMeier::new(&per_trial(trials, |times| &times.sample), self.weight);
         if self.is_censored {
@@ -130,8 +130,8 @@ impl Evidence {
     /// A trial's last few writes almost always leave stale values behind. This right-censoring
     /// matters only if those values would stay stale longer than any earlier value did.
     fn is_censored(&self, case: &Case) -> bool {
-        // If a value still stale at the end has outlasted all others, a fault may be keeping it
-        // alive. Faults end with the trial, so its projected lifetime is unreliable.
+        // If the longest stale period is still open when the trial ends, a fault may be prolonging
+        // it. Its projected length is then unreliable, since faults end with the trial.
         let outlasts_all_others = self.at_trial_end > self.ended;
         let would_last_longer = is_clearly_longer(self.projected, self.max_observed());
 

@@ -53,9 +53,9 @@ pub fn for_each_trial(
                 Ok(result) => on_finished(job, result),
                 Err(TrialError::Canceled) => {}
                 Err(TrialError::Overrun(overrun)) => match overrun.overloaded_resource() {
-                    // Report server overload as a result rather than an error. With incidents, the
-                    // backlog might still have drained, so treat overload as an error, but only if
-                    // the plan has no other cases that the error would abort.
+                    // Report server overload as a result, unless this is the only case and it has
+                    // incidents. An incident's backlog might have drained later, which merits an
+                    // error, but not at the cost of aborting other cases.
                     stopped_by @ Some(_) if plan.cases.len() > 1 || case.incidents().is_empty() => {
                         let empty = empty_trial(case);
                         on_finished(

@@ -12,7 +12,7 @@ use super::selection::SelectedRead;
 pub struct TrialContext<'a> {
     /// The simulated case.
     pub case: &'a Case,
-    /// The same case as an editable scenario.
+    /// `case` as an editable scenario.
     pub single_case: &'a SingleCase,
     /// The zero-based trial number.
     pub trial: u32,

@@ -25,7 +25,7 @@ pub struct FlowExplanation {
     pub(crate) faults: Vec<ActiveFault>,
 }
 
-/// One step in a failed flow, along with the write that the two compared steps disagreed on.
+/// Details about a flow's failing step, or the earlier step it was checked against.
 #[derive(Debug)]
 pub struct StepFacts {
     /// The zero-based step index.
@@ -79,7 +79,7 @@ impl TrialRecording<'_> {
     }
 }
 
-/// Candidates for a key's decisive write. The earliest commit wins.
+/// The versions to search for the write that explains a flow's failure. The earliest commit wins.
 #[derive(Clone, Copy)]
 enum Candidates<'a> {
     Versions(&'a [Version]),
@@ -152,7 +152,7 @@ impl FlowExplanation {
         self.earlier.iter().chain([&self.last])
     }
 
-    /// Returns true if, of the two compared steps, `step` saw the older version.
+    /// Returns true if `step` saw an older version than the step it's compared with.
     pub(crate) fn is_behind(&self, step: usize) -> bool {
         match (&self.earlier, self.flow().cause) {
             (None, _) => false,
@@ -223,7 +223,7 @@ impl StepFacts {
         }
     }
 
-    /// Returns true if `version` is at least as new as the decisive write.
+    /// Returns true if `self.write` is set and `version` is at least as new.
     pub fn is_new(&self, version: Version) -> bool {
         let number = self.numbers.get(version);
         self.write

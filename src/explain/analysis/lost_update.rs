@@ -17,7 +17,7 @@ use super::selection::weighted_median;
 /// Two consecutive updates to a key, where the second (`get` and `put`) clobbers the first.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Overwrite {
-    /// The first update's put.
+    /// The put that was overwritten.
     pub(crate) lost: Record,
     pub(crate) get: Record,
     pub(crate) put: Record,
@@ -67,7 +67,7 @@ impl Overwrite {
         self.get.staleness().is_some() && self.lost.committed_at() <= Some(self.get.started_at)
     }
 
-    /// Explains this overwrite. Replays the trial with key tracing if the get was stale.
+    /// Explains this overwrite. If the update's read was stale, replays the trial with key tracing.
     pub(super) fn explain(self, recording: TrialRecording) -> LostUpdate {
         let stale = match self.lost.committed_at() {
             Some(committed_at) if self.has_stale_get() => {

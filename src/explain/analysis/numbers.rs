@@ -18,7 +18,7 @@ pub struct VersionNumbers {
 }
 
 impl VersionNumbers {
-    /// Builds the numbering from `key_ops`, which must contain every operation on one key.
+    /// Numbers a key's versions. `key_ops` must contain every operation on that key.
     pub(super) fn new(
         case: &Case,
         namespace: NamespaceIx,

@@ -188,8 +188,7 @@ impl<'a> RecordedTrial<'a> {
         }
     }
 
-    /// Builds an explanation for each match. Every example that involves a stale read costs one
-    /// more replay.
+    /// Explains each selected anomaly. Each one that involves a stale read needs an extra replay.
     pub fn examples(&self) -> Vec<Example> {
         let recording = TrialRecording {
             case: self.case,

@@ -14,7 +14,7 @@ pub(crate) struct ServingLocation {
     pub(crate) arrived: Time,
     /// When the response was sent.
     pub(crate) left: Time,
-    /// The hedges and outage redirects that led here, in time order.
+    /// The hedges and outage redirects before the read reached `at`, in time order.
     pub(crate) redirections: Vec<Redirection>,
 }
 

@@ -61,7 +61,7 @@ pub enum SelectedReads {
     Stale(Vec<SelectedRead>),
     /// The history index of the read at the requested time, which turned out to be fresh.
     Fresh(usize),
-    /// The number of matching reads, none of which is stale.
+    /// The selector matched this many reads, but none was stale.
     NoneStale(usize),
 }
 
@@ -386,8 +386,8 @@ mod tests {
         }
     }
 
-    /// Checks that each cause gets one typical read. The edge cache reads are stale by 30, 50, and
-    /// 50 ms, so their median doubles as the stalest read.
+    /// Checks that one typical read is picked per cause. The edge cache reads are stale by 30, 50,
+    /// and 50 ms, so the median read is also the stalest.
     #[test]
     fn picks_typical_read_per_cause() {
         let replica = (4, SelectionReason::ForCause(Cause::ReplicaBehind));

@@ -48,7 +48,7 @@ pub struct HeldVersion {
     /// When the version was replaced or removed. Expiration doesn't count, since a cache may still
     /// serve an expired entry.
     pub until: Time,
-    /// When the TTL runs out, for a cache entry.
+    /// The expiration time. Only meaningful for cache entries.
     pub expires: Time,
     pub(crate) removal: Option<RemovalReason>,
     /// When the value was read from a replica.

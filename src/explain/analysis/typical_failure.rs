@@ -61,8 +61,8 @@ impl FailingTrial {
         })
     }
 
-    /// Replays the trial and returns the case index and an example. Returns `None` if it finds no
-    /// example within the budget, which scales with `run_operations`.
+    /// Replays the trial and returns the case index and an example failure. Returns `None` if none
+    /// turns up within the replay budget, which scales with `run_operations`.
     pub(crate) fn explain(
         &self,
         scenario: &Scenario,
@@ -80,7 +80,7 @@ impl FailingTrial {
         let replay_fraction =
             (run_operations * BUDGET_FRACTION).max(MIN_BUDGET) / (REPLAYS * case.operations());
 
-        // Don't truncate a sampled trial, since the prefix may contain no measured flows.
+        // Don't truncate a sampled trial, since that could cut off every measured flow.
         let mut until = if replay_fraction < 1.0 && case.sample.is_none() {
             let nanos = case.simulated_span().as_nanos() as f64 * replay_fraction;
             case.starts_at() + Duration::from_nanos_f64(nanos)

@@ -44,8 +44,8 @@ pub struct TypicalRead {
 const BUDGET_FRACTION: f64 = 0.03;
 /// The minimum replay budget, in operations (about 10 ms of work).
 const MIN_BUDGET: f64 = 6_000.0;
-/// The largest sampled trial to replay, in operations. A sampled trial may need a full replay,
-/// which takes a few seconds at this size.
+/// The maximum operations when replaying a sampled trial. A full replay, if needed, takes a few
+/// seconds at this size.
 pub(super) const MAX_SAMPLED_OPERATIONS: f64 = 1.5e6;
 
 /// An approximate cap on trace size, so memory use doesn't grow with trial duration.
@@ -54,8 +54,8 @@ const MAX_TRACE_BYTES: f64 = 16e6;
 const TRACE_BYTES_PER_OPERATION: f64 = 400.0;
 /// The cost of replaying only one key's reads, as a fraction of a full trial.
 const SINGLE_KEY_COST: f64 = 0.3;
-/// The number of expected stale reads that makes a write a good example. The earliest write that
-/// qualifies is preferred.
+/// A write expected to cause at least this many stale reads makes a good example. The earliest such
+/// write is preferred.
 const ENOUGH_STALE_READS: f64 = 10.0;
 /// How many hot keys to try in a sampled trial, where any one key may have no measured write.
 const HOT_KEYS: u32 = 4;

@@ -162,7 +162,7 @@ impl ValuePath {
         }
     }
 
-    /// Extends the path upstream to `tier`, which handled the current `origin` fetch.
+    /// Extends the path upstream to `tier`, which handled the fetch in `self.origin`.
     fn extend_upstream(
         &mut self,
         namespace: &Namespace,

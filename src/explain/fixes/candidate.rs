@@ -67,7 +67,7 @@ impl TimedFix {
 pub enum FixChange {
     /// A change that is ready to test as is.
     Fixed(Fix),
-    /// A change whose duration needs tuning.
+    /// A change with a duration setting to tune.
     Timed(TimedFix),
 }
 
@@ -94,8 +94,8 @@ impl FixChange {
         })
     }
 
-    /// Creates a change that lengthens `current`, with `margin` as the first guess for the
-    /// increase. The search goes up to `max_increase` or `margin`, whichever is larger.
+    /// Creates a fix that increases the duration `current`, trying an increase of `margin` first.
+    /// The increase is capped at the larger of `max_increase` and `margin`.
     pub(super) fn longer(
         current: Duration,
         margin: Duration,
@@ -113,7 +113,7 @@ impl FixChange {
         })
     }
 
-    /// Returns a concrete fix, using the initial guess if the change has a duration.
+    /// Returns a concrete fix. A change with a tunable duration uses its initial guess.
     pub fn guess(&self) -> Fix {
         match self {
             FixChange::Fixed(fix) => fix.clone(),

@@ -24,7 +24,7 @@ const RETRIES: u8 = 3;
 /// The default value of `retries.longest`.
 const DEFAULT_MAX_BACKOFF: Duration = Duration::from_secs(20);
 
-/// The minimum amount that an initial guess adds to a wait.
+/// The smallest increase to try first when lengthening a wait or retention period.
 const MIN_MARGIN: Duration = Duration::from_secs(1);
 
 /// Failure causes that a longer wait can fix.
@@ -140,8 +140,7 @@ impl FailingFlow<'_> {
         candidates
     }
 
-    /// Yields a write pair for every combination of a dependent read and a flow that writes both of
-    /// the keys involved.
+    /// Pairs each read that depends on an earlier step's key with every flow that writes both keys.
     fn write_pairs(&self) -> impl Iterator<Item = WritePair<'_>> {
         dependent_reads(self.flow).flat_map(|read| {
             self.case()
@@ -319,8 +318,7 @@ impl FailingFlow<'_> {
             if self.fails_at(read.index, &TOO_EARLY) {
                 stale_namespaces.insert(read.step.namespace);
             }
-            // If the value was newer than the earlier read led the flow to expect, the earlier read
-            // was stale.
+            // If this read returned too new a version, the earlier read it depends on was stale.
             if read.earlier.kind == OpKind::Read
                 && self.fails_at(read.index, &[FlowFailure::TooNew])
             {
@@ -382,7 +380,7 @@ fn dependent_reads(flow: &Flow) -> impl Iterator<Item = DependentRead<'_>> {
     })
 }
 
-/// Two write steps in `writer`: one for a referenced key, and one for the key that refers to it.
+/// Two of `writer`'s write steps, where one step's key refers to the other's.
 #[derive(Clone, Copy)]
 struct WritePair<'f> {
     writer: &'f Flow,
@@ -395,8 +393,8 @@ struct WritePair<'f> {
 }
 
 impl<'f> WritePair<'f> {
-    /// Finds the two writes. Returns `None` unless `read` depends on a different key and `writer`
-    /// writes both keys.
+    /// Finds the `writer` steps that write `read`'s key and the key it depends on. Returns `None`
+    /// unless both exist and differ.
     fn new(writer: &'f Flow, read: DependentRead) -> Option<WritePair<'f>> {
         let pair = WritePair {
             writer,

@@ -512,7 +512,7 @@ impl ChangeList<'_> {
             self.add_ttl(caching, "upper TTL", &[Tier::Upper], Duration::ZERO);
         }
 
-        // For a self-hosted system, bypassing the caches is too obvious to test.
+        // Don't suggest bypassing a self-hosted system's caches. That fix is too obvious.
         if self.namespace.adjustable().is_some() {
             self.add_bypass();
         }

@@ -69,11 +69,11 @@ fn is_single_location(groups: &[MetricGroup]) -> bool {
 /// A queue in the real store that the scenario doesn't model. Queueing delay varies per request,
 /// but its mean is the same for every location and operation.
 struct SharedQueue {
-    /// The lowest mean queueing delay across groups, in seconds.
+    /// The lowest mean queueing delay of any location and operation, in seconds.
     shortest_wait: f64,
     /// The highest mean queueing delay across groups, in seconds.
     longest_wait: f64,
-    /// Whether even the lowest queueing delay exceeds the fastest group's predicted latency.
+    /// Whether `shortest_wait` exceeds the lowest predicted latency.
     is_saturated: bool,
 }
 
@@ -243,7 +243,8 @@ fn is_shifted_by(percentiles: &ComparedPercentiles, shift: f64) -> bool {
         .all(|value| (excess(value) - shift).abs() < tolerance)
 }
 
-/// Returns `true` if every group at `location` fails validation but some group elsewhere doesn't.
+/// Returns `true` if all metric groups at `location` fail validation, but at least one elsewhere
+/// doesn't fail.
 fn fits_only_elsewhere(location: &str, groups: &[MetricGroup]) -> bool {
     let matching_locations: Vec<&str> = groups
         .iter()

@@ -18,8 +18,8 @@ pub(crate) struct Statistic {
     pub(crate) estimate: IntervalEstimate,
 }
 
-/// A quantile function defined at every level. Confidence intervals need values between the
-/// measured points.
+/// A quantile function that interpolates between the measured points, as confidence intervals
+/// require.
 enum InverseCdf {
     PiecewiseLinear(Vec<(f64, f64)>),
     Fitted(Percentiles),

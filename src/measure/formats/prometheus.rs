@@ -239,7 +239,7 @@ impl Step {
 struct CounterSums {
     /// End timestamps of the steps that contain a reset, as `f64` bits.
     resets: BTreeSet<u64>,
-    /// Total duration of the steps without a reset.
+    /// Total time between samples, excluding intervals with a reset.
     seconds: f64,
 }
 
@@ -479,7 +479,7 @@ fn unit_from_name(family: Option<&str>) -> Option<f64> {
 /// Guesses the bucket unit from the magnitude of the bounds and warns about the guess. Returns
 /// nanoseconds per unit.
 fn guess_unit(all_series: &[&Series], measurements: &mut Measurements) -> f64 {
-    /// A latency bound this large is implausible in seconds, so it implies milliseconds.
+    /// A finite bucket bound this large is implausible in seconds, so we assume milliseconds.
     const MAX_SECONDS: f64 = 1000.0;
 
     let has_high_bounds = all_series.iter().any(|series| {

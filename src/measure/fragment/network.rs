@@ -1,4 +1,4 @@
-//! Generates the fragment's round-trip time table.
+//! Writes the round-trip time table for a generated scenario.
 
 use std::collections::BTreeMap;
 

@@ -257,7 +257,7 @@ impl RequestLog {
     /// Rates are averaged over the whole period, so missing files understate a location's rate. We
     /// can only warn, because missing files look the same as a location whose users were idle.
     fn describe_partial_coverage(&self, period: &Period) -> Option<String> {
-        /// A location with a smaller share of the requests is assumed to be a single user.
+        /// Locations below this share of requests are skipped, since each may be a single user.
         const MIN_REQUEST_FRACTION: f64 = 0.05;
         const MIN_TIME_COVERAGE: f64 = 0.8;
 
@@ -345,8 +345,8 @@ fn max_duplicates(a: &[Entry], b: &[Entry]) -> usize {
     let last = |log: &[Entry]| log.iter().map(|entry| entry.at).fold(0.0, f64::max);
     let overlap = first(a).max(first(b))..=last(a).min(last(b));
 
-    // A rotated file ends in the same second that the next one starts. Duplicates within that
-    // second don't indicate a copy, so base the bound on the full logs.
+    // A rotated log ends in the same second that the next one starts. Duplicates in that second
+    // don't mean that one log is a copy, so use the full log lengths.
     if overlap.start() >= overlap.end() {
         return a.len().min(b.len());
     }

@@ -137,7 +137,7 @@ impl Period {
     /// interval containing half the requests.
     fn describe_peak(&self, timestamps: &[f64]) -> Option<String> {
         const MIN_EXCESS: f64 = 0.1;
-        /// Allows for sampling noise by raising the peak-to-mean ratio that triggers the warning by
+        /// The peak-to-mean warning limit includes a sampling noise margin of
         /// `NOISE_FACTOR / √requests`.
         const NOISE_FACTOR: f64 = 4.0;
 

@@ -36,7 +36,7 @@ struct SkippedLines {
     /// 1-based line number.
     first_line_number: usize,
     first_excerpt: String,
-    /// The reason the first line was skipped.
+    /// The reason for skipping the first line in this category.
     reason: String,
 }
 

@@ -23,9 +23,8 @@ pub enum LookupMode {
 pub struct VersionName {
     /// The minimum acceptable version, or [`Version::MAX`] if it hasn't been written yet.
     pub version: Version,
-    /// The ID of the multi-key update that writes this version. Set if the client learned the
-    /// versioned name by reading another key in that update, such as a page that links to the
-    /// asset.
+    /// The ID of the multi-key update that writes this version. Set if the client got the versioned
+    /// name from another key in that update, as when a page links to an asset.
     pub change: Option<u64>,
 }
 
@@ -144,8 +143,8 @@ pub struct Fill<F> {
     pub fetch: Option<F>,
     /// The upstream response, which may be a failure.
     pub response: ReadResponse,
-    /// The requested versioned name, if the fetched version is older than the named one. The cache
-    /// treats such a response as "not found".
+    /// The requested versioned name (like `app.3f9c.js`), set if the fetch returned an older
+    /// version. The cache treats that as "not found".
     pub missing_name: Option<VersionName>,
     /// Whether any request is waiting on the fetch.
     pub has_waiters: bool,
@@ -189,7 +188,7 @@ pub struct CacheChange {
 /// A state transition for a key's cache entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum EntryChange {
-    /// A value was stored for a key that had no entry to serve as a hit.
+    /// A value was stored for a key that would otherwise have missed.
     Inserted,
     /// A new value overwrote an entry that could still be served as a hit.
     Replaced,

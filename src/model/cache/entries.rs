@@ -43,7 +43,7 @@ impl SlotLine {
 /// wouldn't fit, so the sentinels [`NO_KEY`] and [`NO_ENTRY`] encode the first two states.
 #[derive(Clone, Copy, Debug)]
 struct EntrySlot {
-    /// [`NO_KEY`] in an empty slot.
+    /// The entry's key, or [`NO_KEY`] if the slot is empty.
     key: KeyId,
     version: Version,
     read_at: Time,
@@ -235,7 +235,7 @@ impl EntryTable {
         // 2⁶⁴ divided by the golden ratio.
         const MULTIPLIER: u64 = 0x9E37_79B9_7F4A_7C15;
 
-        // Only the product's high bits spread consecutive keys evenly.
+        // Use the product's high bits, since the low bits don't spread consecutive keys evenly.
         let hash = u64::from(key.0).wrapping_mul(MULTIPLIER) >> 32;
         ((hash * self.lines.len() as u64) >> 32) as usize
     }
@@ -265,8 +265,8 @@ impl EntryTable {
         (self.slot(index).key == key).then_some(index)
     }
 
-    /// Returns whether the next insert requires a rehash. The load factor is capped at 5/8, where a
-    /// failed lookup reads about one extra line.
+    /// Returns whether the next insert requires a rehash. At the maximum load factor of 5/8, a
+    /// failed lookup reads about one extra cache line.
     #[inline]
     pub(super) fn is_full(&self) -> bool {
         self.used_slots * 8 >= self.slot_count() * 5 && !self.keeps_last_only()
@@ -368,9 +368,9 @@ mod tests {
         lines_read as f64 / keys.len() as f64
     }
 
-    /// Checks that the table beats a random hash, which would read 1.10 lines per hit and 1.69 per
-    /// miss. The test keys are mostly consecutive, because real key IDs are assigned by popularity
-    /// or first use.
+    /// Checks that the table beats a random hash, which would read 1.10 cache lines per hit and
+    /// 1.69 per miss. The test keys are mostly consecutive, because real key IDs are assigned by
+    /// popularity or first use.
     #[test]
     fn lookups_read_about_one_line() {
         // The 60,000 hottest keys, plus every 20th key in the tail.

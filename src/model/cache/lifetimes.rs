@@ -23,8 +23,8 @@ pub struct Lifetimes<'a> {
     pub max_fresh: Duration,
     /// How long an entry can remain servable, fresh or expired, if fetches succeed.
     pub max_served: Duration,
-    /// The portion of `max_served` for which an entry can outlive its upstream entry. Summing this
-    /// over all tiers gives a value's maximum end-to-end lifetime.
+    /// How long an entry can outlive its upstream entry, up to `max_served`. Summing this over all
+    /// tiers gives a value's maximum end-to-end lifetime.
     pub max_added: Duration,
     /// How far past `max_served` an entry can be served when fetches fail.
     pub extra_on_error: Duration,
@@ -39,8 +39,8 @@ pub struct Lifetimes<'a> {
     pub is_capped: bool,
     /// Whether time spent in upstream tiers counts against a value's TTL.
     pub counts_from_origin: bool,
-    /// The TTL cap for the downstream tier: the longest that an entry in this tier stays fresh
-    /// without being requested.
+    /// The TTL cap for the downstream tier: the maximum time that an idle entry in this tier stays
+    /// fresh.
     pub(super) downstream_cap: TtlCap,
 }
 
@@ -59,7 +59,7 @@ impl TierSpec {
             refresh_every,
             stale_while_revalidate,
             stale_if_error,
-            // These options can only replace or remove an entry early.
+            // These options can only shorten an entry's lifetime.
             refresh_ahead: _,
             refresh_with_edge: _,
             capacity: _,

@@ -96,9 +96,8 @@ pub struct TierSpec {
 impl TierSpec {
     /// Derives this tier's TTL cap from the `upstream` tier, if `ttl_capped` is set.
     ///
-    /// A value that comes from a write or straight from a replica has no upstream expiry to
-    /// inherit. Its TTL is instead capped at the time a new upstream entry stays fresh with no
-    /// further requests.
+    /// A value from a write or straight from a replica has no upstream expiry to inherit. The cap
+    /// is then how long a new upstream entry would stay fresh if never requested again.
     pub fn cap_by(&mut self, upstream: &TierSpec) {
         if self.ttl_capped {
             self.cap = upstream.lifetimes().downstream_cap;

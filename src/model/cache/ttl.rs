@@ -116,7 +116,7 @@ impl Default for TtlCap {
 }
 
 impl TtlCap {
-    /// Selects the cap for a value or a negative entry, depending on `version`.
+    /// Returns the TTL cap for `version`. Negative entries have their own cap.
     #[inline]
     pub(super) fn for_version(self, version: Version) -> Duration {
         if version.is_absent() {

@@ -18,8 +18,8 @@ use super::fetches::Fetches;
 use super::read_response::{ReadResponse, TierEntry};
 use super::rules::TierRules;
 
-/// The cost of one key lookup, as the approximate number of entry table lines that could be scanned
-/// in the same time. Purges use it to choose between lookups and a full scan.
+/// Roughly how many lines of the entry table can be scanned for the cost of one key lookup. Purges
+/// use this to choose between lookups and a full scan.
 const LINES_PER_LOOKUP: usize = 16;
 
 /// The entry table size (16 kB) at which garbage collection starts. Smaller tables keep their
@@ -140,12 +140,12 @@ impl<F: Copy + PartialEq> Cache<F> {
         let action = self.decide(key, LookupMode::Any, now).action;
         match action.hit() {
             Some(hit) if is_sufficient(hit.response.version) => action,
-            // Don't coalesce, since an in-flight fetch may be for a different name.
+            // Don't coalesce, since an in-flight fetch may be for a different version name.
             _ => CacheAction::Fetch { is_joinable: false },
         }
     }
 
-    /// Iterates over the versioned names under `key` that are cached as "not found" at `now`.
+    /// Iterates over `key`'s version-specific "not found" entries that are unexpired at `now`.
     #[inline]
     pub fn missing_names(
         &self,
@@ -425,8 +425,8 @@ impl<F: Copy + PartialEq> Cache<F> {
         change
     }
 
-    /// Caches "not found" for a versioned name that the store doesn't have yet. Leaves the key's
-    /// regular entry alone, since it belongs to a different name.
+    /// Caches "not found" for a versioned name (such as `app.3f9c.js`) that the store doesn't have
+    /// yet. The key's regular entry has a different name, so it stays.
     #[cold]
     fn store_missing(&mut self, key: KeyId, name: VersionName, fill: &Fill<F>, now: Time) {
         let response = ReadResponse {

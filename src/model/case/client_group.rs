@@ -56,7 +56,7 @@ pub struct ClientGroup {
 }
 
 impl ClientGroup {
-    /// Returns the key distribution for `kind`, or `None` if the namespace's applies.
+    /// Returns the key distribution for `kind`, or `None` to use the namespace default.
     pub fn keys_for(&self, kind: OpKind) -> Option<&ClientGroupKeys> {
         match kind {
             OpKind::Read => self.read_keys.as_deref(),
@@ -170,7 +170,8 @@ pub struct TrafficStream {
 }
 
 impl TrafficStream {
-    /// Creates a baseline stream for a trial that ends at `duration`.
+    /// Creates a regular traffic stream (no flash crowd or peak) for a trial that ends at
+    /// `duration`.
     pub fn new(
         location: LocationIx,
         process: ArrivalProcess,

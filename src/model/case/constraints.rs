@@ -64,7 +64,8 @@ pub(super) enum NonPoissonCause {
     Surges,
     /// Arrivals are correlated, which doesn't matter while the queue has idle servers.
     Irregularity,
-    /// Long waits trigger more requests, which can't happen while the queue has idle servers.
+    /// Long waits trigger extra requests. This feedback can't occur while the queue has idle
+    /// servers.
     Feedback,
     /// Arbitrarily many requests can arrive at once.
     Bursts,
@@ -188,7 +189,7 @@ impl ExecutionConstraints {
             starts_cold: _,
             warmup: _,
             duration: _,
-            // Not simulated.
+            // These fields don't affect the simulation.
             label: _,
             thresholds: _,
             objective: _,
@@ -294,7 +295,7 @@ impl ExecutionConstraints {
             // `for_environment` covers stations and capacities.
             stations: _,
             limited_tiers: _,
-            // Fixed before the first operation.
+            // These fields never change once the first operation starts.
             standby: _,
             placement: _,
             // Back-references to the namespaces and client groups that use this namespace.
@@ -471,7 +472,7 @@ impl ExecutionConstraints {
             lag: _,
             batch: _,
             unordered: _,
-            // Per-key: only selects the version that a replica keeps.
+            // This setting only picks which version a replica keeps, so it doesn't couple keys.
             overwrites: _,
         } = change_stream;
 
@@ -636,8 +637,7 @@ impl ExecutionConstraints {
             access_delay,
             expires,
             miss_writers,
-            // The group whose cache misses trigger these writes adds the constraints, through its
-            // `miss_writers`.
+            // Covered by `miss_writers` on the group whose cache misses trigger these writes.
             fills_misses_for: _,
             // Think time only applies to updates, which `mix` covers.
             think: _,
@@ -826,7 +826,7 @@ impl ExecutionConstraints {
     fn for_retries(retries: &Retries) -> ExecutionConstraints {
         let Retries {
             budget,
-            // These settings are per-operation.
+            // These per-operation settings add no constraints.
             retries: _,
             backoff: _,
             growth: _,

@@ -16,8 +16,7 @@ use crate::network::Leg;
 use crate::station::ServerRole;
 use crate::workload::OpKind;
 
-/// Sets the planning quantile to p99.9: a random delay exceeds its estimate at most once in this
-/// many draws.
+/// Planning uses p99.9 delays, which are exceeded at most once in this many draws.
 const PLANNED_DRAWS: f64 = 1_000.0;
 
 /// The number of compare-and-set retries to plan for. Even at a 50% conflict rate, at most one
@@ -110,7 +109,7 @@ impl DelayEstimator<'_> {
             may_fail: _,
             // Never exceeds `timeout`.
             write_timeout: _,
-            // Can only shorten a fault.
+            // A restart can only shorten a fault.
             restart_after: _,
             // These delays are load-dependent, so the planner estimates them.
             catch_up: _,

@@ -86,11 +86,11 @@ pub enum FlowSession {
 }
 
 impl FlowStep {
-    /// Returns this step's session if it runs at `location`, in a flow that started at `start`.
+    /// Returns the session this step uses at `location`, given the flow's `start` location.
     pub fn session(&self, start: LocationIx, location: LocationIx) -> FlowSession {
         match self.named_session {
             Some(first_step) => FlowSession::Named(first_step),
-            // The session follows a user who moves between steps.
+            // A user who changes location between steps keeps the same session.
             None if self.at.is_empty() => FlowSession::At(start),
             None => FlowSession::At(location),
         }

@@ -29,8 +29,7 @@ const MIN_DRAWS: f64 = 1e6;
 /// The tail-latency assumptions under which a staleness bound holds.
 #[derive(Clone, Copy, Debug)]
 pub struct TailAssumption {
-    /// Sets the tail quantile: each random delay exceeds its assumed value at most once in this
-    /// many draws.
+    /// Each random delay exceeds its assumed bound at most once in this many draws.
     pub draws: f64,
     /// The maximum queueing delay per request.
     pub queue_wait: Duration,
@@ -52,8 +51,8 @@ impl TailAssumption {
         }
     }
 
-    /// Returns assumptions with a lower tail quantile, for all but the slowest message on a write's
-    /// path.
+    /// Lowers the assumed tail quantile. Use the result for every message on a write's path except
+    /// the slowest.
     ///
     /// Two extreme delays rarely coincide: the chance that two independent messages both exceed
     /// their 1-in-n quantile is only 1 in n².
@@ -190,7 +189,8 @@ impl Case {
         let longest = |delay: Option<&Dist<Duration>>| delay.map_or(Duration::ZERO, Dist::max);
         let latest_arrival = longest(step.after.as_ref()) + longest(clients.access_delay.as_ref());
 
-        // An intervening step, retry, failover, or hedge could outlast the pin.
+        // An intervening step, retry, failover, or hedge could delay the read until it's no longer
+        // pinned to the primary.
         step.requirement
             .is_some_and(|requirement| requirement.step + 1 == position)
             && !self.namespaces[step.namespace].has_faults
@@ -218,8 +218,8 @@ impl Case {
             && self.never_loses_writes(namespace)
     }
 
-    /// Returns an upper bound on how long after a commit reads can still return an older value,
-    /// under the assumptions in `tail`. Returns [`Duration::MAX`] if no bound is known.
+    /// Returns an upper bound on how long reads can stay stale after a commit, given the
+    /// assumptions in `tail`. Returns [`Duration::MAX`] if no bound is known.
     pub fn staleness_bound(&self, index: NamespaceIx, tail: TailAssumption) -> Duration {
         if self.is_never_stale(index) {
             return Duration::ZERO;
@@ -418,8 +418,8 @@ impl Case {
         time + delays.cache_service
     }
 
-    /// Bounds the delay of any single message between a write and the namespace's readers,
-    /// including queueing delay.
+    /// Returns an upper bound on any single hop's delay, including queueing, as a write travels to
+    /// the namespace's readers.
     fn longest_hop(&self, index: NamespaceIx, tail: TailAssumption) -> Duration {
         let peers: BTreeSet<LocationIx> = self
             .with_sources(index)

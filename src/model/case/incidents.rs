@@ -16,8 +16,8 @@ use crate::workload::ArrivalProcess;
 /// A fault, a traffic peak, or a cold start.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Incident {
-    /// The fault, peak, or flash crowd name. Bursts use their client group's name. Incidents with
-    /// the same name share phases.
+    /// The name of the fault, peak, or flash crowd, or `cold-start`. Bursts use their client
+    /// group's name. Incidents with the same name share phases.
     pub name: String,
     /// The incident type.
     pub kind: IncidentKind,

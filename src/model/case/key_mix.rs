@@ -23,7 +23,7 @@ struct WeightedPopularity<'a> {
 }
 
 impl<'a> KeyMix<'a> {
-    /// Builds the mixture for a namespace's reads, including the read phase of updates.
+    /// Builds the key popularity mix for a namespace's reads, including those in updates.
     pub fn for_reads(case: &'a Case, namespace: NamespaceIx) -> KeyMix<'a> {
         // Accumulate weights in operations per second, then normalize them.
         let mut components = Vec::new();

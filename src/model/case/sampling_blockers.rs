@@ -7,7 +7,7 @@
 /// A dimension along which sampling skips work.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum SamplingDimension {
-    /// Skips most keys. Every sample does this.
+    /// Skips most keys, as every sampled run does.
     Keys,
     /// Skips most hot-key reads that don't trigger a fetch.
     HotReads,

@@ -51,12 +51,12 @@ pub struct Episode {
     pub active: Range<Time>,
     /// The end of the calm period, when the next episode starts or the trial ends.
     pub calm_until: Time,
-    /// The incidents that the system recovers from during the calm period.
+    /// The incidents that the system is recovering from between `active.end` and `calm_until`.
     pub ended: BTreeSet<String>,
-    /// The incidents that stay active through the calm period.
+    /// The incidents that are still in progress during this episode's recovery period.
     pub ongoing: BTreeSet<String>,
-    /// Whether the calm period starts with a cold start or a permanent fault. Neither has a
-    /// scheduled end, so the incident lasts until the system reaches a steady state.
+    /// Whether this episode's recovery follows a cold start or a permanent fault. Neither has a
+    /// scheduled end, so it lasts until the system reaches steady state.
     pub is_step_change: bool,
     pub has_permanent_fault: bool,
 }
@@ -83,8 +83,8 @@ impl Episode {
     }
 }
 
-/// Identifies a set of bins whose measurements are pooled. A recurring incident reuses the same
-/// segments each time.
+/// Identifies a set of time bins whose measurements are pooled. A recurring incident reuses the
+/// same segments each time.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Segment {
     /// The active incidents, excluding cold starts and permanent faults. Empty unless the case
@@ -102,7 +102,7 @@ pub struct Segment {
 pub enum SegmentPosition {
     BeforeFirst,
     Active,
-    /// The segment starts at this offset into an episode's calm period.
+    /// The segment starts this far into the calm period after an incident.
     Calm(Duration),
 }
 
@@ -244,7 +244,7 @@ impl TimeGrid {
         *self.segment_by_bin.get(bin)?
     }
 
-    /// Returns the incident onsets that start in `(times.start, times.end]`.
+    /// Returns the incident onset periods that begin in `(times.start, times.end]`.
     pub fn onsets_in(&self, times: Range<Time>) -> &[Range<Time>] {
         &self.onsets
             [self.onset_count_at(times.start)..self.onset_count_at(times.end.max(times.start))]
@@ -376,9 +376,9 @@ fn find_episodes(case: &Case, occurrences: &[Occurrence]) -> Vec<Episode> {
     episodes
 }
 
-/// Returns true if a fault starts during the incident that ends at `end` and outlasts that
-/// incident. The two must then share an episode, or the fault's failover would be mistaken for the
-/// incident's recovery.
+/// Returns true if a fault starts during the incident ending at `end` and outlasts it. The two must
+/// be analyzed as one episode, or the fault's failover would be mistaken for the incident's
+/// recovery.
 fn is_outlasted(running: &[&Occurrence], end: Time) -> bool {
     let Some(ending) = running
         .iter()

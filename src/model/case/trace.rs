@@ -125,7 +125,7 @@ pub(crate) enum TraceCoupling {
     /// Some rows set a cache TTL or a value expiry.
     #[error("whose rows set TTLs")]
     Ttls,
-    /// A write follows a read with the same timestamp.
+    /// The trace lists a read and then a write at the same timestamp.
     #[error("with writes after reads at the same instant")]
     ReadsBeforeWrites,
 }
@@ -159,7 +159,7 @@ pub struct TraceCounts {
     pub shortest_expiry: Option<Duration>,
     /// The last replayed row's start time.
     pub last_replayed_at: Time,
-    /// The final row's start time. Only set if the trace runs past the trial end.
+    /// The start time of the trace's last row. Set only if the trace outlasts the trial.
     pub end: Time,
     /// An order-sensitive hash of the replayed rows.
     pub fingerprint: u64,

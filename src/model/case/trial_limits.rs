@@ -5,8 +5,8 @@ use super::Case;
 /// The fixed part of a trial's default timer budget. This many timer firings take about one second
 /// of wall-clock time.
 const BASE_TIMERS: f64 = 1e7;
-/// Timer firings added to the default budget per operation, enough to retry every write's hinted
-/// handoff every 10 s for a day.
+/// The default timer budget per operation, enough to retry every write's hinted handoff every 10 s
+/// for a day.
 const TIMERS_PER_OPERATION: f64 = 1e4;
 /// Caps the default timer budget. Equals the default operation limit for a whole run.
 const MAX_DEFAULT_TIMERS: f64 = 2e10;

@@ -213,7 +213,8 @@ struct Exposure {
 
 impl Exposure {
     fn new(case: &Case, namespace: &Namespace) -> Exposure {
-        /// Keeps the mean exposure positive on a zero-latency network.
+        /// A minimum transit time, so that a write's mean stale period is positive even with zero
+        /// latency.
         const MIN_TRANSIT: Duration = Duration::from_nanos(1);
 
         let origin = namespace.placement.at[0];

@@ -150,7 +150,7 @@ pub struct Clocks {
     /// The trial's start time, which clock readings are relative to.
     epoch: Time,
     tick_nanos: f64,
-    /// An offset added to all readings to keep them nonnegative.
+    /// An offset that keeps clock readings nonnegative.
     bias_nanos: f64,
     /// Baseline clock errors, indexed by location.
     errors: Vec<ClockError>,

@@ -14,9 +14,9 @@ use super::spec::Leg;
 /// A delay override for selected legs and location pairs.
 #[derive(Clone, Debug)]
 pub struct LinkRule {
-    /// Initiators to match, or `None` to match all.
+    /// The initiating locations to match, or `None` for all.
     pub from: Option<Vec<LocationIx>>,
-    /// Responders to match, or `None` to match all.
+    /// The responding locations that this rule applies to, or `None` for all.
     pub to: Option<Vec<LocationIx>>,
     /// Per-leg delays, in [`Leg::ALL`] order. `None` keeps the leg's existing delay.
     pub legs: [Option<Dist<Duration>>; Leg::ALL.len()],

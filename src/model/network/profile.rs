@@ -22,7 +22,7 @@ struct LatencyModel {
     far_ms_per_100_km: f64,
 }
 
-/// The breakpoint between the near and far segments.
+/// The distance at which the latency slope switches from the near rate to the far rate.
 const NEAR_KM: f64 = 1000.0;
 
 /// A [`Profile`]'s prediction error against measured round-trip times.

@@ -205,8 +205,8 @@ struct PairEntry {
 }
 
 impl PairList {
-    /// Records one percentile for a pair. Fails if the pair appeared on a different line or already
-    /// has a value at this quantile level.
+    /// Records one RTT percentile for a location pair. Fails if the pair appeared on a different
+    /// line or already has this percentile.
     fn add_percentile(
         &mut self,
         from: &str,
@@ -372,7 +372,7 @@ fn find_location_columns(titles: &[ColumnTitle]) -> (Option<usize>, Option<usize
 
     match (from, to) {
         (None, None) if starts_with_pair(titles) => (Some(0), Some(1)),
-        // A title that matches both, like `from/to`, is a matrix's corner cell.
+        // A header that names both ends, like `from/to`, is a matrix's corner cell.
         _ if from == to => (from, None),
         _ => (from, to),
     }

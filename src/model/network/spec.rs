@@ -1,4 +1,4 @@
-//! Defines the message legs and the scenario's network settings that the model uses directly.
+//! Defines message legs and the network settings that the model reads directly.
 
 use schemars::JsonSchema;
 use serde::Deserialize;

@@ -87,8 +87,8 @@ impl StalenessBounds {
         } else if self.waits == BoundEnforcement::Nobody && !is_at_leader {
             context.effects.push(Effect::Redirect { to: leader });
         } else {
-            // Even under `BoundEnforcement::Nobody`, a read that's already at the leader's location
-            // must wait, since there's nowhere to redirect it.
+            // A read at the leader's location has nowhere to be redirected, so it waits even under
+            // `BoundEnforcement::Nobody`.
             context.await_log(replica, target);
         }
     }
@@ -115,9 +115,9 @@ impl StalenessBounds {
         true
     }
 
-    /// Computes how far a follower of `leader` must catch up to satisfy both bounds, for a request
-    /// that appends `new_entries` to the log. The target is fixed as of `arrival`, so later writes
-    /// can't starve the request.
+    /// Returns the log target that a follower of `leader` must reach to meet the age and version
+    /// bounds, for a request that appends `new_entries`. The target is fixed at `arrival`, so later
+    /// writes can't starve the request.
     fn target(
         self,
         arrival: Time,

@@ -513,7 +513,7 @@ impl Consensus {
     fn commit(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
         let leader = self.leader(context.placement);
         if self.spec.uncommitted_reads {
-            // Members apply writes without waiting for the commit, so they need no notice.
+            // Followers apply uncommitted writes, so they need no commit notice.
             context.commit_once(write);
             return;
         }
@@ -568,7 +568,7 @@ impl Consensus {
         }
         write.responded.insert(follower);
 
-        // If a fault dropped the original write, the notice carries the entry, but the follower
+        // If a fault dropped the original write, the commit notice delivers it, but the follower
         // still has to store it.
         if !write.needs_no_store.contains(follower) && !context.holds(follower, write) {
             let participant = Participant::Replica(follower);

@@ -41,7 +41,7 @@ impl PolicyContext<'_> {
     /// Returns the leader's log.
     ///
     /// # Panics
-    /// Panics if the policy's read plan doesn't use a log. See
+    /// Panics if the namespace keeps no log. See
     /// [`Policy::uses_log`](super::Policy::uses_log).
     pub(super) fn log(&self) -> &Log {
         self.replicas.log().expect("the policy has asked for a log")

@@ -268,8 +268,8 @@ impl CustomProtocol {
         }
     }
 
-    /// Returns whether following senders upstream from `replica` reaches the coordinator without
-    /// hitting a cycle or a nonexistent replica.
+    /// Returns whether `replica`'s chain of senders leads back to the coordinator, with no cycle or
+    /// nonexistent replica.
     fn has_route_to(&self, write: &Operation, mut replica: u16) -> bool {
         let replica_count = write.placement.count();
 

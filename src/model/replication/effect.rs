@@ -129,7 +129,7 @@ pub enum Effect {
         /// The replication progress to wait for.
         target: LogTarget,
     },
-    /// Starts the replay lag clock for a write that a follower has received but may not apply yet.
+    /// Starts the replay lag timer for a write that a follower has received but can't apply yet.
     StartReplay {
         /// The follower that received the write.
         replica: ReplicaIx,

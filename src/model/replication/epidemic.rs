@@ -20,8 +20,8 @@ pub(super) struct Epidemic<'a> {
 }
 
 impl Epidemic<'_> {
-    /// Schedules the next contact, unless every home replica has the write or simulated time has
-    /// run out.
+    /// Schedules the next gossip exchange, unless every home replica has the write or simulated
+    /// time has run out.
     pub(super) fn keep_spreading(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         if context.now >= Time::END {
             return;
@@ -63,7 +63,7 @@ impl Epidemic<'_> {
         }
     }
 
-    /// Pushes or pulls the write over every contact that is due now.
+    /// Pushes or pulls the write in every gossip exchange that is due now.
     fn spread_write(&self, write: &ReplicaOp, context: &mut PolicyContext) {
         // Stop if the write is permanently lost, e.g., because the only disk holding it failed.
         let is_lost =

@@ -10,7 +10,7 @@ use edgelag_base::{KeyId, Time, Version};
 /// Expiration times for one namespace's values.
 #[derive(Clone, Debug, Default)]
 pub struct Expirations {
-    /// Values without a TTL have no entry.
+    /// Expiration times for values that have a TTL.
     expires_at: FxHashMap<(KeyId, Version), Time>,
 }
 

@@ -36,7 +36,7 @@ pub(super) enum ReadTargets {
     Custom(CustomProtocol),
 }
 
-/// Plan properties that can be computed without sending messages.
+/// Read properties that can be computed without sending messages.
 impl FirstResponses {
     /// Returns whether a read may need more than one round trip to its selected replicas, due to a
     /// sloppy quorum, hedging, or blocking repair.

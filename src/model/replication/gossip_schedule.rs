@@ -156,7 +156,7 @@ pub struct GossipSchedule {
 }
 
 impl GossipSchedule {
-    /// Returns the time of the first contact strictly after `now`.
+    /// Returns the time of the first gossip exchange strictly after `now`.
     pub(super) fn next_after(
         &mut self,
         spec: &GossipScheduleSpec,
@@ -196,7 +196,7 @@ impl GossipSchedule {
         })
     }
 
-    /// Returns the contacts in `period`, sorted by time. Generates them on a cache miss.
+    /// Returns the gossip contacts in `period`, sorted by time. Memoizes the last two periods used.
     fn contacts_in_period(
         &mut self,
         spec: &GossipScheduleSpec,
@@ -218,7 +218,7 @@ impl GossipSchedule {
     }
 }
 
-/// A cache entry that holds one period's contacts.
+/// The cached gossip contacts for one period.
 #[derive(Debug, Default)]
 struct PeriodContacts {
     /// The period index, or `None` if the entry is still empty.

@@ -34,7 +34,7 @@ pub struct LogTarget {
 }
 
 impl From<LogPosition> for LogTarget {
-    /// Creates a target that doesn't require leader contact.
+    /// Creates a catch-up target that only requires reaching `position`.
     fn from(position: LogPosition) -> LogTarget {
         LogTarget {
             position,
@@ -115,7 +115,7 @@ impl Log {
         LogPosition(self.entries.partition_point(|entry| entry.at <= at) as u32)
     }
 
-    /// Returns the target that a replica must reach to serve a read as of time `at`.
+    /// Returns how far a replica must catch up to serve a read as of time `at`.
     pub(super) fn as_of(&self, at: Time) -> LogTarget {
         LogTarget {
             position: self.end_at(at),

@@ -34,7 +34,7 @@ const ROWS_PER_STATE: usize = 3;
 /// A write's causal context, which determines the values it overwrites.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReplacedWrites {
-    /// The write replaces nothing and adds a sibling.
+    /// The write overwrites nothing and adds a concurrent value (a sibling).
     Nothing,
     /// The write replaces the values in this version, which its client read earlier.
     Read(Version),
@@ -67,14 +67,13 @@ impl<'a> StateView<'a> {
         self.row(0)
     }
 
-    /// Returns the number of replaced writes per replica. Included writes beyond that count are
-    /// siblings.
+    /// Returns the number of replaced writes per replica. The replica's later writes in the version
+    /// vector are siblings.
     fn replaced(self) -> &'a [u32] {
         self.row(1)
     }
 
-    /// Returns the one-based sequence number of each replica's last included put, or 0 if there is
-    /// none.
+    /// Returns each replica's last put in this state as a one-based sequence number, or 0 if none.
     fn last_put(self) -> &'a [u32] {
         self.row(2)
     }
@@ -172,7 +171,7 @@ pub(super) struct StateTable {
     replica_count: usize,
     /// Every state's rows, concatenated.
     rows: Vec<u32>,
-    /// One flag per state, true if the initial value is still present.
+    /// Whether each state still holds the key's initial value.
     has_initial: Vec<bool>,
     /// Interned joins, indexed by key and version vector. Without interning, two replicas that
     /// computed the same join would get different versions for identical states.
@@ -328,7 +327,7 @@ mod tests {
         }
     }
 
-    /// A table state paired with its reference model.
+    /// A merged state's version, paired with the reference model's write sets.
     #[derive(Clone)]
     struct MirroredState {
         version: Version,
@@ -339,8 +338,8 @@ mod tests {
         &states[rng.random_range(0..states.len())]
     }
 
-    /// Performs a random write at `replica`, whose state is `held`, for a client that has seen
-    /// `read`.
+    /// Performs a random write at `replica`. `held` is the replica's state, and `read` is the state
+    /// the client saw.
     fn random_write(
         table: &mut StateTable,
         replica: ReplicaIx,

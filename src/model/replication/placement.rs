@@ -178,7 +178,8 @@ impl Placement {
         &order[..order.partition_point(|&replica| self.rank(location, replica) == best_rank)]
     }
 
-    /// Returns the replicas that `location` isn't avoiding, nearest first. The slice may be empty.
+    /// Returns the replicas that `location` hasn't demoted to a last resort, nearest first. May be
+    /// empty.
     pub(super) fn available(&self, location: LocationIx) -> &[ReplicaIx] {
         let order = &self.nearest[location];
         &order[..order.partition_point(|&replica| self.rank(location, replica) < self.count())]

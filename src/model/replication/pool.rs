@@ -321,9 +321,8 @@ impl ReplicaPool {
                 let initial = ranks.clone().nth(needed - 1).unwrap_or(u16::MAX);
                 let nearer_count = ranks.filter(|&rank| rank < initial).count();
 
-                // Assume the worst case: among replicas tied at rank `initial`, the initial
-                // requests take the available ones first, which pushes the hedged request as far
-                // away as possible.
+                // Assume the worst case: the initial requests use up the available replicas tied at
+                // rank `initial`, pushing the hedge as far away as possible.
                 let hedged = readable
                     .filter(|&home| self.is_available(home, read, placement))
                     .map(rank)

@@ -365,8 +365,8 @@ impl Policy {
     /// operation. Returns [`Duration::MAX`] if repair depends on later reads or writes.
     pub fn time_to_repair(&self) -> Duration {
         const MISSED_WRITES: f64 = 1_000.0;
-        /// Each anti-entropy round repairs about half or more of the writes still missing, so 10
-        /// rounds leave about 1 in 1,000.
+        /// Each anti-entropy round repairs at least roughly half the missing writes, so 10 rounds
+        /// leave about 1 in 1,000.
         const ROUNDS: u64 = 10;
 
         match &self.capabilities.propagation {

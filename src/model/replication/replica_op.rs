@@ -124,7 +124,7 @@ impl ReplicaOp {
         self.pulls = needed;
     }
 
-    /// Updates the in-flight pull and store tracking after `message` is sent.
+    /// Tracks `message` as in flight if it's a pull or a write.
     pub fn record_sent(&mut self, to: Participant, message: Message) {
         if let Message::Pull { .. } = message {
             self.pulls = self.pulls.wrapping_add(1);
@@ -133,7 +133,7 @@ impl ReplicaOp {
         }
     }
 
-    /// Updates the in-flight pull and store tracking after `message` is processed or lost.
+    /// Stops tracking a pull or write `message` as in flight, once it's processed or lost.
     pub fn record_delivered(&mut self, to: Participant, message: Message) {
         if let Message::Pull { .. } = message {
             self.pulls = self.pulls.wrapping_sub(1);

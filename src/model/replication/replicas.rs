@@ -499,7 +499,7 @@ impl JoinRule {
 /// end.
 #[derive(Clone, Debug, Default)]
 struct AcceptanceOrder {
-    /// The number of changes accepted so far.
+    /// The number of change stream events accepted so far.
     count: u32,
     /// Maps a key and version number to the sequence number assigned when that version was last
     /// accepted.

@@ -37,7 +37,7 @@ pub(super) enum Target {
     Leader,
     /// Query a majority of the key's replicas through the normal coordinator.
     Majority,
-    /// Stay at the replica the request was forwarded or redirected to, with no further forwarding.
+    /// Stay at the current replica after a forward or redirect.
     Pinned,
 }
 
@@ -111,8 +111,8 @@ impl Destination {
             .map(|&replica| Destination::replica(replica, placement))
     }
 
-    /// Creates a destination whose coordinator reaches replicas only by message, even a colocated
-    /// one.
+    /// Creates a destination whose coordinator sends messages to reach replicas, including a
+    /// colocated replica.
     #[inline]
     pub(super) const fn coordinator(location: LocationIx) -> Destination {
         Destination {

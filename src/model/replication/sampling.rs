@@ -8,7 +8,7 @@ use edgelag_base::Rng;
 /// A streaming sampler that accepts or rejects each candidate in turn, producing a uniformly random
 /// subset of a fixed size.
 pub(super) struct SelectionSampler {
-    /// Number of unfilled slots in the sample.
+    /// The number of candidates still to be selected.
     pub(super) needed: u16,
     /// Number of candidates not yet considered.
     pub(super) remaining: u16,

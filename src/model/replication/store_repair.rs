@@ -76,7 +76,8 @@ impl Repair {
         self.time_to_repair(writes * self.missed.as_f64())
     }
 
-    /// Estimates the repair delay that at most about one in `missed_writes` missed writes exceeds.
+    /// Estimates an upper bound on repair delay, exceeded at most about once in `missed_writes`
+    /// repairs.
     pub(super) fn time_to_repair(&self, missed_writes: f64) -> Duration {
         let queue_delay = self
             .after

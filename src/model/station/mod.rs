@@ -222,9 +222,8 @@ pub struct Stall {
 }
 
 impl Stall {
-    /// Finds the service time above which requests contribute half of the mean (`moment` = 1) or
-    /// mean square (`moment` = 2). Returns `None` if such requests are too common to count as
-    /// stalls.
+    /// Finds the cutoff for the service time tail that accounts for half the mean (`moment` = 1) or
+    /// mean square (`moment` = 2). Returns `None` if tail requests are too common to be stalls.
     fn find(kind: ServiceKind, service: &Dist<Duration>, moment: i32) -> Option<Stall> {
         /// A tail with at least this probability is well sampled in any run, so it isn't a stall.
         const MAX_PROBABILITY: f64 = 1e-3;
@@ -275,8 +274,7 @@ impl StationSpec {
         ServiceKind::ALL
             .into_iter()
             .filter_map(|kind| Stall::find(kind, self.service.get(kind)?, moment))
-            // `min_by` breaks ties in favor of the first kind, which is assumed to be the most
-            // common.
+            // Ties go to the first `ServiceKind`, which is assumed to be the most common.
             .min_by(|a, b| b.requests.total_cmp(&a.requests))
     }
 

@@ -32,9 +32,9 @@ struct KeyBlock {
 /// The fraction of each location's operations that access a given key, from 0 to 1.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct KeyFraction {
-    /// The baseline fraction, which applies at every location.
+    /// The key's baseline share of traffic at every location.
     pub everywhere: f64,
-    /// The extra fraction at the key's home location, if it has one.
+    /// The key's extra share of operations at its home location, if it has one.
     pub at_home: Option<HomeFraction>,
 }
 
@@ -198,7 +198,7 @@ impl HomeKeys {
             .map(|block| (block.location, block.popularity.count()))
     }
 
-    /// Returns the block homed at `location`, or `None` if the location has no traffic.
+    /// Returns the key block homed at `location`, or `None` if the location has no traffic.
     fn block_at(&self, location: LocationIx) -> Option<&KeyBlock> {
         let index = self
             .blocks

@@ -76,8 +76,8 @@ pub struct Keys {
     /// Value sizes from traces, indexed by key. These override `size`.
     traced_sizes: Arc<[Option<Bytes>]>,
     existing: Probability,
-    /// Expected number of values written before time zero that haven't expired yet, beyond those
-    /// covered by `existing`.
+    /// Expected number of unexpired values left by writes before time zero. Excludes the values
+    /// that `existing` accounts for.
     expiring_values: f64,
 }
 
@@ -366,8 +366,8 @@ mod tests {
         }
     }
 
-    /// The next key becomes the newest every second, so key 6 must be the most popular at 6.5 s.
-    /// Key 5 ranks second and gets half as much traffic.
+    /// The newest key advances once per second, so key 6 must be the most popular at 6.5 s. Key 5
+    /// ranks second and gets half as much traffic.
     #[test]
     fn newest_keys_are_most_popular() {
         let fractions = sampled_fractions(&parse(LATEST), Time::ZERO + millis(6_500));

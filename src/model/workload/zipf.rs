@@ -20,7 +20,7 @@ const BATCH_SIZE: usize = 64;
 /// i^-s.
 #[derive(Clone, Debug)]
 pub(super) struct Zipf {
-    /// Sampler for the head, which holds up to [`TABLE_RANKS`] ranks.
+    /// Sampler for the most popular ranks, up to [`TABLE_RANKS`].
     table: AliasTable,
     /// Cumulative probability for each rank in the table.
     cumulative: Vec<f64>,
@@ -214,13 +214,13 @@ struct AliasTable {
 
 #[derive(Clone, Copy, Debug)]
 struct AliasColumn {
-    /// Cutoff position, out of [`COLUMN_WIDTH`]. Lower positions select the column's own rank.
+    /// Draws below this cutoff (out of [`COLUMN_WIDTH`]) select the column's own rank.
     threshold: u32,
-    /// Zero-based rank selected at or above `threshold`.
+    /// The zero-based rank for positions at or above `threshold`.
     alias: u32,
 }
 
-/// Positions per column (2³²).
+/// The fixed-point width of an alias table column (2³²).
 const COLUMN_WIDTH: f64 = (1u64 << 32) as f64;
 
 impl AliasTable {
@@ -236,7 +236,7 @@ impl AliasTable {
             })
             .collect();
 
-        // Track each rank's unassigned mass, in units of one column.
+        // Track each rank's unassigned mass, where 1 fills an alias table column.
         let mean = weights.iter().sum::<f64>() / count as f64;
         let mut remaining_mass: Vec<f64> = weights.iter().map(|weight| weight / mean).collect();
         let (mut small, mut large): (Vec<usize>, Vec<usize>) =
@@ -335,9 +335,9 @@ impl PowerCurve {
 struct Tail {
     curve: PowerCurve,
     last_rank: f64,
-    /// Lower bound on sampled areas, where the first tail rank starts.
+    /// The curve's integral at the start of the first tail rank, and the lower bound for draws.
     start_area: f64,
-    /// Upper bound on sampled areas, where the last rank ends.
+    /// The largest area under `curve` that can be sampled, at the end of the last rank.
     end_area: f64,
     /// The squeeze test's bound. If x rounds to `rank` and `rank - x <= squeeze`, the sampler
     /// accepts the rank without running the exact rejection test.
@@ -427,7 +427,7 @@ impl Tail {
 #[derive(Clone, Debug)]
 struct InverseApprox {
     segments: Vec<SeriesSegment>,
-    /// Coefficients for e², e³, and e⁴.
+    /// Taylor coefficients for the quadratic, cubic, and quartic terms.
     coefficients: [f64; 3],
 }
 
@@ -436,7 +436,7 @@ struct SeriesSegment {
     /// Exact x at the segment's center, or NaN if the series is too inaccurate here. A NaN sentinel
     /// avoids the extra space and per-sample branch of an `Option`.
     x: f64,
-    /// Segment width, in units of the series variable e.
+    /// Segment width, scaled like the Taylor series variable `e`.
     width: f64,
 }
 
@@ -462,7 +462,7 @@ impl InverseApprox {
             let base = 1.0 + (1.0 - s) * area;
             let width = segment_area / base;
 
-            // On a narrow segment, each omitted Taylor term is smaller than the one before it.
+            // Require a narrow segment so that the omitted Taylor terms keep shrinking.
             let is_narrow = width.abs() < 0.1 / s.max(1.0);
             let first_omitted_term = fifth * pow(width / 2.0, 5.0);
             // When `base` is near 0, rounding error in `area` is amplified and makes x inaccurate.
@@ -482,8 +482,8 @@ impl InverseApprox {
         }
     }
 
-    /// Approximates x at `position`, which runs from 0 to 1 across the area range. Returns NaN
-    /// where the series is too inaccurate.
+    /// Approximates the inverse CDF at `position`, from 0 to 1. Returns NaN where the Taylor series
+    /// is too inaccurate.
     #[inline]
     fn x_at(&self, position: f64) -> f64 {
         let scaled = position * SEGMENTS as f64;

@@ -177,7 +177,8 @@ impl<'a> NamespaceGroup<'a> {
         ranks
     }
 
-    /// Yields the rates for the item at `rank` from each traffic source that uses `order`.
+    /// Yields each traffic source's rates for the item at `rank`, skipping sources whose key
+    /// shuffle isn't `order`.
     pub(super) fn source_rates_at(
         &self,
         order: Option<KeyChooser>,
@@ -195,7 +196,7 @@ impl<'a> NamespaceGroup<'a> {
         })
     }
 
-    /// Returns the highest write rate among the top-ranked items of all popularity orders.
+    /// Returns the most popular item's write rate, taking the maximum over all popularity rankings.
     pub(super) fn highest_write_rate(&self) -> f64 {
         let top_write_rate = |order| {
             let rates = self.in_order(order).rates_at(0);
@@ -225,11 +226,12 @@ impl<'a> NamespaceGroup<'a> {
     }
 }
 
-/// A namespace group's traffic, ranked by one popularity order.
+/// A namespace group's traffic, broken down by rank in a single popularity ranking.
 #[derive(Default)]
 pub(super) struct RankedTraffic<'a> {
     sources: Vec<&'a AccessRates<'a>>,
-    /// Mean per-item rates from sources that use other orders, where an item's rank is unknown.
+    /// Mean per-item rates from sources with a different popularity order, whose item ranks are
+    /// unknown.
     unranked_rates: BTreeMap<NamespaceIx, Rates>,
 }
 

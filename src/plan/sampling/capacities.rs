@@ -134,8 +134,8 @@ impl<'a> CacheCapacities<'a> {
                 EvictionSpec::Fifo => f64::INFINITY,
                 EvictionSpec::Lru if residence_time > lifetime.as_secs_f64() => f64::INFINITY,
                 EvictionSpec::Lru | EvictionSpec::S3Fifo => residence_time,
-                // These policies can evict a new entry on the very next miss, so no idle time is
-                // safe. Cases that use them aren't sampled.
+                // These policies can evict even a brand-new entry on the next miss. Cases that use
+                // them aren't sampled.
                 EvictionSpec::Sieve | EvictionSpec::Lfu => 0.0,
             };
             shortest = shortest.min(seconds);
@@ -170,8 +170,8 @@ impl<'a> CacheCapacities<'a> {
 }
 
 impl LimitedCache {
-    /// Returns the length of the queue that a new entry moves through before it can be evicted, as
-    /// a fraction of capacity.
+    /// Returns the fraction of capacity used as a probationary queue, which new entries pass
+    /// through before they can be evicted.
     fn probation_fraction(&self) -> f64 {
         match self.capacity.eviction {
             EvictionSpec::S3Fifo | EvictionSpec::Sieve | EvictionSpec::Lfu => SMALL_QUEUE_FRACTION,
@@ -183,7 +183,7 @@ impl LimitedCache {
 /// Client request rates, indexed by namespace and then by location.
 struct Loads(Vec<Vec<Load>>);
 
-/// Mean rates per second.
+/// Mean request rates, per second.
 #[derive(Clone, Copy, Default)]
 struct Load {
     operations: f64,

@@ -68,8 +68,8 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<SamplingPlan> {
 /// Assigns dedicated keys to flows that the sample would rarely see, and adds their cost to the
 /// plan.
 fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
-    /// A flow is rare if the sample is expected to see it fewer times than this per trial. At this
-    /// count, ten trials estimate a failure rate to within about three percentage points.
+    /// Flows with fewer expected samples per trial than this count as rare. With this many, ten
+    /// trials estimate a failure rate to within about three percentage points.
     const TARGET_FLOWS: f64 = 100.0;
 
     let base_operations = sample.operations;
@@ -182,9 +182,9 @@ impl Planner<'_> {
         Duration::from_secs_f64(operations / rate)
     }
 
-    /// Simulates every key for a short time after a cold start with busy queues. Keys outside the
-    /// sample are dropped afterward, so this does nothing if they would compete for cache space or
-    /// have to catch up after a fault.
+    /// Briefly simulates every key after a cold start with busy queues. Does nothing if the case
+    /// has bounded caches or faults, because unsampled keys are later dropped and can't compete for
+    /// cache space or catch up.
     fn cover_cold_start(&self, sample: &mut SamplingPlan) {
         let case = self.case;
         let is_cold = case
@@ -194,8 +194,8 @@ impl Planner<'_> {
         let has_unlimited_caches = case
             .namespace_indices()
             .all(|index| self.capacities.widest_stratum(index) == u32::MAX);
-        // Arrivals with a fixed per-key interval are generated only for sampled keys, so they rule
-        // out an unsampled start.
+        // Periodic per-key arrivals are generated only for sampled keys, so a trial that has them
+        // must be sampled from the start.
         let has_schedule = case
             .client_groups
             .iter()
@@ -307,7 +307,7 @@ fn repeats_writes(case: &Case, sample: &SamplingPlan) -> bool {
 /// Returns true if oversampled writes would cause frequent head-of-line blocking in a replication
 /// log.
 fn congests_logs(case: &Case, sample: &SamplingPlan) -> bool {
-    /// The maximum fraction of writes that may trail another write by less than the p99 jitter.
+    /// The maximum fraction of writes that may arrive within the p99 jitter of an earlier write.
     const MAX_BLOCKED_FRACTION: f64 = 0.1;
 
     let jitter = case.network.extra_delay_tail_bound(100.0).as_secs_f64();

@@ -32,7 +32,7 @@ struct UnweightedPeriod {
 /// A sample's weighted periods and the simulated time they require.
 pub(super) struct Schedule {
     pub(super) periods: Vec<SampledPeriod>,
-    /// The total time with traffic running, including margins.
+    /// The total time with traffic running, including unmeasured padding around windows.
     pub(super) simulated_seconds: f64,
     /// The length of each gap in traffic, in seconds.
     pub(super) gaps: Vec<f64>,
@@ -92,13 +92,13 @@ impl Calendar {
         }
     }
 
-    /// Returns the minimum window length. With a shorter window, the margins would account for more
-    /// than half the work.
+    /// Returns the minimum sampling window length. Any shorter, and the unmeasured padding would be
+    /// over half the work.
     pub(super) fn shortest_window(&self) -> Duration {
         self.margin + self.margin
     }
 
-    /// Returns a window length that measures every period in full.
+    /// Returns a sampling window length that fully covers even the longest period.
     pub(super) fn longest_window(&self) -> Duration {
         let lengths = self.periods.iter().map(UnweightedPeriod::length);
         lengths.fold(self.shortest_window(), Duration::max)
@@ -157,8 +157,8 @@ impl Calendar {
     }
 
     /// Returns the candidate schedules for [`RareWrites`], fewest periods first. Each splits the
-    /// trial into pairs of equal periods. The list is empty if the trial has transients or is too
-    /// short relative to the margin.
+    /// trial into pairs of equal periods. Empty if the trial has transients or is too short for the
+    /// padding around each window.
     pub(super) fn paired_schedules(&self, duration: Time) -> Vec<Schedule> {
         /// The minimum period length, as a multiple of the window length. This leaves room for a
         /// traffic gap on each side of the window.
@@ -168,7 +168,8 @@ impl Calendar {
             return Vec::new();
         }
 
-        // Timelines plot each pair as one period, so keep pairs within the original period length.
+        // Timelines plot two paired periods as one, so limit their combined length to the original
+        // period length.
         let longest_pair = self.periods[0].slices.len().max(2);
         let lengths = (1..=longest_pair / 2).rev();
 

@@ -65,7 +65,7 @@ struct CostModel {
 }
 
 impl Allocation {
-    /// Scores every band, given a budget of roughly `operations` per trial.
+    /// Scores each popularity band for a per-trial budget of roughly `operations`.
     pub(super) fn new(
         case: &Case,
         traffic: &ItemTraffic,
@@ -148,8 +148,7 @@ impl Allocation {
         work
     }
 
-    /// Finds the highest density that fits a budget of `operations`. Returns nearly 0 if nothing
-    /// fits.
+    /// Finds the highest sampling density within the `operations` budget, or nearly 0 if none fits.
     pub(super) fn density_for(&self, operations: f64) -> f64 {
         // Bisect in log space until the result is within 0.01%.
         const STEPS: u32 = 20;
@@ -189,7 +188,7 @@ impl Allocation {
 }
 
 impl ScoredGroup {
-    /// Scores each band by its middle item and caps strata at `max_width` items.
+    /// Scores each popularity band by its middle item and caps strata at `max_width` items.
     fn new(
         group: &NamespaceGroup,
         max_width: u32,
@@ -224,7 +223,7 @@ impl ScoredGroup {
 
 impl ScoredBand {
     fn at(&self, density: f64) -> Band {
-        // The cast saturates, so zero probability yields the maximum width.
+        // The cast saturates, so a sampling probability of zero yields the maximum width.
         let width = (1.0 / (density * self.score)).round() as u32;
         Band {
             ranks: self.ranks.clone(),

@@ -48,7 +48,7 @@ pub(super) struct Tick {
 
 /// A display unit, such as minutes. Ticks fall on round multiples of it.
 struct TickUnit {
-    /// The size in data units, such as 60 for minutes on an axis in seconds.
+    /// This unit's length in data units: 60 for minutes if the data is in seconds.
     size: f64,
     suffix: String,
 }

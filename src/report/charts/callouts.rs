@@ -58,7 +58,7 @@ pub(super) struct Callouts {
     pub(super) bounds: Rect,
     /// Areas that labels may cover at a penalty, such as links on a map.
     pub(super) soft_obstacles: Vec<Rect>,
-    /// The fill color behind a label that covers a soft obstacle.
+    /// The fill color behind a label that overlaps `soft_obstacles`.
     pub(super) background: RGBColor,
 }
 

@@ -413,7 +413,7 @@ struct Path {
 /// labels.
 fn label_anchor(series: usize, paths: &[Path], frame: Rect, earlier: &[Callout]) -> Option<Point> {
     const MAX_CANDIDATES: usize = 60;
-    /// Clearance beyond this doesn't improve legibility.
+    /// More space than this around a label doesn't improve legibility.
     const MAX_CLEARANCE: i32 = 50 * PX;
 
     let (series_paths, other_paths): (Vec<&Path>, Vec<&Path>) =

@@ -234,7 +234,7 @@ impl<'a> Placement<'a> {
             .map(&time, self.x_range)
     }
 
-    /// Draws the leader line from a step's dot to its lane's bar, and the step's arrow, if any.
+    /// Draws a line connecting a step's dot to its lane, plus the step's arrow, if any.
     fn draw_lines<B: DrawingBackend>(
         &self,
         canvas: &mut Canvas<B>,

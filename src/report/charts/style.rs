@@ -72,7 +72,7 @@ pub enum Tone {
 }
 
 impl Tone {
-    /// Returns the tone used to plot `metric`.
+    /// Returns the semantic color for `metric`.
     pub(crate) fn for_metric(metric: MetricKey) -> Tone {
         match metric {
             MetricKey::STALE_RATE

@@ -30,7 +30,7 @@ impl CsvRow {
         self.cell(value.to_string())
     }
 
-    /// Appends a trusted value, or an empty cell for `None`.
+    /// Appends `value` without formula escaping, or an empty cell for `None`.
     pub(super) fn optional(self, value: Option<impl Display>) -> CsvRow {
         match value {
             Some(value) => self.plain(value),

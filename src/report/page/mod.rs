@@ -180,8 +180,8 @@ impl PageContent {
         }
     }
 
-    /// Returns the charts other than the lead charts at the top of the report. `is_collapsed`
-    /// selects between those that start collapsed and those that start visible.
+    /// Returns the initially collapsed or expanded charts, per `is_collapsed`. Excludes the lead
+    /// charts at the top of the report.
     fn secondary_charts(&self, is_collapsed: bool) -> impl Iterator<Item = &Chart> {
         let lead = self.illustrations.lead_charts();
         gallery::drawn_charts(&self.illustrations).filter(move |chart| {

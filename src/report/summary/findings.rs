@@ -424,7 +424,7 @@ fn describe_change(
     ))
 }
 
-/// Groups subjects with similar values and lists the groups from best to worst, e.g.,
+/// Groups matrix entries with similar values and lists the groups from best to worst, e.g.,
 /// `never with every strict quorum; up to 6.2% with R=1, W=1`.
 fn describe_ranking(
     run: &DecidedRun,

@@ -136,7 +136,7 @@ pub(super) enum MetricRole<'a> {
 }
 
 pub(super) struct Cell {
-    /// The series' selector, narrowed to this cell's entry.
+    /// The metric selector for this specific cell.
     pub(super) selector: MetricSelector,
     pub(super) value: Result<MetricValue, MissingReason>,
     /// The threshold verdict, or `None` if no threshold applies.
@@ -246,7 +246,8 @@ impl<'a> MetricMatrix<'a> {
             return None;
         }
 
-        // Drop threshold roles, because thresholds apply to the case as a whole.
+        // Treat threshold metrics as ordinary ones, because thresholds apply only to the whole
+        // case.
         let metrics = self.series.iter().map(|series| {
             let role = if series.role == MetricRole::Shown {
                 MetricRole::Shown

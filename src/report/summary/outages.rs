@@ -217,7 +217,7 @@ impl CaseOutage {
             .into_iter()
             .filter_map(longest)
             .collect_vec();
-        // Omit an outage that lasts under 10% as long as the longest one. The table still shows it.
+        // Omit outages shorter than 10% of the longest. The table still shows them.
         let longest_seconds = clauses
             .iter()
             .map(|clause| clause.downtime.value())

@@ -361,7 +361,7 @@ fn traffic(case: &Case) -> Vec<String> {
     if streams.any(|stream| stream.process.has_daily_cycle()) {
         phrases.push("follows the time of day".to_owned());
     }
-    // Replaying one trace means that the confidence intervals exclude traffic variance.
+    // Every trial replays the same trace, so confidence intervals exclude traffic variance.
     if arriving_clients(case).all(|group| group.trace.is_some()) {
         phrases.push("the same trace in each trial".to_owned());
     }

@@ -345,7 +345,7 @@ impl<'a> Layout<'a> {
         let mut columns = vec![TableColumn::for_text("")];
         let mut shows_worst_phases = false;
         for series in &self.matrix.series {
-            // Show "worst phase" once in the corner instead of in every header.
+            // Show "worst phase" once, in the corner cell, instead of in every header.
             let mut column = self.column(series);
             if series.selector.period == TimeFilter::Worst {
                 shows_worst_phases |= !std::mem::take(&mut column.period).is_empty();
@@ -409,10 +409,9 @@ impl<'a> Layout<'a> {
                 let case = (*case)?;
                 let mut cell = self.entry_cell(series, case);
 
-                // The first grid marks each cell with its case's overall verdict. The exception is
-                // when this metric has a threshold and the case doesn't pass all thresholds. The
-                // cell then keeps the metric's verdict, so it isn't blamed for another metric's
-                // failure.
+                // The first grid shows each case's overall verdict. If the case doesn't pass and
+                // this metric has a threshold, show the metric's own verdict so it isn't blamed for
+                // another metric's failure.
                 let tightest = self.run.candidate(case).assessment.tightest();
                 let keeps_own_mark = series.cells[case].status.is_some()
                     && tightest.is_some_and(|check| check.status != Status::Pass);

@@ -224,7 +224,7 @@ pub fn with_separators(number: f64) -> String {
 mod tests {
     use super::*;
 
-    /// The expected strings were worked out by hand.
+    /// Checks number formatting against values rounded by hand.
     #[test]
     fn rounds_to_two_digits_or_three_from_100() {
         let examples = [

@@ -240,8 +240,7 @@ fn why_no_server_rows(case: &Case, selector: &MetricSelector) -> Option<String> 
     })
 }
 
-/// Explains which feature namespace `index` lacks for the selected metric, or returns `None` if
-/// nothing is missing.
+/// Describes a feature that the selected metric needs but the namespace lacks, if any.
 fn why_no_feature(case: &Case, selector: &MetricSelector, index: NamespaceIx) -> Option<String> {
     let namespace = &case.namespaces[index];
     let name = &namespace.name;

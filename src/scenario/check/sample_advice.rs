@@ -19,9 +19,8 @@ const OVERSIZE_FACTOR: f64 = 10.0;
 /// Operation count above which an unsampled trial triggers a warning. This many operations take
 /// about a minute to simulate.
 const LONG_TRIAL_OPERATIONS: f64 = 1e8;
-/// Small caches are reported as the cause of a large sample if they require at least this many
-/// sampled keys per simulated operation. The cutoff is low because each key adds several
-/// operations.
+/// Sampled keys per simulated operation that small caches must require to be blamed for an
+/// oversized sample. The cutoff is low because each key adds several operations.
 const MANY_KEYS_FRACTION: f64 = 0.01;
 /// If the busiest client group issues less than this fraction of all operations, the work is
 /// assumed to come from `isolated_writes` rather than client traffic.
@@ -38,8 +37,7 @@ struct SizeDiagnosis {
     obstacle: SamplingObstacle,
 }
 
-/// Builds the error for when `obstacle` prevents the sampling that the `sample` setting at `span`
-/// requests.
+/// Builds an error saying that `obstacle` prevents sampling. `span` points to the `sample` setting.
 pub(crate) fn cannot_sample_error(
     obstacle: &SamplingObstacle,
     span: SourceRange,

@@ -166,7 +166,7 @@ fn ttl_below(case: &Case, index: NamespaceIx, minimum: Duration) -> Option<Strin
     (ttl < minimum).then(|| format!("a TTL of {ttl} in a trace"))
 }
 
-/// Describes how a client group's value expiry falls below `minimum`, if it does.
+/// Describes the violation if `clients` write values that expire sooner than `minimum`.
 fn expiry_below(clients: &ClientGroup, minimum: Duration) -> Option<String> {
     if let Some(trace) = &clients.trace
         && let Some(expiry) = trace.counts.shortest_expiry

@@ -189,9 +189,8 @@ impl ScenarioBuilder {
         Ok(())
     }
 
-    /// Starts an empty series to hold the values that a search tries at this sweep point. Adds
-    /// nothing if `variable` is `None`. Fails if only some sweep points have a search, or if they
-    /// differ in the setting or direction.
+    /// Starts an empty search series for this sweep point, unless `variable` is `None`. Fails if
+    /// only some sweep points have a search, or if the searches differ in setting or direction.
     fn start_series(
         &mut self,
         variable: Option<SearchVariable>,
@@ -444,8 +443,7 @@ impl ScenarioBuilder {
     ) -> Result<Scenario, LoadError> {
         let limits = self.limits.unwrap_or_default();
         finish_cases(&mut self.cases);
-        // Skip the run-wide operation check in a search, where the limit applies separately to each
-        // value tried.
+        // A search applies the operation limit to each value it tries, so skip the run-wide check.
         if let Some((_, document)) = &self.largest
             && self.search_values.is_empty()
         {

@@ -35,7 +35,8 @@ impl ContentHash {
 /// A file opener that tracks a scenario's dependencies so they can be hashed later.
 pub(super) struct FileHashes<'f> {
     files: &'f Files<'f>,
-    /// Needs interior mutability because [`Files`] is called through a shared reference.
+    /// The files opened so far, in a `RefCell` because [`Files`] is called through a shared
+    /// reference.
     opened: RefCell<BTreeMap<String, SourceFile>>,
 }
 

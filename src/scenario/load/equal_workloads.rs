@@ -113,8 +113,8 @@ fn differing_paths(baseline: &MergedScenario, variant: &MergedScenario) -> Vec<S
         return Vec::new();
     }
 
-    // Report a path if replacing its value changes the resolved case, either with no other paths
-    // replaced or with all of them replaced.
+    // Report a path if replacing only that path, or leaving only that path unreplaced, changes the
+    // resolved case.
     let mut differences = Vec::new();
     for path in &paths {
         let has_effect = substitution.resolve_to_text(Replace::Only(path)) != unchanged
@@ -160,8 +160,8 @@ impl Replace<'_> {
 }
 
 impl Substitution<'_> {
-    /// Applies the selected replacements to the target, resolves it, and renders the case for
-    /// comparison. Returns `None` if the modified scenario is invalid.
+    /// Resolves the target scenario with the settings in `replace` copied from the source, and
+    /// renders the case as text. Returns `None` if the result is invalid.
     fn resolve_to_text(&self, replace: Replace) -> Option<String> {
         let mut document = self.target.typical_document();
         for path in self.paths {
@@ -171,8 +171,8 @@ impl Substitution<'_> {
                 self.target
             };
 
-            // Write back the target's own values too, so that lists are sorted whichever scenario
-            // they come from. The span is a placeholder because errors are discarded.
+            // Rewrite the target's own values too, so that lists from both scenarios get sorted.
+            // The span is a placeholder because errors are discarded.
             if let Some(value) = origin.document.get(path) {
                 let value = with_sorted_lists(value);
                 document.set_value(path, &TEXT_START, value).ok()?;

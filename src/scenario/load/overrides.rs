@@ -18,13 +18,14 @@ use super::systems::Systems;
 use super::table_typos::check_disabled_entry_exists;
 use crate::text::{Diagnostic, Diagnostics, Document, KeyPath, Node, dotted};
 
-/// The sweep and the flag layers that override it.
+/// The sweep and the command-line flags that override it.
 pub(super) struct OverrideLayers<'a> {
     pub(super) sweep: &'a [Axis],
     pub(super) set: &'a Patch,
     pub(super) varied: &'a [Axis],
     pub(super) max_cases: u64,
-    /// `None` if the scenario is part of a comparison, which disables placement search.
+    /// The replica placements to try, or `None` in a comparison, where placement search is
+    /// disabled.
     pub(super) shortlist: Option<&'a Shortlist>,
 }
 
@@ -154,7 +155,7 @@ fn drop_fixed_keys(axis: &mut Axis, flags: &Patch, root: &Node) -> Result<(), Di
                 path: path.clone(),
                 value: value.clone(),
             };
-            // Ignore failures here, since the edit may depend on another axis. Real errors surface
+            // Ignore failures, since the edit may depend on another sweep axis. Real errors surface
             // when the case is built.
             let mut case = root.clone();
             _ = edit.apply(&mut case);

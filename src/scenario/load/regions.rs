@@ -324,8 +324,9 @@ impl Mover<'_> {
         replication.is_some_and(|node| node.get(policy).is_some() || node.as_str() == Some(policy))
     }
 
-    /// Returns true if `namespace` is centralized by design: it has one individual location, along
-    /// with a single-origin policy, a location group such as `edges`, or `max_regions = 1`.
+    /// Returns true if `namespace` is centralized by design. It must list exactly one individual
+    /// location and have a single-origin policy, a location group such as `edges`, or
+    /// `max_regions = 1`.
     fn is_central(&self, namespace: &str) -> bool {
         let old = self.old_layout(namespace);
         let is_origin = ORIGIN_POLICIES
@@ -622,8 +623,8 @@ impl Mover<'_> {
         self.set(path, self.list(&new))
     }
 
-    /// Returns the canonical names in the string or array at `path`. Returns an empty list if the
-    /// setting is missing or must be preserved.
+    /// Returns the canonical location names in the string or array at `path`. Returns an empty list
+    /// if the setting is missing or may not be changed.
     fn names_at(&self, path: &str) -> Vec<String> {
         let (Some(node), true) = (self.document.get(path), self.may_change(path)) else {
             return Vec::new();
@@ -687,7 +688,7 @@ impl Mover<'_> {
 
 /// A namespace's replicas before the move.
 struct OldLayout {
-    /// Groups such as `edges`, which don't move.
+    /// Location groups, such as `edges`, whose replicas aren't relocated.
     groups: Layout,
     /// Individual locations, ordered with the leader first and witnesses last.
     locations: Layout,
@@ -724,7 +725,7 @@ fn layout_at(document: &Document, path: &str) -> Layout {
     layout
 }
 
-/// The replication factor before and after the move.
+/// The replication factor before and after relocating the replicas.
 #[derive(Clone, Copy)]
 struct ReplicaCounts {
     old: u32,

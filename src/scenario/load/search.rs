@@ -33,7 +33,7 @@ pub struct Search {
     pub setting: String,
     /// True to search for the lowest passing value, or false for the highest.
     pub minimize: bool,
-    /// One series per case that the scenario would produce without the search.
+    /// One series per system, variant, or sweep point.
     pub series: Vec<SearchSeries>,
 }
 
@@ -46,7 +46,7 @@ pub struct SearchSeries {
     pub scale: SettingScale,
     /// The starting value: the scenario's value if set, or else a default guess.
     pub start: SearchNumber,
-    /// The loaded candidates, in ascending order.
+    /// The candidate values loaded so far, in ascending order.
     pub points: Vec<SearchPoint>,
 }
 
@@ -66,7 +66,7 @@ pub struct SearchNumber {
 pub struct SearchPoint {
     /// The candidate value.
     pub value: SearchNumber,
-    /// The resulting case indices, or the reason the scenario or system rejected the value.
+    /// The indices of the cases built from `value`, or why it was rejected.
     pub cases: Result<Range<usize>, String>,
     /// True if the value was rejected only because simulating it would take too long.
     pub is_too_large: bool,

@@ -33,7 +33,7 @@ enum SettingKind {
     Regions,
     /// A candidate value for the search series with this index.
     SearchValue(usize),
-    /// Candidate placements from a search. The text is unused.
+    /// Candidate placements from a search. `assignment` is ignored.
     Shortlist(Shortlist),
 }
 

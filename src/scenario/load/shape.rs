@@ -35,7 +35,7 @@ impl Shape {
         shape
     }
 
-    /// Returns the shape of a `[namespace.NAME]` table.
+    /// Returns the schema for a `[namespace.NAME]` table.
     pub(super) fn namespace() -> Shape {
         Shape::scenario().child("namespace").child("NAME")
     }
@@ -187,7 +187,7 @@ fn field_names(form: &'static Json) -> impl Iterator<Item = &'static str> {
         .map(|(key, _)| key.as_str())
 }
 
-/// Looks up the schema for `key` in one table form. Returns `None` if the form doesn't allow the
+/// Looks up `key`'s schema in the table schema `form`. Returns `None` if `form` doesn't allow the
 /// key.
 fn entry_schema(form: &'static Json, key: &str) -> Option<&'static Json> {
     if let Some(field) = form["properties"].get(key) {

@@ -60,13 +60,13 @@ pub(super) fn has_key(short_path: &[Segment], root: &Node) -> bool {
     best_matches(short_path, &keys).iter().any(is_setting)
 }
 
-/// A candidate match for a short path's first segment.
+/// A scenario key that may match an abbreviated path's first segment.
 struct Key {
     path: Vec<String>,
     kind: KeyKind,
 }
 
-/// A key's match priority, from highest to lowest.
+/// The kinds of key, from highest match priority to lowest.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum KeyKind {
     /// A client's request rate, set or not. Ranks first because a bare `reads` or `writes` usually

@@ -70,8 +70,8 @@ pub(super) struct AxisSource {
 /// One sweep dimension: a list of values, and the keys they are assigned to.
 #[derive(Clone)]
 pub(super) struct Axis {
-    /// The swept key's dotted path. If the axis has its own name or sets several keys, this is the
-    /// name or short key as the user wrote it.
+    /// The swept key's dotted path. For a named or multi-key axis, this is the name or abbreviated
+    /// key that the user wrote.
     pub(super) path: String,
     /// The source span of `path`.
     pub(super) span: SourceRange,
@@ -199,7 +199,7 @@ pub(super) fn short_name<'a>(axis: &'a Axis, axes: &[Axis]) -> &'a str {
     }
 }
 
-/// Builds a named-value table that keys each axis value by its formatted text.
+/// Builds a table of axis values, keyed by their formatted text.
 pub(super) fn named_value_table(values: impl Iterator<Item = Node>, span: &SourceRange) -> Node {
     let entries = values.map(|value| Entry::new(format_value(&value), value));
     Node::table(entries.collect(), span.clone())

@@ -21,8 +21,8 @@ pub struct SystemValue {
     pub namespace: Option<String>,
     /// The category that reports list this parameter under.
     pub topic: Topic,
-    /// Where the preset got the value. `None` if the user overrode all or part of the value and no
-    /// assumed field remains.
+    /// Where the preset got the value. `None` if the user overrode any of it and none of the
+    /// preset's assumptions remain.
     pub provenance: Option<Provenance>,
 }
 
@@ -110,8 +110,8 @@ fn collect<'d>(
     });
 }
 
-/// Returns the least reliable provenance among the leaves of `node`. Returns `None` if any leaf
-/// isn't from a preset, unless the result would otherwise be `Assumed`.
+/// Returns the least reliable provenance among the leaves of `node`. Returns `None` if some leaf
+/// isn't from a preset and no leaf is `Assumed`.
 fn provenance(document: &Document, node: &Node) -> Option<Provenance> {
     if let Some(table) = node.as_table()
         && !table.is_empty()

@@ -23,7 +23,7 @@ use crate::text::{
 
 const SYSTEM: &str = "system";
 
-/// Namespace keys that describe the data rather than the store.
+/// Namespace settings that describe the data rather than the store.
 pub(super) const WORKLOAD_KEYS: [&str; 3] = ["keys", "source", "visibility"];
 
 /// The system selected for each namespace in a scenario.
@@ -40,8 +40,8 @@ struct NamespaceSystem {
     name: String,
     /// The namespace table that the system defines, before any patches.
     store: Node,
-    /// The previous system's table, if one edit removes the namespace and a later edit redefines
-    /// it.
+    /// The namespace table from the previous system. Set if one edit removes the namespace and a
+    /// later edit redefines it.
     replaced_store: Option<Node>,
 }
 
@@ -148,7 +148,7 @@ impl Systems {
             .collect()
     }
 
-    /// Applies `edit` to `root`, first initializing any missing namespace from its system.
+    /// Applies `edit` to `root`, first filling in any missing namespace from its preset.
     pub(super) fn apply(&self, edit: &Edit, root: &mut Node) -> Result<(), Diagnostic> {
         // Look for missing namespaces before every edit, because `edit` may redefine a namespace
         // that an earlier edit removed.

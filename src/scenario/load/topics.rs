@@ -72,7 +72,7 @@ pub enum Topic {
     Limits,
     /// The vendor price list to use.
     PriceList,
-    /// Individual prices.
+    /// Prices for individual line items.
     Prices,
 }
 

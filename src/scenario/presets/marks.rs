@@ -36,8 +36,8 @@ impl Provenance {
             .then(|| Provenance::at(source.text, source.range))
     }
 
-    /// Parses the mark for the value at `span` in a preset's `text`. Checks the comments on and
-    /// directly above the value's lines, then falls back to the table header's comments.
+    /// Parses the provenance of the value at `span` in a preset's `text`. Checks the comments
+    /// beside and directly above the value, then those on the table header.
     fn at(text: &str, span: Range<usize>) -> Provenance {
         let value_mark = Provenance::from_comments(&comments_at(text, span.clone()));
         if value_mark != Provenance::Unmarked {

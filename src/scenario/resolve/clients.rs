@@ -277,9 +277,9 @@ pub(super) fn set_client_keys(
     }
 }
 
-/// Copies the key-to-home-location assignment from a client group with `at_home` to other groups
-/// that use the same keys. Their popularity skew then applies separately to each location's keys.
-/// Without this, all their hot keys would belong to the first location.
+/// Copies each key's home location from a client group with `at_home` to other groups that use the
+/// same keys. Popularity skew then applies within each location's keys. Otherwise, those groups'
+/// hot keys would all belong to the first location.
 pub(super) fn propagate_homes(
     file: &ScenarioFile,
     namespaces: &[Namespace],
@@ -346,8 +346,8 @@ pub(super) fn set_step_keys(
     let popularity = namespaces[first.namespace].catalog.popularity();
     for step in flow.steps[1..].iter().filter(|step| step.item_draw == 0) {
         let default_popularity = namespaces[step.namespace].catalog.popularity();
-        // The first step's distribution doesn't fit a namespace with a different key count, so keep
-        // that namespace's default popularity as the estimate.
+        // The first step's key distribution can't apply to a namespace with a different key count,
+        // so approximate it with that namespace's default.
         if default_popularity.count() != popularity.count() {
             continue;
         }

@@ -63,7 +63,7 @@ enum PendingEffect {
     },
     /// Cuts these locations off from all others.
     Partition(Vec<LocationIx>),
-    /// An effect that is independent of the location count and so needs no expansion.
+    /// An effect that can be resolved before the number of locations is known.
     Resolved(FaultEffect),
 }
 
@@ -191,8 +191,8 @@ impl PendingFault {
 }
 
 impl PendingEffect {
-    /// Returns the locations that would fail independently under `each`, or an empty slice if the
-    /// fault kind doesn't support `each`.
+    /// Returns the locations that fail independently if the fault sets `each`. Empty if the fault
+    /// kind doesn't support that option.
     fn independent_locations(&self) -> &[LocationIx] {
         match self {
             PendingEffect::Partition(at)
@@ -360,7 +360,7 @@ impl EffectResolver<'_, '_> {
             return used;
         }
 
-        // No rollback is needed, since these errors abort the case.
+        // These errors abort the case, so `locations` needs no rollback.
         for location in unused {
             let name = self.locations.name(location);
             let message = format!("`{name}` has no clients, caches or replicas that could fail");
@@ -688,7 +688,8 @@ fn check_failover_time(spec: &FaultSpec, errors: &mut Vec<Diagnostic>) {
     else {
         return;
     };
-    // A random or unbounded duration may outlast the detection time.
+    // Check only constant durations, since a random or unbounded fault may last long enough to be
+    // detected.
     let Some(lasting) = spec.lasting.value().and_then(Dist::as_constant) else {
         return;
     };

@@ -232,8 +232,8 @@ fn resolve_requirement(
         return None;
     }
 
-    // Only a read can be required to observe a version from a step on a different key. An update
-    // might be about to write that version itself.
+    // Only reads can depend on a step for a different key. An update might be about to write the
+    // required version itself.
     let is_linked = |earlier: &FlowStep| {
         step.kind == OpKind::Read
             && all_flows

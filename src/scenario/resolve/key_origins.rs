@@ -27,8 +27,8 @@ pub(super) fn key_origins(all_clients: &[ResolvedClients], keys: &Keys) -> KeyOr
     KeyOrigins::Anywhere(rates)
 }
 
-/// Returns the key-to-home assignment for `clients`, if they set `at_home`. Popularity doesn't
-/// affect the assignment.
+/// Returns the mapping from keys to home locations if `clients` set `at_home`. The mapping ignores
+/// key popularity.
 fn home_keys(clients: &ResolvedClients, keys: &Keys) -> Option<HomeKeys> {
     let key_specs = [&clients.spec.keys, &clients.spec.write_keys];
     let at_home = key_specs

@@ -406,7 +406,7 @@ impl<'a> LocationTable<'a> {
         (is_location && !self.custom.contains_key(name)).then_some((location, number))
     }
 
-    /// Returns `locations` with their nodes appended.
+    /// Returns `locations`, followed by the nodes they host.
     fn with_nodes(&self, locations: Vec<LocationIx>) -> Vec<LocationIx> {
         let mut members: IndexSet<LocationIx> = locations.into_iter().collect();
         for node in self.indices() {

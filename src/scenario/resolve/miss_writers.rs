@@ -75,8 +75,8 @@ impl UnresolvedClients<'_> {
     }
 }
 
-/// Scales each miss writer's rate by the estimated miss ratio. Call this after the keys are
-/// resolved.
+/// Scales each `write_on_miss` group's rate by the estimated miss ratio. Call this after resolving
+/// keys.
 pub(super) fn estimate_misses(namespaces: &[Namespace], client_groups: &mut [ClientGroup]) {
     let mut reads = vec![0.0; namespaces.len()];
     for readers in client_groups

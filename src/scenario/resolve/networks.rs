@@ -385,8 +385,8 @@ impl Relation {
     }
 }
 
-/// Returns true if `location` is in the zone where clients run, meaning it's a top-level location
-/// or a first node.
+/// Returns true if `location` is in the clients' zone, which holds top-level locations and each
+/// location's first node.
 fn is_in_first_zone(location: &Location) -> bool {
     !location.is_node() || split_node_name(&location.name).is_some_and(|(_, number)| number == 1)
 }

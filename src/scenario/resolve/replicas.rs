@@ -55,7 +55,7 @@ pub(super) fn resolve_replicas(
 /// The replica count for one location.
 #[derive(Default)]
 struct Count {
-    /// Total from entries that list the location explicitly. Overrides `from_group`.
+    /// The replica count from entries that name this location. Overrides `from_group`.
     explicit: Option<u32>,
     from_group: u32,
 }

@@ -21,7 +21,7 @@ pub(super) struct Sites {
     pub(super) bandwidths: Vec<Option<Bandwidth>>,
     /// Cache capacity limits, indexed by location. Empty if no location has one.
     pub(super) capacities: Vec<Option<Capacity>>,
-    /// The locations each table applies to, excluding any that the case doesn't use.
+    /// Each `[site.NAME]` table's locations, excluding any that the case doesn't use.
     pub(super) locations_by_table: Vec<Vec<LocationIx>>,
 }
 

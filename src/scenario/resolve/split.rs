@@ -13,7 +13,7 @@ pub(super) enum Split {
 }
 
 impl Split {
-    /// Creates the split for a client. `fractions` holds the normalized weights from `at`, if any.
+    /// Splits a client's traffic across locations. `fractions` holds any normalized `at` weights.
     pub(super) fn new(
         spec: &ClientSpec,
         location_count: usize,

@@ -367,8 +367,7 @@ pub(super) fn check_stations(
     for index in file.namespace_indices() {
         for role in ServerRole::ALL {
             let keys = ServerKeys::new(file.namespace_at(index), role);
-            // Accept settings that are valid on their own, even if sites override them at every
-            // location.
+            // Accept valid namespace server settings even if sites override them at every location.
             let configured_effect = match (&keys.service_span, keys.concurrency) {
                 (Some(_), Some(_)) => Effect::Queues,
                 (Some(_), None) => Effect::Delays,
@@ -434,8 +433,7 @@ impl Effect {
     }
 }
 
-/// Returns an error for each unused service time in `site`, meaning that none of the site's
-/// locations perform that kind of work.
+/// Returns an error for each service time in `site` that none of its locations use.
 fn unused_service_errors(site: &SiteSpec, occurs: impl Fn(ServiceKind) -> bool) -> Vec<Diagnostic> {
     let Some(service) = &site.service else {
         return Vec::new();

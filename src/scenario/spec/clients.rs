@@ -198,7 +198,7 @@ pub(crate) struct TotalRate {
 }
 
 impl TotalRate {
-    /// Returns the interval if this is a schedule.
+    /// Returns a fixed schedule's interval, or `None` for a plain rate.
     pub(crate) fn interval(&self) -> Option<Duration> {
         match self.value {
             RateOrSchedule::Every(interval) => Some(interval),

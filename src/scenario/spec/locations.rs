@@ -182,8 +182,8 @@ pub(crate) enum ClientLocationsSpec {
 }
 
 impl ClientLocationsSpec {
-    /// Returns the location and group names. A single name gets `span`, which should cover the
-    /// whole value.
+    /// Returns the location and group names. `span` covers the whole setting value, and is used if
+    /// that value is a single name.
     pub(crate) fn names(&self, span: SourceRange) -> Vec<Spanned<String>> {
         match self {
             ClientLocationsSpec::Names(names) => names.list(span),

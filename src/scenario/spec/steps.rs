@@ -93,8 +93,8 @@ impl StepSpec {
         })
     }
 
-    /// Yields the name and span of each key that the step sets among `requires`, `keep`, and
-    /// `by_version`.
+    /// Yields the name and span of `requires`, `keep`, and `by_version`, skipping any that are
+    /// unset.
     pub(crate) fn requirement_keys(&self) -> impl Iterator<Item = (&'static str, SourceRange)> {
         let keys = [
             ("requires", self.requires.as_ref().map(Spanned::span)),

@@ -69,7 +69,7 @@ impl<'a> NodeDeserializer<'a> {
         };
 
         if let Some((second_index, second)) = entries.next() {
-            // Prefer an "unknown key" error if either key isn't a variant name.
+            // An "unknown key" error for either key takes precedence over `MultipleVariants`.
             check_key(entry, index, variants)?;
             check_key(second, second_index, variants)?;
 
@@ -221,7 +221,7 @@ impl IntoDeserializer<'_, ReadError> for NodeDeserializer<'_> {
     }
 }
 
-/// A serde cursor over an array's unskipped elements.
+/// A serde cursor over an array, omitting the elements in `skipped`.
 struct ArrayAccess<'a> {
     items: &'a [Node],
     skipped: &'a SkipSet,
@@ -435,7 +435,7 @@ struct TableVariant<'a> {
     entry: &'a Entry,
     /// The entry's index in its table. Nonzero if skipped entries precede it.
     index: usize,
-    /// Skip set for the variant's payload.
+    /// The parts of the variant's payload to skip.
     skipped: &'a SkipSet,
 }
 

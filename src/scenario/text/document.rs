@@ -180,8 +180,7 @@ impl Document {
     }
 
     /// Parses a comma-separated command-line `list`, using the value syntax of
-    /// [`Document::parse_assignment`]. Registers `prefix` followed by `list` as a source named
-    /// `origin`.
+    /// [`Document::parse_assignment`]. Diagnostics quote `prefix` + `list` and label it `origin`.
     pub(crate) fn parse_list(
         &mut self,
         origin: &str,

@@ -28,7 +28,7 @@ impl MemoryLimit {
         Ok(())
     }
 
-    /// Returns `true` if usage is below half the limit, leaving room for optional work.
+    /// Returns `true` if memory use is below half the limit, leaving room for optional work.
     pub(super) fn has_headroom(self) -> bool {
         allocated() < self.0 / 2
     }

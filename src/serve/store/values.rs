@@ -182,8 +182,8 @@ impl Values {
         self.ids.get(name).copied()
     }
 
-    /// Returns an upper bound on usage that counts every key with an ID and every value a read
-    /// could still return.
+    /// Returns an upper bound on usage. Counts every key with an ID and every value that's still
+    /// readable.
     pub(super) fn retained_usage(&self) -> Usage {
         Usage {
             keys: self.ids.len(),

@@ -55,7 +55,7 @@ pub(crate) struct SharedCacheState {
 }
 
 impl<'a> Caches<'a> {
-    /// Creates the state without any caches. Call [`Caches::restart`] to allocate them.
+    /// Creates empty cache tiers. Call [`Caches::restart`] to allocate their caches.
     pub(crate) fn new(case: &'a Case) -> Caches<'a> {
         Caches {
             tiers: case
@@ -161,7 +161,8 @@ impl CacheHandler<'_, '_> {
     }
 }
 
-/// A request from a client or cache to the next tier. On a miss, the fetch forwards it upstream.
+/// A request from a client or cache to the next tier. On a miss, it's forwarded upstream in a
+/// `Fetch`.
 #[derive(Clone, Copy, Debug)]
 struct Lookup {
     key: KeyId,

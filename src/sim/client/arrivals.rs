@@ -429,8 +429,8 @@ impl ArrivalStream {
         true
     }
 
-    /// Draws an operation on a sampled key for each arrival time in `batch` and appends it to
-    /// `block`, unless a pregenerated write replaces it.
+    /// Appends an operation on a sampled key to `block` for each arrival in `batch`. Skips arrivals
+    /// that a pregenerated write replaces.
     fn draw_sampled_operations(&mut self, trial: &Trial, mix: &Mix, batch: &Batch) {
         let clients = &trial.case.client_groups[self.client_group];
         let namespace = &trial.case.namespaces[clients.namespace];

@@ -39,7 +39,7 @@ struct VersionCheck {
     superseded_for: Option<Duration>,
 }
 
-/// Starting flows and steps.
+/// Methods that start flows and steps.
 impl<'a> ClientHandler<'_, 'a> {
     /// Returns the flow that `next` starts, or `None` for a standalone operation.
     #[inline]
@@ -216,7 +216,7 @@ impl<'a> ClientHandler<'_, 'a> {
     }
 }
 
-/// Completing steps and flows.
+/// Step and flow completion.
 impl ClientHandler<'_, '_> {
     /// Records the final response or failure for one of a step's keys. Once every key is done, the
     /// attempt succeeds or fails as a unit.

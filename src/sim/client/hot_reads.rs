@@ -58,9 +58,9 @@ struct Source {
     /// The target rate after thinning, in reads per second.
     thinned_rate: f64,
     rng_stream: RngStream,
-    /// Incremented on every draw to invalidate previously scheduled reads.
+    /// Incremented each time the next read is sampled, to invalidate reads already scheduled.
     generation: u32,
-    /// The time until which reads are assumed to change no cache state, as of the latest draw.
+    /// The scheduled reads assume that no read changes cache state before this time.
     passive_until: Time,
     /// The number of real reads that the next simulated read represents.
     thinning: u64,
@@ -112,8 +112,8 @@ impl HotReads {
                 continue;
             }
 
-            // Split the key's target rate in proportion to each stream's read rate, since equal
-            // weights minimize variance.
+            // Split the key's thinned read rate across streams in proportion to their real rates.
+            // Every read then has the same weight, which minimizes variance.
             let read_rate = |key_stream: &KeyStream| {
                 clients.streams[key_stream.index].per_second * key_stream.fraction
             };
@@ -289,14 +289,14 @@ impl Source {
 }
 
 impl ClientHandler<'_, '_> {
-    /// Schedules each source's first read.
+    /// Schedules the first read from each hot-key source.
     pub(super) fn start_hot_reads(&mut self) {
         for source in 0..self.clients.hot_reads.sources.len() as u32 {
             self.draw_hot_read(source, Time::MIN);
         }
     }
 
-    /// Starts a scheduled hot read, unless a later draw has superseded it.
+    /// Starts a scheduled hot-key read, unless it has been rescheduled.
     pub(super) fn issue_hot_read(&mut self, id: HotReadId) {
         let source = &self.clients.hot_reads.sources[id.source as usize];
         if source.generation != id.draw {
@@ -378,8 +378,8 @@ impl ClientHandler<'_, '_> {
             .schedule_at(next.at, priority::READ_STARTS, ClientEvent::HotRead(id));
     }
 
-    /// Returns the time until which `source`'s reads are passive (change no cache state), assuming
-    /// that its entry doesn't change and no fault starts.
+    /// Returns the earliest time that a read from `source` could change cache state, assuming that
+    /// its entry doesn't change and no fault starts.
     fn passive_until(&self, source: &Source, now: Time) -> Time {
         let Entry {
             namespace,

@@ -20,7 +20,7 @@ const TRACE_CHANGED_MESSAGE: &str = "it has changed since the scenario was loade
 /// A cursor over one client group's trace.
 pub(crate) struct Replay {
     client_group: ClientGroupIx,
-    /// `None` once the replay has finished.
+    /// The remaining trace rows, or `None` once the replay has finished.
     rows: Option<RowSource>,
     rng_stream: RngStream,
 }

@@ -199,7 +199,7 @@ impl ClientHandler<'_, '_> {
 
         if let Some(id) = get.request_id {
             if think.is_some() {
-                // Sending the put restarts the timeout.
+                // Stop the timeout during think time. Sending the put restarts it.
                 self.clients.stop_timers(id);
             }
             let rpc = Rpc::new(put.rng_stream, put_history);
@@ -265,8 +265,7 @@ impl ClientHandler<'_, '_> {
             && let Some(request) = self.clients.requests.for_operation(operation)
             && let Some(user) = request.user
         {
-            // The version may be ahead of the reported position if it came from a cache or was
-            // applied out of order.
+            // A cached or out-of-order version may be ahead of the log position in the response.
             let version_position = log.find_position(operation.key, response.result.version);
             let position = request
                 .current

@@ -44,7 +44,7 @@ impl Schedule {
         let rng_stream = parent.named("schedule").named(kind.name());
         let Range { start, end } = trial.case.traffic_times(namespace);
 
-        // Phases are relative to time zero, so starting the traffic earlier doesn't shift them.
+        // Each key's offset is relative to time zero, so starting traffic earlier doesn't shift it.
         let first_operation = |key: KeyId| {
             let mut rng = rng_stream.substream(key.0.into()).rng();
             let phase = Duration::from_nanos(rng.random_range(0..interval.as_nanos()));

@@ -184,7 +184,7 @@ impl LogHistogram {
         self.counts.iter().take(step + 1).sum()
     }
 
-    /// Yields the indices of nonempty steps in ascending order.
+    /// Yields the indices of nonempty histogram bins in ascending order.
     pub fn steps(&self) -> impl Iterator<Item = usize> + '_ {
         (0..self.counts.len()).filter(|&step| self.counts[step] > 0)
     }
@@ -199,7 +199,7 @@ impl LogHistogram {
         }
     }
 
-    /// Returns `true` if the histogram has no more steps than `STEP_BOUNDS` defines.
+    /// Returns `true` if the bucket count doesn't exceed the length of `STEP_BOUNDS`.
     pub(super) fn is_valid(&self) -> bool {
         self.counts.len() <= STEP_BOUNDS.bounds.len()
     }
@@ -211,7 +211,7 @@ impl LogHistogram {
 /// quarters of `64..128` start at 64, 80, 96, and 112. Each quarter must contain at most one bound.
 struct BinBounds {
     bounds: Vec<u64>,
-    /// The number of bounds below each quarter's start (64 octaves × 4 quarters).
+    /// The number of bin bounds below each quarter-octave (64 octaves × 4).
     bounds_below_quarter: [u8; 256],
 }
 
@@ -233,15 +233,14 @@ impl BinBounds {
     fn bin_index(&self, value: u64) -> usize {
         let below = usize::from(self.bounds_below_quarter[quarter_index(value)]);
 
-        // A quarter holds at most one bound, so a single comparison determines the bin.
+        // A quarter octave holds at most one bin boundary, so one comparison finds the bin.
         let exceeds_next = self.bounds.get(below).is_some_and(|&bound| bound < value);
         below + usize::from(exceeds_next)
     }
 }
 
-/// Returns the index of the quarter that contains `value`: four times its octave, plus the two bits
-/// after its highest set bit. Values 0 through 3 have too few bits, so they share the quarters of 4
-/// through 7.
+/// Returns `value`'s quarter-octave bucket: 4 × ⌊log₂ value⌋, plus the two bits after the highest
+/// set bit. Values 0 through 3 have too few bits, so they share buckets with 4 through 7.
 #[inline]
 fn quarter_index(value: u64) -> usize {
     let octave = (value | 4).ilog2();
@@ -249,8 +248,7 @@ fn quarter_index(value: u64) -> usize {
     4 * octave as usize + quarter_in_octave as usize
 }
 
-/// Returns the smallest value in `quarter`. The result is meaningful only for octave 2 (`4..8`) and
-/// above.
+/// Returns the smallest value in a quarter-octave bucket. Valid only from octave 2 (`4..8`) up.
 fn quarter_start(quarter: usize) -> u64 {
     let octave = quarter / 4;
     let highest_three_bits = 4 + quarter as u64 % 4;

@@ -45,7 +45,7 @@ impl TierCounters {
 /// Counters for capacity-limited caches, kept per namespace, tier, and location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct BoundedCacheCounters {
-    /// Total bytes that measured requests looked up, attributed to the requesting location.
+    /// Total bytes requested during measurement, attributed to the requesting location.
     pub requested_bytes: u128,
     /// The portion of `requested_bytes` served from the cache.
     pub hit_bytes: u128,

@@ -18,7 +18,7 @@ pub const STALL_TIME: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct HealthSeries {
     pub bins: Vec<HealthBin>,
-    /// Indexed by location.
+    /// Read counts over time, indexed by location.
     pub reads: Vec<RequestSeries>,
     /// Indexed by location. Includes updates and deletes.
     pub writes: Vec<RequestSeries>,
@@ -128,8 +128,8 @@ impl HealthSeries {
 }
 
 impl RequestSeries {
-    /// Returns the disrupted and total request counts for each bin index in `bins`, summed over the
-    /// series in `pool` and divided by `weight`.
+    /// Sums the disrupted and total request counts across `pool` and divides them by `weight`.
+    /// Returns one entry per index in `bins`.
     pub fn pooled_counts(pool: &[&RequestSeries], bins: &[usize], weight: f64) -> Vec<Counts> {
         let mut counts = vec![Counts::default(); bins.len()];
         for series in pool.iter().filter(|series| !series.started.is_empty()) {

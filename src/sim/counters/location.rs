@@ -309,7 +309,7 @@ impl ProbeOrigin {
 /// Latency, failure, and staleness counters for one operation kind.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct OpCounters {
-    /// Nanoseconds from intended start to response. Excludes zero latencies until the trial ends.
+    /// Nanoseconds from intended start to response. Zero latencies are added when the trial ends.
     pub latency: Histogram,
     /// Zero-latency responses not yet flushed to `latency`. Most cache hits land here, and bumping
     /// a counter is cheaper than updating the histogram.

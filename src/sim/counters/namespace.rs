@@ -111,11 +111,11 @@ merge_fields!(KeptUpdates {
 /// requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ExtraUnits {
-    /// Extra units for replica reads, plus one per follower poll.
+    /// Extra billing units for replica reads, plus one per follower poll.
     pub origin_requests: u128,
-    /// Extra units for writes and updates.
+    /// Extra billing units for writes and updates.
     pub writes: u128,
-    /// Extra units for deletes.
+    /// Extra billing units for deletes.
     pub deletes: u128,
 }
 

@@ -275,11 +275,11 @@ impl Segmented<NamespaceCounters> {
         }
     }
 
-    /// Records a tracked write's staleness windows per segment, right-censored at `until`.
+    /// Records a tracked write's staleness windows per time segment, right-censored at `until`.
     ///
-    /// An incident can prolong staleness, so windows that span an incident's start are recorded
-    /// twice. The commit's segment gets them censored at the first such incident's start, and the
-    /// last such incident's segment gets their full length.
+    /// Incidents can prolong staleness. If any start during a window, the window is recorded twice:
+    /// in the commit's segment, censored when the first incident starts, and in full in the last
+    /// incident's segment.
     pub(crate) fn count_windows_by_segment(
         &mut self,
         readers: &[LocationIx],

@@ -43,7 +43,7 @@ pub struct StationCounters {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LoadWeight {
     pub(crate) factor: u64,
-    /// The machine to charge, or `None` if the busiest machine is known up front.
+    /// The machine that incurs the load, or `None` if the busiest machine is known up front.
     pub(crate) machine: Option<u32>,
 }
 

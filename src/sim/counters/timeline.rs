@@ -153,7 +153,7 @@ impl Timeline {
 /// Counters for the operations that started in one time slice, across all locations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NamespaceSlice {
-    /// Read latency in nanoseconds. Excludes zero latencies until the trial ends.
+    /// Read latency in nanoseconds. Zero latencies are added when the trial ends.
     pub latency: Histogram,
     /// Successful writes, updates, and deletes.
     pub writes: u64,

@@ -74,9 +74,9 @@ impl TimeToVisibility {
 pub struct StaleTimes {
     /// One window length per tracked write.
     pub sample: CensoredSample,
-    /// The age of the oldest window still open when the trial ended.
+    /// The age of the oldest staleness window still open when the trial ended.
     pub oldest_at_end: u64,
-    /// The maximum length any still-open window would reach with no further traffic.
+    /// The longest that any open staleness window would last with no further traffic.
     pub projected: u64,
 }
 

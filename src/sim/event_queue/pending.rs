@@ -15,10 +15,10 @@ use super::sorted_window::{SortedWindow, WINDOW_CAPACITY};
 pub struct EventQueue<E> {
     /// Events at or before the heap's anchor, the key that separates the window from the heap.
     window: SortedWindow<E>,
-    /// Events after the anchor.
+    /// Events that sort after everything in `window`.
     heap: RadixHeap<E>,
     now: Time,
-    /// The sequence number most recently assigned to an unranked event.
+    /// The last sequence number assigned to an event with no explicit tie-breaking rank.
     last_sequence: u64,
     len: usize,
 }
@@ -159,8 +159,8 @@ mod tests {
         }
         assert_eq!(queue.pop(), Some(0));
 
-        // Overflow the window so that the spill moves the heap's anchor below the most recently
-        // drained bucket.
+        // Overflow the sorted window into the radix heap, moving the heap's anchor key below the
+        // last drained bucket.
         for event in 1000..2000 {
             queue.schedule_after(Duration::ZERO, Priority(1), event);
         }

@@ -26,8 +26,8 @@ use super::sorted_window::{SortedWindow, WINDOW_CAPACITY};
 const DIGIT_BITS: u32 = 6;
 const BUCKETS_PER_LEVEL: usize = 1 << DIGIT_BITS;
 
-/// The number of low levels, which cover [`EventKey::order`]. An equal number of high levels cover
-/// the time.
+/// The number of radix levels for [`EventKey::order`]. The timestamp uses the same number above
+/// them.
 const ORDER_LEVELS: u32 = u64::BITS.div_ceil(DIGIT_BITS);
 const LEVELS: usize = 2 * ORDER_LEVELS as usize;
 
@@ -37,7 +37,7 @@ const CHUNK_LEN: usize = 64;
 /// The null link that terminates a chunk stack. Using `Option` would make buckets a third larger.
 const NO_CHUNK: u32 = u32::MAX;
 
-/// The events after the anchor, partitioned into buckets by key range. Each bucket is unsorted.
+/// Holds the events that sort after `anchor`, in unsorted buckets that each cover a key range.
 pub(super) struct RadixHeap<E> {
     anchor: EventKey,
     /// Indexed by [`BucketId::index`].
@@ -83,7 +83,7 @@ impl<E> RadixHeap<E> {
         Some(self.buckets[self.first_bucket().index()].earliest)
     }
 
-    /// Inserts an event. `key` must be greater than the anchor.
+    /// Inserts an event. `key` must be greater than `self.anchor`.
     pub(super) fn push(&mut self, key: EventKey, event: E) {
         let id = BucketId::new(key, self.anchor);
         let bucket = &mut self.buckets[id.index()];
@@ -109,7 +109,8 @@ impl<E> RadixHeap<E> {
         self.chunks.entries[chunk_start + position_in_chunk] = Some((key, event));
     }
 
-    /// Lowers the anchor so the heap can accept events spilled from the window.
+    /// Lowers the anchor (the bound below all keys in the heap) so the heap can accept earlier
+    /// events.
     pub(super) fn lower_anchor(&mut self, new_anchor: EventKey) {
         let old_anchor = mem::replace(&mut self.anchor, new_anchor);
 
@@ -160,7 +161,8 @@ impl<E> RadixHeap<E> {
             is_first_bucket = false;
         }
 
-        // If the heap is empty, send all new events to the window until it overflows again.
+        // If the heap is empty, send all new events to the sorted window until the window
+        // overflows.
         if self.is_empty() {
             self.anchor = EventKey::MAX;
         }

@@ -85,8 +85,8 @@ impl<'a> Faults<'a> {
         }
     }
 
-    /// Yields one occurrence per fault that cuts the link `ends`: the most recent one to have
-    /// started by time `at`, if any.
+    /// For each fault that cuts the link between `ends`, yields its latest occurrence as of time
+    /// `at`, if any.
     fn last_link_failures(&self, ends: Endpoints, at: Time) -> impl Iterator<Item = Occurrence> {
         (0..).zip(self.specs).filter_map(move |(index, fault)| {
             if !failed_links(fault)?.affects(ends.from, ends.to) {

@@ -13,8 +13,8 @@ use edgelag_model::case::{Case, FlowStep, Item, ItemKey};
 use crate::group::ReplicaGroup;
 use crate::request_record::{ChangeNumber, ChangePart};
 
-/// An ordered pair of keys that a flow writes together for the same item. Looking up a link returns
-/// versions of `key`, not `other`.
+/// An ordered pair of keys that a flow writes together for the same item. `Changes` maps each link
+/// to the versions of `key` that were written along with `other`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Link {
     pub(crate) item: Item,
@@ -45,13 +45,13 @@ struct LinkedVersion {
 pub(crate) struct Changes {
     /// Each link's versions, sorted in the key's write order.
     versions: FxHashMap<Link, Vec<LinkedVersion>>,
-    /// The first version each change wrote, per link.
+    /// The first version that each change (one run of a flow) wrote, per linked key pair.
     first_versions: FxHashMap<(Link, ChangeNumber), Version>,
     latest: ChangeNumber,
 }
 
 impl Changes {
-    /// Allocates a change number for a new flow.
+    /// Allocates the number that identifies a new flow's writes.
     pub(crate) fn allocate(&mut self) -> ChangeNumber {
         self.latest = self.latest.next();
         self.latest

@@ -50,7 +50,7 @@ impl FlowChecker<'_> {
             return None;
         }
 
-        // There's no requirement if the earlier step's batch was too small to include this item.
+        // Any version is acceptable if the earlier step's batch didn't include this item.
         let version = *running.versions[earlier_step].get(nth)?;
         if steps[earlier_step].key == step.key {
             return Some(RequiredVersion::Version(version));
@@ -106,8 +106,8 @@ impl FlowChecker<'_> {
         )
     }
 
-    /// Returns whether `read` found the required value expired or deleted, rather than superseded
-    /// by another change.
+    /// Returns whether `read` found that the required value had expired or been deleted, rather
+    /// than overwritten.
     pub(super) fn observes_removal(&self, read: &Response, required: RequiredVersion) -> bool {
         let read_version = read.version_read();
         let value = match required {
@@ -151,8 +151,8 @@ impl FlowChecker<'_> {
                     return VersionMatch::Same;
                 }
 
-                // Concurrent changes can land out of order, so prefer the key's write order to
-                // change numbers.
+                // Concurrent changes can land out of order, so compare the key's versions when
+                // possible, not the change numbers.
                 let is_newer = match changes.first_version(link, change) {
                     Some(written_version) => {
                         self.groups[link.key.origin].sees(key, read_version, written_version)

@@ -27,8 +27,7 @@ struct LoggedPart {
     record: HistoryIx,
 }
 
-/// A provisional [`FailedFlow`]. The flow's writes may still commit, and its change may be
-/// incomplete.
+/// A [`FailedFlow`] that can't be finalized yet, because related writes may still be pending.
 struct LoggedFlow {
     flow: FlowIx,
     weight: u64,
@@ -88,7 +87,7 @@ impl FlowLog {
 
         let mut attempts = vec![Vec::new(); instance.step() + 1];
         for part in &parts {
-            // If the step's batch is too small to include the culprit, use the batch's first item.
+            // If this step's batch is too small to include the failing item, use its first item.
             let has_item = culprit.nth < usize::from(steps[part.step].keys);
             if part.result.nth == if has_item { culprit.nth } else { 0 } {
                 attempts[part.step].push(part.record);

@@ -121,7 +121,7 @@ pub(crate) struct Attempt {
     /// The first attempt's RNG stream, which seeds the next step's stream.
     pub(crate) first_stream: RngStream,
     pub(crate) prior_attempts: u8,
-    /// Where to send the strong read, if this is the final attempt and it falls back to one.
+    /// The strong read's target. Set only if the final attempt falls back to a strong read.
     pub(crate) fallback: Option<StrongRead>,
     pub(crate) request: StepRequest,
     /// Operations that have received a response or failed permanently.

@@ -58,8 +58,8 @@ struct Watermark {
     departs_at: Time,
 }
 
-/// The fractions of a client group's reads and writes that become background traffic: they need a
-/// message, but sampling skips them.
+/// The fractions of a client group's reads and writes that become background traffic, meaning
+/// messages that sampling skips.
 struct BackgroundFractions {
     client_group: ClientGroupIx,
     reads: f64,
@@ -88,7 +88,7 @@ impl ReplicaGroup<'_> {
             }
         }
 
-        // Notices also wait behind writes, if the channel carries any. A learner may receive only
+        // Commit notices also queue behind the channel's writes, if any. A learner may receive only
         // notices.
         let writes = Subchannel {
             channel,

@@ -28,7 +28,7 @@ struct Confirmation {
     entry: EntryPoint,
     /// The read that sent the original request.
     requested_by: ReplicaOpId,
-    /// Reads that resent the request after a timeout. The first response to any request completes
+    /// Reads that resent the confirmation request after a timeout. A response to any copy completes
     /// the confirmation.
     retried_by: Vec<ReplicaOpId>,
     last_requested_at: Time,
@@ -42,7 +42,7 @@ impl Confirmation {
     }
 }
 
-/// The reads that queued at one entry point while a confirmation was in flight.
+/// Reads queued at one entry point behind an in-flight leadership confirmation.
 pub(crate) struct WaitingReads {
     pub(crate) entry: EntryPoint,
     /// In arrival order.
@@ -58,7 +58,7 @@ pub(crate) struct Confirmations {
 }
 
 impl Confirmations {
-    /// Starts a confirmation at `entry` on behalf of the read `requested_by`.
+    /// Starts a leadership confirmation at `entry`. `requested_by` is the read that triggered it.
     pub(crate) fn start(&mut self, entry: EntryPoint, requested_by: ReplicaOpId, now: Time) {
         self.in_flight.push(Confirmation {
             entry,
@@ -128,8 +128,8 @@ impl ReplicaGroup<'_> {
         self.spec.policy.coupling() == Some(Coupling::SharedConfirmations)
     }
 
-    /// Returns the entry point where a request would queue for a shared confirmation, or `None` if
-    /// it doesn't need one.
+    /// Returns where a request queues to share a leadership confirmation, or `None` if it needs
+    /// none.
     pub(crate) fn confirmation_entry_point(
         &self,
         kind: ReplicaOpKind,

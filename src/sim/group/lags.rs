@@ -12,7 +12,7 @@ use crate::group::ReplicaGroup;
 /// A namespace's random lag processes, each created on first use.
 #[derive(Debug, Default)]
 pub(crate) struct Lags {
-    /// Keyed by index into the policy's lag distributions.
+    /// Lag cycles, keyed by the lag distribution's index in the policy.
     cycles: FxHashMap<usize, LagCycles>,
     followers: FxHashMap<LagKey, Lag>,
 }

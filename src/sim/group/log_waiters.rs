@@ -17,8 +17,8 @@ pub(crate) struct LogWaiters {
 /// The ops blocked on one replica.
 struct Queue {
     by_position: BTreeMap<LogPosition, Vec<(LogTarget, Hold)>>,
-    /// Ops whose log position has been reached, but that still need the replica to hear from the
-    /// leader.
+    /// Ops that are only waiting for the replica to hear from the leader. Its log has already
+    /// caught up.
     awaiting_contact: Vec<Hold>,
 }
 

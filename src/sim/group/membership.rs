@@ -78,7 +78,8 @@ impl Membership {
         self.locations_down.extend_from_slice(locations);
     }
 
-    /// Ends one outage at each of `locations`.
+    /// Ends an outage at each location. A location stays down until all its overlapping outages
+    /// end.
     pub(crate) fn end_location_outage(&mut self, locations: &[LocationIx]) {
         for location in locations {
             if let Some(index) = self.locations_down.iter().position(|down| down == location) {
@@ -168,10 +169,10 @@ pub(crate) struct ReplicaStatus {
     /// When the latest catch-up started. The replica may have missed any write sent up to this
     /// time.
     pub(crate) missed_until: Time,
-    /// When to fetch the next batch of missed writes that replication lag held back from catch-up,
-    /// or [`Time::NEVER`] if none remain.
+    /// When catch-up next fetches missed writes delayed by replication lag, or [`Time::NEVER`] if
+    /// none remain.
     pub(crate) next_batch: Time,
-    /// When link failures isolated the replica. Tracked only if the policy needs it.
+    /// The time at which link failures isolated the replica. Tracked only if the policy needs it.
     cut_off_since: Option<Time>,
 }
 
@@ -421,7 +422,7 @@ impl Leadership {
         *self.failed_since.get_or_insert(now)
     }
 
-    /// Clears the failure after the leader recovers or is replaced.
+    /// Clears the leader's failed state after it recovers or is replaced.
     pub(crate) fn recover(&mut self) {
         self.failed_since = None;
     }

@@ -77,7 +77,7 @@ impl ReplicaGroup<'_> {
             return UpdateConflict::default();
         };
 
-        // Check before committing, or every base would appear to be missing its own update.
+        // Check before committing, or the update itself would make its base version look stale.
         let has_outdated_base = base.is_some_and(|base| {
             let included = self.replicas.version_vector(base);
             ledger.check(key, included, now, now).is_stale()
@@ -104,7 +104,8 @@ mod tests {
     use edgelag_model::replication::ReadPath;
     use edgelag_scenario::{Scenario, load};
 
-    /// Generates a random scenario with three or four merging replicas and colocated clients.
+    /// Generates a random scenario with three or four replicas that merge writes, plus colocated
+    /// clients.
     fn random_scenario(index: u64) -> Scenario {
         let mut rng = RngStream::for_trial(20_263, 0)
             .named("merging")

@@ -96,7 +96,7 @@ pub(crate) struct ReplicaGroup<'a> {
     /// The clocks that timestamp writes, or `None` if writes are ordered by arrival.
     pub(crate) clocks: Option<Clocks>,
     quota: Option<Quota>,
-    /// Tracked only if updates use compare-and-set or are applied at the owner.
+    /// Pending writes, tracked only if updates use compare-and-set or run at the key's owner.
     pub(crate) in_flight_writes: Option<InFlightWrites>,
 
     pub(crate) contacts: GossipSchedule,

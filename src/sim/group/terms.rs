@@ -47,7 +47,7 @@ pub(crate) struct OldTerm {
 /// The last version of each key that carried over from an old term into the current history.
 #[derive(Clone, Debug)]
 pub(crate) struct SurvivingVersions {
-    /// Covers only keys written before the term ended. Other keys fall back to `initial`.
+    /// Versions of keys written before the term ended. Other keys fall back to `initial`.
     pub(crate) written: FxHashMap<KeyId, Version>,
     pub(crate) initial: InitialVersions,
 }
@@ -71,7 +71,7 @@ impl Terms {
         term.copied().unwrap_or(self.current)
     }
 
-    /// Returns the old terms that some location is still in.
+    /// Returns the past leader terms that some location still considers current.
     pub(crate) fn old(&self) -> &[OldTerm] {
         &self.old
     }
@@ -82,19 +82,19 @@ impl Terms {
         self.old.iter().find(|old| old.term == term)
     }
 
-    /// Returns whether `location` is in one of the current leader's terms.
+    /// Returns whether `location` has learned of the current leader's takeover.
     pub(crate) fn knows_leader(&self, location: LocationIx) -> bool {
         self.at(location) >= self.takeover
     }
 
-    /// Marks the current term as a new leader's first.
+    /// Records that a new leader took over in the current term.
     pub(crate) fn record_takeover(&mut self, now: Time) {
         self.taken_over_at = now;
         self.takeover = self.current;
     }
 
-    /// Replaces an old term's surviving versions and loss cause. A new leader that is still in that
-    /// term can bring back writes that seemed lost.
+    /// Replaces an old term's surviving versions and loss cause. Electing a replica that never left
+    /// that term can restore writes that seemed lost.
     pub(crate) fn revive(&mut self, term: Term, surviving: &SurvivingVersions, loss: LossCause) {
         if let Some(old) = self.old.iter_mut().find(|old| old.term == term) {
             old.surviving.clone_from(surviving);
@@ -149,7 +149,7 @@ impl ReplicaGroup<'_> {
             .or(self.spec.policy.initial_leader())
     }
 
-    /// Returns the replica's version of `key`, ignoring writes that aren't in the current history.
+    /// Returns the replica's version of `key`, ignoring writes lost when an earlier term ended.
     pub(crate) fn surviving_version(&mut self, replica: ReplicaIx, key: KeyId) -> Version {
         let held = self.replicas.latest_version(replica, key);
         match self.terms.old_at(self.placement.at[replica]) {

@@ -14,8 +14,8 @@ pub(crate) struct VersionWaiter {
     pub(crate) replica: ReplicaIx,
     pub(crate) version: Version,
     pub(crate) read: Hold,
-    /// If set, the wait also ends when the replica leaves this old term, which `version` belongs
-    /// to.
+    /// The old leader term that `version` was written in. If set, the read also unblocks when the
+    /// replica leaves that term.
     pub(crate) term: Option<Term>,
 }
 

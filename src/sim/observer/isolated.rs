@@ -26,7 +26,7 @@ const ANY_KEY: KeyId = KeyId(0);
 
 const PAIRS_PER_PROGRESS_REPORT: u64 = 1 << 14;
 
-/// The CPU cost of one fully simulated operation, relative to one write-read pair.
+/// The number of isolated write-read pairs that cost as much CPU as one fully simulated operation.
 const PAIRS_PER_OPERATION: f64 = 10.0;
 
 /// Estimates the fraction of a trial's CPU time (0 to 1) spent on traffic rather than isolated
@@ -43,7 +43,7 @@ pub(crate) fn traffic_cpu_fraction(case: &Case) -> f64 {
     traffic_in_pairs / (traffic_in_pairs + pair_count(case)).max(1.0)
 }
 
-/// Returns the number of write-read pairs per trial, across all namespaces.
+/// Returns the number of isolated write-read pairs that a trial samples, across all namespaces.
 fn pair_count(case: &Case) -> f64 {
     case.namespaces
         .iter()
@@ -87,11 +87,11 @@ struct PairSampler<'a> {
     readers: Vec<Weighted<ReadRoute<'a>>>,
     /// Round-robin cursor into `readers`.
     last_reader: usize,
-    /// Parent of the per-pair RNG streams.
+    /// The RNG stream from which each write-read pair derives its own.
     rng_stream: RngStream,
     /// RNG for writer selection, route selection, and reader-to-coordinator delays.
     rng: Rng,
-    /// The current pair's write.
+    /// The write in the current write-read pair.
     write: IsolatedWrite,
     calculator: VisibilityCalculator,
 }
@@ -120,7 +120,8 @@ impl<'a> PairSampler<'a> {
         }
     }
 
-    /// Samples one pair and returns how long after the commit its read must start to be fresh.
+    /// Samples a write and a read. Returns how long after the commit the read must start to be
+    /// fresh.
     #[inline]
     fn draw_time_to_visibility(&mut self, pair_index: u64) -> Duration {
         let pair_stream = self.rng_stream.substream(pair_index);

@@ -30,7 +30,7 @@ impl Legs {
 /// A buffered sampler of round trips between one coordinator and one replica.
 pub(super) struct RoundTripSampler<'a> {
     request: LinkDelay<'a>,
-    /// `None` if a single measured RTT is split evenly between the request and the response.
+    /// The response delay, or `None` if both directions split one measured RTT evenly.
     response: Option<LinkDelay<'a>>,
     rng: Rng,
     /// Buffered request delays, in nanoseconds.

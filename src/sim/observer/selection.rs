@@ -7,7 +7,7 @@ use crate::trial::Trial;
 /// The sampling weight and cutoff time for an observed write or a failed flow.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ObservationWeight {
-    /// The number of observations this one represents. Always at least 1.
+    /// The sampling weight: how many real writes or flows this observation represents. At least 1.
     pub(super) weight: u64,
     /// When simulated traffic stops: the end of the trial or of the sampling window.
     pub(super) until: Time,

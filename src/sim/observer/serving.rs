@@ -22,12 +22,12 @@ use crate::trial::read_times::RARE_DELAY;
 /// A location's current freshness with respect to one write.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ServedState {
-    /// True if a read starting now cannot return an older version.
+    /// True if a read starting now must see the write or a newer one.
     pub(super) fresh: bool,
-    /// True if no older version remains for a future read to return.
+    /// True if no future read can return a version older than the write.
     pub(super) settled: bool,
-    /// When a cache entry or staleness bound next expires and may change this state, or
-    /// [`Time::NEVER`] if none will.
+    /// The next time an expiring cache entry or staleness bound could change this state, or
+    /// [`Time::NEVER`].
     pub(super) next_expiry: Time,
     /// Whether a replica update could change this state. False while a cache holds an older version
     /// and the client's response doesn't depend on the replicas.

@@ -37,7 +37,7 @@ pub(crate) struct ServedSince {
     pub(crate) write: u32,
     /// The location, as an index into [`VisibilityPlan::readers`].
     pub(crate) reader: u16,
-    /// [`Time::NEVER`] if the location is still stale when the trial ends.
+    /// When the write became visible, or [`Time::NEVER`] if the trial ended first.
     pub(crate) since: Time,
 }
 
@@ -71,7 +71,7 @@ pub(super) struct ReaderState {
     pub(super) is_due: bool,
     /// Whether to recheck the location when a replica gains or loses the write.
     pub(super) awaits_replicas: bool,
-    /// When the next timer-driven check runs, for example at a cache expiry.
+    /// When to next check visibility on a timer, such as at a cache expiry.
     pub(super) next_check: Time,
 }
 
@@ -205,7 +205,7 @@ impl TrackedWrites {
         self.active.contains_key(&key)
     }
 
-    /// Returns the indices of the active writes to `key`.
+    /// Returns the indices of the writes to `key` that are being actively tracked.
     pub(super) fn active_writes(&self, key: KeyId) -> &[u32] {
         self.active.get(&key).map_or(&[], Vec::as_slice)
     }
@@ -218,7 +218,7 @@ impl TrackedWrites {
             .find(|&index| self[index].write.version == version)
     }
 
-    /// Returns the keys with active writes, in ascending order.
+    /// Returns the keys whose writes are being actively tracked, in ascending order.
     pub(super) fn sorted_keys(&self) -> Vec<KeyId> {
         let mut keys: Vec<KeyId> = self.active.keys().copied().collect();
         keys.sort_unstable();
@@ -242,8 +242,8 @@ impl TrackedWrites {
         self.settled.entry(key).or_default().insert(position, index);
     }
 
-    /// Returns the index in the key's settled list of the first write newer than `version` (the
-    /// list's length if none is), or `None` if the key has no settled list.
+    /// Returns the index of `key`'s first settled write newer than `version`, or the list length if
+    /// none is newer. Returns `None` if `key` has no settled-write list.
     fn first_missed(&self, key: KeyId, version: Version, group: &ReplicaGroup) -> Option<usize> {
         let settled = self.settled.get(&key)?;
         let last_seen = settled
@@ -283,8 +283,7 @@ impl TrackedWrites {
         self.has_active_writes(key) || self.settled.contains_key(&key)
     }
 
-    /// Reactivates the settled writes newer than `held`, the version that a cache or replica now
-    /// stores.
+    /// Resumes tracking writes newer than `held`, the version that a cache or replica now stores.
     #[inline]
     pub(super) fn reopen(&mut self, key: KeyId, held: Version, group: &ReplicaGroup) {
         if let Some(first) = self.first_missed(key, held, group)
@@ -324,7 +323,7 @@ impl TrackedWrites {
         }
     }
 
-    /// Deactivates the writes to `key` that are committed and fully replicated.
+    /// Stops watching `key` for writes that are already committed and fully replicated.
     pub(super) fn release_applied(&mut self, key: KeyId, now: Time) {
         let Some(indices) = self.active.get_mut(&key) else {
             return;

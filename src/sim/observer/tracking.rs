@@ -125,16 +125,15 @@ impl Observers {
         }
     }
 
-    /// Activates a write from the write-only pass at its commit time and schedules its first
-    /// checks.
+    /// Starts tracking a write recorded in the write-only pass and schedules its first visibility
+    /// checks. Runs at the write's commit time.
     pub(super) fn track_from_commit(&mut self, view: &TrialView, id: TrackedWriteId) {
         self.tracked_writes[id.namespace].activate(id.write);
         self.schedule_checks(view, id, |_, _| true);
     }
 
-    /// Reopens settled writes if `cache` has regressed to an older version, but only at the
-    /// locations that the cache serves. A cache can regress when write-throughs arrive out of
-    /// commit order.
+    /// Resumes tracking fully propagated writes at the locations that `cache` serves, if the cache
+    /// has regressed to an older version. Out-of-order write-throughs can cause this.
     #[inline]
     pub(super) fn unsettle(
         &mut self,
@@ -213,9 +212,9 @@ impl Observers {
         }
     }
 
-    /// Schedules a check for a committed write at each unsettled location matching `has_changed`.
-    /// Checks run after all other events at this instant, so simultaneous changes coalesce into one
-    /// check per location.
+    /// Schedules a visibility check for a committed write at each location that is still tracked
+    /// and matches `has_changed`. Checks run after all other events at this instant, so
+    /// simultaneous changes coalesce into one check per location.
     fn schedule_checks(
         &mut self,
         view: &TrialView,

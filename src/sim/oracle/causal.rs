@@ -104,7 +104,7 @@ impl CausalLedger {
 }
 
 impl ReplicaWrites {
-    /// Checks a read that covers this replica's first `included` writes.
+    /// Checks the staleness of a read that saw this replica's first `included` writes.
     fn check(&self, included: usize, started_at: Time, now: Time) -> ReadCheck {
         let commits = self.log.commits();
         let newest = newest_committed(commits, started_at, commits.len());

@@ -56,8 +56,8 @@ pub(crate) struct CommitReader {
 /// A reader's position within one key's commits.
 #[derive(Clone, Copy, Debug)]
 struct KeyCursor {
-    /// The key's offset into the commit array, duplicated here so one memory access loads both
-    /// fields.
+    /// The key's offset into the commit array, copied here so one memory access loads it along with
+    /// `newest`.
     start: u32,
     /// Search hint: the 1-based position of the newest committed version as of the previous read.
     newest: u32,

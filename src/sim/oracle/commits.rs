@@ -68,7 +68,7 @@ impl CommitLog {
         }
         self.commits.insert(index, pending);
 
-        // Every prefix from here on now contains a pending version.
+        // Every prefix that includes `index` now has a pending version.
         for commit in &mut self.commits[index..] {
             commit.prefix_max = Time::NEVER;
         }
@@ -80,7 +80,7 @@ impl CommitLog {
         assert!(self.commits[index].is_pending(), "a write commits once");
         self.commits[index].at = now;
 
-        // Time is monotonic, so stop at the first `suffix_min` that is already set.
+        // Stop at the first `suffix_min` that is already set, since it can't be later than `now`.
         for commit in self.commits[..=index].iter_mut().rev() {
             if commit.suffix_min != Time::NEVER {
                 break;

@@ -263,7 +263,7 @@ impl Ledger {
         Some(history.first_commit_after(0))
     }
 
-    /// Returns `true` if [`Ledger::check`] would depend on a freed commit for this read.
+    /// Returns `true` if [`Ledger::check`] needs a garbage-collected commit to check this read.
     #[inline]
     pub(crate) fn needs_freed(&self, key: KeyId, version: Version, started_at: Time) -> bool {
         if self.freed > 0
@@ -290,7 +290,8 @@ impl Ledger {
         self.freed
     }
 
-    /// Returns `true` if issuing or committing a write depended on an already freed commit.
+    /// Returns `true` if issuing or committing a write needed a commit record that was already
+    /// freed.
     pub(crate) fn has_freed_too_early(&self) -> bool {
         self.has_freed_too_early
     }
@@ -422,9 +423,8 @@ mod tests {
         assert_eq!(ledger.issue_stamped(KEY, 20, false, at(0)).number(), 21);
     }
 
-    /// Version 30 commits at time 5. The next two writes run from 6 to 7 and from 8 to 9, but get
-    /// skewed timestamps 20 and 10. Version 40 comes last. The ledger must order them by real time:
-    /// 30, 20, 10, 40.
+    /// Four sequential writes get the skewed timestamps 30, 20, 10, and 40. The ledger must order
+    /// them by real time, not by timestamp.
     #[test]
     fn discarded_write_orders_after_earlier_commits() {
         let mut ledger = Ledger::default();

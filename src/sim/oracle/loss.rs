@@ -5,7 +5,7 @@
 pub enum LossCause {
     /// A fault destroyed the replica's disk.
     Disk,
-    /// A failover promoted a backup that lacks the versions, and the replica now follows it.
+    /// The replica now follows a newly promoted backup that lacks the dropped versions.
     Promotion,
     /// The primary restarted empty, and the replica resynced from it (`wipes_backups`).
     Wipe,

@@ -50,8 +50,8 @@ pub struct SessionOp {
     pub is_write: bool,
     /// The key that was read or written, scoped to its namespace.
     pub key: KeyId,
-    /// The position in the key's write order of the version read or written. The initial value has
-    /// rank 0.
+    /// The write-order position of the version that was read or written. The initial value has rank
+    /// 0.
     pub rank: u32,
     /// When the client sent the request.
     pub started_at: Time,
@@ -111,8 +111,8 @@ struct CompactOp {
     key: u32,
     rank: u32,
     is_write: bool,
-    /// Whether a higher-ranked operation on the same key started no later than this one. This is a
-    /// necessary condition for any violation.
+    /// Whether an operation on a newer version of the key started no later than this one. If not,
+    /// this one can't violate a guarantee.
     is_behind: bool,
 }
 
@@ -183,16 +183,16 @@ struct KeyRecord {
     /// Whether any operation on this key has [`CompactOp::is_behind`] set. If none does, the key
     /// has no violations and the other fields stay empty.
     has_operation_behind: bool,
-    /// The current session's high-water mark for ranks read.
+    /// The highest version rank that the current session has read.
     highest_read: u32,
-    /// The current session's high-water mark for ranks written.
+    /// The highest version rank that the current session has written.
     highest_written: u32,
     /// Sorted by session, then by `ended_at`.
     dependencies: Vec<Dependency>,
     /// An index over `dependencies`, sorted by `ended_at`. Built by
     /// [`KeyRecord::prepare_for_search`].
     by_end: Vec<DependencyByEnd>,
-    /// The few `by_end` entries that raise the running maximum rank, in ascending order.
+    /// The few `by_end` entries whose rank exceeds that of every earlier entry, in ascending order.
     new_highs: Vec<NewHigh>,
     /// Each session's range in `dependencies`. Binary searching the whole list instead would cause
     /// more CPU cache misses as the user count grows.
@@ -210,15 +210,15 @@ struct Dependency {
     session: u32,
     /// The position of the first operation in the session to start at or after `ended_at`.
     first_dependent: u32,
-    /// The highest rank the session had read as of `ended_at`.
+    /// The write-order rank of the newest version the session had read by `ended_at`.
     highest_read: u32,
     /// The highest rank the session had written as of `ended_at`.
     highest_written: u32,
 }
 
 impl Dependency {
-    /// Records a violation if `read` is older than this dependency allows. The reader must already
-    /// have observed a dependent write.
+    /// Records a violation if `read` is older than what this dependency's session had read or
+    /// written. The reader must already have observed a dependent write.
     fn check(&self, read: &CompactOp, violated: &mut ViolatedGuarantees) {
         if read.rank < self.highest_read {
             violated.insert(Guarantee::WritesFollowReads);
@@ -237,7 +237,7 @@ struct DependencyByEnd {
     index: u32,
 }
 
-/// A step up in the running maximum rank. See [`KeyRecord::new_highs`].
+/// A dependency that raises the running maximum rank. See [`KeyRecord::new_highs`].
 #[derive(Clone, Copy, Debug)]
 struct NewHigh {
     rank: u32,
@@ -246,8 +246,8 @@ struct NewHigh {
 }
 
 impl KeyRecord {
-    /// Records `completed_op` as a dependency if it raises one of the current session's high-water
-    /// marks. `first_dependent` is the position of the first operation it precedes.
+    /// Records `completed_op` as a dependency if it raises one of the session's high-water marks.
+    /// `first_dependent` is the position of the session's next operation to start.
     fn record(&mut self, completed_op: &CompactOp, session: u32, first_dependent: u32) {
         let highest = if completed_op.is_write {
             &mut self.highest_written
@@ -356,7 +356,7 @@ impl KeyRecord {
         comparisons
     }
 
-    /// Returns the latest operation on this key that `write` depends on and that had completed by
+    /// Returns `write`'s latest dependency among this key's operations that completed by time
     /// `now`.
     fn latest_dependency(&self, write: WritePosition, now: Time) -> Option<&Dependency> {
         let positions = self.by_session.get(&write.session)?;

@@ -116,7 +116,7 @@ impl Updates {
             conflict.is_update = true;
             conflict.has_outdated_base = is_overwritten || writes[index].is_superseded;
 
-            // This update clobbers every committed version between its base and itself.
+            // This update clobbers every earlier committed version newer than the one it read.
             let mut unchecked = &mut writes[..index];
             while let [older @ .., earlier] = unchecked
                 && earlier.version > base
@@ -163,8 +163,8 @@ impl Updates {
             return;
         };
 
-        // For each retained update whose base is about to be freed, save the number of committed
-        // updates that the base reflects.
+        // Before freeing a version that a retained update read, save how many committed updates
+        // that version includes.
         let first_kept = writes[count].version;
         let is_final = |write: &IssuedWrite| write.has_committed() || write.version < first_kept;
         let mut chains = Vec::new();
@@ -246,7 +246,8 @@ struct IssuedWrite {
     state: WriteState,
     /// Whether the writes just before this one have been garbage collected.
     follows_freed: bool,
-    /// The number of committed updates reflected in the base. Set when the base is freed.
+    /// The number of committed updates reflected in the `base` version. Set when that version is
+    /// freed.
     freed_ancestors: u64,
     /// The sampling weight, or 0 until the write commits.
     weight: u64,
@@ -365,8 +366,8 @@ mod tests {
         assert_eq!(updates.count_kept_updates().as_fraction(), (2, 2));
     }
 
-    /// A slow clock assigns version 1 to an update issued after version 2 committed. The update's
-    /// base must be reported as outdated.
+    /// A slow clock assigns version 1 to an update issued after version 2 committed. The version
+    /// that the update read must be reported as outdated.
     #[test]
     fn superseded_update_has_outdated_base() {
         let mut updates = Updates::default();
@@ -407,8 +408,8 @@ mod tests {
         );
     }
 
-    /// Version 3 is based on version 2, which never commits because a replica is down. The final
-    /// value reflects both committed updates (1 and 3).
+    /// Version 3 builds on version 2, which never commits because a replica is down. Only versions
+    /// 1 and 3 must count as kept updates.
     #[test]
     fn pending_updates_do_not_count() {
         let mut updates = Updates::default();

@@ -17,7 +17,7 @@ pub struct Ordinal {
     pub(super) anchor: u32,
     /// A tiebreaker that sorts discarded versions by arrival. Zero for all other versions.
     arrival: u32,
-    /// The version's own number.
+    /// The version number.
     pub(super) number: u32,
 }
 
@@ -51,7 +51,7 @@ impl Ordinal {
 /// Maps a namespace's versions to their ordinals.
 #[derive(Clone, Debug, Default)]
 pub struct WriteOrder {
-    /// Ordinals for discarded versions, indexed by key and version number.
+    /// Write-order positions of discarded versions, by key and version number.
     discarded: FxHashMap<(KeyId, u32), Ordinal>,
 }
 

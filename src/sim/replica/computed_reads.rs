@@ -20,7 +20,7 @@ use crate::requests::Request;
 use crate::trial::Trial;
 use crate::trial::streams::StreamLabel;
 
-/// A computed read's response and completion time.
+/// The result of a read computed without simulating its messages.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReadOutcome {
     pub(crate) response: ReadResponse,
@@ -77,7 +77,7 @@ impl ReplicaHandler<'_, '_> {
     }
 }
 
-/// Holds computed read responses until their delivery time.
+/// Holds responses to fast-path reads until their delivery time.
 #[derive(Default)]
 pub(crate) struct ComputedReads {
     pending: IdSlab<ComputedReadId, (Requester, ReadResponse)>,

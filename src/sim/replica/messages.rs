@@ -118,7 +118,7 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Queues the message's value, if any, on the sender's link and adds the transfer time to
+    /// If the message carries a value, queues it on the sender's link and adds the transfer time to
     /// `transit`.
     #[inline]
     fn add_transfer_time(

@@ -87,7 +87,7 @@ impl ReplicaHandler<'_, '_> {
         self.replica_ops.running.remove(id);
     }
 
-    /// Schedules an event to fire after `delay`, with a hold that keeps the replica op alive.
+    /// Schedules an event after `delay`. The event's `Hold` keeps the replica op alive.
     #[inline]
     fn schedule(&mut self, id: ReplicaOpId, delay: Duration, event: impl FnOnce(Hold) -> Event) {
         let priority = self.replica_ops[id].priority();

@@ -11,8 +11,7 @@ use crate::priority;
 use crate::trace::StepKind;
 
 impl ReplicaHandler<'_, '_> {
-    /// Starts a write's replay lag at a follower that has received the write but isn't allowed to
-    /// apply it yet.
+    /// Starts the replay lag timer for a write that a follower has received but can't apply yet.
     pub(super) fn start_replay(&mut self, id: ReplicaOpId, replica: ReplicaIx) {
         let write = self.write_at(id, replica);
         self.trace_received(write);

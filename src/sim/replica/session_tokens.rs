@@ -85,9 +85,9 @@ impl ReplicaHandler<'_, '_> {
         self.wait_at(id, lagging_replica, condition);
     }
 
-    /// Checks whether a read must wait for a write from a deposed primary. Returns the serving
-    /// replica and its wait condition if that primary has the user's required version and the
-    /// replica, which still follows it, doesn't.
+    /// Returns the serving replica and its wait condition if a read must wait for a deposed
+    /// primary's write. This happens when the replica still follows that primary but hasn't
+    /// received the version the user needs from it.
     ///
     /// A deposed primary's writes have no log position, so the token falls back to comparing key
     /// versions.
@@ -127,7 +127,7 @@ impl ReplicaHandler<'_, '_> {
     }
 
     /// Attaches a log position to the response if the user holds a session token. Uses the write's
-    /// position if there is one, and the serving replica's otherwise.
+    /// log position, falling back to the serving replica's position.
     #[inline]
     pub(super) fn attach_position(&mut self, id: ReplicaOpId) {
         let running = &self.replica_ops[id];
@@ -150,7 +150,7 @@ impl ReplicaHandler<'_, '_> {
         self.effects.emit(Effect::AttachPosition(op, position));
     }
 
-    /// Starts the token's timeout, if configured, which caps the total time spent on waits and
+    /// Starts the session token's optional timeout, which caps the total time spent on waits and
     /// redirects.
     fn start_token_timeout(&mut self, id: ReplicaOpId, requirement: TokenRequirement) {
         let client_group = &self.context.trial.case.client_groups[requirement.client_group];
@@ -180,7 +180,7 @@ impl ReplicaHandler<'_, '_> {
 }
 
 impl ReplicaGroup<'_> {
-    /// Returns the read's serving replica if it hasn't caught up to the token.
+    /// Returns the replica that would serve `read`, if that replica lags behind the session token.
     fn replica_behind(
         &self,
         read: &RunningReplicaOp,

@@ -398,7 +398,7 @@ impl Station<'_> {
         }
     }
 
-    /// Records the queue length since the last change. Call this before modifying the queue.
+    /// Records how long the queue has had its current length. Call this before modifying the queue.
     #[inline]
     fn count_queue(&mut self, machine: usize, now: Time) {
         let since = std::mem::replace(&mut self.machines[machine].queue_changed_at, now);

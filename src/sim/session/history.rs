@@ -272,8 +272,8 @@ pub struct FailedFlow {
     /// If the client retried an operation within a step attempt, only the last try is kept. An
     /// update is recorded as its write, unless its read caused the failure.
     pub attempts: Vec<Vec<Record>>,
-    /// How long the store would have had to retain the version that the flow required after that
-    /// version was replaced. Set only if the flow read a version that was too new.
+    /// How long the store needed to retain the replaced version for the flow to read it. Set only
+    /// if the flow read a version that was too new.
     pub required_retention: Option<Duration>,
     /// Whether the value that the flow required was deleted or expired, as opposed to overwritten.
     pub was_removed: bool,
@@ -290,7 +290,7 @@ pub struct ChangeVersions {
     /// The versions written to the key that the earlier step read. The last step is checked against
     /// that read.
     pub earlier_key: Vec<Version>,
-    /// Versions written to the last step's key.
+    /// Versions written to the key that the flow's last step read.
     pub last_key: Vec<Version>,
 }
 

@@ -22,7 +22,7 @@ use edgelag_base::{KeyId, NamespaceIx, Time};
 use crate::oracle::{ClientId, Guarantee};
 use crate::session::history::{History, OpStatus, Record};
 
-/// The completion times of each session's first qualifying reads and writes.
+/// When each session first completed a read or write that session guarantees depend on.
 #[derive(Default)]
 pub(super) struct Preconditions {
     writes_by_key: FirstResponses<(Session, KeyId)>,

@@ -12,7 +12,7 @@ use edgelag_model::replication::LogPosition;
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum RequiredState {
     Position(LogPosition),
-    /// This version of the key or a newer one.
+    /// The replica must have this version of the key or newer.
     Version(Version),
 }
 

@@ -107,7 +107,7 @@ impl Users {
         home: LocationIx,
         at: Time,
     ) -> UserAt {
-        // Count down from `u32::MAX` before time zero, so that later IDs don't depend on how early
+        // Before time zero, IDs count down from `u32::MAX`, so later IDs don't depend on how early
         // the trial started.
         let is_before_zero = at < Time::ZERO;
         let group = AnonymousGroup {

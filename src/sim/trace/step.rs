@@ -34,7 +34,7 @@ pub struct TraceStep {
 pub enum StepKind {
     /// A client receives a read response, either for a plain read or as part of an update.
     ReadCompleted {
-        /// The read.
+        /// The completed read.
         trace_id: TraceId,
         /// The client's location.
         location: LocationIx,
@@ -51,7 +51,7 @@ pub enum StepKind {
     },
     /// One attempt at an operation fails.
     Failed {
-        /// The attempt.
+        /// The failed attempt.
         trace_id: TraceId,
         /// Why the attempt failed.
         failure: Failure,
@@ -63,18 +63,18 @@ pub enum StepKind {
         copy: TraceId,
         /// The client's location.
         from: LocationIx,
-        /// The duplicate's destination.
+        /// The hedged request's destination.
         to: LocationIx,
     },
     /// A hedged read's duplicate is the first to return a response to the client.
     HedgeWon {
-        /// The original read.
+        /// The read that was hedged.
         trace_id: TraceId,
         copy: TraceId,
     },
     /// An operation fails over because its entry location is down.
     Redirected {
-        /// The operation.
+        /// The redirected operation.
         trace_id: TraceId,
         /// The location that is down.
         from: LocationIx,
@@ -175,7 +175,7 @@ pub enum StepKind {
     },
     /// A coordinator assigns a version to a write.
     Issued {
-        /// The write.
+        /// The write's trace ID.
         trace_id: TraceId,
         /// The coordinator's location.
         at: LocationIx,

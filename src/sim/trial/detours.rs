@@ -19,7 +19,7 @@ pub(crate) enum Detour {
     ToAnyReplica,
 }
 
-/// The possible read detours per namespace and location.
+/// The ways a session token can divert a read from its normal path, per namespace and location.
 pub(crate) struct Detours(FxHashSet<(NamespaceIx, LocationIx, Detour)>);
 
 impl Detours {

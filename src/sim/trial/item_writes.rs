@@ -128,7 +128,7 @@ impl<'a> WriteWindows<'a> {
 }
 
 impl ItemWrites<'_> {
-    /// Returns the probability of at least one write.
+    /// Returns the probability that the item gets at least one write.
     pub(super) fn probability(&self) -> f64 {
         occurrence_probability(self.mean())
     }

@@ -303,9 +303,9 @@ fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
         return Vec::new();
     }
 
-    // Draw faults past the end of the trial, or its last operations would see them heal early.
-    // Double this margin, since the namespace timeout doesn't start until a request reaches the
-    // serving location.
+    // Generate faults beyond the trial's end so that they don't clear early for the last
+    // operations. Double the margin, since the namespace timeout doesn't start until a request
+    // reaches the serving location.
     let delays = case
         .namespace_indices()
         .map(|index| Delays::planned(case, index));

@@ -28,7 +28,7 @@ pub(super) struct RareItems {
     pub(super) writes: Vec<NextArrival>,
     /// Weight overrides, keyed by item and period index.
     weights: FxHashMap<(GroupItem, usize), u64>,
-    /// Every lost [`LossyPurge`], for each item whose losses are rare.
+    /// Lost purges (see [`LossyPurge`]) by item. Covers only items that rarely lose one.
     losses: FxHashMap<GroupItem, Vec<PurgeLoss>>,
 }
 
@@ -82,7 +82,7 @@ pub(super) struct Splitter<'a> {
     rare_items: RareItems,
 }
 
-/// The outcome drawn for one item in one period's window.
+/// The writes drawn for one item in one sampling window.
 struct WindowDraw {
     period: usize,
     writes: Vec<NextArrival>,
@@ -117,8 +117,8 @@ impl<'a> Splitter<'a> {
         }
     }
 
-    /// Pre-draws the outcomes for `item`, which represents `stratum_size` items. Does nothing
-    /// unless its writes or purge losses are rare.
+    /// Pre-draws the writes and lost purges for `item`, which represents `stratum_size` items. Does
+    /// nothing if neither is rare.
     pub(super) fn add(&mut self, item: GroupItem, stratum_size: u64) {
         let rate = self.windows.write_rate(item);
         let hazard = self.purges[item.group]
@@ -136,8 +136,8 @@ impl<'a> Splitter<'a> {
         for first in (0..self.times.len()).step_by(2) {
             let mut pair = self.draw_writes(item, split_probability, first, &mut rng);
             if has_rare_losses {
-                // Use antithetic variates so that oversampling forces a loss into at most one of
-                // the two windows, which keeps their combined weight stable.
+                // Use antithetic variates so that oversampling forces a lost purge in at most one
+                // window per pair. This keeps the pair's total weight stable.
                 let variate: f64 = rng.random();
                 for (draw, variate) in pair.iter_mut().zip([variate, 1.0 - variate]) {
                     losses.extend(self.draw_losses(item, draw, variate, &mut rng));
@@ -198,14 +198,14 @@ impl<'a> Splitter<'a> {
             return pair;
         }
 
-        // Raise `split_probability` to at least each window's write probability. It comes from the
-        // mean rate, so it can be too low during the daily peak.
+        // `split_probability` must be at least each window's write probability, but is based on the
+        // mean rate and can fall short during the daily peak.
         let write_probabilities = periods.map(|period| writes_in(period).probability());
         let split_probability = split_probability
             .max(write_probabilities[0])
             .max(write_probabilities[1]);
         if rng.random::<f64>() < split_probability {
-            // Scale by 2 because a given period gets the write in only half of all splits.
+            // Scale by 2 because each period in the pair gets the write only half the time.
             let [written, quiet] = &mut pair;
             written.writes = writes_in(written.period).draw_nonempty(stream_for(written.period));
             written.factor = 2.0 * write_probabilities[0] / split_probability;

@@ -7,7 +7,7 @@ use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::station::{ServiceKind, StationSpec, ample_servers};
 
-/// The tail cutoff: the bounds ignore delays rarer than 1 in `RARE_DELAY` requests.
+/// Latency bounds ignore delays that affect fewer than 1 in this many requests.
 pub(crate) const RARE_DELAY: f64 = 1e6;
 
 /// Returns an upper bound on read response time for each of [`Case::stations`], ignoring faults.

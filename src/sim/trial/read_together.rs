@@ -17,8 +17,8 @@ use edgelag_model::workload::OpKind;
 
 use crate::event::CacheId;
 
-/// The key that a flow reads first, in a pair whose cache entries are always filled together. The
-/// other is the *trailing* key.
+/// The first of two keys that a flow reads and always caches together. The second is the *trailing*
+/// key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LeadingKey {
     pub(super) namespace: NamespaceIx,
@@ -80,8 +80,8 @@ fn fetch_seconds(case: &Case, cache: CacheId) -> f64 {
     seconds
 }
 
-/// Finds the earliest key that a flow reads before `key` and that is always read together with
-/// `key` through `cache`.
+/// Among keys always read together with `key` through `cache`, finds the one that a flow reads
+/// first. It must precede `key`.
 pub(super) fn leading_key(case: &Case, cache: CacheId, key: KeyId) -> Option<LeadingKey> {
     for flow in &case.flows {
         for (index, step) in flow.steps.iter().enumerate() {
@@ -135,8 +135,7 @@ fn are_cached_alike(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> 
         && ttl_for(a) == ttl_for(b)
 }
 
-/// Returns true if no client group at the cache's location reads one step's key without the
-/// other's.
+/// Returns true if every client group at the cache's location reads both steps' keys or neither.
 fn are_only_read_together(case: &Case, cache: CacheId, a: &FlowStep, b: &FlowStep) -> bool {
     let reads_both = |flow: &Flow| {
         [a, b].into_iter().all(|target| {

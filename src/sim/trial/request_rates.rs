@@ -90,7 +90,7 @@ impl ReadRates {
 pub(super) struct KeyReads<'a> {
     rates: &'a ReadRates,
     common_fraction: f64,
-    /// Parallel to `ReadRates::custom`.
+    /// The key's share of each rate in `ReadRates::custom`.
     custom_fractions: Vec<KeyFraction>,
 }
 

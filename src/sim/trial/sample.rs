@@ -263,8 +263,8 @@ impl<'a> DrawnSample<'a> {
             .flat_map(move |&item| namespace_plan.item_keys(item))
     }
 
-    /// Returns the fraction of `active` that has elapsed by `now`, excluding the gaps between
-    /// arrival spans.
+    /// Returns the fraction of `active` that has elapsed by `now`, excluding gaps with no simulated
+    /// traffic.
     pub(crate) fn elapsed_fraction(&self, active: &Range<Time>, now: Time) -> f64 {
         let mut elapsed = Duration::ZERO;
         let mut total = Duration::ZERO;
@@ -338,7 +338,7 @@ impl<'a> DrawnSample<'a> {
         is_measured.then_some(period)
     }
 
-    /// Returns the measurement start time for the most recent arrival span as of `at`.
+    /// Returns when measurement starts in the last arrival span to begin by time `at`.
     pub(super) fn measurement_start(&self, at: Time) -> Time {
         self.span_at(at).measured_from
     }
@@ -427,8 +427,8 @@ impl Trial<'_> {
         }
     }
 
-    /// Returns when the current arrival span ends, excluding the cooldown. If `at` falls in a gap,
-    /// the result is in the past.
+    /// Returns when the current stretch of simulated traffic ends, excluding cooldown. Between
+    /// stretches, the result is in the past.
     pub(crate) fn traffic_until(&self, at: Time) -> Time {
         match &self.sample {
             Some(sample) => sample.span_at(at).times.end.min(self.case.duration),
@@ -445,10 +445,10 @@ impl Trial<'_> {
             .map_or(Time::MIN, |sample| sample.plan.unsampled_until)
     }
 
-    /// Returns the queue warm-up interval that precedes the current window.
+    /// Returns the queue warm-up interval for the current sampling window.
     ///
-    /// Returns `None` without sampling, during a gap, and just after a gap, when cold caches would
-    /// flood the queues.
+    /// Returns `None` without sampling, between windows, and early in a window, when cold caches
+    /// would flood the queues.
     pub(crate) fn queue_warm_up(&self, now: Time) -> Option<Range<Time>> {
         let sample = self.sample.as_ref()?;
         let ArrivalSpan {
@@ -509,8 +509,8 @@ impl SampleWeightKey {
 
     /// Returns the request's weight for queue load, corrected for rare-write oversampling.
     ///
-    /// Reads skip the correction if their key has weight 1. Such a key may be hot, and reweighting
-    /// could nearly double its load in half of the windows.
+    /// Reads skip the correction if their key represents only itself (weight 1). Such a key may be
+    /// hot, and the correction could nearly double its load in half of the sampling windows.
     pub(crate) fn queue_weight(self, trial: &Trial, at: Time, is_write: bool) -> f64 {
         if let Some(sample) = &trial.sample
             && let Some(keys) = sample.split_key_weight(self.namespace, self.key, at)

@@ -46,7 +46,7 @@ pub(crate) struct SampledChoice {
 struct KeyTable {
     keys: Vec<KeyId>,
     alias_index: WeightedAliasIndex<f64>,
-    /// The combined traffic fraction of `keys`.
+    /// The fraction of traffic that goes to `keys`.
     fraction: f64,
 }
 
@@ -245,7 +245,7 @@ impl KeyTableBuilder {
         self.fractions.push(fraction);
     }
 
-    /// Builds the table, or returns `None` if no key has a positive fraction.
+    /// Builds the table, or returns `None` if no key gets any traffic.
     fn into_table(self) -> Option<KeyTable> {
         Some(KeyTable {
             keys: self.keys,

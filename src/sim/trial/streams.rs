@@ -23,7 +23,7 @@ pub(crate) enum StreamLabel {
     CoordinatorUp = 6,
     /// Coordinator-to-requester delay.
     CoordinatorDown = 7,
-    /// Replication policy decisions.
+    /// Random choices made by the replication policy.
     Policy = 8,
     /// Sub-cache selection in the upper tier.
     UpperSub = 9,
@@ -50,7 +50,7 @@ pub(crate) enum StreamLabel {
     NextStep = 20,
     /// Think time between an update's get and put.
     Think = 21,
-    /// A repeat attempt at a flow step.
+    /// A flow step retry.
     RepeatedStep = 22,
     /// Replica-to-replica delay, per sender and receiver.
     BetweenReplicas = 30,
@@ -60,7 +60,7 @@ pub(crate) enum StreamLabel {
     Confirmed = 32,
     /// The delay shared by all messages in a batch.
     MessageBatch = 33,
-    /// A retry of the operation.
+    /// Random draws for a retry.
     Retry = 34,
     /// Backoff time before a retry.
     Backoff = 35,
@@ -82,7 +82,7 @@ pub(crate) enum StreamLabel {
     RepeatedPurge = 47,
     /// Flush timing and per-batch draws for batched purges.
     PurgeBatch = 48,
-    /// Whether a fault causes the store to return an error.
+    /// The draw that decides whether a fault causes a store error.
     StoreError = 49,
     /// Service time at a server.
     Service = 50,
@@ -104,7 +104,7 @@ pub(crate) enum StreamLabel {
     ChangeBatch = 76,
     /// Cache entry TTLs, per tier.
     Ttl = 77,
-    /// A cache's poll timer phase and the resulting fetches, per tier.
+    /// Poll timer offsets and the fetches that polls trigger, per tier.
     Poll = 90,
 }
 

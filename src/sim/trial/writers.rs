@@ -13,7 +13,7 @@ use crate::trial::key_choice::{ClientKeys, KeyChoice};
 
 /// Diurnal rates are approximated as piecewise constant over 15-minute steps.
 const DIURNAL_STEP: Duration = Duration::from_secs(900);
-/// Caps the step count, so time ranges longer than about ten days use coarser steps.
+/// The maximum number of diurnal rate steps. Time ranges over about ten days get coarser steps.
 const MAX_STEPS: u64 = 1_000;
 
 /// Regular client traffic that produces writes, either directly or through a flow.
@@ -127,7 +127,7 @@ impl<'a> Writers<'a> {
         self.streams.iter().map(|stream| stream.per_second).sum()
     }
 
-    /// Creates a write-producing arrival for `key` at time `at`, drawing its operation kind and
+    /// Creates an arrival that writes `key` at time `at`, with a random operation kind and
     /// location.
     pub(crate) fn draw(
         &self,

@@ -45,8 +45,8 @@ impl World<'_> {
         self.adapt_to_faults();
     }
 
-    /// Crashes the caches at `location` and fails the requests waiting there. If `caches_only` is
-    /// set and a namespace has no edge cache, only its upper tier crashes, and its clients stay up.
+    /// Crashes the caches at `location` and fails the requests waiting there. With `caches_only`, a
+    /// namespace with no edge cache loses just its upper tier and keeps serving clients.
     fn crash_caches(&mut self, location: LocationIx, caches_only: bool) {
         for namespace in self.context.trial.case.namespace_indices() {
             let is_unavailable = !caches_only || self.groups[namespace].spec.edge.is_some();

@@ -56,8 +56,8 @@ impl Highlight {
 const PREFERRED_OPERATIONS: usize = 24;
 /// A window is padded on each side by `1 / MARGIN_DIVISOR` of its length.
 const MARGIN_DIVISOR: u64 = 24;
-/// The minimum distance to search before and after a window for reads to include as context. One
-/// second leaves room to show messages even when no read is stale.
+/// The minimum time to search on each side of a window for surrounding reads. One second leaves
+/// room to show messages even when no read is stale.
 const MIN_SEARCH_RADIUS: Duration = Duration::from_secs(1);
 
 /// Picks a highlight around a typical stale read, falling back to the first committed write after
@@ -165,8 +165,7 @@ impl<'a> KeyHistory<'a> {
             })
     }
 
-    /// Finds the stale reads that have the same first missed write as `read`, and returns their
-    /// latest end time.
+    /// Returns the latest end time among stale reads with the same first missed write as `read`.
     fn last_miss(&self, read: &Record) -> Time {
         let misses = self
             .records

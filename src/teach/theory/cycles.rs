@@ -26,7 +26,7 @@ const MAX_DELAY: Duration = Duration::from_secs(60);
 
 /// The renewal cycle for one key in one cache. Rates are per second, and durations are in seconds.
 pub(super) struct Cycle {
-    /// The number of entries that this cycle represents: keys in the class × caches at the
+    /// The number of cache entries with this cycle: keys in the popularity class × caches at the
     /// location.
     pub(super) count: f64,
     pub(super) read_rate: f64,
@@ -79,9 +79,9 @@ impl Cycle {
         // A read can also be stale if it coalesces onto a fetch that has already read the replica.
         let stale_while_fetching = inbound - decay_integral(self.write_rate, 0.0, inbound);
 
-        // An entry is fresh unless some write since its replica read has a lost or in-flight purge.
-        // Until the entry's age reaches `young_until`, any such write's purge could still be in
-        // flight. After that, only purges sent within the last `purge_delay` can be.
+        // An entry is stale if a write followed its replica read and that write's purge is lost or
+        // in flight. Up to age `young_until`, every such purge may still be in flight. After that,
+        // only those sent within the last `purge_delay` may be.
         let purge_delay = self.purge.map_or(0.0, |purge| purge.delay);
         let young_until = (purge_delay - inbound).clamp(0.0, self.ttl);
         let fresh_while_young = exp(-(purge_rate + loss_rate) * inbound)
@@ -98,8 +98,8 @@ impl Cycle {
         self.write_rate * max_age * max_age / 2.0
     }
 
-    /// Returns the mean time per cycle during which the entry is usable and was read from the
-    /// replica more than `age` seconds ago.
+    /// Returns the mean time per fetch cycle that the entry is usable but over `age` seconds old,
+    /// counting from the replica read.
     pub(super) fn time_older_than(&self, age: f64) -> f64 {
         (self.ttl + self.fetch.inbound - age).clamp(0.0, self.ttl)
     }
@@ -168,7 +168,8 @@ impl<'a> EdgeCaches<'a> {
         self.namespace.placement.at[0]
     }
 
-    /// Returns one cycle per key class at `location`, given that location's total reads per second.
+    /// Returns each key class's cache renewal cycle at `location`, which gets `reads` reads per
+    /// second.
     pub(super) fn cycles_at(&self, location: LocationIx, reads: f64) -> Vec<Cycle> {
         let sub_caches = f64::from(self.tier.sub_caches);
         let writes = self.clients.rate(OpKind::Write);

@@ -209,7 +209,7 @@ fn fping_input_scales_to_many_hosts() {
     );
 }
 
-/// The log has 1 read/s across seven pages, and a single visitor accounts for 10% of the traffic.
+/// Calibration and replay must both find 1 read/s and seven keys. One visitor sends 10% of reads.
 #[test]
 fn calibrates_and_replays_plain_access_log() {
     let mut log = String::new();

@@ -65,7 +65,8 @@ fn rerun_replaces_previous_results() {
     assert_eq!(assert_complete(&dir, "out")["seed"], 8);
 }
 
-/// Even with `--force`, the run overwrites only files whose names collide with its output.
+/// Writing to a directory with user files requires `--force`, which overwrites only files with
+/// conflicting names.
 #[test]
 fn dir_with_user_files_requires_force() {
     let dir = TestDir::with_small();

@@ -91,7 +91,7 @@ fn ignores_sighup_under_nohup() {
     CommandOutput::new(run).exits(143);
 }
 
-/// A run must exit if SIGTERM kills its Python wrapper without reaching edgelag itself. `sleep`
+/// A run must exit when its Python wrapper is killed, even if edgelag gets no signal. `sleep`
 /// stands in for Python.
 #[test]
 fn run_exits_when_watched_parent_dies() {
@@ -188,7 +188,7 @@ fn interrupted_export_leaves_no_partial_file() {
     }
 }
 
-/// With 20,000 trials, `why` runs for many seconds, which leaves time to interrupt it.
+/// An interrupted `why` must leave no files. Running 20,000 trials leaves time to send the signal.
 #[test]
 #[ignore = "slow"]
 fn interrupted_why_leaves_no_files() {

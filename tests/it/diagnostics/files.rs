@@ -55,7 +55,7 @@ fn extended_files_are_not_quoted() {
             assert!(!stderr.contains(quoted), "{stderr}");
         }
 
-        // The snippet does appear when the user passes the file on the command line.
+        // The error does quote the file when the user passes it on the command line.
         let stderr = dir.edgelag("check login.toml").run().exits(2).stderr();
         assert!(stderr.contains("secret"), "{stderr}");
     }
@@ -63,7 +63,7 @@ fn extended_files_are_not_quoted() {
     messages.assert_eq(stored("diagnostics/files/extended_files_are_not_quoted"));
 }
 
-/// Covers malformed RTT matrices, such as a bad spreadsheet export might produce.
+/// Malformed RTT matrices, such as bad spreadsheet exports, must be rejected.
 #[test]
 fn rejects_malformed_rtt_matrix() {
     let valid_matrix = indoc! {"

@@ -136,8 +136,7 @@ fn with_flows(count: usize) -> String {
     text
 }
 
-/// The deploy and visitor flows have three steps between them, so the 100th extra flow brings the
-/// total to 2,003, just over the limit.
+/// A scenario may have at most 2,000 steps. The 100th extra flow brings the total to 2,003.
 #[test]
 fn limits_total_step_count() {
     edgelag_test_support::lab::load(&with_flows(99));

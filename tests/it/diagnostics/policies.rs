@@ -10,8 +10,8 @@ use super::{assert_error, check_invalid, edit_small};
 
 const POLICY: &str = "replication.quorum = { r = 1, w = 2 }";
 
-/// Returns the small scenario with its policy replaced by the `namespace` lines, and the `clients`
-/// lines appended to its client group.
+/// Edits the small scenario: replaces its policy with `namespace` and appends `clients` to its
+/// client group.
 fn scenario_with(namespace: &str, clients: &str) -> String {
     edit_small(&[
         (POLICY, namespace),
@@ -267,8 +267,8 @@ error: `IAD` is listed twice
     );
 }
 
-/// A closed-loop client represents one fixed user, whereas `sessions` picks a random user per
-/// operation.
+/// The two settings conflict: a closed-loop client is one fixed user, but `sessions` picks a random
+/// user per operation.
 #[test]
 fn rejects_closed_loop_with_sessions() {
     let scenario = edit_small(&[(

@@ -121,8 +121,8 @@ fn flows_within_lag_episode_are_correlated() {
     assert!(dir.text("out/thresholds.csv").contains("too_few_samples"));
 }
 
-/// Workers KV allows one write per key per second, so many of the `editor` group's flows fail. The
-/// summary must still report flow failures for the `users` group.
+/// The summary must report the `users` group's flow failures even when many `editor` flows fail on
+/// the Workers KV limit of one write per key per second.
 #[test]
 fn writer_errors_do_not_hide_reader_failures() {
     let scenario = r#"
@@ -161,8 +161,8 @@ fn fault_phase_reports_its_own_failure_cause() {
     );
 }
 
-/// Pages never expire, so flows start failing when the 50 h asset retention runs out. The warmup
-/// must cover those 50 h.
+/// A 3 h run must detect the flow failures that begin when never-expiring pages outlive the 50 h
+/// asset retention. That requires a 50 h warm-up.
 #[test]
 #[ignore = "slow"]
 fn short_run_detects_failures_after_retention_ends() {

@@ -19,8 +19,8 @@ fn parse_rows(csv_text: &str) -> Vec<Row> {
     reader.deserialize().map(Result::unwrap).collect()
 }
 
-/// Returns each city's sorted read times, in milliseconds relative to `CHANGE_MS`. Each list starts
-/// with the city's first fetch of the cat picture.
+/// Returns each city's sorted read times, in milliseconds relative to `CHANGE_MS`. Skips reads of
+/// the key's initial value.
 pub(super) fn read_times() -> BTreeMap<String, Vec<i64>> {
     let dir = TestDir::empty();
     let command = dir.edgelag("history export").arg(root().join(CITIES));

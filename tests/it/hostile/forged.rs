@@ -171,7 +171,7 @@ fn reinterpret<T: serde::de::DeserializeOwned>(value: &impl serde::Serialize) ->
     postcard::from_bytes(&postcard::to_stdvec(value).unwrap()).unwrap()
 }
 
-/// A trial whose shape doesn't match its scenario would cause a panic if `report` accepted it.
+/// `report` must reject a trial whose shape doesn't match its scenario, rather than panic.
 #[test]
 fn rejects_trials_with_invalid_dimensions() {
     const SLICE_NANOS: u64 = 1_000;

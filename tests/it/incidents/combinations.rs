@@ -29,8 +29,9 @@ fn run(parts: &[&str], options: &str) -> Run {
     Run::new(&parts.join("\n"), options)
 }
 
-/// All writes fail until a backup is promoted. A permanent fault has no scheduled end, so edgelag
-/// infers the `during` phase's length from the results, and can overestimate it by up to 25%.
+/// Checks that the write error rate during failover is at least 75% at both trial lengths. All
+/// writes fail until a backup is promoted, but edgelag infers a permanent fault's `during` phase
+/// from the results and can overestimate its length by up to 25%.
 #[test]
 fn trial_length_does_not_dilute_permanent_fault_failover() {
     let fault = "fault.crash = { what.replica-down.at = 'IAD', start = '60s' }";
@@ -112,8 +113,8 @@ fn slow_baseline_does_not_count_as_outage() {
     );
 }
 
-/// The peak builds a backlog of 60 reads/s × 60 s, which drains at 20 reads/s. The queue lasts 240
-/// s in total, and queueing delay exceeds 1 s for all but the first 2 s and the last 5 s.
+/// A 1% blip must not split the sale's outage. The sale queues 60 reads/s for 60 s, which drain at
+/// 20 reads/s. Queueing delay exceeds 1 s for all 240 s except the first 2 s and last 5 s.
 #[test]
 fn harmless_peak_does_not_split_outage() {
     let sale = "peak.sale = { factor = 2, start = '60s', for = '60s' }";
@@ -138,8 +139,8 @@ fn failover_recovers_with_reads_on_backup() {
     run(&[PRIMARY, CRASH], "--duration 10min").assert_within("", "recovery", 0.0..=10.0);
 }
 
-/// The miss rate starts at 250/s and drops by 5/s every second, so the server rejects a third of
-/// the reads until it can keep up.
+/// The cold-start error rate must not depend on run length. Misses start at 250/s and fall by 5/s
+/// each second, so the server rejects a third of reads while overloaded.
 #[test]
 fn slow_cache_refill_does_not_dilute_cold_start() {
     for duration in ["4min", "30min"] {
@@ -162,8 +163,8 @@ fn summary_mentions_shorter_outage_elsewhere() {
     run.line("120 s in Washington and up to 31 s elsewhere");
 }
 
-/// The server rejects a third of the reads until it can keep up, just as it does in a cold start
-/// with no overlapping incident.
+/// A cold start rejects about a third of the reads. A long overlapping incident must not dilute
+/// that error rate.
 #[test]
 fn long_incident_does_not_dilute_cold_start() {
     for incident in [
@@ -209,8 +210,8 @@ fn peak_does_not_hide_slow_recovery() {
 }
 
 /// With 5,000 keys and 250 reads/s, each key is read every 20 s on average, so the miss ratio
-/// decays as e^(−t / 20 s). After about 55 s, it reaches the steady state for a 300 s TTL, which is
-/// 20 / 320.
+/// decays as e^(−t / 20 s). It reaches steady state (20 / 320 for a 300 s TTL) in about 55 s,
+/// regardless of trial length.
 #[test]
 fn expiry_waves_do_not_affect_cold_start_recovery() {
     for duration in ["10min", "13min", "30min"] {
@@ -241,7 +242,8 @@ fn disk_loss_does_not_inflate_earlier_staleness() {
     assert!((2.0..2.2).contains(&max_staleness), "{}", run.text());
 }
 
-/// The backup misses 20 writes/s for 60 s and catches up at 30 writes/s, which takes 40 s.
+/// Recovery must take about 40 s despite the peak: the backup misses 20 writes/s for 60 s, then
+/// catches up at 30 writes/s.
 #[test]
 fn peak_does_not_hide_slow_catch_up() {
     let store = "
@@ -262,8 +264,8 @@ fn peak_does_not_hide_slow_catch_up() {
     }
 }
 
-/// The slowdown's backlog drains between 120 s and 210 s, so recovery must take about 90 s
-/// regardless of when the harmless fault occurs.
+/// An overlapping, harmless fault must not change the measured recovery time of about 90 s. The
+/// slowdown's backlog drains between 120 s and 210 s.
 #[test]
 fn harmless_fault_does_not_hide_slow_recovery() {
     let fault =
@@ -299,7 +301,7 @@ fn ongoing_outage_is_not_slow_recovery() {
     }
 }
 
-/// The backlog drains by 210 s, well before the store errors start at 350 s.
+/// The backlog drains by 210 s, so store errors at 350 s must not affect the recovery time.
 #[test]
 fn later_faults_do_not_hide_slow_recovery() {
     let faults = "
@@ -313,8 +315,8 @@ fn later_faults_do_not_hide_slow_recovery() {
     run(&[SERVER, faults], "--duration 10min").assert_within("", "recovery", 80.0..=105.0);
 }
 
-/// The errors up to 90 s belong to the crash, not to the harmless fault. Recovering from the crash
-/// takes only the 2 s replication lag.
+/// Errors from a crash last until 90 s, but must not count toward an overlapping harmless fault's
+/// recovery time. Recovery takes only the 2 s replication lag.
 #[test]
 fn failover_is_not_attributed_to_harmless_fault() {
     let harmless_fault =

@@ -136,7 +136,7 @@ fn before_release_harmless_peak_does_not_change_damage() {
     let (mut comparisons, mut mismatches) = (0, Vec::new());
     for seed in 0..28 {
         let scenario = random_scenario(seed, 40, 180);
-        // Overlapping peaks are rejected.
+        // Skip scenarios that already have a peak, since peaks can't overlap.
         if scenario.contains("peak.") {
             continue;
         }
@@ -159,8 +159,8 @@ fn before_release_harmless_peak_does_not_change_damage() {
                 continue;
             };
 
-            // The error rate may rise, because a short peak gets its own phase and can isolate a
-            // fault's worst seconds.
+            // Allow a higher error rate, because a short peak is measured as its own phase and may
+            // cover only a fault's worst seconds.
             let change = if is_total { (a - b).abs() } else { a - b };
             comparisons += 1;
             if change > a_width + b_width + 0.25 * a.max(b) {

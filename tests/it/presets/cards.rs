@@ -49,8 +49,8 @@ fn first_row_footnote(lines: &[&str]) -> String {
     footnote
 }
 
-/// Any card value that is off by more than 20% must have a footnote that gives the reason after a
-/// semicolon.
+/// Any value on a preset's card that misses its reference by more than 20% needs a footnote, with
+/// the reason after a semicolon.
 #[test]
 fn large_deviations_are_explained() {
     let cards = published_cards();

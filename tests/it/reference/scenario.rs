@@ -18,7 +18,7 @@ struct SharedType {
     /// The type's name in the schema.
     name: &'static str,
     heading: &'static str,
-    /// The key whose example illustrates the type.
+    /// The scenario key that supplies this type's example.
     key: &'static str,
 }
 

@@ -155,7 +155,7 @@ fn report_uses_median_to_show_cache_benefit() {
     assert!(cached["y"]["number"].as_f64() < Some(0.005), "{cached}");
 }
 
-/// The store has one replica, so both error rates are 100% while it's down.
+/// The timeline must show both read and write errors at 100% while the only replica is down.
 #[test]
 fn timeline_separates_read_and_write_errors() {
     let fault = indoc! {"
@@ -305,8 +305,8 @@ fn partition_appears_on_map_and_splits_impact_by_side() {
     assert!(asia > 0.95, "{asia}");
 }
 
-/// The election briefly affects every client, but only those at the leader's location lose service
-/// for the whole fault.
+/// The chart must show the total outage at the leader's location, even though the election briefly
+/// affects every client.
 #[test]
 fn minor_global_impact_does_not_hide_local_outage() {
     let visuals = visuals_with_fault(
@@ -384,8 +384,8 @@ fn grid_shows_never_iff_quorums_overlap() {
     }
 }
 
-/// Maximum staleness is one TTL plus the worst-case write and fetch (about 1 s), so the best TTL is
-/// near 4 s.
+/// The curves must mark the 5 s staleness limit and the best TTL. That TTL is near 4 s, since a
+/// worst-case write and fetch add about 1 s.
 #[test]
 fn search_curves_show_threshold_and_solution() {
     let scenario = GLOBAL.replace("timeout", "cache.edge.ttl");
@@ -437,8 +437,8 @@ fn map_shows_failed_link_to_remote_primary() {
     assert!(links(&visuals).contains(&"Tokyo faulty Washington".to_owned()));
 }
 
-/// The baseline RTT is 100 ms. The fault adds 200 ms each way on Tokyo's link, for a total of 500
-/// ms.
+/// The impact table must list Tokyo separately, since the fault adds 200 ms each way to its 100 ms
+/// RTT.
 #[test]
 fn slow_link_splits_impact_by_latency() {
     let scenario = r#"
@@ -473,8 +473,8 @@ fn map_shows_change_stream() {
     assert_eq!(links(&visuals), ["Singapore replication Washington"]);
 }
 
-/// Guards against survivorship bias: Asia's requests are the slowest, and they all fail during the
-/// partition.
+/// Latency must not appear to improve when a partition fails all of Asia's requests, which are the
+/// slowest (survivorship bias).
 #[test]
 fn partition_does_not_appear_to_improve_latency() {
     let fault = "[fault.f]\nwhat.partition.at = ['SIN', 'NRT']\nstart = '20s'\nfor = '30s'";

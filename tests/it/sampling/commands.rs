@@ -92,7 +92,8 @@ fn prediction_sample_size_counts_only_simulated_reads() {
     );
 }
 
-/// A million reads per second for a day is 8.64e10 operations, well over the 2e10 limit.
+/// `serve` must suggest `--no-traffic`, since a day at 1M reads/s (8.64e10 operations) exceeds the
+/// 2e10 limit.
 #[test]
 fn serve_suggests_no_traffic_for_oversized_workload() {
     let output = TestDir::empty()
@@ -111,8 +112,8 @@ fn call_playground(request: &Value) -> Value {
     serde_json::from_slice(&response).expect("answers are JSON")
 }
 
-/// The animation must stay inside a measurement window, where caches are in steady state. This
-/// sample has a single window, which is under a minute long.
+/// Checks that the playground records and explains a stale read. The recording must fit in the
+/// trial's only measurement window (under a minute), where caches are in steady state.
 #[test]
 #[ignore = "slow"]
 fn playground_shows_and_explains_stale_read() {

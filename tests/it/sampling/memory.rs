@@ -41,7 +41,7 @@ fn assert_runs_within(limit: &str, settings: &[&str]) {
     }
 }
 
-/// Even one bit per key would take 12.5 MB and exceed the limit.
+/// Each run must fit in 12 MB. Even one bit per key would take 12.5 MB.
 #[test]
 fn untouched_keys_use_no_memory() {
     let failover = "namespace.kv.replication={ consensus.leader = 'IAD' }";
@@ -58,8 +58,8 @@ fn untouched_keys_use_no_memory() {
     }
 }
 
-/// Almost all of the 400,000 reads cache a new key. Keeping every entry would take 12.8 MB even in
-/// a fully packed table, but by Little's law only 4,000 are live at once.
+/// Checks that expired entries are freed. Nearly all 400,000 reads cache a new key, which would
+/// take at least 12.8 MB, but by Little's law only 4,000 entries are live at once.
 #[test]
 #[ignore = "slow"]
 fn expired_entries_are_freed() {
@@ -73,8 +73,8 @@ fn expired_entries_are_freed() {
     assert_runs_within("12MB", &traffic);
 }
 
-/// The stale-read explanation may replay a tenth of the run's 6 million reads. Tracing that many
-/// would take over 100 MB.
+/// Explaining a stale read must fit in 40 MB. It may replay a tenth of the run's 6 million reads,
+/// and tracing them all would take over 100 MB.
 #[test]
 #[ignore = "slow"]
 fn stale_read_explanation_uses_bounded_memory() {
@@ -94,8 +94,8 @@ fn stale_read_explanation_uses_bounded_memory() {
     command.run().exits(0);
 }
 
-/// The sample contains tens of thousands of keys, so separate key tables for 200 client groups
-/// would take over 200 MB.
+/// The run must fit in 100 MB. With tens of thousands of sampled keys, separate key tables for 200
+/// client groups would take over 200 MB.
 #[test]
 #[ignore = "slow"]
 fn client_groups_with_same_popularity_share_key_tables() {

@@ -17,7 +17,7 @@ pub(super) fn session_with_stale_read(options: &str) -> Server {
     server
 }
 
-/// Tokyo caches the first version for 60 s, so at least one fix exists: a much shorter TTL.
+/// The explanation must blame Tokyo's 60 s edge cache and suggest a fix, such as a shorter TTL.
 #[test]
 fn explains_stale_read() {
     for options in ["", "--no-traffic"] {

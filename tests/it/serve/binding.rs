@@ -24,7 +24,7 @@ fn listed_key_count(server: &Server, location: &str) -> usize {
     list["keys"].as_array().unwrap().len()
 }
 
-/// The requests and expected responses were captured from workerd.
+/// Checks metadata and expiration using requests and responses captured from workerd.
 #[test]
 fn value_keeps_metadata_and_expires() {
     let server = Server::start(MANUAL);

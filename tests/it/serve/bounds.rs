@@ -135,8 +135,8 @@ fn huge_advance_is_rejected_or_instant() {
     assert_eq!(idle.get("NRT", "k").as_str().unwrap(), "value");
 }
 
-/// Checks for head-of-line blocking. If the put had queued behind the stalled uploads, they would
-/// have timed out before it finished, so their connections must still be open.
+/// Checks for head-of-line blocking. The stalled uploads must still be connected when the put
+/// finishes, which proves that it didn't wait for them to time out.
 #[test]
 fn stalled_uploads_do_not_block_other_puts() {
     for length in ["Content-Length: 20000000", "Transfer-Encoding: chunked"] {
@@ -170,7 +170,7 @@ fn sessions_share_value_budget() {
     wait_until("room", || put(&server, "further", "k", 4 * MIB) == 200);
 }
 
-/// 1 GiB holds forty 25 MiB values.
+/// The server must fill up at forty 25 MiB values.
 #[test]
 #[ignore = "slow"]
 fn total_value_size_is_capped_at_1_gib() {
@@ -230,8 +230,8 @@ fn unread_responses_cannot_exhaust_memory() {
     wait_until("room", || put(&server, MAIN_SESSION, "small", 1) == 200);
 }
 
-/// The live session stays small because it doesn't record closed-loop clients. The replay records
-/// all 300,000 of their operations and hits the memory limit.
+/// An explanation must fail cleanly at the memory limit. Its replay records 300,000 closed-loop
+/// operations that the live session doesn't.
 #[test]
 fn explanation_cannot_exhaust_memory() {
     let closed_loops = SCENARIO.replace(

@@ -95,7 +95,7 @@ fn dead_key_ids_are_recycled() {
     let server = Server::new(&SCENARIO.replace("\"1/s\"", "\"5/s\""), "--clock manual");
     server.put("CDG", "lasting", "value");
 
-    // A long cache TTL on one key must not delay recycling for the others.
+    // One key's long cache TTL must not delay recycling other keys' IDs.
     server.call_from("NRT", "GET", "/lasting?cache_ttl=86400");
 
     for round in 0..25 {
@@ -141,7 +141,8 @@ fn overwritten_values_are_freed() {
     }
 }
 
-/// Workers derive `expiration` from `Date.now()`, which ignores the session's simulated clock.
+/// `expiration` must use wall-clock time, not simulated time, since Workers derive it from
+/// `Date.now()`.
 #[test]
 fn expiration_is_relative_to_wall_clock() {
     let server = Server::start(MANUAL);

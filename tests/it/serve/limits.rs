@@ -146,7 +146,7 @@ error: clients `users` have `steps`, which `serve` does not simulate
     Server::new(&flow, MANUAL);
 }
 
-/// The put takes 100 ms, but the session has only 10 ms left.
+/// A 100 ms put must get a response even if the session has only 10 ms left.
 #[test]
 #[ignore = "slow"]
 fn operation_spanning_session_end_gets_response() {

@@ -62,9 +62,9 @@ fn unused_revalidation_window_needs_no_warmup() {
     assert_covers(metric(&results, "stale_rate"), 0.395);
 }
 
-/// Each key gets 5 reads/s and 0.002 purges/s, half from its own writes and half from writes to
-/// another key with the same tag. A single cache therefore has a miss ratio of 0.002 / 5.002. TTL
-/// expiry adds under 1% to the miss count.
+/// Sampling must preserve cross-key purges. Each key gets 5 reads/s and 0.002 purges/s, half from
+/// another key with the same tag, so one cache's miss ratio is 0.002 / 5.002. TTL expiry adds under
+/// 1% more misses.
 #[test]
 #[ignore = "slow"]
 fn sampling_preserves_cross_key_purges() {
@@ -96,7 +96,7 @@ fn unobserved_events_are_inconclusive() {
     }
 }
 
-/// Both limits, the server pool and the quota, cap throughput at 500 reads/s.
+/// Throughput must stay within 500 reads/s, whether a server pool or a quota sets that limit.
 #[test]
 #[ignore = "slow"]
 fn retries_never_raise_throughput_above_capacity() {
@@ -231,8 +231,8 @@ fn mean_accounts_for_unobserved_tail_delays() {
     }
 }
 
-/// Each key is written every 10 s on average. A value becomes readable after 0.5 s and expires 0.5
-/// s later, so a read transfers 1 kB with probability 1 − e^−0.05.
+/// Checks that a read transfers its 1 kB value with probability 1 − e^−0.05. Each key is written
+/// every 10 s on average, and a value is readable only from age 0.5 s to 1 s.
 #[test]
 fn historical_reads_do_not_transfer_expired_values() {
     let scenario =
@@ -249,8 +249,8 @@ fn historical_reads_do_not_transfer_expired_values() {
     }
 }
 
-/// Values expire before they become readable and negative caching is off, so every read goes to the
-/// origin.
+/// Historical reads lag by 2 s, so they never see values that expire after 1 s. With negative
+/// caching off, every read must reach the origin.
 #[test]
 fn historical_reads_do_not_cache_expired_values() {
     let scenario = "client.users = { at = 'FRA', reads = '200/s', writes = '10/s', expires = '1s' }

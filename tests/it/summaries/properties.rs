@@ -86,9 +86,9 @@ fn reported_values(line: &str) -> Vec<String> {
         .collect()
 }
 
-/// Sets any namespace timeout over 1,000 times the trial duration to 1 µs, or returns `None` if
-/// there is none. A trial that lasts only nanoseconds would otherwise keep issuing billions of
-/// requests per second until its last retry, many seconds later.
+/// Cuts namespace timeouts to 1 µs if they exceed 1,000 times the trial duration. Returns `None` if
+/// none do. Without this, a nanosecond-scale trial would issue billions of requests per second
+/// until its last retry, many seconds later.
 fn with_scaled_timeouts(scenario: &GeneratedScenario) -> Option<GeneratedScenario> {
     let case = scenario.case();
     let mut scaled: Option<GeneratedScenario> = None;

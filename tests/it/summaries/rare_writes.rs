@@ -66,8 +66,8 @@ fn threshold_below_ttl_never_passes() {
     assert!(!above.is_empty());
 }
 
-/// The lag exceeds 2 s for exp(−2) = 14% of writes, but a sample of four writes often misses that
-/// tail.
+/// Four writes must not be enough to pass a 2 s staleness threshold. The lag exceeds 2 s for
+/// exp(−2) = 14% of writes, a tail that small samples often miss.
 #[test]
 #[ignore = "slow"]
 fn few_writes_do_not_prove_lag_bound() {
@@ -91,8 +91,8 @@ fn few_writes_do_not_prove_lag_bound() {
     assert!(!passing_seeds("staleness.max < 20s", lagging).is_empty());
 }
 
-/// An edge can fetch a value just before the upper tier's entry expires, so staleness can reach 60
-/// s + 60 s = 120 s.
+/// A 115 s staleness limit must not pass. An edge can fetch just before the upper tier's entry
+/// expires, so the two 60 s TTLs add up.
 #[test]
 #[ignore = "slow"]
 fn ttls_add_up_across_tiers() {
@@ -104,8 +104,8 @@ fn ttls_add_up_across_tiers() {
     assert_eq!(passing_seeds("staleness.max < 115s", &two_tiers), [0; 0]);
 }
 
-/// These short trials see no flag write, but flags do change and can then be stale for 60 s. The
-/// `settings` namespace alone must not decide the verdict.
+/// The `flags` namespace can be stale for 60 s, so it must affect the verdict even when short
+/// trials see no writes to it.
 #[test]
 #[ignore = "slow"]
 fn namespace_without_observed_writes_affects_verdict() {
@@ -127,7 +127,7 @@ fn trials_without_writes_do_not_prove_freshness() {
     run_summary(&format!("{threshold}\n{rare}"), "", 3);
 }
 
-/// Spanner's followers lag, but reads wait for them to catch up.
+/// Spanner must pass a zero-staleness threshold, because reads wait for lagging followers.
 #[test]
 fn few_writes_suffice_for_strongly_consistent_store() {
     let workload = SHOP
@@ -154,9 +154,8 @@ fn failed_thresholds_name_their_namespace() {
     );
 }
 
-/// With TTL T, the cache fetches the flag 2 / (1 + 2T) times per second: 0.67 at 1 s and 0.095 at
-/// 10 s. The table must show `flags` even though `settings`, which sends all 2 reads/s to the
-/// origin, is the worst namespace.
+/// The table must show `flags`, which the sweep affects, even though `settings` has more origin
+/// requests (2/s). With TTL T, `flags` has 2 / (1 + 2T) per second: 0.67 at 1 s and 0.095 at 10 s.
 #[test]
 fn table_shows_namespace_affected_by_sweep() {
     let summary = run_summary(SHOP, "--vary ttl=1s,10s --set network.rtt.constant=1ms", 0);

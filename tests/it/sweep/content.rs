@@ -157,7 +157,7 @@ error: shard/trials.edgelag contains 2 trials from a different scenario, seed or
 "#]]);
 }
 
-/// The stale read rate rises with the TTL, so the summary has a trend to report.
+/// A 100-point TTL sweep must print the stale rate trend and only the best 20 cases.
 #[test]
 #[ignore = "slow"]
 fn long_sweep_prints_trend_and_truncated_table() {

@@ -293,7 +293,7 @@ warning: the results are partial: 6 of 12 trials
         .stdout()
 }
 
-/// Shard 1 of 2 covers 6 of the 12 trials.
+/// After only shard 1 of 2 runs, every format must report that 6 of 12 trials finished.
 #[test]
 fn every_format_flags_partial_results() {
     let dir = TestDir::empty().file("s.toml", FOUR_POINT_SWEEP);

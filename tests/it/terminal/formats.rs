@@ -13,8 +13,8 @@ use crate::edgelag::TestDir;
 const THRESHOLDS: &str = "require = ['stale_rate < 90%', 'latency{op=\"read\"}.p50 > 1h', \
                      'stale_rate{op=\"read\"} < BOUND']\n";
 
-/// Creates a directory where `thresholds.toml` combines the small scenario with `THRESHOLDS`. Sets
-/// the last limit just above the measured value to make it inconclusive.
+/// Creates a directory whose `thresholds.toml` is the small scenario plus `THRESHOLDS`. The last
+/// limit is just above the measured value, so its verdict is inconclusive.
 fn dir_with_thresholds() -> TestDir {
     let dir = TestDir::with_small();
     dir.edgelag("run small.toml -q").run().exits(0);

@@ -126,8 +126,8 @@ fn output_adapts_to_terminal_width() {
     assert!(max_line_width(&dir, "run small.toml -v", None) <= 100);
 }
 
-/// The title contains a right-to-left override and an invisible tag character. It omits control
-/// characters because the loader rejects those.
+/// Checks that output escapes a title's right-to-left override and invisible tag character. Control
+/// characters aren't tested because the loader rejects them.
 #[test]
 #[ignore = "slow"]
 fn escapes_invisible_characters_in_names() {

@@ -8,7 +8,7 @@ use edgelag_test_support::fixtures::thresholds::{EXACT, MIX, TTL, with_cache, wi
 use crate::edgelag::TestDir;
 use crate::sweep::finish_after_kills;
 
-/// Builds a scenario with a 0.1 s outage and one write every 5 s on average.
+/// Builds a scenario with a 0.1 s outage. Writes average one every 5 s.
 fn with_rare_writes() -> String {
     let outage = indoc! {"
         [fault.outage]
@@ -71,9 +71,9 @@ fn longest_outage_is_independent_of_limit() {
     assert!(!stdout.contains('≥'), "{stdout}");
 }
 
-/// The threshold must fail on the stale rate outside the outage, when each key gets 0.8 writes/s
-/// and is cached for 0.3 s. No write commits during the outage, so reads that wait it out are fresh
-/// and dilute the overall rate.
+/// The threshold must fail because of stale reads outside the outage (0.8 writes/s per key, 0.3 s
+/// TTL). No write commits during the outage, so the reads it delays are fresh and dilute the
+/// overall rate.
 #[test]
 fn outage_does_not_mask_stale_reads() {
     let outage = indoc! {"

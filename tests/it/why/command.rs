@@ -405,7 +405,7 @@ No stale reads: all [..] measured reads in trial 0 returned the newest version
     assert_eq!(dir.file_names("."), ["small.toml"]);
 }
 
-/// The message must not claim that reads were fresh when there weren't any.
+/// If a trial has no reads, `why` must say so rather than call them all fresh.
 #[test]
 fn reports_trial_without_reads() {
     let dir = TestDir::with_small();

@@ -162,9 +162,9 @@ impl Explanation {
     }
 }
 
-/// A read that starts at time r reaches FRA at r + 50 ms, before FRA's entry expires (see
-/// `sin_read_start`), and returns at r + 100 ms. Without the fault, SIN's cache would fetch the new
-/// value from the replica at r + 50 ms. By r + 4 s, SIN's cache is back up and empty.
+/// A SIN read at time r fails over to FRA, hits its unexpired entry at r + 50 ms (see
+/// `sin_read_start`), and returns stale at r + 100 ms. Without the fault, SIN's cache would have
+/// fetched the new value at r + 50 ms. By r + 4 s, SIN's cache is back up and empty.
 #[test]
 #[ignore = "slow"]
 fn explains_redirected_read() {

@@ -308,7 +308,7 @@ fn replication_lag_fixes_trade_latency_for_freshness() {
     );
 }
 
-/// The TTL bounds staleness, so the longest passing TTL is just under the 5 s limit.
+/// The TTL bounds staleness, so the suggested TTL must be just under the 5 s staleness limit.
 #[test]
 fn solves_ttl_for_failing_threshold() {
     let text = scenario(&SingleLocation {
@@ -387,8 +387,8 @@ fn suggested_settings_reproduce_reported_stale_rate() {
     }
 }
 
-/// Fixes can cost availability: writes that wait for all replicas fail while a backup is down, and
-/// primary reads fail while the primary is down.
+/// The summary must warn when a fix costs availability. Writes that wait for all replicas fail
+/// while a backup is down, and primary reads fail while the primary is down.
 #[test]
 #[ignore = "slow"]
 fn summary_warns_when_fix_causes_errors() {
@@ -423,7 +423,8 @@ fn summary_warns_when_fix_causes_errors() {
     }
 }
 
-/// Write-through has no effect here because no writer shares a location with the readers' cache.
+/// Write-through must rank last. It has no effect, since no writer is colocated with the readers'
+/// cache.
 #[test]
 #[ignore = "slow"]
 fn ineffective_fix_ranks_last() {
@@ -446,8 +447,8 @@ fn fixes_for_preset(name: &str, more: &str) -> Fixes {
         {more}"})
 }
 
-/// Workers KV lets customers set the TTL, but not below 30 s. Some services expose no settings at
-/// all.
+/// Suggested fixes must respect what customers can configure. Workers KV has a 30 s minimum TTL,
+/// and some services expose no settings.
 #[test]
 #[ignore = "slow"]
 fn suggests_only_customer_adjustable_settings() {

@@ -104,8 +104,8 @@ fn job_scenario(cache: &str) -> String {
     "}
 }
 
-/// Three retries wait 1 + 2 + 4 = 7 times the initial backoff, and that total must cover the
-/// remaining 1.84 s of lag.
+/// Checks three fixes for replication lag. The retry fix waits 1 + 2 + 4 = 7 times the initial
+/// backoff, which must cover the remaining 1.84 s of lag.
 #[test]
 fn suggests_delay_retries_or_primary_read_for_lag() {
     let fixes = Fixes::with_options(&job_scenario(""), "--trials 8");

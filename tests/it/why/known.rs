@@ -150,7 +150,7 @@ fn seed_with_fra_stale_and_gru_fresh(dir: &TestDir) -> u64 {
     panic!("one seed in fifteen fits");
 }
 
-/// Adds an FRA reader that reads every 4 s starting at time f, and a GRU reader that reads once.
+/// Checks the probe results for FRA, which reads every 4 s from time f, and GRU, which reads once.
 /// The write starts at w and the stale SIN read at r.
 ///
 /// If r < f + 10.1 s, FRA still holds the value it fetched at f + 50 ms, which is stale because f <

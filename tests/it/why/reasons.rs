@@ -15,8 +15,7 @@ fn run_why(text: &str, args: &str) -> String {
     output.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// The only replica is down from 9.5 s to 14.5 s. The client reads once per second with a 1 s
-/// timeout.
+/// `why` must explain the reads that time out while the only replica is down (9.5 s to 14.5 s).
 #[test]
 fn explains_failed_reads() {
     let text = indoc! {"
@@ -94,7 +93,8 @@ fn explains_write_lost_in_failover() {
     assert!(!output.contains("catches up"), "{output}");
 }
 
-/// The change stream delivers out of order, so a late change can overwrite a newer value.
+/// Checks the explanation when an unordered change stream overwrites a newer value with an older
+/// one.
 #[test]
 #[ignore = "slow"]
 fn explains_out_of_order_overwrite() {

@@ -194,7 +194,7 @@ impl Context {
         values(select(self.replicas.clone()))
     }
 
-    /// Generates a prefix of `edges` with one to four entries, three on average.
+    /// Generates a list of the first one to four `edges` (three on average).
     pub(super) fn first_edges(&self) -> SettingsStrategy {
         let edges = self.edges.clone();
         values(select(&[1, 2, 3, 3, 3, 4, 4, 4]).prop_map(move |count| edges[..count].to_vec()))

@@ -65,7 +65,7 @@ fn config(cases: u32) -> Config {
         failure_persistence: None,
         max_shrink_time: 60_000,
         max_shrink_iters: 1_000_000,
-        // Skip duplicate runs: many shrink steps only touch settings that are already dropped.
+        // Skip duplicate runs: many shrink steps only change settings that the scenario omits.
         result_cache: basic_result_cache,
         ..Config::default()
     });

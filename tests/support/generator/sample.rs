@@ -110,8 +110,8 @@ impl GeneratedScenario {
             })
     }
 
-    /// Returns whether the scenario loads. The one passed to a property always does, but a modified
-    /// copy may not.
+    /// Returns whether the scenario loads. Property tests always receive a valid scenario, but
+    /// editing it can break it.
     pub fn is_valid(&self) -> bool {
         self.loaded.get_or_init(|| self.load()).is_ok()
     }

@@ -46,8 +46,8 @@ async def run_with_retries(setup, plan, operation, timeout):
 async def attempt(setup, plan, operation, timeout):
     """Makes one attempt and records the outcome in `operation`.
 
-    A response after `timeout` counts as a failure. Cancellation is up to the caller, which lets the
-    final attempt keep running.
+    A response after `timeout` counts as a failure. The caller cancels timed-out attempts, except
+    the last.
     """
     start = setup.now()
     request_delay, response_delay = plan.access

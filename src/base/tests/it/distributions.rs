@@ -102,7 +102,7 @@ fn basic_distributions_fit_cdf() {
         1.0 - (-3.0 * x).exp() * (1.0 + 3.0 * x + 4.5 * x * x)
     });
 
-    // For shape 1/2, x is a squared standard normal.
+    // A gamma variate with shape 1/2 and mean 1 is a squared standard normal.
     let chi_square = DistSpec::Gamma {
         shape: 0.5,
         mean: unit,

@@ -72,7 +72,7 @@ enum StoredContent {
     Hash([u8; 32]),
 }
 
-/// Where a header will be loaded. This determines the size limit for embedded files.
+/// Where a journal header will be loaded, which sets the size limit for embedded files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Portability {
     /// The header stays on the machine that wrote it, so it can reference large traces by path.

@@ -26,10 +26,10 @@ use overlap::Overlap;
 /// A signal within this fraction of its baseline is back to normal.
 const RELATIVE_TOLERANCE: f64 = 0.1;
 
-/// An excess must be larger than this many standard errors to be significant.
+/// How far a signal may exceed its baseline due to sampling noise, in standard errors.
 const STANDARD_ERRORS: f64 = 4.0;
 
-/// Recovery is confirmed once a signal's time back at normal exceeds its recovery time by this
+/// To confirm recovery, a signal must stay normal for as long as it took to recover, plus this
 /// margin.
 const CONFIRMATION_MARGIN: Duration = Duration::from_secs(30);
 
@@ -58,7 +58,7 @@ pub(crate) struct Recovery {
     /// The recovery time in seconds. If the calm period ends first, the estimate is right-censored:
     /// the value is infinite, and the lower bound is the period's length.
     pub(crate) time: IntervalEstimate,
-    /// The time by which errors were back to baseline, or `None` if the calm period ended first.
+    /// When the error rate returned to baseline, or `None` if no recovery was observed.
     pub(crate) errors_end: Option<Time>,
 }
 
@@ -279,7 +279,7 @@ fn trim_baseline(bins: &mut Vec<usize>, case: &Case, grid: &TimeGrid) {
 struct Signal {
     /// Event counts, indexed by trial batch and then by bin.
     batches: Vec<Vec<Counts>>,
-    /// The absolute tolerance. A smaller excess rate is ignored, even if the baseline is zero.
+    /// The absolute tolerance: smaller rate increases are ignored, even if the baseline is zero.
     floor: f64,
     /// The sampling weight of a typical simulated event.
     weight: f64,
@@ -290,7 +290,7 @@ struct Signal {
 }
 
 impl Signal {
-    /// Estimates the signal's level over `bins`, excluding the `omitted` batch.
+    /// Estimates the signal's level over `bins`, leaving out trial batch `omitted`.
     fn level_in(&self, bins: &[usize], omitted: Option<usize>) -> Baseline {
         let counts: Vec<Counts> = leave_out(&self.batches, omitted)
             .map(|batch| bins.iter().map(|&bin| batch[bin]).sum())
@@ -375,8 +375,8 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
             .filter_map(|counters| Some(&counters.health.as_ref()?.bins)),
     );
 
-    // Ignore events in an isolated namespace, so its noise can't shift phase boundaries for the
-    // affected ones.
+    // If no incident can affect this namespace, ignore its events so that noise can't shift the
+    // phase boundaries.
     let is_isolated = is_isolated(case, index);
     let request_signal = |floor, fraction: fn(&HealthBin) -> (u64, u64)| {
         let counts = |(events, requests)| Counts {
@@ -504,8 +504,8 @@ impl Scan<'_> {
         }
     }
 
-    /// Rescans unfinished recoveries through the end of the `next` episode's calm period, since a
-    /// system can keep recovering during a mild incident.
+    /// Extends the scan for unfinished recoveries past the `next` episode and the calm period after
+    /// it, since a system can keep recovering during a mild incident.
     fn continue_through(
         self,
         next: &Episode,
@@ -585,7 +585,7 @@ impl Scan<'_> {
         time
     }
 
-    /// Returns a right-censored estimate for a recovery that outlasts the calm period.
+    /// Returns a right-censored estimate for a recovery still in progress at `calm_until`.
     fn censored_recovery_time(self, trials: &CaseTrials) -> IntervalEstimate {
         let calm = self.episode.calm_until.since(self.episode.active.end);
         let count = trials.trials.len();
@@ -600,8 +600,7 @@ impl Scan<'_> {
             return (elapsed != Duration::MAX).then(|| self.episode.active.end + elapsed);
         }
 
-        // An ongoing incident can cause errors at any time, so check only the end of the calm
-        // period.
+        // An overlapping incident can cause errors at any time, so check only the final bins.
         let baseline = errors.level_in(self.baseline, None);
         let latest: Counts = final_bins(self.grid, self.episode)
             .map(|bin| errors.counts_in(bin, None))
@@ -621,11 +620,11 @@ impl Scan<'_> {
             .unwrap_or_default()
     }
 
-    /// Returns how long `signal` takes to return to normal, or [`Duration::MAX`] if the calm period
-    /// ends first.
+    /// Returns how long `signal` takes to return to normal, or [`Duration::MAX`] if it doesn't
+    /// recover before the next episode or the trial's end.
     fn time_to_baseline(self, signal: &Signal, omitted: Option<usize>) -> Duration {
-        /// A CUSUM that peaks after this fraction of the calm period is indistinguishable from one
-        /// that is still rising.
+        /// A CUSUM that peaks later than this fraction of the post-incident period may still be
+        /// rising.
         const LATEST_PEAK: f64 = 0.9;
 
         let baseline = self.normal_level(signal, omitted);

@@ -61,8 +61,8 @@ impl Overlap {
         overlaps
     }
 
-    /// Extends a namespace's recovery `time` to cover degradation that the overlapping faults don't
-    /// explain. `last_scan` covers the calm period after those faults.
+    /// Extends a namespace's recovery `time` to cover degradation not caused by the faults that
+    /// outlast the incident. `last_scan` covers the period after those faults end.
     pub(super) fn extend_recovery(
         &self,
         time: &mut IntervalEstimate,
@@ -104,8 +104,8 @@ impl Overlap {
         }
     }
 
-    /// Classifies the trend in `signal` by comparing the last two quarters of the interval from the
-    /// overlap's start to `end`.
+    /// Classifies the trend in `signal`. Splits `self.times.start..end` into quarters and compares
+    /// the last two.
     fn trend(&self, signal: &Signal, scan: Scan, end: Time) -> Trend {
         let quarter = end.since(self.times.start).half().half();
         let middle = end.earlier_by(quarter);

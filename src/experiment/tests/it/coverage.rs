@@ -101,7 +101,7 @@ struct IntervalStats {
     covered_count: u32,
     /// Sum of the paired intervals' half-widths.
     paired: f64,
-    /// Sum of the half-widths that treating the variants as independent would give.
+    /// Sum of the unpaired intervals' half-widths (variants treated as independent).
     unpaired: f64,
 }
 
@@ -167,8 +167,8 @@ fn difference_intervals_cover_true_value() {
     }
 }
 
-/// Latency is exponential with a 10 ms mean, so the median is 10 ln 2 ms and the p99 is 10 ln 100
-/// ms.
+/// Intervals must cover the true median (10 ln 2 ms) and p99 (10 ln 100 ms) of an exponential
+/// latency with a 10 ms mean.
 #[test]
 #[ignore = "slow"]
 fn percentile_intervals_cover_true_value() {

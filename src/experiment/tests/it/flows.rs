@@ -57,7 +57,8 @@ fn by_cause(cause: FlowFailure) -> MetricKey {
     MetricKey::flow_failures_by(cause)
 }
 
-/// Half the flows finish in 0.2 s with no retries. The rest need three retries and take 3.2 s.
+/// Checks flow time and retry metrics. Half the flows take 0.2 s with no retries, and the rest take
+/// 3.2 s with three.
 #[test]
 fn successful_flows_report_time_and_retries() {
     let run = Run::new(SIGNUP);
@@ -124,8 +125,8 @@ fn zero_failure_bound_depends_on_change_count() {
     );
 }
 
-/// Standalone single-key writes aren't part of any deployment, so the change count stays at 20 (4
-/// trials × 5 deployments).
+/// `FLOW_CHANGES` must count only the 20 deployments (4 trials × 5), and ignore standalone
+/// single-key writes.
 #[test]
 fn standalone_writes_do_not_count_as_changes() {
     let editors = indoc! {"

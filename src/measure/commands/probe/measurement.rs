@@ -28,7 +28,8 @@ const SIGNAL_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The maximum number of characters of unexpected command output to quote in a message.
 const MAX_QUOTED_CHARACTERS: usize = 200;
 
-/// A single probe run. Dropping it kills any processes that the user's commands left behind.
+/// One run of `edgelag probe`. Dropping it kills any processes that the user's commands left
+/// behind.
 pub(super) struct Probe<'a> {
     args: &'a ProbeArgs,
     signals: &'a Signals,

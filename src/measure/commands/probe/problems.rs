@@ -10,8 +10,8 @@ use super::operation::{Measurement, TimedOperation, Value};
 use super::process::ProcessError;
 use crate::args::ProbeArgs;
 
-/// The late-read fraction above which the probe warns. Lower rates occur on any machine and barely
-/// affect the results.
+/// Warn if more than this fraction of reads start late. Every machine has a few late reads, and
+/// they barely affect the results.
 const MAX_LATE_FRACTION: f64 = 0.1;
 
 /// Warns about failed operations and missing values. Each warning includes a count and the first

@@ -32,7 +32,7 @@ const FIRST_TRIAL: TrialArgs = TrialArgs {
 
 /// Runs a scenario with its clients replaced by a recorded history's operations.
 pub(super) struct Replay<'a, 'l> {
-    /// Must have exactly one case and one namespace.
+    /// The scenario to run, which must have exactly one case and one namespace.
     pub(super) scenario: &'a Scenario,
     /// The source text and overrides that produced `scenario`.
     pub(super) source: &'a mut ScenarioSource,

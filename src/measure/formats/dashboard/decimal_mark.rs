@@ -23,8 +23,8 @@ impl DecimalMark {
         }
     }
 
-    /// Rewrites `cell` with a decimal point and no thousands separators. Returns `None` if the
-    /// number is malformed under this mark.
+    /// Normalizes `cell` to use a decimal point and no thousands separators. Returns `None` if
+    /// `cell` isn't valid with `self` as the decimal mark.
     fn rewrite(self, cell: &str) -> Option<String> {
         let (mark, separator) = match self {
             DecimalMark::Point => ('.', ','),

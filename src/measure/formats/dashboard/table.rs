@@ -203,8 +203,8 @@ impl Layout {
         Ok(nanos)
     }
 
-    /// Parses a request subset cell. Returns requests per second for `OriginRequests`, and a
-    /// fraction of `total` for any other metric.
+    /// Parses a cell that counts a subset of requests. Returns requests per second for
+    /// `OriginRequests`, and a fraction of `total` otherwise.
     fn parse_subset(
         &self,
         cell: &str,

@@ -98,7 +98,7 @@ fn every_line_is_used_or_reported() {
         let skipped: usize = skipped.iter().map(|group| group.count).sum();
         assert_eq!(checked.count() + skipped, rows.len(), "{lossy_text}");
 
-        // Merged lines must not swallow an operation, and line numbers must stay accurate.
+        // Corruption that joins lines must not hide an operation or shift line numbers.
         assert_eq!(
             history.operations.len(),
             original_len - usize::from(was_erased),

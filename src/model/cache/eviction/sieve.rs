@@ -8,8 +8,8 @@ use super::arena::{Arena, List, Object, Slot};
 const UNVISITED: u32 = 0;
 const VISITED: u32 = 1;
 
-/// Sweeps a pointer (the *hand*) from oldest to newest, evicting objects that haven't been hit
-/// since its last pass. Survivors keep their queue position.
+/// SIEVE eviction. A pointer (the *hand*) sweeps from oldest to newest, evicting objects with no
+/// hits since its last pass. Survivors stay in place.
 #[derive(Debug, Default)]
 pub(super) struct Sieve {
     queue: List,

@@ -3,9 +3,9 @@
 /// The feature that a case needs in order to report a metric.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Prerequisite {
-    /// The metric needs no optional feature.
+    /// The metric has no prerequisite.
     Nothing,
-    /// Configured pricing.
+    /// The metric needs prices.
     Price,
     /// A scheduled fault, a peak, or a cold start anywhere in the case.
     Incidents,
@@ -27,15 +27,15 @@ pub enum Prerequisite {
     LeaderOrTokens,
     /// Timestamp-ordered writes.
     Clocks,
-    /// A way to lose committed writes, such as a disk failure or a failover.
+    /// The case can lose committed writes, as in a disk failure or failover.
     WriteLoss,
     /// A location with servers.
     Servers,
     /// A location with servers or a bandwidth-limited link.
     ServersOrLink,
-    /// A flow with a failure mode that the metric counts.
+    /// A flow can fail in a way that the metric counts.
     FlowFailures,
-    /// A flow step with retries.
+    /// Requires a flow step with retries.
     FlowRetries,
     /// A flow step with a fallback.
     FlowFallbacks,
@@ -47,14 +47,14 @@ pub enum Prerequisite {
 /// threshold on the metric is untested instead of passing vacuously.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum TestedBy {
-    /// Any run that reports the metric tests it.
+    /// The metric needs no special conditions.
     AnyTraffic,
     /// The run needs writes, because the metric compares observed values against written ones.
     Writes,
     /// The run needs a workload or fault that threatens the guarantee, such as a failover for
     /// durability. Runs without such a hazard must emit no rows for the metric.
     Hazards,
-    /// The run needs both writes and a hazard, as session guarantees do.
+    /// The run needs both writes and a threat to the guarantee. Used for session guarantees.
     WritesAndHazards,
 }
 
@@ -67,8 +67,8 @@ impl TestedBy {
         }
     }
 
-    /// Returns true if the metric is tested only when a workload or fault threatens its guarantee.
-    /// For such a metric, a run with no rows counts as untested.
+    /// Returns true if the metric is meaningful only when the workload or a fault could cause a
+    /// violation. If such a metric has no rows, it counts as untested.
     pub fn needs_hazards(self) -> bool {
         match self {
             TestedBy::Hazards | TestedBy::WritesAndHazards => true,

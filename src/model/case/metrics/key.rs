@@ -157,7 +157,7 @@ impl MetricKey {
         METRICS.iter().flat_map(main_keys)
     }
 
-    /// Expands this key into its `summary.csv` rows, one per operation for a group. The metric's
+    /// Returns the `summary.csv` row keys for the operations that this key covers. The metric's
     /// `aggregation` determines how the rows combine.
     pub fn row_keys(self) -> Vec<Self> {
         let ops = self.definition().ops;
@@ -222,8 +222,7 @@ impl MetricKey {
 
     /// Returns the level at which this metric raises an alert in summaries, if any.
     pub fn alert_level(self) -> Option<AlertLevel> {
-        // The total is at least as high as any single cause, so a per-cause alert would be
-        // redundant.
+        // If one cause reaches the alert level, so does the total, so only alert on the total.
         if self.stat.is_cause() {
             return None;
         }
@@ -256,8 +255,8 @@ impl MetricKey {
         }
     }
 
-    /// Returns true if this key is a time average, which cases with incidents don't report for the
-    /// whole run. Returns false for maximums, because incident-free time can't dilute them.
+    /// Returns true if the metric is a time average. Cases with incidents omit whole-run averages
+    /// because incident-free time dilutes them. Maximums can't be diluted, so they return false.
     pub fn is_time_average(self) -> bool {
         matches!(
             self.coverage(),

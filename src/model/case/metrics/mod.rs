@@ -82,9 +82,9 @@ impl AlertLevel {
 /// event count instead of the operation count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum IndependenceUnit {
-    /// Each trial is one sample, as for all means and percentiles.
+    /// Each trial is one sample. All means and percentiles use this unit.
     Trials,
-    /// Each operation is one sample, as when messages are lost independently.
+    /// Each operation is an independent sample, e.g., under random message loss.
     Operations,
     /// Each write is one sample, since it can cause many stale reads.
     Writes,
@@ -116,7 +116,7 @@ pub struct MetricDefinition {
     /// The statistics reported per location, or empty if the metric has no per-location breakdown.
     pub location_stats: &'static [Stat],
     pub coverage: TimeCoverage,
-    /// The operations that report this metric. See [`MetricDefinition::default_op`].
+    /// The operation types this metric is reported for. See [`MetricDefinition::default_op`].
     pub ops: &'static [OpLabel],
     pub aggregation: Aggregation,
     /// The direction that counts as better when comparing values.

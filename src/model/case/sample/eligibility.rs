@@ -87,7 +87,7 @@ impl Case {
         self.first_obstacle(SamplingDimension::Time)
     }
 
-    /// Returns true if [`Case::thinning_obstacle`] finds nothing for this group.
+    /// Returns true if this client group's reads can be thinned.
     pub fn may_thin_reads(&self, clients: &ClientGroup) -> bool {
         self.thinning_obstacle(clients).is_none()
     }
@@ -347,15 +347,16 @@ impl Case {
                     || namespace.catalog.count() > MAX_UNSAMPLED_KEYS
             }
             SamplingBlocker::RetryBudget => namespace.may_fail,
-            // Background traffic can replace the skipped log reads, but only if their rate is
-            // known. Behind a cache, that rate depends on the hit ratio.
+            // Background traffic can replace unsampled reads in the replication log only if their
+            // rate is known. Behind a cache, that rate depends on the hit ratio.
             SamplingBlocker::ReadsInLog => {
                 dimension == SamplingDimension::HotReads || namespace.has_caches()
             }
             SamplingBlocker::LogPositions => {
                 dimension == SamplingDimension::QuietTime || self.depends_on_log_positions(index)
             }
-            // Without message loss, background traffic can replace the skipped messages.
+            // Background traffic can stand in for unsampled messages, unless a fault drops
+            // messages.
             SamplingBlocker::MessageOrder => self.faults.iter().any(loses_messages),
             SamplingBlocker::GroupedMessages => self.depends_on_bunching(index),
             SamplingBlocker::AbsentValues => {
@@ -428,7 +429,7 @@ impl Case {
             clients.map(ClientGroup::writes_per_second).sum()
         };
 
-        // Messages rarely block each other if their mean spacing exceeds the spread.
+        // Head-of-line blocking is rare if the mean gap between messages exceeds the delay spread.
         let spread = self.network.extra_delay_tail_bound(100.0).as_secs_f64();
         if mean_rate * self.max_peak_factor() * spread < 1.0 {
             return false;
@@ -437,7 +438,7 @@ impl Case {
             return false;
         };
 
-        // Head-of-line blocking adds roughly one spread in each direction.
+        // Head-of-line blocking adds about `spread` seconds each way.
         let round_trip = 2.0 * (trip.as_secs_f64() + spread);
         let error = if logs_reads {
             2.0 * WRITE_LATENCY_ERROR

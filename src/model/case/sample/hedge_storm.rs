@@ -49,8 +49,8 @@ impl Case {
         let concurrency = f64::from(station.concurrency?);
         let busy = load.busy.max(load.peak_busy);
 
-        // The fraction of reads that can be hedged without exceeding capacity. A negative value
-        // means the station is already overloaded, which sampling does detect.
+        // The fraction of reads that can be hedged without exceeding capacity. If it's negative,
+        // the station is overloaded without hedging, which a sampled trial can detect.
         let hedge_headroom = quorum * (concurrency / busy - 1.0);
         if !(0.0..1.0).contains(&hedge_headroom) {
             return None;

@@ -51,7 +51,7 @@ pub struct SamplingPlan {
     /// How long unmeasured traffic runs on either side of a window, so that caches, replicas, and
     /// flows are in steady state during the window.
     pub margin: Duration,
-    /// The time at the start of a margin during which caches warm up and queueing is disabled.
+    /// How long caches warm up, with queueing disabled, at the start of `margin`.
     pub cache_fill_time: Duration,
     /// When sampling starts. Earlier traffic is simulated in full, because a cold-start backlog
     /// drains too quickly for a sample to capture. [`Time::MIN`] if there is no such backlog.
@@ -127,8 +127,8 @@ pub struct ItemStrata {
 }
 
 impl ItemStrata {
-    /// Returns the number of items sampled per trial. With multiple rankings, this is an upper
-    /// bound.
+    /// Returns the number of items sampled per trial, or an upper bound if clients rank item
+    /// popularity differently.
     pub fn drawn_count(&self) -> u64 {
         let bands = self.rankings.iter().flat_map(|ranking| &ranking.bands);
         let strata: u64 = bands.map(|band| u64::from(band.strata_count())).sum();
@@ -139,7 +139,7 @@ impl ItemStrata {
 /// A popularity order over the items, partitioned into bands.
 #[derive(Clone, Debug)]
 pub struct Ranking {
-    /// The key shuffle that defines the order, or `None` if items are ranked by index.
+    /// The key distribution whose shuffle ranks the items, or `None` to rank them by index.
     pub shuffled_by: Option<KeyChooser>,
     /// Consecutive bands that cover every rank.
     pub bands: Vec<Band>,

@@ -43,7 +43,7 @@ const OVERLOAD_SIGMAS: f64 = 4.0;
 /// The largest burst we ignore at a link or quota, as a fraction of √concurrency, the typical
 /// fluctuation in the number of requests in service.
 const NEGLIGIBLE_BURST: f64 = 0.1;
-/// The longest wait we ignore, as a fraction of the one-way delay between replicas.
+/// The longest negligible queueing delay, as a fraction of the one-way delay between replicas.
 const NEGLIGIBLE_WAIT: f64 = 0.03;
 
 /// A capacity-limited resource that requests contend for across keys.
@@ -78,7 +78,7 @@ pub enum QueueModel {
     Uncontended,
     /// Requests see the same queueing delay as under full traffic.
     Busy,
-    /// Sampling can't reliably reproduce the waits and rejections.
+    /// Sampling can't reliably reproduce queueing delays and rejections.
     Unmodeled(UnmodeledQueue),
 }
 
@@ -99,8 +99,8 @@ pub enum QueueImpact {
     /// The queue affects when requests are served, and thus what they return, but not request
     /// counts.
     Timing,
-    /// The queue also affects request counts, through retries, hedges, rejections, or a long
-    /// backlog.
+    /// The queue affects both timing and request counts, through retries, hedges, rejections, or a
+    /// long backlog.
     Traffic,
     /// The queue grows without bound, which affects everything except utilization.
     Overload,
@@ -271,8 +271,8 @@ impl<'a> QueueRules<'a> {
         })
     }
 
-    /// Returns the largest per-machine burst, in requests. Pessimistic trials queue part of this
-    /// burst ahead of each request.
+    /// Returns the largest per-machine burst, in requests. To bound queueing delay, pessimistic
+    /// trials put part of this burst ahead of each request.
     ///
     /// Returns 0 for links, quotas, and bursts too large to model.
     pub fn tolerated_burst(&self, resource: Resource) -> f64 {
@@ -543,8 +543,8 @@ impl Case {
                 concurrency: 1.0,
                 slots: None,
             },
-            // Model the quota as a loss system with one server per request of burst allowance,
-            // which gives an upper bound on rejections.
+            // Model the quota as a loss system (no queue) whose server count is the burst size.
+            // This gives an upper bound on rejections.
             Resource::Quota(index, limit) => QueueSize {
                 sharding: Sharding::ONE_MACHINE,
                 concurrency: self

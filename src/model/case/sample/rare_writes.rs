@@ -58,13 +58,13 @@ impl RareWrites {
             / (2.0 * occurrence_probability(rate * self.padded_window))
     }
 
-    /// Returns true if lost purges are rare even in windows where the key is written. `rate` is in
-    /// writes per second, and `hazard` is the total [`LossyPurge::hazard`] per write.
+    /// Returns true if lost purges are possible but rare, even in sampling windows where the key is
+    /// written. `rate` is in writes/s, and `hazard` is the total [`LossyPurge::hazard`] per write.
     pub fn has_rare_losses(self, rate: f64, hazard: f64) -> bool {
         rate > 0.0 && hazard > 0.0 && self.expected_losses(rate, hazard) < RARE_BELOW
     }
 
-    /// Returns the oversampling factor (see [`RareWrites::boost`]) for writes that lose a purge,
+    /// Returns the oversampling factor (see [`RareWrites::boost`]) for writes whose purge is lost,
     /// assuming a single-key stratum.
     pub fn loss_boost(self, rate: f64, hazard: f64) -> f64 {
         let write_factor = self.boost(rate, 1.0);

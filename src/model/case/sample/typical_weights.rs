@@ -17,8 +17,7 @@ use crate::workload::OpKind;
 pub struct WeightMeans {
     /// The mean weight per simulated operation, Σw / n.
     pub arithmetic: f64,
-    /// The mean weight over the represented operations, Σw² / Σw. Exceeds `arithmetic` when the
-    /// weights vary.
+    /// The size-biased mean weight, Σw² / Σw. Exceeds `arithmetic` when the weights vary.
     pub typical: f64,
 }
 
@@ -66,7 +65,7 @@ impl TypicalWeights {
         self.reads.typical * self.time.typical
     }
 
-    /// Returns the typical write weight, including the time weight.
+    /// Returns a write's typical sampling weight, scaled up for skipped time windows.
     pub fn write_weight(self) -> f64 {
         self.writes.typical * self.time.typical
     }
@@ -86,7 +85,7 @@ impl TypicalWeights {
         count / (self.writes.arithmetic * self.time.arithmetic)
     }
 
-    /// Resets the time weight to 1, for an interval that is simulated from start to finish.
+    /// Resets the time-sampling weight to 1, for a fully simulated interval.
     #[must_use]
     pub fn without_gaps(self) -> TypicalWeights {
         TypicalWeights {

@@ -39,8 +39,8 @@ impl HintsSpec {
         Ok(())
     }
 
-    /// Returns false if, when `write` started, `home` had been marked down for longer than the hint
-    /// window.
+    /// Returns whether `home`'s known downtime was still within the hint window when `write`
+    /// started.
     pub(super) fn is_within_window(
         &self,
         home: ReplicaIx,

@@ -236,7 +236,7 @@ impl Quorum {
     }
 }
 
-/// Availability.
+/// Availability checks.
 impl Quorum {
     /// Returns whether the coordinator already knows that too many replicas are down to reach a
     /// quorum.
@@ -335,7 +335,7 @@ impl Quorum {
             }
 
             if self.pool.sloppy {
-                // The stand-in may already have this write from covering another home replica.
+                // The stand-in may already hold this write on behalf of another home replica.
                 let stand_in = self.pool.stand_in(home, placement);
                 if !write.responded.contains(stand_in) {
                     context.send_to(stand_in, Message::Store);

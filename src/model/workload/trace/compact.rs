@@ -123,8 +123,7 @@ impl CompactRows {
     /// For example, a 1 s period moves four rows stamped 5 s to 5, 5.25, 5.5, and 5.75 s. A group
     /// is squeezed as needed to end before the next timestamp or the trial's `duration`.
     pub fn spread(&mut self, period: Duration, duration: Time) {
-        // Iterate in reverse so that `next_time` holds the next group's timestamp from before it
-        // was spread.
+        // Iterate in reverse so that `next_time` holds the next group's original timestamp.
         let mut next_time = duration;
         for group in self.rows.chunk_by_mut(|a, b| a.at == b.at).rev() {
             let time = group[0].at;
@@ -259,7 +258,7 @@ mod tests {
         Duration::from_millis(millis)
     }
 
-    /// Spreads a trace of reads and returns their new times. All arguments are in milliseconds.
+    /// Spaces out reads that share a timestamp and returns the new times. Arguments are in ms.
     fn spread(times: &[u64], period: u64, duration: u64) -> Vec<Time> {
         let mut compact = CompactRows::default();
         for &time in times {
@@ -281,9 +280,9 @@ mod tests {
         Time::ZERO + millis(time)
     }
 
-    /// Checks that tied rows are spaced evenly, using hand-computed times. For example, the third
-    /// of four tied rows moves by half of the 1 s period. In the second assertion, the row at 3 s
-    /// cuts the 10 s period short.
+    /// Checks that rows with equal timestamps are spread evenly. For example, the third of four
+    /// moves by half of the 1 s period. In the second assertion, the row at 3 s cuts the 10 s
+    /// period short.
     #[test]
     fn spreads_tied_rows_in_order() {
         assert_eq!(

@@ -123,7 +123,7 @@ pub(super) fn latency(data: &ChartData) -> Option<Chart> {
 
     let mut lines = Vec::new();
     for overlay in &overlays {
-        // The read curve, if any, is first.
+        // The read latency curve comes first, if there is one.
         let kinds = &overlay.curves.latency;
         if !overlay.name.is_empty() {
             lines.extend(

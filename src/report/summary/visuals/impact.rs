@@ -49,7 +49,7 @@ pub(crate) struct Impact {
     pub(crate) title: String,
     /// The period covered, such as `During the fault.`
     pub(crate) subtitle: String,
-    /// Two groups, or one if the locations have no clear split.
+    /// Clients grouped by impact: two groups, or one if there's no clear split.
     pub(crate) groups: Vec<ClientGroup>,
     pub(crate) rows: Vec<ImpactRow>,
 }
@@ -155,7 +155,7 @@ pub(super) fn impacts(data: &ChartData) -> Vec<Impact> {
     impacts
 }
 
-/// Builds one fault's impact table, with a row per exposure. `exposures` must not be empty.
+/// Builds a fault's impact table, with a row per case and namespace. `exposures` must not be empty.
 fn impact(data: &ChartData, title: &str, exposures: &[Exposure]) -> Impact {
     let groups = group_locations(exposures);
     let rows = exposures.iter().map(|exposure| ImpactRow {
@@ -242,8 +242,8 @@ fn group_locations(exposures: &[Exposure]) -> Vec<(&'static str, Vec<String>)> {
     })
 }
 
-/// Ranks `locations` by degradation and returns the significantly degraded ones above the largest
-/// gap. Returns `None` if no gap stands out.
+/// Ranks `locations` by degradation, splits the ranking at its largest gap, and returns the
+/// significantly degraded ones in the worse group. Returns `None` if no gap stands out.
 ///
 /// Splitting into affected and unaffected wouldn't work: a brief leader election affects every
 /// location, which would hide the one that is down.
@@ -252,7 +252,8 @@ fn most_affected<'a>(
     locations: &IndexSet<&'a str>,
     metrics: &[MetricKey],
 ) -> Option<Vec<&'a str>> {
-    /// The minimum gap for a split, as a fraction of the worst location's degradation.
+    /// The degradation gap needed to split locations into two groups, as a fraction of the worst
+    /// degradation.
     const MIN_GAP: f64 = 0.2;
 
     let degradations = |location: &'a str| {

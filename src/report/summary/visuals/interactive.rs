@@ -106,8 +106,8 @@ impl Visuals {
     }
 }
 
-/// Finds the earlier tile for the same metric. Prefers an exact label match. Falls back to a tile
-/// for another location or phase, provided there is exactly one.
+/// Finds the tile in `earlier` with `tile`'s label. Falls back to the same metric at another
+/// location or phase, if exactly one tile matches.
 fn matching_tile<'a>(tile: &Tile, earlier: &'a [Tile]) -> Option<&'a Tile> {
     let name = capitalized(&tile.metric?.label());
     let prefix_matches = earlier.iter().filter(|old| old.label.starts_with(&name));

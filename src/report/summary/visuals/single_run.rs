@@ -37,7 +37,7 @@ pub(crate) struct Tile {
     pub(crate) label: String,
     pub(crate) value: LabeledValue,
     pub(crate) mark: Option<VerdictMark>,
-    /// The previous run's value, such as `was 169 ms`, if it clearly differs.
+    /// The previous run's value, such as `was 169 ms`, if the metric clearly changed.
     #[serde(skip)]
     pub(crate) change: Option<String>,
     #[serde(skip)]

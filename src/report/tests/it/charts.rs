@@ -51,7 +51,7 @@ struct Fuzzer {
     scale: f64,
     /// The probability of drawing a number from `EDGE_CASE_NUMBERS`.
     edge_case_probability: f64,
-    /// Whether every ordinary number equals `scale`.
+    /// Whether all generated numbers, except edge cases, equal `scale`.
     is_constant: bool,
 }
 

@@ -31,7 +31,7 @@ fn replica_down_matches_site_down_for_lone_replica() {
         .mixes(&[READS_AND_WRITES])
         .with(set("namespace.kv.timeout", "700ms"))
         .with(set("fault.same", period))
-        // `site-down` would also take out a colocated coordinator, but `replica-down` would not.
+        // Don't pin the coordinator, since `site-down` could kill it and `replica-down` can't.
         .without("namespace.kv.replication.quorum.coordinator.at");
 
     let site_down = scenarios.with_in_context(|context| {

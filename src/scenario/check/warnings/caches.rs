@@ -304,8 +304,8 @@ struct TierTtls {
 }
 
 impl TierTtls {
-    /// Returns `None` if either tier is missing or the upper-tier TTL is irrelevant because entries
-    /// are purged on write, are refreshed on a timer, or never expire.
+    /// Returns `None` if either tier is missing. Also returns `None` if upper-tier entries are
+    /// purged on write, refresh on a timer, or never expire, since their TTL is then irrelevant.
     fn new(namespace: &Namespace) -> Option<TierTtls> {
         let edge = namespace.edge.as_ref()?;
         let upper = &namespace.upper.as_ref()?.rules;

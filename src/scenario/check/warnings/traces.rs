@@ -44,7 +44,7 @@ pub(crate) fn trace_warnings(clients: &str, trace: &Trace, duration: Time) -> Ve
     // deliberate.
     if trace.counts.rows >= MANY_ROWS as u64 {
         warnings.extend(row_ttls_warning(&trace.counts, &file));
-        // If the time unit looks wrong, an early end is just a symptom.
+        // Skip this warning if a wrong time unit could explain why the trace ends early.
         if probable_unit.is_none() {
             warnings.extend(early_end_warning(&trace.counts, duration, &file));
         }

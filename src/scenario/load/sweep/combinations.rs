@@ -213,8 +213,8 @@ fn binomial(n: u64, k: u64) -> Option<u64> {
     Some(count)
 }
 
-/// Adds a hint to use `plus` if an error points at a replica role, such as `primary`. Call this for
-/// cases whose replicas come from a combination, which may omit the location assigned to that role.
+/// Suggests `plus` if an error points at a replica role, such as `primary`. Call this when a
+/// `{ choose, from }` sweep picks the replicas, since it may omit that role's location.
 pub(in crate::load) fn add_help_for_roles(errors: Diagnostics, document: &Document) -> Diagnostics {
     for path in namespace_paths(document, &["replication"]) {
         for policy in document.entries(&path) {

@@ -275,7 +275,7 @@ impl RangeTable<'_> {
         } = *range;
         let distance = (to - from).abs() as u64;
         let intervals = steps as u64 - 1;
-        // `expand_range` reports ranges that have more steps than integers.
+        // If there are more steps than integers in the range, `expand_range` reports the error.
         if distance.is_multiple_of(intervals) || distance < intervals {
             return Ok(());
         }

@@ -53,7 +53,7 @@ pub(super) struct ThresholdLabels<'t> {
     client: Option<LabelMatcher<'t>>,
     location: Option<LabelMatcher<'t>>,
     during: Option<LabelMatcher<'t>>,
-    /// `op` and `tier` are part of the metric key, so the caller resolves them.
+    /// Left for the caller to resolve, like `tier`, because it's part of the metric key.
     pub(super) op: Option<LabelMatcher<'t>>,
     pub(super) tier: Option<LabelMatcher<'t>>,
 }

@@ -31,7 +31,7 @@ impl ThresholdSubject {
     }
 }
 
-/// A parsed subject whose labels and statistic are still unresolved.
+/// A threshold's parsed metric expression, before its labels and statistic are resolved.
 struct RawSubject<'t> {
     /// The metric name, or the operation name when `latency` is implied.
     name: Lexeme<'t>,
@@ -42,7 +42,7 @@ struct RawSubject<'t> {
     stat: Option<Lexeme<'t>>,
 }
 
-/// Parses `text` as a standalone subject, rejecting any trailing input.
+/// Parses `text` as a threshold's left-hand side, rejecting any trailing input.
 pub(super) fn parse_whole_subject(
     text: &str,
     context: &ThresholdContext,
@@ -59,7 +59,7 @@ pub(super) fn parse_whole_subject(
     Ok(subject)
 }
 
-/// Parses a subject and resolves it to metric selectors. Accepts labels on either side of the
+/// Parses a threshold's metric expression into selectors. Labels may come before or after the
 /// statistic.
 pub(super) fn parse_subject(
     scanner: &mut Scanner,

@@ -225,9 +225,9 @@ fn flows_are_in_steady_state_at_time_zero() {
     assert!((rate - 5.0).abs() < 0.8, "{rate}");
 }
 
-/// Namespaces used by the same flow start together, while an unrelated namespace still starts at
-/// time zero. The head start covers the step's delay, or the cache TTL plus 1 s for lag. Network
-/// latency adds less than a second, so the test rounds down.
+/// Checks that a flow's namespaces share a head start, while an unrelated namespace starts at time
+/// zero. The head start covers the step delay, or the cache TTL plus 1 s of lag. Rounding down
+/// removes the subsecond network latency.
 #[test]
 fn only_flow_namespaces_share_start_time() {
     let text = formatdoc! {"

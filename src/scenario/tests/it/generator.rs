@@ -13,7 +13,8 @@ fn generator_covers_all_replication_policies() {
         .filter_map(|variant| variant["required"][0].as_str())
         .collect();
 
-    // A custom policy needs Rust code. `single` doesn't replicate, so tests opt in to it.
+    // The generator omits `custom`, which needs Rust code, and `single`, which doesn't replicate
+    // and is opt-in.
     missing.retain(|name| !["custom", "single"].contains(name));
 
     Scenarios::any_policy().check(100, |sample| {

@@ -121,8 +121,8 @@ fn location_role_applies_to_all_nodes() {
     assert_write_millis(&scenario(FIVE_NODES, policy, CONSTANT_RTT), 21.55);
 }
 
-/// With `local` scope, the coordinator waits for one other Frankfurt node. With `each`, it also
-/// waits for both Amsterdam nodes.
+/// Each location is its own quorum region by default. The coordinator waits for one other Frankfurt
+/// node with `local` scope, plus both Amsterdam nodes with `each`.
 #[test]
 fn quorum_regions_default_to_locations() {
     let text = |scope| {

@@ -38,7 +38,7 @@ struct Route {
     settings: Vec<Setting>,
 }
 
-/// Returns one route for each mechanism that can set `key` to `value`.
+/// Lists each way to set `key` to `value`, such as a variant or `--set`.
 fn routes(key: &str, value: &str) -> Vec<Route> {
     let quoted_key = Value::from(key);
     let route = |name, lines: String, settings| Route {
@@ -70,8 +70,8 @@ fn routes(key: &str, value: &str) -> Vec<Route> {
     ]
 }
 
-/// Asserts that the routes either all produce the same case or all fail. Returns the merged
-/// scenario, or `None` if they fail.
+/// Sets `key` in each supported way (file, variant, sweep, CLI) and asserts that all give the same
+/// case or all fail. Returns the merged scenario, or `None` on failure.
 #[track_caller]
 fn assert_routes_agree(base: &str, key: &str, value: &str, other_files: &Files) -> Option<Table> {
     let files = |name: &str| match name {
@@ -193,7 +193,7 @@ fn assignments(sample: &GeneratedScenario) -> Vec<(String, String)> {
     let pairs = text.lines().filter_map(|line| line.split_once(" = "));
     pairs
         .filter(|(key, _)| key.contains('.') && !key.starts_with("limits"))
-        // Weights must be replaced as a whole, so setting just one is an error.
+        // Skip individual `mix` and `at` weights, since those tables can only be replaced whole.
         .filter(|(key, _)| !key.contains(".mix.") && !key.contains(".at."))
         .map(|(key, value)| (key.to_owned(), value.to_owned()))
         .collect()

@@ -182,7 +182,7 @@ fn writes_are_visible_everywhere_within_published_limits() {
 #[ignore = "slow"]
 fn most_writes_are_visible_within_typical_times() {
     let typical_times = [
-        // "Usually within 1 second".
+        // The vendor says "usually within 1 second".
         ("dynamodb-mrec", 1.0, 0.8),
         // "Typically less than a second".
         ("elasticache-global", 1.0, 0.95),
@@ -236,8 +236,8 @@ fn primary_backup_lag_matches_tao() {
     }
 }
 
-/// During the Workers KV outage on 2025-06-12, 90.22% of requests failed. The scenario's TTL was
-/// fitted to that error rate.
+/// Checks the simulated error rate against the 90.22% reported for the Workers KV outage on
+/// 2025-06-12. The scenario's TTL was fitted to that figure.
 #[test]
 #[ignore = "slow"]
 fn kv_outage_reproduces_published_error_rate() {

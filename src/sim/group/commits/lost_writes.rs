@@ -24,9 +24,9 @@ use crate::trial::{OpScope, Trial};
 #[derive(Debug, Default)]
 pub(crate) struct LostWrites {
     by_key: FxHashMap<KeyId, BTreeMap<u32, LostVersion>>,
-    /// Versions that replicas keep even though the ledger considers them discarded due to clock
-    /// skew. This happens when the superseding write was lost or belongs to another term. Maps the
-    /// key and version number to the commit time, if the commit counts toward the metrics.
+    /// Versions that replicas still hold even though the ledger discarded them due to clock skew.
+    /// This happens when the superseding write was lost or belongs to another term. Maps (key,
+    /// version number) to the commit time, if the commit is measured.
     kept: BTreeMap<(KeyId, u32), Option<Time>>,
     /// Whether the lost-write count depends on versions that the ledger may have freed.
     pub(crate) needs_freed: bool,
@@ -36,8 +36,7 @@ pub(crate) struct LostWrites {
 struct LostVersion {
     /// The preceding version's number.
     previous: u32,
-    /// The newest version number lost in the same event. Had that version survived, it would have
-    /// overwritten this one.
+    /// The newest version number lost along with this version, which it would have overwritten.
     newest: u32,
     loss: LossCause,
     /// The commit time, saved here once the ledger frees its own record.

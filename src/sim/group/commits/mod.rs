@@ -24,7 +24,7 @@ pub(crate) struct Commits {
     pub(crate) received: Option<ReceivedChanges>,
     /// The read-modify-write history. `None` if the workload has no updates or replicas merge.
     pub(crate) updates: Option<Updates>,
-    /// `None` if version garbage collection is disabled.
+    /// Version garbage collection state, or `None` if disabled.
     retention: Option<Retention>,
 }
 
@@ -77,8 +77,8 @@ impl Commits {
         }
     }
 
-    /// Returns the ledger, or `None` if replicas merge or the writes were simulated in an earlier
-    /// pass.
+    /// Returns the ledger, or `None` if replicas merge conflicts or an earlier pass simulated the
+    /// writes.
     pub(crate) fn live_ledger(&self) -> Option<&Ledger> {
         match &self.oracle {
             Oracle::Live(ledger) => Some(ledger),

@@ -51,9 +51,9 @@ impl ReceivedChanges {
         }
     }
 
-    /// Determines whether a read was stale because a change hadn't arrived or had been overwritten.
-    /// Returns `None` if the change stream isn't to blame: at `read_at`, this namespace's current
-    /// version was newer than the one the read returned.
+    /// Classifies a stale read as caused by a late change or an overwritten one. Returns `None` if
+    /// the change stream isn't to blame, because this namespace already had a newer version at
+    /// `read_at`.
     ///
     /// `first_missed` is when the earliest missed write committed in the source namespace.
     pub(crate) fn staleness_cause(

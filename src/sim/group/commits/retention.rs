@@ -110,7 +110,7 @@ impl Retention {
         }
     }
 
-    /// Records a commit to `key`. If collection is due, returns the oldest version to keep.
+    /// Records a commit to `key`. If garbage collection is due, returns the oldest version to keep.
     fn record_commit(
         &mut self,
         key: KeyId,

@@ -95,7 +95,7 @@ impl KeyNumbering {
         u32::try_from(self.key_count).is_ok()
     }
 
-    /// Returns the global number for the key that `event` affects.
+    /// Returns a number for `event`'s key that is unique across namespaces.
     #[inline]
     pub(super) fn event_key_number(&self, event: &ScheduledEvent) -> u32 {
         self.offsets[event.namespace] + event.key.0

@@ -231,8 +231,8 @@ impl<'a> ReadWorker<'a> {
         Ok(())
     }
 
-    /// Rewinds the world to the start of the trial for `group`. Returns the events that logged
-    /// writes trigger at those locations.
+    /// Rewinds the world to the start of the trial. Returns the events that logged writes trigger
+    /// at the locations in `group`.
     fn enter_group(
         &mut self,
         group: &[LocationIx],

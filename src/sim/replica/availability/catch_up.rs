@@ -381,7 +381,7 @@ impl ReplicaHandler<'_, '_> {
     /// Flushes the writes buffered for replicas that have since caught up or gone down again.
     pub(super) fn deliver_held_back(&mut self) {
         for write in self.group.membership.release_held_back() {
-            // The write has already been through a server, so don't queue it again.
+            // A server already processed this write, so don't queue it again.
             self.deliver(
                 write.replica_op.id(),
                 Participant::Replica(write.replica),

@@ -17,7 +17,7 @@ use crate::replica::ReplicaHandler;
 const DRAIN_INTERVAL: Duration = Duration::from_millis(5);
 
 impl ReplicaHandler<'_, '_> {
-    /// Starts, continues, or abandons the handoff.
+    /// Starts, continues, or abandons the handoff to the preferred leader.
     pub(super) fn advance_failback(&mut self) {
         let now = self.context.now();
         let Some(rules) = self.group.spec.policy.election() else {

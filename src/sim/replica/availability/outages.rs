@@ -111,8 +111,8 @@ impl ReplicaHandler<'_, '_> {
         }
     }
 
-    /// Applies an outage phase to auto-restarting replicas, which recover at `restarts_at` or when
-    /// the fault ends, whichever comes first.
+    /// Handles an outage's start, detection, or end for auto-restarting replicas. They recover at
+    /// `restarts_at` or when the fault ends, whichever comes first.
     fn apply_managed_outage(
         &mut self,
         locations: &[LocationIx],

@@ -14,8 +14,8 @@ use crate::replica::ReplicaHandler;
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl ReplicaGroup<'_> {
-    /// Restarts a primary with no data if the policy allows it, which wipes the backups too.
-    /// Returns `false` if `replica` must rebuild instead.
+    /// Restarts a primary empty and wipes its backups, if the policy allows. Returns `false` if
+    /// `replica` must rebuild instead.
     pub(super) fn try_restart_empty(&mut self, context: &mut Context, replica: ReplicaIx) -> bool {
         let wipes = self.spec.policy.wipes_backups() && self.leader() == Some(replica);
         if wipes {

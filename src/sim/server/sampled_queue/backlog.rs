@@ -14,8 +14,8 @@ const SUSPECT_QUANTA: f64 = 10.0;
 /// The backlog depth, in quanta, above which an overload is likely.
 const CONVINCING_QUANTA: f64 = 30.0;
 
-/// The minimum backlog depth, in quanta, that counts as an overload under steady load. A steady
-/// overload grows the backlog indefinitely, so detection can afford to wait.
+/// The minimum backlog, in quanta (weighted requests), that counts as an overload under steady
+/// load. Such a backlog keeps growing, so detection can afford to wait.
 const STEADY_QUANTA: f64 = 50.0;
 
 /// The smallest queue capacity, in quanta, that the fluid model can represent accurately.
@@ -41,8 +41,7 @@ impl Utilization {
     }
 }
 
-/// A queue's current operating conditions. These are known, so the estimator doesn't have to infer
-/// them.
+/// A queue's current operating conditions, which are known exactly rather than estimated.
 #[derive(Clone, Copy)]
 pub(super) struct Conditions {
     /// The traffic multiplier from active peaks.

@@ -30,7 +30,7 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    /// Returns the work per unit of exposure.
+    /// Returns the work per second, normalized by the known traffic multiplier.
     pub(super) fn rate(self) -> f64 {
         self.work / self.nonzero_exposure()
     }

@@ -15,10 +15,10 @@ use crate::trial::sample::SampleWeightKey;
 /// The time within which a request is assumed to reach all replicas.
 const MAX_AGE: Duration = Duration::from_millis(500);
 
-/// Two replicas share a wait only if their utilizations differ by at most this much.
+/// A replica reuses another's queueing delay only if their utilizations are this close.
 const UTILIZATION_TOLERANCE: f64 = 0.03;
 
-/// A recent shadow queue wait per key, for other replicas to reuse.
+/// Caches a recently drawn queueing delay per key, for the key's other replicas to reuse.
 #[derive(Default)]
 pub(in crate::server) struct QuorumWaits(FxHashMap<(NamespaceIx, KeyId), RandomWait>);
 

@@ -13,12 +13,11 @@ use rand::RngExt;
 use edgelag_base::dist::{Dist, standard_exponential};
 use edgelag_base::{Duration, Rng, Time};
 
-/// The number of steps that each sampled request adds to the step budget. One step simulates one
-/// synthetic request.
+/// The number of synthetic requests (steps) added to the simulation budget per sampled request.
 pub(super) const STEPS_PER_VISIT: f64 = 12.0;
 
-/// When utilization changes by more than this amount, the queue gets extra steps to reach its new
-/// steady state. Above a utilization of 1, the amount is a fraction of the utilization.
+/// A utilization change above this threshold gives the queue extra simulation steps to reach its
+/// new steady state. The threshold is absolute up to a utilization of 1, and relative beyond that.
 const SETTLING_THRESHOLD: f64 = 0.05;
 const SETTLING_STEPS_PER_SLOT: f64 = 20.0;
 const MAX_STEP_BUDGET: f64 = 100_000.0;
@@ -26,13 +25,13 @@ const MAX_STEP_BUDGET: f64 = 100_000.0;
 /// The service time distribution for one request class.
 #[derive(Clone, Copy)]
 pub(in crate::server) struct Service<'a> {
-    /// The class ID, unique within a queue.
+    /// The request class ID, unique within a queue.
     pub(in crate::server) class: usize,
     /// Whether the request stores a write at a replica.
     pub(in crate::server) is_write: bool,
     /// The mean service time in seconds.
     pub(in crate::server) mean: f64,
-    /// `None` if the service time is constant.
+    /// The service time distribution, or `None` if it's constant.
     pub(in crate::server) times: Option<&'a Dist<Duration>>,
 }
 
@@ -153,7 +152,7 @@ impl ShadowQueue {
         self.starts.clear();
     }
 
-    /// Simulates the time since the last visit, or as much of it as the step budget allows.
+    /// Advances the queue to `now`, simulating as much elapsed time as the step budget allows.
     pub(super) fn advance(&mut self, now: Time, traffic: &Traffic, rng: &mut Rng) {
         let capacity = f64::from(self.concurrency) / traffic.slowdown;
         let rate = traffic.utilization * capacity / traffic.mix.mean();
@@ -216,7 +215,8 @@ impl ShadowQueue {
     }
 
     fn run_until(&mut self, time: f64, traffic: &Traffic, rng: &mut Rng) {
-        /// A service time floor that bounds the step count when most draws are far below the mean.
+        /// A service time floor, which bounds the loop below when most draws are far below the
+        /// mean.
         const MIN_FRACTION_OF_MEAN: f64 = 0.01;
 
         while let Some(write) = traffic.background

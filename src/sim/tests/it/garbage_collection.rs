@@ -62,9 +62,8 @@ fn old_commits_are_freed() {
     }
 }
 
-/// Failover loses the latest writes, and other writes fail during the partition, leaving 2,500
-/// fewer commits than the usual 150,000. The fault also extends retention by 5 s, so up to 16,000
-/// commits remain.
+/// GC must still free old commits after a failover. Lost and failed writes cut 2,500 of the usual
+/// 150,000 commits, and the fault extends retention by 5 s, so up to 16,000 are retained.
 #[test]
 #[ignore = "slow"]
 fn old_commits_are_freed_after_fault() {
@@ -100,9 +99,8 @@ fn premature_gc_reruns_trial() {
 
 /// Asserts that aggressive GC gives the same results as no GC.
 ///
-/// Aggressive GC leaves no margin for in-flight messages, so it sometimes frees commits too early.
-/// At least `min_per_path` trials must free commits too early, and at least that many must free
-/// them safely.
+/// Aggressive GC leaves no margin for in-flight messages, so it can free commits prematurely. The
+/// premature and safe paths must each occur in at least `min_per_path` trials.
 fn assert_gc_preserves_results(scenarios: &Scenarios, cases: usize, min_per_path: usize) {
     let mut safe_trials = 0;
     let mut premature_trials = 0;

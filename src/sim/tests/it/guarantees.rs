@@ -139,10 +139,10 @@ fn checker_matches_brute_force() {
     assert!(cross_client_count > 1_000, "{cross_client_count}");
 }
 
-/// Checks that the cost of checking a read doesn't grow with the client count, even though stale
-/// reads then lag by more operations. Each client issues 50 operations, and the average read lags
-/// by at most 1/8 of the history. That lag spans about 6 of the client's own reads, so the test
-/// allows 6 comparisons per operation.
+/// Verifies that the checker's cost per read doesn't grow with the client count, although more
+/// clients make stale reads lag by more operations. Each client issues 50 operations, and the
+/// average read lags by at most 1/8 of the history, or about 6 of the client's own reads. The test
+/// therefore allows 6 comparisons per operation.
 #[test]
 fn comparisons_per_read_do_not_grow_with_clients() {
     for clients in [100, 400, 1_600] {

@@ -407,9 +407,9 @@ fn throttled_scenario(rate: &str, retries: &str) -> String {
     scenario_toml("0s", "['a']", &quota) + &format!("retries = {{ {retries} }}\n")
 }
 
-/// The quota allows less than one write per hour, so the second write and all 100 retries fail
-/// immediately. Each backoff is uniform over 0–20 ms (mean 10 ms, standard deviation 20/√12 ms),
-/// for a total of 1,000 ± 58 ms.
+/// Checks that 100 backoffs total 1,000 ± 58 ms. Each is uniform over 0–20 ms (mean 10 ms, standard
+/// deviation 20/√12 ms). The quota allows under one write per hour, so the second write and all its
+/// retries fail immediately.
 #[test]
 fn jittered_backoff_is_capped_at_twice_longest() {
     let text = throttled_scenario(

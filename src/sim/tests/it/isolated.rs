@@ -76,7 +76,7 @@ fn sample_count(result: &CaseResult) -> u64 {
         .sum()
 }
 
-/// The reference values come from tracking when each write becomes visible in a full simulation.
+/// Checks that writes simulated in isolation become visible as fast as those in a full simulation.
 #[test]
 #[ignore = "slow"]
 fn isolated_writes_match_tracked_writes() {

@@ -287,8 +287,8 @@ fn assert_requests_add_up(counters: &LocationCounters, sample: &GeneratedScenari
         assert!(tier.hits + tier.coalesced <= tier.requests);
     }
 
-    // Background refreshes send extra requests upstream, so skip comparing each tier's forwarded
-    // requests with its misses when they're enabled.
+    // Background refreshes send extra requests upstream, so a tier's forwarded requests wouldn't
+    // match its misses.
     let text = sample.text();
     if text.contains("stale_while_revalidate") || text.contains("refresh_") {
         return;

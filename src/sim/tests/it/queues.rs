@@ -269,7 +269,7 @@ fn runaway_queue_stops_trial() {
     let stopped_by = results[0].trials[0].stopped_by.as_deref();
     assert_eq!(stopped_by, Some("the servers of FRA"));
 
-    // A backlog caused by a traffic peak could still drain, so hitting the limit no longer proves
+    // A traffic peak's backlog could still drain, so hitting the queue limit doesn't prove
     // sustained overload. The run returns an error instead.
     let text = text.table("peak.sale", "start = '0.1s', for = '0.1s', factor = 2");
     let scenario = load(&text.text());

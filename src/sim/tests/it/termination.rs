@@ -202,7 +202,7 @@ fn recording_can_be_canceled() {
     assert_eq!(result.err(), Some(TrialError::Canceled));
 }
 
-/// Splitting 100,000 operations across 2 cases × 10 trials leaves 5,000 per trial.
+/// Each trial must abort after 5,000 operations: a 100,000 limit split across 2 cases × 10 trials.
 #[test]
 fn cases_share_operation_limit() {
     for cases in [

@@ -71,8 +71,8 @@ fn not_found_rate_matches_history() {
     assert!(not_found > 0.1, "{not_found}");
 }
 
-/// Pairs each write with its read-back, which the same user starts exactly 1 s after the write
-/// completes.
+/// Checks the read-back metrics against the history. Each user reads back a write exactly 1 s after
+/// it completes.
 #[test]
 fn read_backs_match_history() {
     let result = run(USERS);

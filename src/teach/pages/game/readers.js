@@ -7,7 +7,7 @@ import { interpolate } from "./geometry.js";
 import { shouldAnimate } from "./motion.js";
 import { simulation, readerArrivalTime } from "./simulation.js";
 
-/** Exponential decay rate of a reader's distance to its seat, per second. */
+/** Easing rate, per second, for moving a reader to its target height in the chart. */
 const SEATING_RATE = 9;
 
 /** Distance from its seat at which a reader stops moving, as a fraction of the chart height. */

@@ -48,8 +48,8 @@ export const simulation = {
   },
 
   /**
-   * Simulates the player's TTL and fires a `simulated` event. Slider moves during a run are
-   * coalesced, so only the latest TTL runs next.
+   * Simulates the 60 s TTL and the player's TTL unless they're cached, and fires `simulated`.
+   * Slider moves during a run are coalesced, so only the latest TTL runs next.
    */
   async follow() {
     if (!this.engine || this.isRunning) return;

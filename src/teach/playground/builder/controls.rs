@@ -45,7 +45,7 @@ enum Input {
     },
     Text {
         value: String,
-        /// Describes the default that applies when the box is empty.
+        /// Describes the default value used when the text box is empty.
         placeholder: String,
         #[serde(skip)]
         target: Target,

@@ -90,7 +90,7 @@ impl Design {
             .iter()
             .find(|group| group.name == *client)?;
 
-        // A client control edits only one group, so it would be misleading if there were others.
+        // The UI edits only one client group, which is misleading if the case has several.
         let is_only_client = case.client_groups.iter().all(|group| group.name == *client);
         let location_count = traffic.get("at").and_then(Value::as_array).map(Vec::len);
         let lists_all_locations = is_only_client && location_count == Some(client_group.at.len());
@@ -238,8 +238,8 @@ impl Design {
         settings
     }
 
-    /// Returns the settings under the namespace's table. An empty table is a marker: if an edit
-    /// removes the marker, the whole table is deleted from the file.
+    /// Returns the namespace's settings. An empty table is a placeholder: an edit that removes it
+    /// deletes that whole table from the file.
     fn store_settings(&self) -> Vec<(&'static str, Option<Value>)> {
         let text = |text: &str| Some(Value::from(text));
         let table_if = |is_needed: bool| is_needed.then(|| Value::from(Table::new()));

@@ -2,7 +2,7 @@
 
 use toml::Value;
 
-/// The name of the peak that the builder adds.
+/// The name of the traffic peak that the builder adds.
 pub(super) const PEAK: &str = "rush";
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

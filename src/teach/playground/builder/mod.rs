@@ -68,7 +68,7 @@ pub(super) struct SolveRequest {
 #[derive(Debug, Serialize)]
 pub(super) struct SolveResult {
     control: &'static str,
-    /// `None` if no value passes.
+    /// The value found, or `None` if none passes.
     choice: Option<String>,
     verdict: Option<String>,
 }

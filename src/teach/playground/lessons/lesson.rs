@@ -50,8 +50,7 @@ pub struct Lesson {
     pub hint: String,
     /// The lesson's takeaway.
     pub summary: String,
-    /// Text that names the guarantee violated in `story` and says whether the task's solution
-    /// restores it.
+    /// Explains which guarantee the lesson's `story` violates and whether the solution restores it.
     pub guarantee: String,
     /// Text that introduces the key shown on the map and explains what map terms like "replica"
     /// mean in this lesson.

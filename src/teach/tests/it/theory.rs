@@ -129,7 +129,7 @@ fn bounded_caches_with_slow_fetches() {
     }
 }
 
-/// Expected values come from `closed_forms/purge.rs`, for nonexpiring entries with read rate λ = 2,
+/// Checks the purge formulas against `closed_forms/purge.rs`, with no expiry, read rate λ = 2,
 /// write rate μ = 0.2, and a 1 s purge delay.
 #[test]
 fn caches_with_purges() {

@@ -66,7 +66,7 @@ fn presets_use_regional_machine_prices() {
         ("postgres-async", 720.0 * 0.145 * three_continents),
         ("redis-replicas", 720.0 * 0.156 * three_continents),
         ("cassandra-local-quorum", 3.0 * m5_2xlarge(&[0.384, 0.460])),
-        // South Carolina maps to Ashburn or Ohio, and Belgium maps to Paris (0.448 USD/h).
+        // South Carolina uses Ashburn or Ohio prices, and Belgium uses Paris prices (0.448 USD/h).
         ("cockroachdb", m5_2xlarge(&[0.384, 0.384, 0.448])),
     ] {
         let results = summary(&format!("extends = 'cards/{preset}.toml'"), &[]);
@@ -159,7 +159,7 @@ fn dedicated_machines_are_billed_per_namespace() {
     assert_dollars(cost(&results, "second", "machines"), 80.0);
 }
 
-/// Different prices imply different machines, so `second` pays for both IAD and FRA.
+/// Both namespaces run in IAD, but their machine prices differ, so each pays in full.
 #[test]
 fn machines_with_different_prices_are_not_shared() {
     let first = namespace("first", "['IAD']", "machine_per_month = 10");
@@ -170,8 +170,8 @@ fn machines_with_different_prices_are_not_shared() {
     assert_dollars(cost(&results, "second", "machines"), 40.0);
 }
 
-/// Johannesburg maps to Cape Town and Auckland to Sydney, where an m5.2xlarge costs 0.508 and 0.480
-/// USD/h, versus 0.384 in us-east-1. Each replica is one machine storing 1 GB.
+/// Johannesburg must use Cape Town's prices and Auckland must use Sydney's: 0.508 and 0.480 USD/h
+/// for an m5.2xlarge, versus 0.384 in us-east-1. Each replica is one machine storing 1 GB.
 #[test]
 fn replica_uses_nearest_region_price() {
     for (location, factor) in [

@@ -103,7 +103,7 @@ fn transfer_is_billed_across_regions_not_zones() {
     );
 }
 
-/// A write unit covers 1,024 bytes, so a 2 kB value needs two.
+/// A 2 kB value must be billed as two 1,024-byte write units.
 #[test]
 fn dynamodb_bills_large_values_as_multiple_units() {
     let keys = "namespace.kv.keys={ count = 1000, size.constant = '2kB' }";
@@ -130,7 +130,7 @@ fn dynamodb_bills_storage_per_region() {
 }
 
 /// Cosmos DB autoscale charges 0.012 USD/h for 100 request units (RU) per second, or 0.0333 USD per
-/// million RU.
+/// million RU. A month has 25.92 million reads and 2.592 million writes.
 ///
 /// - Eventual 1 kB reads use 1 RU: 25.92 × 0.0333 = 0.863.
 /// - Strong reads use 2 RU: 25.92 × 0.0667 = 1.729.

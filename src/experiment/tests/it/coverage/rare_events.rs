@@ -75,8 +75,8 @@ fn intervals_cover_availability_under_random_faults() {
     }
 }
 
-/// Links drop requests and responses independently with probability p = 0.0001 or 0.001, so a read
-/// fails with probability 1 − (1 − p)². Ten trials send only 4,000 messages per link.
+/// The intervals must cover the true availability, (1 − p)², when links drop requests and responses
+/// independently with p = 0.0001 or 0.001. Ten trials send only 4,000 messages per link.
 #[test]
 #[ignore = "slow"]
 fn intervals_cover_availability_under_message_loss() {
@@ -146,9 +146,9 @@ fn intervals_cover_stale_rate_with_rare_writes() {
     assert_min_coverage("stale rate, few writes", covered_count);
 }
 
-/// One server with eight queue slots is an M/M/1/9 queue. At ρ = 0.5, the blocking probability is
-/// (1 − ρ) ρ^9 / (1 − ρ^10), about 1 in 1,000. Rejections come in bursts while the queue is full,
-/// and ten trials send only 4,000 requests.
+/// Confidence intervals must cover a rare, bursty rejection rate with only 4,000 requests over ten
+/// trials. One server with eight queue slots is M/M/1/9, so at ρ = 0.5 the blocking probability is
+/// (1 − ρ) ρ^9 / (1 − ρ^10), about 1 in 1,000.
 #[test]
 #[ignore = "slow"]
 fn intervals_cover_rare_queue_rejections() {

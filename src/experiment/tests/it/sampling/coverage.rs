@@ -43,7 +43,7 @@ fn assert_covered(text: &str, sample: u32, true_values: [f64; 3]) {
     for seed in 1..=RUNS {
         case.seed = u64::from(seed);
         for (i, estimate) in estimate_metrics(&case).iter().enumerate() {
-            // A run without an interval counts as a miss.
+            // A run with no interval counts against coverage.
             if let Some((low, high)) = estimate.interval
                 && (low..=high).contains(&true_values[i])
             {
@@ -151,9 +151,9 @@ fn intervals_cover_unsampled_values() {
     assert_covered(text, 5_000, true_values.map(|estimate| estimate.value));
 }
 
-/// Checks that the confidence interval covers the true rejection rate, even though most rejections
-/// hit long-tail keys, where the sample observes none. The sample sees only a few, on the most-read
-/// keys, which are always included.
+/// Checks that the confidence interval covers the true rejection rate. Most rejections hit
+/// long-tail keys, but the sample observes only the few on the most-read keys, which it always
+/// includes.
 ///
 /// With a quota of one write per second, each accepted write blocks its key for 1 s (dead time), so
 /// a key with m writes/s rejects a fraction m / (1 + m) of its writes.

@@ -9,7 +9,7 @@ use edgelag_test_support::assessed::{assess, assess_all, check, check_for, metri
 use edgelag_test_support::fixtures::thresholds::{EXACT, with_cache, with_thresholds};
 use edgelag_test_support::scenario_text::SMALL;
 
-/// The scenario runs 40 operations per second, each taking exactly 80 ms.
+/// Checks threshold verdicts against known values: 40 operations/s at exactly 80 ms each.
 #[test]
 fn exact_values_pass_or_fail() {
     let expected = [
@@ -100,7 +100,8 @@ fn zero_passes_only_if_guaranteed() {
     assert_eq!(check("stale_rate < 5%", &cached).status, Status::Pass);
 }
 
-/// The link is slow for only 1 s out of 400, so whole-run statistics would hide the fault.
+/// Latency thresholds must be checked during the fault. The link is slow for only 1 s out of 400,
+/// which whole-run statistics would hide.
 #[test]
 fn latency_is_checked_during_fault() {
     let text = EXACT.replace("41s", "401s")
@@ -213,7 +214,8 @@ namespace = "near"
 arrivals.poisson = "60/s"
 "#;
 
-/// `kv` serves 40 ops/s at 80 ms, and `near` serves 60 ops/s at 0 ms.
+/// Latency thresholds must use the worst namespace, while throughput and cost sum across
+/// namespaces. `kv` serves 40 ops/s at 80 ms, and `near` serves 60 ops/s at 0 ms.
 #[test]
 fn latency_uses_worst_namespace_but_load_and_cost_sum() {
     let thresholds = [
@@ -423,9 +425,9 @@ mix = { write = 0.5, read = 0.5 }
 start = "30s"
 "#;
 
-/// Real systems lose writes when they fail over from a partitioned primary. Redis Sentinel lost 56%
-/// of acknowledged writes in Jepsen's test, and a 43 s partition left writes unreplicated in
-/// GitHub's October 2018 incident.
+/// Checks that partitioning the primary fails `lost_writes == 0`, as in real systems. Redis
+/// Sentinel lost 56% of acknowledged writes under Jepsen, and a 43 s partition left writes
+/// unreplicated in GitHub's October 2018 incident.
 #[test]
 fn partitioned_primary_fails_lost_writes_threshold() {
     for (location, status) in [("IAD", Status::Fail), ("FRA", Status::Inconclusive)] {
@@ -434,7 +436,7 @@ fn partitioned_primary_fails_lost_writes_threshold() {
     }
 }
 
-/// Neither namespace has a cache, so all 36 + 60 reads/s reach the origin.
+/// The threshold must apply to the total of both uncached namespaces, 36 + 60 reads/s.
 #[test]
 fn origin_requests_sum_across_namespaces() {
     let check = check(
@@ -477,7 +479,7 @@ fn write_error_causes_sum_to_total() {
     );
 }
 
-/// The leader (node 2) serves 160 ops/s at 4 ms each, for 64% utilization.
+/// A location must report its busiest node's utilization: 160 ops/s × 4 ms = 64% at the leader.
 #[test]
 fn location_utilization_uses_busiest_node() {
     let text = indoc! {"

@@ -140,8 +140,8 @@ fn rejects_invalid_periods() {
     }
 }
 
-/// The 60 s peak sends 400 reads/s at 5 ms each. That's twice the server's capacity, so it rejects
-/// half.
+/// Thresholds must see the 60 s peak, when 400 reads/s at 5 ms each push utilization to 200% and
+/// half are rejected.
 #[test]
 fn utilization_is_measured_during_peak() {
     let thresholds = [

@@ -87,9 +87,9 @@ fn bonferroni_caps_error_rate_at_five_percent() {
     }
 }
 
-/// A second analysis raises the critical value from t(3, 0.975) = 3.18245 to t(3, 0.9875) = 4.17653
-/// (standard tables). The sample 1, 2, 3, 4 has a standard error of 0.645497, so the interval is
-/// 2.5 ± 2.69594, clamped at zero.
+/// Two interim analyses raise the critical value from t(3, 0.975) = 3.18245 to t(3, 0.9875) =
+/// 4.17653 (standard tables). The sample 1, 2, 3, 4 has a standard error of 0.645497, so the
+/// interval is 2.5 ± 2.69594, clamped at zero.
 #[test]
 fn two_interim_analyses_widen_interval() {
     let unadjusted = mean(&[1.0, 2.0, 3.0, 4.0]);

@@ -59,9 +59,8 @@ fn ttl_sweep() -> String {
     TTL.replace("trials = 16", "effort = 0.05")
 }
 
-/// The five cases have stale rates of 3.2%, 7.5%, 15.6%, 29.3%, and 48.6%, against a 22% threshold.
-/// All but the third must stop after one round. The third is the best passing case, at 2/9 fetches
-/// per second.
+/// Checks that only the best passing case (the third, at 2/9 fetches/s) may run past the first
+/// round. The stale rates are 3.2%, 7.5%, 15.6%, 29.3%, and 48.6%, against a 22% threshold.
 #[test]
 fn clear_verdicts_stop_after_first_round() {
     let cases = search(&["stale_rate < 22%"], &ttl_sweep());
@@ -139,8 +138,9 @@ fn objective_millis(cases: &[Assessment]) -> Vec<f64> {
         .collect()
 }
 
-/// For the three placements, latency is 100, 60, and 100 ms at the slower location, and 0, 50, and
-/// 0 ms at the faster one. The overall means are 10, 51, and 90 ms.
+/// The objective must use each placement's worst location: the slower one when minimizing (100, 60,
+/// and 100 ms) and the faster one when maximizing (0, 50, and 0 ms). The overall means are 10, 51,
+/// and 90 ms.
 #[test]
 fn objective_uses_worst_location() {
     let lowest = search(&[], HUB);

@@ -134,7 +134,7 @@ fn untriggered_random_fault_is_inconclusive() {
 }
 
 /// The clients' location is down for 30 s. At 95% confidence, 5 of 100 seeds may wrongly pass
-/// `longest_outage < 30s`, and three standard deviations raise the allowance to 11. The 70 s
+/// `longest_outage < 30s`, so the test allows 11 (three standard deviations more). The 70 s
 /// threshold must always pass, because gaps between requests can hide at most another 30 s of
 /// downtime (the fault's duration).
 #[test]

@@ -27,7 +27,7 @@ struct GroundTruth<'a> {
     steps: Vec<TraceStep>,
 }
 
-/// A sentence prefix that describes a real event, paired with the event's time.
+/// The expected start of a narrative sentence, and when its event happened.
 type Fact = (String, Time);
 
 impl GroundTruth<'_> {

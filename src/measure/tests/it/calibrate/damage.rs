@@ -18,7 +18,7 @@ use super::specimens::specimens;
 use super::try_calibrate;
 
 const MAX_CHANGE: f64 = 0.2;
-/// Extra relative tolerance, because fragments round rates to three significant digits.
+/// Extra relative tolerance, because calibration rounds rates to three significant digits.
 const ROUNDING_TOLERANCE: f64 = 0.005;
 /// One in every `STRIDE` lines is corrupted.
 const STRIDE: usize = 10;
@@ -37,9 +37,9 @@ enum Effect {
     Destroys,
     /// Leaves the line visibly malformed.
     Garbles,
-    /// Drops or duplicates the line, so every resulting line may still be valid.
+    /// Drops or duplicates a line, which may leave the file well-formed.
     ChangesLines,
-    /// Alters a number, which is detectable only by comparing lines.
+    /// Alters a number. Only a comparison with other lines can reveal the change.
     ChangesNumber,
 }
 
@@ -263,8 +263,8 @@ fn silent_changes(intact: &Calibration, damaged: &Calibration, effect: Effect) -
         let rates = &damaged.operation_rates;
         changes.extend(excessive_changes(&intact.operation_rates, rates));
 
-        // Ignore latencies that are missing from the corrupted file's fragment, since they can't
-        // mislead the user.
+        // Ignore latencies that the corruption removed from the output, since they can't mislead
+        // the user.
         let mut latencies = intact.typical_latencies.clone();
         latencies.retain(|name, _| damaged.typical_latencies.contains_key(name));
         changes.extend(excessive_changes(&latencies, &damaged.typical_latencies));

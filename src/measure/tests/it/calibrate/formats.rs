@@ -151,8 +151,8 @@ fn percentile_table() -> String {
     table
 }
 
-/// Summary files hold statistics rather than raw samples. The fragment uses whichever statistics a
-/// file provides and notes what is missing.
+/// Summary files have statistics but no raw samples. Calibration must use the available statistics
+/// and note any that are missing.
 #[test]
 fn summaries_yield_available_statistics() {
     let mut fragments = Transcript::default();

@@ -1,4 +1,4 @@
-//! Tests malicious files crafted to exhaust resources or corrupt the output.
+//! Tests calibration against files crafted to exhaust resources or corrupt the output.
 
 use super::specimens::hdr_histogram;
 use super::{calibrate, try_calibrate};

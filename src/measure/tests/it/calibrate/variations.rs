@@ -37,7 +37,7 @@ fn fragment_or_error(name: &str, bytes: &[u8]) -> String {
     }
 }
 
-/// Users will run into these encodings: PowerShell writes UTF-16, and Excel adds a byte order mark.
+/// Checks that UTF-16 (from PowerShell) and a byte order mark (from Excel) don't change the result.
 #[test]
 #[ignore = "slow"]
 fn encoding_does_not_affect_result() {
@@ -196,8 +196,8 @@ fn merges_hosts_and_declares_unknown_locations() {
     );
 }
 
-/// Builds a 10,000-sample histogram. The bucket with bound `low` holds 1,000 samples, and
-/// `below_high` is the cumulative count up to the bound `high`.
+/// Builds a 10,000-sample Prometheus histogram with cumulative counts of 1,000 at `low` and
+/// `below_high` at `high`.
 fn two_buckets(name: &str, low: &str, high: &str, below_high: &str) -> String {
     let low = format!(r#"{name}"le":"{low}""#);
     let high = format!(r#"{name}"le":"{high}""#);
@@ -249,8 +249,8 @@ fn detects_k6_failures_by_status() {
     );
 }
 
-/// Subtracting the 4 ms connect time from the 24 ms latency leaves a 20 ms service time. The 1 ms
-/// failed requests don't count.
+/// Calibration must subtract the 4 ms connect time from the 24 ms latency to get a 20 ms service
+/// time, ignoring failed requests.
 #[test]
 fn subtracts_rtt_from_client_latency() {
     let text = lines(

@@ -121,8 +121,8 @@ fn clients_with_timeout(timeout: &str) -> ScenarioText {
         )
 }
 
-/// A cache falls back to an expired entry only after its fetch times out, which is too late for a
-/// client with a shorter timeout.
+/// Expects a warning if clients time out before cache fetches do, since a cache falls back to an
+/// expired entry only after its fetch times out.
 #[test]
 fn warns_when_clients_time_out_before_caches() {
     assert_text(

@@ -115,8 +115,7 @@ fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
 }
 
 /// Checks the session guarantee counters against a brute-force comparison of each operation with
-/// all earlier ones. Every violation must come from an operation counted as able to violate the
-/// guarantee.
+/// all earlier ones. Every violating operation must also count as exercising the guarantee.
 #[test]
 #[ignore = "slow"]
 fn counts_only_operations_that_exercise_guarantee() {

@@ -39,8 +39,8 @@ fn strongly_consistent_presets_are_never_stale() {
     }
 }
 
-/// Serves as a control for the strong consistency test by showing that stale reads are detected in
-/// weaker modes.
+/// Weakly consistent presets must show stale reads. This is the control for the strong consistency
+/// test.
 #[test]
 #[ignore = "slow"]
 fn weakly_consistent_presets_are_stale() {

@@ -143,7 +143,7 @@ fn trace_violations(ttl: u32, expires: u32) -> Vec<String> {
     limit_violations(&load_with_file(text, &rows))
 }
 
-/// The warning fires if even one row has a TTL or expiry that the service would reject.
+/// A trace must trigger a warning if any row's TTL or expiry is below the service's minimum.
 #[test]
 fn trace_rows_are_checked_against_minimums() {
     assert!(trace_violations(30, 60).is_empty());

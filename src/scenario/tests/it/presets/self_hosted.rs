@@ -66,7 +66,7 @@ fn mean_failover_secs(preset: &str, leader: &str) -> f64 {
         "duration=45s",
     ];
 
-    // Derive the mean from failed requests, because the downtime metric reports the longest
+    // Derive mean downtime from failed requests, since the downtime metric reports the longest
     // election.
     run_preset(preset, &settings)
         .write("failed_requests", "per_incident")

@@ -38,8 +38,8 @@ fn stale_rate_and_hit_ratio_match_closed_form() {
     }
 }
 
-/// At 50% loss, 43% of batches deliver a purge for the key, each causing one miss. Dropping purges
-/// independently would give 1 − e^(−μT/2) = 63% instead.
+/// Checks that purges are lost as whole batches. At 50% loss, 43% of batches purge the key, each
+/// causing one miss. Independent losses would give 1 − e^(−μT/2) = 63%.
 #[test]
 fn loss_drops_whole_batch() {
     let delivery_probability = 0.5 * (1.0 - f64::exp(-WRITE_RATE * PERIOD));
@@ -109,7 +109,7 @@ fn faults_apply_at_purge_send_time() {
     let repeated = max_staleness("repeat_after = '5s'", at_commit);
     assert!((4.5..=5.0).contains(&repeated), "{repeated}");
 
-    // The fault drops the batch, but the repeat 40 s later gets through.
+    // The fault drops the batched purge, but the second purge 40 s later gets through.
     let both = max_staleness("batch = '10s', repeat_after = '40s'", after_commit);
     assert!((39.0..=50.0).contains(&both), "{both}");
 }

@@ -25,8 +25,8 @@ fn hits_with_ttl_from(start: &str) -> IntervalEstimate {
     run(&twenty_keys(&caches, 2.0, 0.05, 120).text()).metric("local", "hit_ratio", "rate")
 }
 
-/// The 3 s cap should give the same hit ratio for both `ttl_from` settings. Values are at most 63 s
-/// old, so the one-hour TTL never expires before the cap, even with `ttl_from = 'origin'`.
+/// A 3 s TTL cap should give the same hit ratio for both `ttl_from` settings. Values are at most 63
+/// s old, so the one-hour TTL never expires first, even with `ttl_from = 'origin'`.
 #[test]
 fn cap_starts_at_fill_regardless_of_ttl_from() {
     // Each miss is followed by λ × 3 s = 6 hits on average.
@@ -63,9 +63,9 @@ fn positive_and_negative_entries_have_separate_caps() {
     assert!(max_stale_secs_with_editors("ttl = '2s', negative_ttl = '1min'", "delete = 1") > 30.0);
 }
 
-/// The capped tier absorbs every read, so the upstream sliding TTL never resets and both entries
-/// expire together. The pair acts as one cache with fixed TTL T, whose stale rate is λ(T − (1 −
-/// e^(−μT))/μ) / (1 + λT).
+/// Checks that a tier capped by an upstream sliding TTL T acts as a fixed-TTL cache. Its hits never
+/// reset the upstream TTL, so both entries expire together. At read rate λ and write rate μ, the
+/// stale rate is λ(T − (1 − e^(−μT))/μ) / (1 + λT).
 #[test]
 fn cap_follows_sliding_ttl() {
     let reads = 0.5;

@@ -35,8 +35,8 @@ impl Walk<'_> {
         self.cache.decide(KEY, LookupMode::Any, at)
     }
 
-    /// Lists the cache's decisions on how to handle a read, now and in the future, assuming no
-    /// further input. Each decision is paired with the time it takes effect.
+    /// Lists how the cache would handle a read from now on, given no further input, as
+    /// `(start time, decision)` pairs.
     fn future_decisions(&self) -> Vec<(Time, CacheDecision<u32>)> {
         let mut decisions = Vec::new();
         let mut at = self.now;

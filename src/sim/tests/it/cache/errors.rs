@@ -134,7 +134,7 @@ fn observers_see_stale_if_error_entries() {
     assert!(result.read("staleness", "max").value < 0.05);
 }
 
-/// Only successful probes are counted, so a 40% error rate leaves 0.6 probes per commit.
+/// Probes must fail as often as reads: a 40% error rate leaves 0.6 successful probes per commit.
 #[test]
 fn probes_fail_like_reads() {
     let probes = "visibility = { writes = 1.0, delays = ['1ms'], from = ['FRA'] }";

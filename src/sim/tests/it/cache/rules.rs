@@ -431,7 +431,7 @@ fn cap_applies_to_values_that_bypass_next_tier() {
     assert!((1.9..=2.01).contains(&seconds), "{seconds}");
 }
 
-/// A tier without a TTL has no expiry to pass downstream, even if it refreshes its entries
+/// `ttl_capped` can't bound staleness if the upstream tier has no TTL, even if that tier refreshes
 /// periodically.
 #[test]
 fn cap_without_upstream_ttl_is_unbounded() {

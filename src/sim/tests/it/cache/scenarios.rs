@@ -198,8 +198,7 @@ fn namespaces_share_location_capacity() {
     }
 }
 
-/// A cache can't admit values that exceed its capacity, so every uncoalesced request triggers a
-/// fetch.
+/// A cache can't admit values that exceed its capacity, so its hit ratio and entry count must be 0.
 #[test]
 fn cache_smaller_than_any_value_stays_empty() {
     let rows = run(TINY_CACHE).rows;

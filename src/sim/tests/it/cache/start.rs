@@ -93,9 +93,9 @@ fn one_tier(ttl: u32) -> ScenarioText {
     reads_and_writes("50/s", "IAD", "single = {}").with(&format!("cache.edge.ttl = '{ttl}s'"))
 }
 
-/// A read in the last 30 s of the 60 s TTL triggers a refresh. At one read per key every 10 s, a
-/// cycle averages three early hits plus the read that triggers the fetch. That fourth read misses
-/// only if it arrives after expiry, with probability exp(−3).
+/// Checks for the steady-state miss ratio, exp(−3) / 4, without a warm-up. A key is read every 10 s
+/// on average, so it gets three hits in the first half of its 60 s TTL. The next read triggers a
+/// fetch, and misses only if it comes after expiry, with probability exp(−3).
 #[test]
 fn refresh_ahead_starts_in_steady_state() {
     let text = reads_and_writes("10/s", "IAD", "single = {}")
@@ -110,8 +110,8 @@ fn refresh_ahead_starts_in_steady_state() {
     );
 }
 
-/// With pull interval T = 60 s and per-key write rate μ = 0.05/s, the backup's stale rate is 1 − (1
-/// − exp(−μT))/(μT).
+/// The backup's stale rate must be 1 − (1 − exp(−μT))/(μT) from the start, for pull interval T = 60
+/// s and per-key write rate μ = 0.05/s.
 #[test]
 fn replica_lag_starts_in_steady_state() {
     let backup = "primary-backup = { primary = 'IAD', fan_out.pull = '60s' }";
@@ -226,8 +226,8 @@ fn settling_time(clients: &str, capacity: &str, extra: &str) -> f64 {
     Time::ZERO.since(starts_at).as_secs_f64()
 }
 
-/// A small cache can reach steady state in less than one TTL, but its turnover time is estimated
-/// from mean sizes, nominal rates, and the namespace's key popularity. Workloads that break those
+/// Checks when a small cache may settle for less than one TTL. The turnover estimate assumes mean
+/// sizes, nominal rates, and the namespace's key popularity, so workloads that break those
 /// assumptions must start at least a full TTL before time zero.
 #[test]
 fn only_simple_lru_workloads_shorten_settling_time() {

@@ -61,8 +61,8 @@ fn caching_4_of_10_keys_matches_exact_hit_ratios() {
     assert_eq!(fifo.metric("*", "cache_entries", "mean").value, 4.0);
 }
 
-/// The cache fits 500 of 10,000 keys. The LRU check allows 0.003 of slack because Che's formula is
-/// approximate.
+/// Checks LRU and FIFO hit ratios when 500 of 10,000 keys fit. LRU gets 0.003 of slack because
+/// Che's formula is approximate.
 #[test]
 #[ignore = "slow"]
 fn large_caches_match_known_hit_ratios() {

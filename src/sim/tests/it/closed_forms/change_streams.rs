@@ -77,8 +77,8 @@ fn reads_miss_unflushed_batch() {
     );
 }
 
-/// With read rate r and TTL T, each miss is followed by rT hits at entry ages uniform on [0, T).
-/// Given stream lag L, a read at age s can't see the last L + s seconds of writes.
+/// Checks the stale rate. With read rate r and TTL T, each miss precedes rT hits at entry ages
+/// uniform on [0, T). With stream lag L, a read at age s misses the last L + s seconds of writes.
 #[test]
 fn cache_age_adds_to_lag() {
     let text = stream_scenario(

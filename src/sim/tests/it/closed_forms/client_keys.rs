@@ -22,8 +22,8 @@ fn base_scenario(duration: &str, writers: &str) -> String {
         .text()
 }
 
-/// The stale rate is Σ p f(20p, 2p) when writers inherit the namespace's popularity, and Σ p f(20p,
-/// 2/50) when they pick keys uniformly.
+/// Checks that writers can override key popularity. In the module's notation, the stale rate is Σ p
+/// f(20p, 2p) by default and Σ p f(20p, 2/50) with uniform writers.
 #[test]
 #[ignore = "slow"]
 fn writers_override_key_popularity() {

@@ -51,8 +51,8 @@ fn open_loop_loses_concurrent_updates() {
     agrees("kept", kept_updates(&result), 0.625);
 }
 
-/// Think time between the read and the write opens the same D = 0.3 s race window as network delay.
-/// It must not count toward latency or toward either request's timeout.
+/// Think time between an update's read and write opens a race window (D = 0.3 s), just as network
+/// delay does. Think time must not count toward latency or timeouts.
 #[test]
 #[ignore = "slow"]
 fn updates_are_lost_while_clients_think() {
@@ -86,7 +86,8 @@ fn updates_are_lost_while_clients_think() {
 }
 
 /// Two closed-loop clients update one counter, with a mean think time of 0.5 s (λ = 2) and D = 0.3
-/// s from read to commit. The other client commits within that window with probability λD/(1 + λD).
+/// s from read to commit. An update must miss the other client's commit with probability λD/(1 +
+/// λD).
 #[test]
 #[ignore = "slow"]
 fn closed_loop_loses_concurrent_updates() {
@@ -128,7 +129,7 @@ fn assert_inversion_rate(skew: &str, gap_nanos: impl Fn(RngStream) -> u64, expec
     );
 }
 
-/// The inversion probability depends on the gap between the writes and on the clock offsets:
+/// Checks the probability that clock skew reverses two writes' timestamps:
 /// - Gap g = 10 ms, normal offsets with σ = 5 ms: Φ(−g/(σ√2)).
 /// - Gap g = 10 ms, uniform offsets up to ε = 8 ms: (1 − g/2ε)²/2.
 /// - Exponential gap with mean 1/μ = 20 ms, σ = 5 ms: 1/2 − exp(μ²s²/2)Φ(−μs), where s = σ√2.

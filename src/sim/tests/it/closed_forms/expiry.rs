@@ -26,7 +26,8 @@ fn run_with_rewrites(expires: &str) -> Vec<CaseResult> {
         .into()
 }
 
-/// With Poisson writes and L = 50 s, the latest write is still live with probability 1 − e^(−μL).
+/// With Poisson write rate μ and lifetime L = 50 s, a read finds a value with probability 1 −
+/// e^(−μL).
 #[test]
 #[ignore = "slow"]
 fn value_exists_until_expiry() {
@@ -36,8 +37,8 @@ fn value_exists_until_expiry() {
     }
 }
 
-/// Exponential lifetimes with mean 1/ν = 150 s make each key a two-state Markov chain, so a read
-/// finds a value with probability μ/(μ + ν).
+/// With write rate μ and exponential lifetimes of mean 1/ν = 150 s, each key is a two-state Markov
+/// chain. A read should find a value with probability μ/(μ + ν).
 #[test]
 #[ignore = "slow"]
 fn exponential_lifetimes_match_closed_form() {

@@ -61,7 +61,7 @@ fn disk_loss_drops_unreplicated_writes() {
     assert_eq!(site_down_losses, replica_down_losses);
 }
 
-/// The primary fails at 2 s, and promoting the backup 500 ms later loses 1 s of unreplicated
+/// Checks that promoting the backup 500 ms after the primary fails loses 1 s of unreplicated
 /// writes. New writes fail for only 400 ms, because those within one 100 ms timeout of the
 /// promotion succeed on the new primary.
 #[test]

@@ -106,8 +106,8 @@ fn poisson_gossip_matches_harmonic_formula() {
     }
 }
 
-/// Broadcast time is the maximum of 10 exponential delays with rate λ = 0.05. That maximum has mean
-/// H(10)/λ, where H is the harmonic number, and p99 −ln(1 − 0.99^(1/10))/λ.
+/// A broadcast must take the maximum of its 10 exponential delays (λ = 0.05). The mean is H(10)/λ,
+/// where H is the harmonic number, and the p99 is −ln(1 − 0.99^(1/10))/λ.
 #[test]
 #[ignore = "slow"]
 fn broadcast_takes_longest_delay() {
@@ -237,8 +237,8 @@ fn read_index_batches_confirmations() {
     }
 }
 
-/// Heavy traffic from `r5` keeps a confirmation in flight at the leader, so even infrequent local
-/// reads have to wait for the next batch.
+/// Reads from `r5` keep a read-index confirmation in flight, so even the leader's infrequent local
+/// reads must wait for the next batch.
 #[test]
 fn local_and_remote_reads_share_confirmations() {
     let text = five_locations(

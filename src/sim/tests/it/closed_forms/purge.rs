@@ -80,8 +80,8 @@ fn lost_purges_leave_stale_entries() {
 }
 
 /// Six keys share three tags, with per-key read rate λ = 2 and write rate μ = 0.2. An entry is
-/// purged at rate τ = 2μ, but only writes to its own key make it stale. The stale rate is λ/(λ + τ)
-/// · μ/(μ + τ) · (1 − exp(−(μ + τ)δ)).
+/// purged at rate τ = 2μ, but only writes to its own key make it stale. With purge delay δ, the
+/// stale rate is λ/(λ + τ) · μ/(μ + τ) · (1 − exp(−(μ + τ)δ)).
 #[test]
 #[ignore = "slow"]
 fn tag_purge_evicts_unwritten_keys() {
@@ -195,9 +195,9 @@ fn stale_read_is_attributed_to_tier_holding_old_value() {
             agrees_within(0.06, cause.name(), point.read_fraction, reads / 100.0, 0.0);
         }
 
-        // Purging the edge again after 1 s (delayed double delete) clears the stale refill. The
-        // upper cache is now populated at every commit, so reads within δ are always stale. If one
-        // occurs, reads stay stale until the second purge.
+        // A second edge purge after 1 s (delayed double delete) clears the stale refill. The upper
+        // cache is now populated at every commit, so any read during its 0.7 s purge delay is stale
+        // and leaves the edge stale until the second purge.
         let result = run_with_execution(
             execution,
             &text.replace("purge = {}", "purge = { repeat_after = '1s' }"),

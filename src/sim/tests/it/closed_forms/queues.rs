@@ -79,7 +79,7 @@ fn one_server_matches_m_m_1() {
     agrees_in_resolution("p99", latency(&result, "p99"), 23.025_850_929_940_464);
 }
 
-/// The Erlang C formula gives the queueing probability for an M/M/5 queue at 80% utilization.
+/// An M/M/5 queue at 80% utilization must match the Erlang C formula.
 #[test]
 #[ignore = "slow"]
 fn five_servers_match_erlang_c() {

@@ -155,7 +155,7 @@ fn long_ttl_staleness_matches_closed_form() {
     });
 }
 
-/// Uses the formulas from the long-TTL test with λ = 10, μ = 1, and T = 1.
+/// Checks the staleness formulas at 10 reads/s, 1 write/s, and a 1 s TTL.
 #[test]
 #[ignore = "slow"]
 fn short_ttl_staleness_matches_closed_form() {
@@ -196,9 +196,9 @@ fn run_with_legs(cache: &str, legs: &str) -> CaseResult {
     run(&text.text())
 }
 
-/// Coalesced fetches take d1 = 0.05 s to reach the origin and d2 = 0.08 s to return. Only writes
-/// committed before a read starts can make it stale, so the stale rate is λI(T + d2)/(1 + λ(d1 +
-/// d2 + T)), with λ = 2, μ = 0.2, and T = 5.
+/// Checks the stale rate when coalesced fetches take d1 = 0.05 s to reach the origin and d2 = 0.08
+/// s to return. Only writes committed before a read starts count, which gives λI(T + d2)/(1 +
+/// λ(d1 + d2 + T)). Here λ = 2, μ = 0.2, and T = 5 (see the module docs).
 #[test]
 #[ignore = "slow"]
 fn stale_rate_with_constant_fetch_delay() {
@@ -238,9 +238,9 @@ fn stale_rate_with_exponential_fetch_delay() {
     );
 }
 
-/// Reads and writes share a Zipf popularity p ∝ i^-0.9 over 1,000 keys. The stale rate is the
-/// weighted sum Σ p · λpI(T)/(1 + λpT), where I uses the per-key write rate μp. Here λ = 50, μ = 5,
-/// and T = 30.
+/// Reads and writes share a Zipf popularity p ∝ i^-0.9 over 1,000 keys. The stale rate must be Σ p
+/// · λpI(T)/(1 + λpT), where I(T) is an entry's expected stale time at write rate μp. Here λ = 50,
+/// μ = 5, and T = 30.
 #[test]
 #[ignore = "slow"]
 fn zipf_stale_rate_matches_per_key_sum() {

@@ -51,7 +51,8 @@ fn assert_covers(estimate: IntervalEstimate, true_value: f64) {
     );
 }
 
-/// Asserts that an uncensored maximum lies in `min..=max` and equals its interval's lower limit.
+/// Asserts that `estimate`, an uncensored maximum, is in `min..=max` and equals its lower
+/// confidence limit.
 #[track_caller]
 fn assert_max_between(estimate: IntervalEstimate, min: f64, max: f64) {
     assert!((min..=max).contains(&estimate.value), "{estimate:?}");
@@ -100,9 +101,9 @@ fn run_short_and_long(edge: &str) -> [StalenessWindow; 2] {
     [StalenessWindow::new(&short), StalenessWindow::new(&long)]
 }
 
-/// A soft-purged entry survives until the next read, so the window is exponential with mean 10 s:
-/// p50 = 10 ln 2 and p99 = 10 ln 100. Reads stop when the trial ends, which must not stretch the
-/// final windows to the one-day revalidation limit.
+/// A soft-purged entry survives until the next read, so the staleness window is exponential with
+/// mean 10 s: p50 = 10 ln 2 and p99 = 10 ln 100. The final windows must not stretch to the one-day
+/// revalidation limit just because reads stop when the trial ends.
 #[test]
 fn soft_purge_window_ends_at_next_read() {
     for staleness in run_short_and_long(SOFT_PURGE) {
@@ -202,8 +203,8 @@ fn lost_purge_window_ends_at_next_purge() {
     assert_lower_bound_between(staleness.overall(Stat::Max), 3.73 * 3600.0, 12.0 * 3600.0);
 }
 
-/// The window can't exceed the TTL plus the 1 ms fetch response, for writes and deletes alike. The
-/// same bound applies to windows still open when the trial ends.
+/// The staleness window must not exceed the TTL plus the 1 ms fetch response, for writes or
+/// deletes. This includes windows still open when the trial ends.
 #[test]
 fn ttl_bounds_max_for_writes_and_deletes() {
     for operation in ["write", "delete"] {
@@ -219,8 +220,9 @@ fn ttl_bounds_max_for_writes_and_deletes() {
     }
 }
 
-/// The key is cached with probability 30/31 and its remaining TTL is uniform up to 300 s, so the
-/// true median is 145 s. Three quarters of the windows are longer than the entire 70 s trial.
+/// Staleness windows must be reported as lower bounds, since three quarters outlast the 70 s trial.
+/// The true median is 145 s: the key is cached with probability 30/31, and its remaining TTL is
+/// uniform up to 300 s.
 #[test]
 fn censored_windows_yield_lower_bounds() {
     let staleness = StalenessWindow::new(&cached_scenario("70s", "ttl = '300s'", WRITES));
@@ -241,8 +243,7 @@ fn censored_windows_yield_lower_bounds() {
     assert!(last.estimate.value < 0.35, "{last:?}");
 }
 
-/// With no writes sampled for visibility tracking, the maximum comes entirely from observed stale
-/// reads.
+/// With visibility tracking off, max staleness must come from observed stale reads alone.
 #[test]
 fn stale_reads_alone_yield_max() {
     let run_untracked = |edge: &str| {
@@ -390,8 +391,8 @@ fn run_with_fault(replication: &str, fault: &str) -> StalenessWindow {
 
 const TOKYO_PARTITION: &str = "what.partition.at = 'NRT', start = '20s'";
 
-/// Tokyo is partitioned for 20 s. Under majority quorums its reads fail, so they are never stale.
-/// Under primary-backup it keeps serving old data.
+/// Checks that a 20 s partition makes Tokyo stale under primary-backup, but not under majority
+/// quorums, where its reads fail instead.
 #[test]
 fn unavailable_location_is_not_stale() {
     let fault = format!("{TOKYO_PARTITION}, for = '20s'");
@@ -404,7 +405,8 @@ fn unavailable_location_is_not_stale() {
     assert_max_between(backups.at(Some("FRA"), Stat::Max), 0.02, 0.02);
 }
 
-/// The partition lasts until the trial ends, so the backup's staleness window is right-censored.
+/// Maximum staleness must be reported as a lower bound (right-censored) when a partition lasts
+/// until the trial ends.
 #[test]
 fn fault_active_at_trial_end_yields_lower_bound() {
     let fault = format!("{TOKYO_PARTITION}, for = '40s'");
@@ -414,8 +416,8 @@ fn fault_active_at_trial_end_yields_lower_bound() {
     assert_max_between(staleness.at(Some("FRA"), Stat::Max), 0.02, 0.02);
 }
 
-/// The trial covers only the first 3 s of a one-hour partition. The TTL dominates the observed
-/// maximum, which must still be marked as a lower bound.
+/// The trial covers only the first 3 s of a one-hour partition, so the maximum staleness must be
+/// marked as a lower bound, even though the TTL dominates the observed value.
 #[test]
 fn late_fault_yields_lower_bound() {
     let text = cached_scenario("100s", "ttl = '30s'", WRITES);
@@ -430,8 +432,8 @@ fn late_fault_yields_lower_bound() {
     assert_lower_bound_between(staleness.at(Some("FRA"), Stat::Max), 28.0, 34.0);
 }
 
-/// Both scenarios allow a staleness window as long as the TTL, but fewer than one write in a
-/// million leaves a stale entry behind, so the trials never observe the true maximum.
+/// The maximum must be reported as a lower bound. Staleness can last a full TTL, but fewer than one
+/// write in a million leaves a stale entry, so the trials never see it.
 #[test]
 fn unobserved_worst_case_yields_lower_bound() {
     let lossy = "ttl = '30s', purge = { lease = true, loss = 1e-7 }";
@@ -448,8 +450,8 @@ fn unobserved_worst_case_yields_lower_bound() {
     }
 }
 
-/// Leased purges and write-through both remove the old value on every write, which makes the TTL
-/// irrelevant.
+/// Leased purges and write-through both remove the old value on every write, so the TTL must not
+/// affect staleness.
 #[test]
 fn ttl_is_ignored_when_writes_replace_entries() {
     let purged = cached_scenario("40s", "ttl = '30s', purge.lease = true", WRITES);
@@ -462,7 +464,7 @@ fn ttl_is_ignored_when_writes_replace_entries() {
 }
 
 /// The only replica loses its disk at 20 s, along with every write so far. Most keys are never
-/// rewritten, so their windows never close.
+/// rewritten, so they must stay stale forever.
 #[test]
 fn lost_write_stays_stale_forever() {
     let staleness = StalenessWindow::new(
@@ -491,12 +493,12 @@ fn lost_write_stays_stale_forever() {
     assert_lower_bound_between(staleness.overall(Stat::Max), 55.0, 120.0);
 }
 
-/// After each purge, the next read starts a fetch that reads the value immediately and returns 200
-/// ms later. A write during the fetch revokes the lease, but new reads still coalesce onto the
-/// fetch and get the old value.
+/// After a purge, the next read starts a fetch, which reads the value immediately and returns 200
+/// ms later. A write during the fetch revokes the lease, but new reads still join the fetch and get
+/// the old value.
 ///
-/// If a fetch is in flight a fraction p of the time, the window is uniform up to 200 ms with
-/// probability p, and zero otherwise.
+/// If a fetch is in flight a fraction p of the time, the staleness window must be uniform on 0–200
+/// ms with probability p, and zero otherwise.
 #[test]
 fn coalesced_reads_keep_window_open() {
     let staleness = StalenessWindow::new(indoc! {r#"
@@ -535,9 +537,8 @@ fn coalesced_reads_keep_window_open() {
     );
 }
 
-/// A write commits on one of three replicas, but any replica may serve a read. The window T is
-/// therefore the maximum of the two remaining exponential delays: P(T < t) = (1 − exp(−t / 100
-/// ms))².
+/// The staleness window T must last until all three readable replicas have the write. It commits on
+/// one, so T is the maximum of two exponential delays: P(T < t) = (1 − exp(−t / 100 ms))².
 #[test]
 fn window_ends_at_last_eligible_replica() {
     let scenario = indoc! {r#"
@@ -657,9 +658,9 @@ fn window_covers_reads_bypassing_upper_tier() {
     assert!((median - 5.001).abs() < 0.01, "{median}");
 }
 
-/// Only LHR lags. With `other-replica`, FRA redirects a read to LHR when FRA lacks a write that the
-/// session token requires. That extends a write's staleness window only if FRA can have the write
-/// while missing an earlier one. `per-key` replication allows such reordering, but `log` doesn't.
+/// With `other-replica`, FRA redirects reads to the lagging LHR when it can't satisfy a session
+/// token. The staleness window must include LHR's lag only if FRA can apply writes out of order,
+/// which `per-key` replication allows and `log` doesn't.
 #[test]
 fn window_covers_token_redirects() {
     for (fan_out, when_behind, expected) in [

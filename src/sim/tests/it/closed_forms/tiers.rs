@@ -77,8 +77,8 @@ fn upper_cutoff(read_at: u32) -> u32 {
     }
 }
 
-/// Returns the cutoff, in seconds into the cycle, before which a missed write is attributed to the
-/// upper or edge cache.
+/// Returns a cutoff in seconds into the 27 s cycle. Missed writes before the cutoff are blamed on
+/// the upper or edge cache.
 fn edge_cutoff(read_at: u32) -> u32 {
     if read_at < 20 || read_at % 9 < 7 {
         read_at / 3 * 3

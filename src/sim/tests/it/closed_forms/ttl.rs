@@ -42,8 +42,8 @@ fn coalesced_reads_wait_for_slow_fetch() {
     agrees("misses", result.origin_fraction(), 0.084_745_762_711_864_4);
     result.assert_reads("latency", "mean", 0.047_457_627_118_644_07);
 
-    // The p95 falls among the 8.47% of reads that wait the full 0.4 s. The 6.78% that coalesce wait
-    // a uniform 0 to 0.4 s.
+    // The p95 falls among the 8.47% of reads that wait the full 0.4 s. Waits for coalesced reads
+    // (6.78%) are uniform between 0 and 0.4 s.
     agrees_within_resolution("p95", result.read("latency", "p95"), 0.4);
 }
 

@@ -375,9 +375,9 @@ fn recovery_phase_shows_retry_storm() {
     );
 }
 
-/// Writes stall rather than fail during an election, which takes one to two election timeouts. The
-/// test checks only the mean outage against that range, since the fastest elections delay writes by
-/// less than the 1 s that counts as downtime.
+/// Writes must stall, not fail, during an election, which takes one to two election timeouts. Only
+/// the mean outage must fall in that range, since the fastest elections stay under the 1 s downtime
+/// cutoff.
 #[test]
 #[ignore = "slow"]
 fn election_counts_as_outage_without_errors() {

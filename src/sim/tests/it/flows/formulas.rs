@@ -86,7 +86,7 @@ fn run_two_keys(first: &str, second: &str, rate: f64, read: &str) -> Vec<TrialRe
     trials(&scenario(100, 4_700, &tables))
 }
 
-/// Models a stale cached page that references an asset deleted `keep` seconds after a deploy.
+/// Checks how often a stale cached page references an asset deleted `keep` seconds after a deploy.
 #[test]
 #[ignore = "slow"]
 fn deleted_asset_breaks_stale_pages() {
@@ -234,8 +234,8 @@ fn assert_missed_writes(trials: &[TrialResult], expected: f64) {
     });
 }
 
-/// A flow needs j retries if the write arrives between attempts j - 1 and j (zero-based). It fails
-/// if the write arrives after the last attempt.
+/// Checks the retry distribution. A flow retries j times if the write arrives between attempts j -
+/// 1 and j (zero-based), and fails if it arrives after the last.
 #[test]
 fn retries_wait_out_replication_lag() {
     for (growth, attempts) in [
@@ -342,7 +342,8 @@ fn writes_reorder_without_shared_log() {
     assert_eq!(pooled_last_step(&one_log).failed, [0; 4]);
 }
 
-/// Models a search index fed by a database's change stream, with an exponential lag averaging 1 s.
+/// A search index trails its database by an exponential lag (mean 1 s), so a read t seconds after a
+/// write must miss it with probability e^(−t).
 #[test]
 fn derived_namespace_violates_read_your_writes() {
     for (after, unordered) in [(0.3_f64, true), (1.5, false)] {

@@ -16,7 +16,7 @@ fn pages(flags: u32, steps: &str) -> String {
     )
 }
 
-/// Each key gets λ = 4 reads/s with a TTL of T = 1 s, so the hit ratio is λT / (1 + λT) = 0.8.
+/// Each key should get λ = 4 reads/s. With TTL T = 1 s, the hit ratio must be λT / (1 + λT) = 0.8.
 #[test]
 fn smaller_namespace_draws_keys_independently() {
     for steps in [

@@ -37,9 +37,8 @@ fn reordered_changes_cause_no_too_old_failures() {
     assert!(failure_rate(FlowFailure::TooOld, 1, &tables) <= 0.0);
 }
 
-/// `b` is absent for 45 s of every minute, so the failure rate is (45 − `keep`) / 60. The tolerance
-/// allows for the wait until the first deploy, which can take up to a minute of the 10-minute
-/// trial.
+/// Key `b` is absent for 45 s of every minute, so the flow failure rate must be (45 − `keep`) / 60.
+/// The tolerance allows for the first deploy coming up to a minute into the 10-minute trial.
 #[test]
 #[ignore = "slow"]
 fn deleted_key_fails_reads_after_keep_expires() {

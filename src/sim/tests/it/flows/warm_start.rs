@@ -33,8 +33,8 @@ fn namespace(name: &str, keys: u32) -> String {
     )
 }
 
-/// With zero network delay, a visitor fills both entries at the same instant, so no change can land
-/// between the fills. Independent entry ages would make 30% of visits fail.
+/// With zero network delay, a visit caches both keys at the same instant, so it must never see
+/// mixed versions. If their cache ages were independent, 30% of visits would fail.
 #[test]
 #[ignore = "slow"]
 fn keys_read_together_never_mix_versions() {
@@ -55,8 +55,8 @@ fn keys_read_together_never_mix_versions() {
     }
 }
 
-/// With independent entry ages and m = 1.2 changes per TTL, 1 − 2(m − 1 + e^−m)/m² = 30% of visits
-/// see mixed versions. The trial covers 50 keys for three TTLs, so the standard error is about
+/// Checks that 1 − 2(m − 1 + e^−m)/m² = 30% of visits see mixed versions, given independent cache
+/// entry ages and m = 1.2 changes per TTL. Over 50 keys and three TTLs, the standard error is about
 /// 0.03.
 #[test]
 fn separately_read_keys_have_independent_ages() {

@@ -15,7 +15,7 @@ use edgelag_test_support::lab;
 struct Coverage {
     /// Finite staleness bounds checked in namespaces with stale reads.
     bounds: u32,
-    /// Summary rows checked against a guaranteed zero.
+    /// The number of summary rows checked that are guaranteed to be zero.
     zeros: u32,
 }
 
@@ -125,8 +125,8 @@ fn guarantees_hold_with_any_settings() {
     }
 }
 
-/// Exponential backoff schedules retries at 0.2, 0.6, …, 25.4, and 51 s, so a 30 s link failure
-/// stalls replication for 51 s.
+/// The staleness bound must include exponential backoff. Retries come at 0.2, 0.6, …, 25.4, and 51
+/// s, so a 30 s link failure stalls replication for 51 s.
 #[test]
 fn bound_includes_backoff_after_link_failure() {
     let result = lab::run(

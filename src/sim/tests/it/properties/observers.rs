@@ -72,9 +72,9 @@ fn copy_observer_counters(to: &mut LocationCounters, from: &LocationCounters) {
     to.stale_times.clone_from(&from.stale_times);
 }
 
-/// Returns whether an unobserved trial matches one that probes and tracks every write, records
-/// every operation, and traces a key. Returns `None` if the scenario is invalid or exceeds the
-/// pending request limit.
+/// Returns whether a trial's results stay the same with probes, write tracking, history recording,
+/// and key tracing enabled. Returns `None` if the scenario is invalid or exceeds the pending
+/// request limit.
 fn is_undisturbed(sample: &GeneratedScenario) -> Option<bool> {
     let delays = "delays = ['0s', '4ns', '60ns', '1ms', '70ms', '500ms', '2s']";
     let unobserved = with_visibility(sample, "delays = [], writes = 0.0");
@@ -106,7 +106,8 @@ fn assert_undisturbed(scenarios: &Scenarios, cases: usize) -> usize {
     compared
 }
 
-/// Exercises every policy with caches, quotas, queues, sessions, faults, hedged reads, and retries.
+/// Observers must not affect results under any policy, even with caches, quotas, queues, sessions,
+/// faults, hedging, and retries.
 #[test]
 #[ignore = "slow"]
 fn observers_change_nothing() {
@@ -287,8 +288,8 @@ fn probes_honor_stale_if_error() {
     assert_eq!(responses(r#", stale_if_error = "1h""#), responses("") + 1);
 }
 
-/// A tier that caches nothing starts a new fetch for every request, and that includes probes. With
-/// a single replica behind it, no probe can be stale.
+/// Checks that probes, like reads, each start their own fetch at a tier that caches nothing. With a
+/// single replica, none can then be stale.
 #[test]
 fn probes_coalesce_only_when_reads_can() {
     let scenario = indoc! {r#"

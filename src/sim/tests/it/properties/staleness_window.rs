@@ -10,8 +10,8 @@ use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 
 use super::observers::coupled;
 
-/// Each stale read proves that an old value survived at least that long, so the reported maximum
-/// must cover it. The maximum must also bound every other statistic.
+/// The reported maximum staleness must be at least as large as each read's staleness and every
+/// other staleness statistic.
 #[test]
 #[ignore = "slow"]
 fn max_staleness_bounds_all_reads_and_percentiles() {
@@ -58,7 +58,8 @@ fn check_windows(sample: &GeneratedScenario) -> usize {
     let Ok((trial, history)) = record_trial(case, 0) else {
         return 0;
     };
-    // Another location may serve a hedged or redirected read, so use the window that closes last.
+    // Any location might serve a hedged or redirected read, so use the last staleness window to
+    // close.
     let may_reroute = !case.faults.is_empty()
         || case
             .client_groups

@@ -56,8 +56,8 @@ fn colocated_namespaces_are_isolated() {
     );
 }
 
-/// All 100 reads/s miss the cache. Each one occupies one of the replica's two servers for 4 ms and
-/// the cache's single server for 1 ms.
+/// All 100 reads/s miss the cache, so utilization must be 20% at the replica (4 ms per read, two
+/// servers) and 10% at the cache (1 ms, one server).
 #[test]
 fn replicas_and_caches_report_separate_utilization() {
     let kv = "concurrency = 2, service = '4ms', \
@@ -105,7 +105,7 @@ fn site_with_concurrency_and_service_is_shared() {
     assert_utilization(&result, Scope::ALL, 0.6);
 }
 
-/// Clients read from the local FRA replica, which takes 9 ms as a primary and 2 ms as a backup.
+/// Checks that the FRA replica serves local reads in 9 ms as a primary and 2 ms as a backup.
 #[test]
 fn primary_can_override_service_time() {
     for (policy, seconds) in [

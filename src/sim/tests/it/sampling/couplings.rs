@@ -12,7 +12,7 @@ use edgelag_test_support::sample_comparison::SamplingComparison;
 /// capacity left unused when one sampled entry represents many keys.
 const TOLERANCE: f64 = 0.01;
 
-/// Checks the median arrival time of the last message to arrive against its closed form.
+/// Checks the last arrival's median time against its closed form.
 ///
 /// Suppose messages are sent at rate λ during a window w, with exponential delays of mean m. At
 /// time x after the window, an average of λ m (1 − e^(−w/m)) e^(−x/m) messages are still in flight.
@@ -82,8 +82,8 @@ fn writes_block_behind_background_traffic() {
     }
 }
 
-/// Sampling must reject follower reads because it can't model their wait for the log: 0.36% of them
-/// blocked in a full run, but none did in a sampled run.
+/// Sampling must reject follower reads because it can't model waiting for log replication. In a
+/// full run 0.36% of reads blocked, versus none in a sampled run.
 #[test]
 fn rejects_follower_reads() {
     let follower = log_scenario(r#"consensus = { leader = "FRA", reads = "follower" }"#);
@@ -268,7 +268,7 @@ fn moving_users(sticky: &str) -> String {
     large_scenario(SAMPLED_MINUTE, LEADER, &clients)
 }
 
-/// Each pair of scenarios differs only in the setting that couples keys.
+/// Checks that a feature prevents sampling only when configured to make keys interdependent.
 #[test]
 fn features_block_sampling_only_when_coupling_keys() {
     assert_blocks_sampling(past_reads, "5s", "5ms", "how far a replica is behind");

@@ -24,7 +24,7 @@ fn totals(counters: &NamespaceCounters) -> [(&'static str, f64); 10] {
     ]
 }
 
-/// Collects each total's per-trial values for the first namespace.
+/// Collects the first namespace's totals by name, with one value per trial.
 fn totals_by_name(trials: &[TrialResult]) -> BTreeMap<&'static str, Vec<f64>> {
     let mut values: BTreeMap<_, Vec<f64>> = BTreeMap::new();
     for trial in trials {

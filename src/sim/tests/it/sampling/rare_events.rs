@@ -116,8 +116,8 @@ fn rare_periodic_writes_cause_stale_reads_without_bias() {
     }
 }
 
-/// Read and write rates both vary as 1 + a sin t. That correlation raises the stale read rate by a
-/// factor of 1 + a² / 2 over constant traffic.
+/// When read and write rates both vary as 1 + a sin t, the stale read rate must be 1 + a² / 2 times
+/// the constant-traffic rate.
 #[test]
 #[ignore = "slow"]
 fn rare_writes_follow_daily_cycle() {
@@ -153,8 +153,8 @@ fn rare_purge_loss_causes_stale_reads() {
     }
 }
 
-/// A visit fails if it gets a page that was replaced over 6 s ago. That's only possible during the
-/// last 54 s of the 60 s TTL.
+/// Checks the sampled failure rate against a closed form. A visit fails if its page was replaced
+/// over 6 s ago, which leaves a 54 s window in the 60 s TTL.
 #[test]
 #[ignore = "slow"]
 fn rare_deployments_break_some_visits() {
@@ -180,8 +180,8 @@ fn rare_deployments_break_some_visits() {
     }
 }
 
-/// The failover loses the last 100 ms of writes, or 10 on average. Higher read rates shrink the key
-/// sample but must not change that count.
+/// The failover loses about 10 writes (the last 100 ms). Higher read rates shrink the key sample
+/// but must not change that count.
 #[test]
 #[ignore = "slow"]
 fn read_traffic_does_not_hide_lost_writes() {

@@ -107,7 +107,8 @@ fn waits_follow_erlang_c() {
     }
 }
 
-/// A million reads/s at 1 ms each occupy 1,000 of the million servers, so no request queues.
+/// Checks for 0.1% utilization and no queueing when a million servers handle a million reads/s at 1
+/// ms each.
 #[test]
 fn ample_servers_count_all_work() {
     let result = run(&with_servers(1_000_000, "1ms", ""));
@@ -136,8 +137,8 @@ fn permanent_slowdown_is_steady_state() {
     );
 }
 
-/// Sending 1,000 bytes at 10 Gbit/s takes 0.8 µs. By the Pollaczek-Khinchine formula, M/D/1
-/// queueing at 80% utilization adds twice that.
+/// Checks link latency against an M/D/1 queue. Sending 1,000 bytes at 10 Gbit/s takes 0.8 µs, and
+/// the mean wait at 80% utilization is 1.6 µs (Pollaczek-Khinchine).
 #[test]
 #[ignore = "slow"]
 fn link_is_single_server_queue() {
@@ -247,8 +248,8 @@ fn hedges_must_fit_spare_capacity() {
     }
 }
 
-/// Regression test: in each bursty case, sampled and full runs used to reach opposite verdicts on a
-/// latency threshold.
+/// Checks that cache and link bursts are detected. They used to make sampled and full runs reach
+/// opposite latency verdicts.
 #[test]
 #[ignore = "slow"]
 fn detects_cache_and_link_bursts() {

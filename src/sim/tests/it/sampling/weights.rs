@@ -292,7 +292,8 @@ fn assert_near(label: &str, actual: u64, expected: f64) {
     );
 }
 
-/// With no cache, each of the 6 million reads sends one origin request and transfers one value.
+/// Despite thinning, each of the 6 million uncached reads must count as one origin request and one
+/// value transfer.
 #[test]
 fn thinned_read_weights_origin_requests() {
     let scenario = load(HOT_KEY);
@@ -310,7 +311,8 @@ fn thinned_read_weights_origin_requests() {
     }
 }
 
-/// The store fails every request, so each of the 6 million reads makes one attempt and two retries.
+/// The store fails every request, so 6 million reads must count 12 million retries despite
+/// thinning.
 #[test]
 fn retries_inherit_thinned_read_weight() {
     let result = trial(&formatdoc! {"

@@ -228,9 +228,8 @@ fn clients_switch_after_detection_time() {
     }
 }
 
-/// The old primary accepts writes during the 20 s partition and the following 10 s of detection
-/// time, so the loss rate is 30/100. If it's fenced after 5 s, it rejects writes for the other 25
-/// s, and the loss rate is 5/75.
+/// The old primary loses the writes it accepts during a 20 s partition plus 10 s of detection time,
+/// a loss rate of 30/100. Fencing after 5 s rejects the other 25 s of writes, giving 5/75.
 #[test]
 fn split_brain_outlasts_partition_by_detection_time() {
     for (fence, lost) in [("", 0.3), ("fence_after = '5s'", 5.0 / 75.0)] {
@@ -295,8 +294,8 @@ fn quota_just_below_load_throttles_excess() {
     }
 }
 
-/// With one data replica down, a majority needs `c`. A witness counts toward the write quorum, but
-/// an arbiter only votes in elections.
+/// With one data replica down, writes need an ack from `c`. They must succeed if `c` is a witness
+/// and fail if it's an arbiter, which only votes in elections.
 #[test]
 fn arbiter_votes_but_does_not_ack_writes() {
     for (role, errors) in [("witnesses", 0.0), ("arbiters", 1.0)] {
@@ -349,7 +348,7 @@ fn read_falls_back_to_primary() {
     assert_eq!(measure(&text, "flow_failures").value, 0.0);
 }
 
-/// Each write reaches one of two replicas, so half the reads miss it. A quorum read queries both.
+/// Each write reaches one of two replicas, so half the reads must fall back to a quorum of both.
 #[test]
 fn read_falls_back_to_quorum() {
     let policy = "quorum = { r = 1, w = 1, writes_to = 'random', reads_to = 'nearest' }";
@@ -441,8 +440,8 @@ fn cache_memory_counts_live_entries() {
     }
 }
 
-/// With cache-aside and r reads/s per key, each key is rewritten every 60 s + 1/r. The 30 s trial
-/// covers only half a TTL, so its write rate would be off if hot keys expired in lockstep.
+/// Checks that cache-aside rewrites a key with r reads/s every 60 s + 1/r. The 30 s trial covers
+/// half a TTL, so it also catches hot keys that expire in lockstep.
 #[test]
 fn cache_aside_writes_after_each_miss() {
     for (keys, reads, duration) in [(1_000.0, 10.0, "300s"), (200.0, 100.0, "30s")] {

@@ -87,8 +87,8 @@ fn fencing_limits_write_loss() {
     );
 }
 
-/// The lag holds each write at `a` for 5 s, so the partition also strands the preceding 5 s of
-/// writes from both locations. The loss rate is (60 + 2 × 5)/190.
+/// With 5 s of lag at `a`, a 60 s partition must also lose both locations' writes from the
+/// preceding 5 s, for a loss rate of (60 + 2 × 5)/190.
 #[test]
 fn partition_strands_lagging_writes() {
     let text = cluster("a b c", "promote_after = '10s', lag = '5s'", "a b");
@@ -111,8 +111,8 @@ fn election_loses_no_writes() {
     );
 }
 
-/// The partition is still active when the trial ends. `a` loses 90 s of writes, out of 100 s
-/// accepted at `a` and 90 s at `b`.
+/// The partition outlasts the trial. `a` accepts writes for 100 s and `b` for 90 s. The last 90 s
+/// at `a` count as lost, for a loss rate of 90/190.
 #[test]
 fn unhealed_split_brain_counts_as_loss() {
     let text = cluster("a b c", "promote_after = '10s'", "a b");
@@ -120,9 +120,9 @@ fn unhealed_split_brain_counts_as_loss() {
     assert_agrees("lost", lost_write_rate(&result), 90.0 / 190.0);
 }
 
-/// A partition separates `a` and `b` from the other three replicas. `a` keeps committing with acks
-/// from `b`, and both later discard those writes, for a loss rate of 60/190. If the partition
-/// isolates only `a`, then `a` can't commit and loses nothing.
+/// Checks that backups on a partition's minority side also lose writes. Cut off from the other
+/// three replicas, `a` keeps committing with acks from `b`, and both later discard those writes
+/// (60/190 of the total). Isolated alone, `a` can't commit and loses nothing.
 #[test]
 fn minority_backups_also_lose_writes() {
     let policy = "promote_after = '10s', mode.semi-synchronous = 1";
@@ -171,7 +171,7 @@ fn failover_requires_sustained_primary_isolation() {
 }
 
 /// The replication link fails at 20 s without triggering a failover. The primary crashes at 80 s,
-/// causing 1 s of downtime, so the loss rate is 60/99.
+/// so 60 s of writes must be lost out of 99 s (failover takes 1 s).
 #[test]
 fn promoting_disconnected_backup_loses_writes() {
     let link = "what.link-down = { from = 'a', to = 'b' }, start = '20s', for = '80s'";
@@ -184,9 +184,9 @@ fn promoting_disconnected_backup_loses_writes() {
     assert_agrees("lost", lost_write_rate(&run(&text.text())), 60.0 / 99.0);
 }
 
-/// The primary crashes at 60 s and restarts with an empty disk 14 s later. If it hasn't been
-/// replaced, `wipes_backups` destroys 60 s of writes out of 86 s. If the backup was promoted first,
-/// or the primary restores from it, only in-flight writes are at risk.
+/// Checks that `wipes_backups` loses 60 of 86 seconds of writes when the primary crashes at 60 s
+/// and restarts empty 14 s later. If the backup is promoted first, or the primary restores from it,
+/// only in-flight writes are at risk.
 #[test]
 fn empty_primary_wipes_backups() {
     let outage = "what.replica-down = { at = 'a', disk = 'lost' }, start = '60s', for = '14s'";

@@ -118,9 +118,9 @@ fn propagation_delay_matches_lag_distribution() {
     assert!(busy >= 5, "only {busy} logs were busy");
 }
 
-/// One key is written every 20 ms, with an exponential lag of mean 20 ms. A read comes U(0, 20 ms)
-/// after the latest write and is stale unless that write has arrived. The stale read rate is ∫₀¹
-/// e^(−x) dx = 1 − 1/e. Head-of-line blocking would raise it.
+/// Checks that head-of-line blocking doesn't inflate an exponential lag of mean 20 ms. The only key
+/// is written every 20 ms, and reads are stale until the latest write arrives, so the stale rate
+/// must be ∫₀¹ e^(−x) dx = 1 − 1/e.
 #[test]
 fn ordered_change_stream_preserves_lag_distribution() {
     let text = scenario()
@@ -213,7 +213,8 @@ fn assert_staleness_window(policy: &str, reader: &str, millis: f64) {
     agrees_within(0.05, policy, stale, millis / 500.0, 0.0);
 }
 
-/// Each hop takes 40 ms. In the chain, `b` forwards writes to `c` before replaying them.
+/// Checks per-replica lag overrides over 40 ms hops. In the chain, `b` forwards writes before
+/// replaying them, so its lag doesn't delay `c`.
 #[test]
 fn lags_apply_per_replica() {
     let per_replica = "primary-backup = { primary = 'a', lag = '10ms', replay_lag = '50ms', \
@@ -482,8 +483,8 @@ fn unrelated_link_failure_preserves_lag() {
     }
 }
 
-/// `b` misses 5 writes in a 100 ms outage and catches up in 50 ms, so writes fail for at most 150
-/// ms out of 20 s. Resending the 500 writes still awaiting replay would take 5 s.
+/// Catch-up must resend only the 5 writes that `b` misses in a 100 ms outage (50 ms), not the 500
+/// awaiting replay (5 s). Writes then fail for at most 150 ms out of 20 s.
 #[test]
 fn catch_up_skips_writes_awaiting_replay() {
     let policy = "primary-backup = { primary = 'a', fan_out = 'log', mode = 'synchronous', \

@@ -33,8 +33,8 @@ fn users(settings: &str) -> String {
         {settings}"}
 }
 
-/// With probability 1 − `at_home`, an operation picks from all keys, half of which are remote. Only
-/// remote keys cost a round trip.
+/// Mean latency must be (1 − `at_home`) / 2 round trips. With probability 1 − `at_home`, an
+/// operation picks from all keys, half of which are remote.
 #[test]
 #[ignore = "slow"]
 fn keys_are_stored_at_home_location() {
@@ -57,8 +57,8 @@ fn keys_are_stored_at_home_location() {
     }
 }
 
-/// `a` issues 3/4 of the reads, so it owns 3/4 of the keys. A read is remote with probability 3/4 ×
-/// 1/4 + 1/4 × 3/4. The 0.1 ms tolerance lets the split be off by two keys.
+/// Location `a` issues 3/4 of the reads, so it should own 3/4 of the keys. A read is then remote
+/// with probability 3/4 × 1/4 + 1/4 × 3/4. The 0.1 ms tolerance allows for two misplaced keys.
 #[test]
 fn default_placement_is_proportional_to_traffic() {
     let clients = "client.many = { at = 'a', namespace = 'kv', reads = '150/s' }\n\
@@ -82,8 +82,8 @@ fn at_owner_updates_are_never_lost() {
     assert!(lost("read-then-write") > 0.0);
 }
 
-/// `b` holds the only copy of half the keys. The outage ends when the trial does, so reads of those
-/// keys in the last 200 ms succeed (0.2% of all reads).
+/// Replica `b` holds the only copy of half the keys, so its outage must fail half the reads. The
+/// outage ends with the trial, which lets reads in the last 200 ms succeed (0.2% of all reads).
 #[test]
 fn outage_affects_only_owned_keys() {
     let clients = users("keys.at_home = 0.5\nmix = { read = 1 }");

@@ -88,8 +88,8 @@ fn historical_read_waits_for_fixed_timestamp() {
     }
 }
 
-/// The follower is partitioned from 30 s to 40 s. After 33 s, it can't confirm the state as of 3 s
-/// ago, even with no writes. Reads then block until the partition heals.
+/// Checks that reads from 3 s in the past need leader contact, even with no writes. The follower is
+/// partitioned from 30 s to 40 s, so reads block from 33 s until the partition heals.
 #[test]
 fn historical_read_waits_for_leader_contact() {
     let text = store("consensus = { leader = 'a', reads.past = '3s' }")
@@ -152,8 +152,8 @@ fn follower_read_waits_for_leader_position() {
     agrees("mean", run(&text.text()).read("latency", "mean"), 1.03);
 }
 
-/// The replica is partitioned at 20 s and serves reads for the first 10 s of the 60 s fault, with
-/// or without writes. It then redirects clients to the unreachable leader.
+/// A replica partitioned from 20 s to 80 s must stop serving reads after 10 s, even if there are no
+/// writes. Reads then fail because they go to the unreachable leader.
 #[test]
 fn partitioned_replica_stops_serving_all_keys() {
     for policy in [
@@ -207,8 +207,8 @@ fn age_bound_caps_staleness() {
     assert!((longest - 0.3).abs() < 0.001, "{longest}");
 }
 
-/// The primary fails at 30 s and loses writes that tokens and bounds still refer to. Once a primary
-/// is available again at 32 s, no read should wait longer than the lag.
+/// The primary fails at 30 s and loses writes that session tokens and staleness bounds still
+/// require. Once a primary is back at 32 s, no read should wait longer than the replication lag.
 #[test]
 fn reads_do_not_wait_for_lost_writes() {
     let lost_disk = "what.site-down = { at = 'a', disk = 'lost' }, for = '2s'";

@@ -59,8 +59,8 @@ fn primary_with_replay_lag_misses_own_writes() {
     assert_eq!(result.write("latency", "p99").value, 0.0);
 }
 
-/// The client writes two distinct keys per second, and the replay lag is 5 s. When the disk fails
-/// at 10 s, 10 writes are applied and 10 are pending. Each of the two trials loses all 20.
+/// Disk loss must drop both applied and pending writes. At two new keys per second and a 5 s replay
+/// lag, a failure at 10 s loses 10 of each per trial.
 #[test]
 fn disk_loss_drops_unapplied_writes() {
     let result = lab::run(indoc! {"

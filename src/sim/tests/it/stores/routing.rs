@@ -65,8 +65,8 @@ fn equidistant_replicas_split_reads() {
     }
 }
 
-/// A read can be stale only if a different replica accepted the key's latest write, which happens
-/// with probability 2/3. Earlier writes don't matter, since the latest one supersedes them.
+/// The stale rate must be 2/3 of a follower's. A read can be stale only if another replica accepted
+/// the key's latest write, which supersedes all earlier ones.
 #[test]
 fn equidistant_primaries_split_writes() {
     let result = lab::run(&equidistant_scenario(

@@ -45,8 +45,8 @@ fn with_slow_disk() -> Scenarios {
         .with_in_context(|context| set("site.slow.at", context.replica()))
 }
 
-/// Traces one trial and collects its arrivals. Skips writes that a new leader inherits, since the
-/// failover time already covers them.
+/// Traces one trial and collects each write's arrival at each replica. Skips writes that a new
+/// leader inherits, since failover time covers their delay.
 fn arrivals(sample: &GeneratedScenario) -> Vec<Arrival> {
     let case = sample.case();
     let locations = &case.namespaces[0].placement.at;

@@ -23,13 +23,14 @@ fn grades_predictions_by_closeness() {
         (2, 66.0, "Too low"),
         (7, 120.0, "Right"),
         (7, 90.0, "Too low"),
-        // A 90% failure rate looks close to 80%, but it implies half the read-your-writes success
-        // rate (10% vs. 20%).
+        // A guess of 90% failures looks close to 80%, but it implies half the read-your-writes
+        // success rate (10% vs. 20%).
         (8, 90.0, "Too high"),
         (8, 100.0, "Too high"),
         (9, 62.5, "Right"),
         (9, 70.0, "Close"),
-        // A few percentage points are a large relative error when the rate is small.
+        // The true rate is small, so missing it by a few percentage points is a large relative
+        // error.
         (6, 0.0, "Too low"),
         (6, 9.0, "Too high"),
         (6, 7.5, "Close"),

@@ -141,13 +141,13 @@ fn quoted_numbers_match_report() {
     assert_eq!(reported_value(2, &["r=1"], FRESH), "42%");
     assert_eq!(reported_value(4, &[], STALE), "0%");
 
-    // In lesson 5, a 5 s TTL cuts the 96% hit ratio by a quarter and the 66% stale rate by seven
-    // eighths.
+    // In lesson 5, a 5 s TTL cuts the hit ratio from 96% to 70% and the stale rate from 66% to
+    // 8.3%.
     assert_eq!(reported_value(5, &["ttl=5s"], HITS), "70%");
     assert_eq!(reported_value(5, &["ttl=5s"], STALE), "8.3%");
 }
 
-/// Lesson 1 claims that reads can go back in time even when writes wait for every replica.
+/// Checks lesson 1's claim that reads can go back in time even when writes wait for every replica.
 #[test]
 fn write_all_does_not_guarantee_monotonic_reads() {
     let regressed = ["read", "monotonic_reads_violations", "rate"];

@@ -36,8 +36,8 @@ fn tasks_start_unsolved_and_are_solvable() {
             assert_ne!(start["chart"], solution["chart"], "{}", lesson.name);
         }
 
-        // Thresholds must use the lesson's labels. Except in lessons 1 and 11, the first threshold
-        // must also show the lesson's result.
+        // Thresholds must use the lesson's labels. Except in lessons 1 and 11, the first
+        // threshold's value must equal `lesson.result`.
         let thresholds = start["thresholds"].as_array().unwrap();
         assert_eq!(thresholds.len(), lesson.thresholds.len(), "{}", lesson.name);
         for threshold in thresholds {
@@ -59,7 +59,7 @@ fn tasks_start_unsolved_and_are_solvable() {
     }
 }
 
-/// The task must start from the same run that the lesson text describes.
+/// A lesson's initial control values must give the same results as its unmodified scenario.
 #[test]
 #[ignore = "slow"]
 fn initial_controls_match_scenario() {
