@@ -512,10 +512,6 @@ impl ChangeList<'_> {
             self.add_ttl(caching, "upper TTL", &[Tier::Upper], Duration::ZERO);
         }
 
-        // Don't suggest bypassing a self-hosted system's caches. That fix is too obvious.
-        if self.namespace.adjustable().is_some() {
-            self.add_bypass();
-        }
         if self.causes.contains(&Cause::NegativeEntry) {
             self.add_shorter_at(caching, "TTL of \"not found\"", "cache.edge.negative_ttl");
         }
@@ -564,25 +560,6 @@ impl ChangeList<'_> {
             .refresh_every
             .or(rules.sliding_ttl)
             .unwrap_or(simulated)
-    }
-
-    fn add_bypass(&mut self) {
-        let mut settings = Vec::new();
-        for tier in self.tiers() {
-            settings.extend(tier.ttl_settings(Duration::ZERO));
-            if tier.rules.stale_while_revalidate > Duration::ZERO {
-                settings.push(tier.qualify("stale_while_revalidate=0s"));
-            }
-            // Even with a zero TTL, a read that joins an in-flight fetch can be stale.
-            if tier.rules.coalesce {
-                settings.push(tier.qualify("coalesce=false"));
-            }
-        }
-        self.add_all(
-            Customer(AdjustableSetting::Bypass),
-            "reads bypass the caches",
-            settings,
-        );
     }
 
     /// Proposes disabling each cache feature that caused a stale read, and enabling write-through.

@@ -350,8 +350,6 @@ pub struct SystemLimits {
 pub enum AdjustableSetting {
     /// The edge cache TTL, down to `min_ttl`.
     Ttl,
-    /// Whether reads bypass the caches.
-    Bypass,
     /// Other cache settings: the upper tier, negative caching, request coalescing, and serving
     /// expired entries.
     Caching,

@@ -21,13 +21,13 @@ pub struct StalenessBounds {
     /// Maximum age of both the follower's oldest missing write and its last contact with the
     /// leader; above 0s.
     pub age: Option<Duration>,
-    /// Which requests block when a follower exceeds the bounds. By default none do, and the read is
+    /// Whether a read waits for a follower that exceeds the bounds. By default it doesn't, and is
     /// redirected to the leader.
     #[serde(default)]
     pub(crate) waits: BoundEnforcement,
 }
 
-/// Which requests block when a follower exceeds the staleness bounds.
+/// Whether a read waits for a follower that exceeds the staleness bounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum BoundEnforcement {
@@ -37,9 +37,6 @@ pub(crate) enum BoundEnforcement {
     Nobody,
     /// A read blocks until the follower is within the bounds, measured as of the read's arrival.
     Reader,
-    /// Both reads and writes block. A write waits until all followers are within the bounds, except
-    /// those known to be down.
-    Writer,
 }
 
 impl StalenessBounds {
@@ -66,10 +63,6 @@ impl StalenessBounds {
         Ok(())
     }
 
-    pub(super) fn throttles_writers(self) -> bool {
-        self.waits == BoundEnforcement::Writer
-    }
-
     /// Serves `read` from `replica` if the replica is within the bounds. Otherwise, redirects the
     /// read to the leader or blocks it. Call this again when a blocked read resumes.
     pub(super) fn serve_read(
@@ -79,7 +72,7 @@ impl StalenessBounds {
         read: &ReplicaOp,
         context: &mut PolicyContext,
     ) {
-        let target = self.target(read.started_at, 0, leader, context);
+        let target = self.target(read.started_at, leader, context);
         let is_at_leader = read.coordinator == context.placement.at[leader];
 
         if context.log().has_reached(replica, target) {
@@ -93,38 +86,9 @@ impl StalenessBounds {
         }
     }
 
-    /// Blocks a write that would push a replica past the staleness bounds, if writer backpressure
-    /// is enabled. Returns true if the write blocked. Call this again when a blocked write resumes.
-    pub(super) fn throttle(self, write: &ReplicaOp, context: &mut PolicyContext) -> bool {
-        if !self.throttles_writers() {
-            return false;
-        }
-
-        let target = self.target(write.started_at, 1, write.serving_replica(), context);
-        let is_behind = |&replica: &ReplicaIx| {
-            context
-                .placement
-                .is_active_follower(write.coordinator, replica)
-                && !context.log().has_reached(replica, target)
-        };
-        let Some(lagging_replica) = context.placement.replicas().find(is_behind) else {
-            return false;
-        };
-
-        context.await_log(lagging_replica, target);
-        true
-    }
-
     /// Returns the log target that a follower of `leader` must reach to meet the age and version
-    /// bounds, for a request that appends `new_entries`. The target is fixed at `arrival`, so later
-    /// writes can't starve the request.
-    fn target(
-        self,
-        arrival: Time,
-        new_entries: u32,
-        leader: ReplicaIx,
-        context: &PolicyContext,
-    ) -> LogTarget {
+    /// bounds. The target is fixed at the read's `arrival`, so later writes can't starve the read.
+    fn target(self, arrival: Time, leader: ReplicaIx, context: &PolicyContext) -> LogTarget {
         let log = context.log();
         let mut target = match self.age {
             Some(age) => log.as_of(arrival.earlier_by(age)),
@@ -132,7 +96,7 @@ impl StalenessBounds {
         };
 
         if let Some(versions) = self.versions {
-            let min_position = log.end_at(arrival).earlier_by(versions - new_entries);
+            let min_position = log.end_at(arrival).earlier_by(versions);
             target.position = target.position.max(min_position);
         }
 

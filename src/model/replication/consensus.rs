@@ -191,10 +191,6 @@ impl ConsensusSpec {
             let problem = "`bounds` needs `reads = \"local\"`";
             return Err(ConfigError::new("bounds", problem));
         }
-        if bounds.throttles_writers() {
-            let problem = "`waits = \"writer\"` needs `primary-backup`";
-            return Err(ConfigError::new("bounds", problem));
-        }
 
         bounds.check("reads = \"lease\"")
     }

@@ -113,13 +113,6 @@ impl Placement {
         believed_leader.copied().or(self.leader)
     }
 
-    /// Returns true if `replica` and `location` agree on the leader and `location` hasn't marked
-    /// `replica` down.
-    pub fn is_active_follower(&self, location: LocationIx, replica: ReplicaIx) -> bool {
-        self.leader_for(self.at[replica]) == self.leader_for(location)
-            && !self.is_known_down(location, replica)
-    }
-
     /// Iterates over all replicas in scenario order.
     #[inline]
     pub fn replicas(&self) -> impl Iterator<Item = ReplicaIx> + Clone + use<> {

@@ -384,14 +384,8 @@ impl PrimaryBackup {
         context.reply_stored(replica, read.key);
     }
 
-    /// Applies `write` at the primary and replicates it, unless the staleness bounds throttle it.
+    /// Applies `write` at the primary and replicates it.
     fn write(&self, write: &mut ReplicaOp, context: &mut PolicyContext) {
-        if let Some(bounds) = self.bounds
-            && bounds.throttle(write, context)
-        {
-            return;
-        }
-
         let primary = write.serving_replica();
         context.apply(primary, write);
 
@@ -582,8 +576,8 @@ impl Protocol for PrimaryBackup {
         context: &mut PolicyContext,
     ) {
         match (at, message) {
-            // The replica op was blocked on the staleness bounds. Restart it to recheck them.
-            (Participant::Replica(_), Message::CaughtUp) => self.begin(replica_op, context),
+            // The read was blocked on the staleness bounds. Restart it to recheck them.
+            (Participant::Replica(_), Message::CaughtUp) => self.read(replica_op, context),
             (Participant::Replica(backup), Message::Timer(_)) => {
                 self.apply_replayed(backup, replica_op, context);
             }

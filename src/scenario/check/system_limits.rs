@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use itertools::Itertools;
 
 use edgelag_base::{Bytes, Duration, KeyId, NamespaceIx, Rate, Time};
-use edgelag_model::case::{AdjustableSetting, Case, ClientGroup, Namespace, TrafficStream};
+use edgelag_model::case::{Case, ClientGroup, Namespace, TrafficStream};
 use edgelag_model::price::CostItem;
 use edgelag_model::workload::OpKind;
 
@@ -155,7 +155,7 @@ fn find_violations(case: &Case, index: NamespaceIx, scope: &str) -> Vec<Exceeded
 fn ttl_below(case: &Case, index: NamespaceIx, minimum: Duration) -> Option<String> {
     let namespace = &case.namespaces[index];
     let ttl = namespace.edge.as_ref()?.ttl.mean;
-    if ttl < minimum && !is_supported_bypass(namespace, ttl) {
+    if ttl < minimum {
         return Some(format!("an edge TTL of {ttl}"));
     }
 
@@ -184,13 +184,6 @@ fn expiry_below(clients: &ClientGroup, minimum: Duration) -> Option<String> {
     let percent = 100.0 * fraction;
     (fraction >= MIN_VIOLATION_FRACTION)
         .then(|| format!("too short an expiry in {percent:.0}% of the writes"))
-}
-
-/// Returns whether `ttl` represents a cache bypass that the system supports. A bypass is modeled as
-/// a zero TTL and is exempt from the minimum.
-fn is_supported_bypass(namespace: &Namespace, ttl: Duration) -> bool {
-    let adjustable = namespace.adjustable().unwrap_or_default();
-    ttl == Duration::ZERO && adjustable.contains(&AdjustableSetting::Bypass)
 }
 
 /// Returns a namespace's writes per second during the highest peak, or the mean rate if the case

@@ -33,29 +33,6 @@ impl LogWaiters {
         waiters.push((target, waiter));
     }
 
-    /// Removes and returns the waiters at `replica` that match `predicate`, regardless of log
-    /// position.
-    pub(crate) fn take_if(
-        &mut self,
-        replica: ReplicaIx,
-        predicate: impl Fn(&Hold) -> bool,
-    ) -> Vec<Hold> {
-        let Some(queue) = self.queues.get_mut(&replica) else {
-            return Vec::new();
-        };
-
-        let mut released: Vec<Hold> = queue
-            .awaiting_contact
-            .extract_if(.., |waiter| predicate(waiter))
-            .collect();
-        queue.by_position.retain(|_, waiters| {
-            let taken = waiters.extract_if(.., |(_, waiter)| predicate(waiter));
-            released.extend(taken.map(|(_, waiter)| waiter));
-            !waiters.is_empty()
-        });
-        released
-    }
-
     /// Removes and returns the waiters that `replica` has caught up enough to serve, ordered by log
     /// position and then by arrival.
     pub(crate) fn take_ready(&mut self, replica: ReplicaIx, log: &Log) -> Vec<Hold> {

@@ -2,9 +2,7 @@
 //! the log.
 
 use edgelag_base::{Duration, KeyId, ReplicaIx, Time, Version};
-use edgelag_model::replication::{
-    AppliedVersion, Coupling, LogTarget, Message, Participant, ReplicaOpKind,
-};
+use edgelag_model::replication::{AppliedVersion, LogTarget, Message, Participant};
 
 use super::ReplicaHandler;
 use crate::context::Context;
@@ -105,7 +103,6 @@ impl ReplicaHandler<'_, '_> {
                 replica,
             );
             self.group.replicas.set_contact(replica, has_contact, now);
-            self.release_throttled_writes(replica);
             self.wake_log_waiters(replica);
         }
     }
@@ -121,29 +118,6 @@ impl ReplicaHandler<'_, '_> {
 
         for waiter in stranded_waiters {
             self.wake(waiter.read, waiter.replica);
-        }
-    }
-
-    /// Wakes writes that are throttled until `replica` catches up, if that replica is known to be
-    /// down or follows a different primary.
-    fn release_throttled_writes(&mut self, replica: ReplicaIx) {
-        if self.group.spec.policy.coupling() != Some(Coupling::Waits) {
-            return;
-        }
-
-        let released = self.group.log_waiters.take_if(replica, |hold| {
-            let replica_op = &self.replica_ops[hold.id()].replica_op;
-            replica_op.kind == ReplicaOpKind::Write
-                && !self
-                    .group
-                    .placement
-                    .is_active_follower(replica_op.coordinator, replica)
-        });
-        for hold in released {
-            // `replica` is no longer an active follower, so resume the write on the primary.
-            let coordinator = self.replica_ops[hold.id()].replica_op.coordinator;
-            let primary = self.group.leader_for(coordinator);
-            self.wake(hold, primary.unwrap_or(replica));
         }
     }
 

@@ -36,7 +36,6 @@ fn invalid_consensus_settings() {
         r#"leader = "FRA", witnesses = ["IAD"], learners = ["IAD"]"#,
         r#"leader = "FRA", election_timeout = "0s""#,
         r#"leader = "FRA", bounds.age = "1s""#,
-        r#"leader = "FRA", reads = "local", bounds = { age = "1s", waits = "writer" }"#,
     ] {
         let policy = format!("consensus = {{ {parameters} }}");
         messages.add(&policy, policy_errors(&policy));

@@ -490,36 +490,6 @@ fn ttl_fix_applies_to_both_service_tiers() {
     }
 }
 
-/// `why` also tries shorter TTLs, but bypassing the caches ranks first.
-#[test]
-#[ignore = "slow"]
-fn cache_bypass_eliminates_stale_reads() {
-    let fixes = Fixes::new(indoc! {"
-        trials = 5
-        duration = '20s'
-        locations.edges = ['SJC', 'IAD', 'LHR', 'FRA', 'SIN', 'NRT']
-        client.users.at = 'edges'
-        client.users.per_location = true
-        client.users.arrivals.poisson = '50/s'
-        client.users.mix = { read = 0.95, write = 0.05 }
-        client.users.access.lognormal = { median = '1ms', sigma = 0.5 }
-
-        [namespace.kv]
-        keys = { count = 5, popularity.zipf = 0.99, size.constant = '100kB' }
-        limits = { min_ttl = '60s', adjustable = ['ttl', 'bypass'], source = 'its manual' }
-        replicas = ['IAD']
-        replication.stores = { ack = 'first', read = 'nearest' }
-        service.read.lognormal = { median = '20ms', sigma = 0.5 }
-        service.write.lognormal = { median = '40ms', sigma = 0.5 }
-        cache.edge.ttl = '30d'
-        cache.edge.negative = false
-        cache.edge.coalesce = false
-        cache.edge.purge.by = 'key'
-        cache.edge.purge.delay.uniform = { min = '1s', max = '59.5s' }"});
-    assert_eq!(fixes.names()[0], "reads bypass the caches");
-    assert!(fixes.value("reads bypass the caches", "stale_rate") == 0.0);
-}
-
 /// Session tokens are incompatible with quorum replication. `why` must list that fix as rejected
 /// instead of silently dropping it.
 #[test]

@@ -364,7 +364,7 @@ pub fn bounded_backups(context: &Context) -> SettingsStrategy {
     if context.replicas.len() == 1 {
         return single(context);
     }
-    let bounds = bounds(context, &["nobody", "reader", "writer"]);
+    let bounds = bounds(context, &["nobody", "reader"]);
     all([
         primary_backup_with(context, &[Mode::Asynchronous], ReadSource::Nearest),
         set("replication.primary-backup.bounds", bounds),

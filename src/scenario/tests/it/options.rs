@@ -129,26 +129,6 @@ fn rejects_key_varied_twice_under_any_spelling() {
     assert_eq!(load_preset("workers-kv", &tiers).cases.len(), 4);
 }
 
-fn allows_ttl(adjustable: &str, ttl: &str) -> bool {
-    let settings = [
-        Setting::from_set(format!("namespace.kv.limits.adjustable={adjustable}")),
-        Setting::from_set(format!("ttl={ttl}")),
-    ];
-    let scenario = load_preset("workers-kv", &settings);
-    !scenario
-        .warnings()
-        .join("\n")
-        .contains("system limit violated")
-}
-
-/// A zero TTL bypasses the cache, which a service may allow even if it enforces a minimum TTL.
-#[test]
-fn bypass_is_exempt_from_minimum_ttl() {
-    assert!(allows_ttl("['ttl', 'bypass']", "0s"));
-    assert!(!allows_ttl("['ttl', 'bypass']", "1s"));
-    assert!(!allows_ttl("['ttl']", "0s"));
-}
-
 #[test]
 fn rejects_key_unknown_to_all_systems() {
     let on = on_two_systems();

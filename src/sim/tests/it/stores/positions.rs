@@ -185,19 +185,6 @@ fn bounded_read_waits_for_position_fixed_on_arrival() {
     }
 }
 
-/// A throttled write waits only for earlier writes that the primary has already applied, and those
-/// reach the backups within 1.04 s.
-#[test]
-fn throttled_writers_do_not_starve() {
-    for bound in ["versions = 1", "age = '300ms'"] {
-        let policy = format!("{LAGGING}, bounds = {{ {bound}, waits = 'writer' }} }}");
-        let result = run(&busy_store(&policy).trials(1).text());
-
-        assert!(result.write("latency", "mean").value > 0.3, "{bound}");
-        assert!(result.write("latency", "max").value <= 1.04, "{bound}");
-    }
-}
-
 /// The backup lags by 1.04 s, but the age bound stops it from serving an old value after 300 ms.
 #[test]
 fn age_bound_caps_staleness() {

@@ -125,25 +125,6 @@ fn backup_on_old_primary_side_stays_within_bounds() {
     }
 }
 
-/// The primary goes down at 10 s and is replaced at 20 s. Writes should fail only in that gap.
-#[test]
-#[ignore = "slow"]
-fn throttled_writers_do_not_wait_for_old_primary() {
-    let extra_tables = client("users", "'b'", "write = 1")
-        + indoc! {"
-            [fault.down]
-            what.site-down.at = ['a']
-            start = '10s'
-            for = '1000s'
-        "};
-
-    for limit in ["age = '2s'", "versions = 10"] {
-        let policy = format!("bounds = {{ {limit}, waits = 'writer' }}");
-        let result = run(&cluster(&policy, &extra_tables));
-        assert_agrees("answered", result.availability("write"), 0.9);
-    }
-}
-
 /// The partition lasts from 10 s to 70 s. Writes succeed for 100 s at `a` and 90 s at `c`. `a`
 /// loses the 60 s of writes it accepted while partitioned, so the loss rate is 60/190.
 ///
