@@ -334,6 +334,10 @@ pub struct SystemLimits {
     pub min_ttl: Option<Duration>,
     /// Minimum expiration time for a written value (`expires` in clients and traces); default none.
     pub min_expiry: Option<Duration>,
+    /// Whether the primary stops waiting for backups when too few respond, as MySQL does after
+    /// 10 s; default false. edgelag doesn't model that, so it rejects faults that can trigger it.
+    #[serde(default)]
+    pub async_fallback: bool,
     /// The settings that a managed service lets customers change, such as `["ttl"]`. `edgelag why`
     /// limits its cache and replica fixes to these settings. By default, everything is adjustable.
     pub(crate) adjustable: Option<Vec<AdjustableSetting>>,

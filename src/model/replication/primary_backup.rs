@@ -452,6 +452,13 @@ impl PrimaryBackup {
             && Self::count_available_backups(replica_op, placement) < at_least
     }
 
+    /// Returns the fewest backups that must acknowledge a write, which is 0 in asynchronous mode.
+    pub fn min_acks(&self) -> u16 {
+        match self.required_acks {
+            RequiredAcks::Exactly(count) | RequiredAcks::AllUp { at_least: count } => count,
+        }
+    }
+
     pub(super) fn confirms_writes(&self) -> bool {
         self.acknowledge == AckPoint::Confirmed
     }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use edgelag_base::{LocationIx, NamespaceIx};
+use edgelag_base::{LocationIx, NamespaceIx, Spanned};
 use edgelag_model::case::{Case, Namespace};
 use edgelag_model::faults::{DiskState, Fault, FaultEffect, LinkEnds, SiteClients};
 use edgelag_model::replication::ReplicaOpKind;
 
 use crate::spec::NO_SPAN;
+use crate::spec::faults::FaultSpec;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, SourceRange};
 
@@ -24,12 +25,7 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
     }
 
     for (position, fault) in case.faults.iter().enumerate() {
-        let (name, spec) = file
-            .fault
-            .iter()
-            .find(|(name, _)| *name.get_ref() == fault.name)
-            .expect("each fault comes from a table");
-
+        let (name, spec) = fault_table(file, fault);
         check_effect(&fault.effect, spec.what.span(), case, errors);
 
         let earlier_faults = &case.faults[..position];
@@ -48,6 +44,17 @@ pub(crate) fn check_faults(case: &Case, file: &ScenarioFile, errors: &mut Vec<Di
             ));
         }
     }
+}
+
+/// Returns the name and settings of the `[fault.NAME]` table that declares `fault`.
+pub(super) fn fault_table<'f>(
+    file: &'f ScenarioFile,
+    fault: &Fault,
+) -> (&'f Spanned<String>, &'f FaultSpec) {
+    file.fault
+        .iter()
+        .find(|(name, _)| *name.get_ref() == fault.name)
+        .expect("each fault comes from a table")
 }
 
 fn check_effect(

@@ -3,6 +3,7 @@
 //! Checks accumulate errors instead of stopping at the first one, so the user sees them all in one
 //! run.
 
+pub(crate) mod async_fallback;
 pub(crate) mod caches;
 pub(crate) mod clients;
 pub(crate) mod faults;

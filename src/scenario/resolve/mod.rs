@@ -46,6 +46,7 @@ use edgelag_model::replication::CustomPolicies;
 use edgelag_model::workload::{Peak, TraceKeys};
 use edgelag_plan::{StartPlan, TrialTimes, choose_duration, required_warmup};
 
+use crate::check::async_fallback::check_async_fallback;
 use crate::check::caches::check_ttls;
 use crate::check::faults::check_faults;
 use crate::check::names::check_required_tables;
@@ -123,6 +124,7 @@ pub(crate) fn resolve(
     stations::check_machines(&case, file, &mut errors);
     check_capacities(&case, file, &site_locations, &mut errors);
     check_faults(&case, file, &mut errors);
+    check_async_fallback(&case, file, &mut errors);
     check_change_streams(&case, file, &client_specs, &mut errors);
     check_flows(&case, file, &mut errors);
     errors.extend(check_warmup(&case, file, document).err());

@@ -140,3 +140,60 @@ fn mongodb_secondary_serves_applied_writes() {
     let stale_rate = majority.read("stale_rate", "rate").value;
     assert!(expected_range.contains(&stale_rate), "{stale_rate}");
 }
+
+/// Loads MySQL with three semi-synchronous replicas and automatic failover, and returns whether
+/// `faults` are rejected for triggering the fallback to asynchronous replication.
+fn triggers_async_fallback(settings: &str, faults: &[String]) -> bool {
+    let faults = faults.iter().enumerate();
+    let faults: String = faults
+        .map(|(number, fault)| format!("fault.f{number} = {{ {fault} }}\n"))
+        .collect();
+    let text = formatdoc! {"
+        client.users = {{ at = ['IAD', 'FRA', 'SIN'], reads = '1000/s', writes = '100/s' }}
+        {faults}
+        [namespace.db]
+        system = 'mysql-replicas'
+        keys = 1000
+        replication.primary-backup.promote_after = '30s'
+        {settings}
+    "};
+
+    match lab::try_load(&text, "") {
+        Ok(_) => false,
+        Err(error) if error.contains("fall back to asynchronous") => true,
+        Err(error) => panic!("{error}"),
+    }
+}
+
+/// MySQL stops waiting for acknowledgments after 10 s (`rpl_semi_sync_source_timeout`). A fault
+/// must be rejected exactly if a running primary can be left with too few replicas.
+#[test]
+fn mysql_rejects_faults_that_end_semi_synchronous_replication() {
+    let fault = |kind: &str, at: &str, start: u32| {
+        format!("what.{kind}.at = [{at}], start = '{start}s', for = '60s'")
+    };
+    let down = |at: &str, start: u32| fault("replica-down", at, start);
+    let one_ack = "replication.primary-backup.mode.semi-synchronous = 1";
+    let two_acks = "replication.primary-backup.mode.semi-synchronous = 2";
+    let no_fallback = format!("{one_ack}\nlimits.async_fallback = false");
+
+    for (settings, faults, is_rejected) in [
+        (one_ack, vec![down("'IAD'", 10)], false),
+        (one_ack, vec![down("'FRA'", 10)], false),
+        (one_ack, vec![fault("partition", "'SIN'", 10)], false),
+        (one_ack, vec![down("'FRA'", 10), down("'SIN'", 100)], false),
+        (one_ack, vec![down("'FRA'", 10), down("'SIN'", 40)], true),
+        (one_ack, vec![down("'IAD', 'FRA'", 10)], true),
+        (one_ack, vec![fault("site-down", "'FRA', 'SIN'", 10)], true),
+        (one_ack, vec![fault("partition", "'IAD'", 10)], true),
+        (two_acks, vec![down("'FRA'", 10)], true),
+        ("", vec![fault("partition", "'IAD'", 10)], false),
+        (&no_fallback, vec![fault("partition", "'IAD'", 10)], false),
+    ] {
+        assert_eq!(
+            triggers_async_fallback(settings, &faults),
+            is_rejected,
+            "{settings}: {faults:?}"
+        );
+    }
+}
