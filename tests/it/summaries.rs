@@ -638,5 +638,5 @@ fn zero_stale_rate_beats_small_consistent_rate() {
         variant = { plain = {}, purged = { 'cache.edge.purge.by' = 'key' } }"};
 
     let line = &run_summary(scenario, "", 0).lines[0];
-    assert_eq!(line, "Lowest stale reads: purged (none seen)");
+    assert_eq!(line, "Fewest stale reads: purged (none seen)");
 }

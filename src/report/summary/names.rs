@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use indexmap::IndexSet;
 use itertools::Itertools;
 
+use edgelag_base::words::pluralize;
 use edgelag_experiment::{Candidate, Decision};
 use edgelag_model::case::{Case, ClientGroup, Namespace, SweepAxis, TrafficStream};
 use edgelag_model::replication::PolicyKind;
@@ -20,6 +21,9 @@ use crate::text::numbers::number;
 
 /// The maximum number of cases to list by name. Larger groups become "X and N others".
 const MAX_LISTED_CASES: usize = 3;
+
+/// The suffix of a machine count, which reads better as `14 machines` than as `machines 14`.
+const MACHINES: &str = " machines";
 
 /// Display names for a decision's candidates, looked up by candidate index.
 pub(super) struct CandidateNames {
@@ -342,6 +346,9 @@ impl SettingLabel {
     }
 
     fn text(&self) -> String {
+        if self.suffix == MACHINES {
+            return pluralize(&self.value, "machine");
+        }
         format!("{}{}{}", self.prefix, self.value, self.suffix)
     }
 
@@ -365,6 +372,14 @@ impl SettingLabel {
             }
             _ if is_client_rate && axis.path.split('.').rev().nth(1) == Some("arrivals") => {
                 return total(|stream| stream.per_second, " operations/s");
+            }
+            "machines" if axis.name == "machines" => {
+                return SettingLabel {
+                    prefix: String::new(),
+                    value: escape(&axis.values[index]),
+                    suffix: MACHINES,
+                    number: in_base_unit,
+                };
             }
             "replicas" => {
                 return SettingLabel {

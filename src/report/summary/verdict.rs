@@ -147,15 +147,14 @@ pub(super) fn threshold_usage(run: &DecidedRun, case: usize) -> f64 {
 fn objective_lines(run: &DecidedRun, objective: &Objective) -> Vec<String> {
     let decision = run.decision;
     let selection = &objective.selector;
-    let superlative = if objective.minimize {
-        "Lowest"
-    } else {
-        "Highest"
-    };
-    let condition = match decision.verdict {
+    let is_count = is_plural(&selection.metric.label());
+    let superlative = superlative(objective.minimize, is_count);
+    let condition = match (decision.verdict, is_count) {
         _ if run.thresholds.is_empty() => "",
-        Some(Status::Pass) => " that passes",
-        _ => " known to pass",
+        (Some(Status::Pass), false) => " that passes",
+        (Some(Status::Pass), true) => " among cases that pass",
+        (_, false) => " known to pass",
+        (_, true) => " among cases known to pass",
     };
 
     // Sort best first, because the verdict names only the first case when many are tied.
@@ -372,15 +371,12 @@ fn search_heading(solutions: &Solutions, is_open: bool) -> String {
         .all
         .first()
         .map_or("1", |solution| solution.lowest.unit);
-    let is_count = unit == "1" && name.ends_with('s');
+    let is_count = unit == "1" && is_plural(&name);
 
     let superlative = match (unit, solutions.minimize) {
         ("s", true) => "Shortest",
         ("s", false) => "Longest",
-        (_, true) if is_count => "Fewest",
-        (_, false) if is_count => "Most",
-        (_, true) => "Lowest",
-        (_, false) => "Highest",
+        _ => superlative(solutions.minimize, is_count),
     };
     let condition = match (is_open, is_count) {
         (true, _) => "known to pass",
@@ -388,6 +384,20 @@ fn search_heading(solutions: &Solutions, is_open: bool) -> String {
         (false, false) => "that passes",
     };
     format!("{superlative} {name} {condition}")
+}
+
+fn superlative(minimize: bool, is_count: bool) -> &'static str {
+    match (minimize, is_count) {
+        (true, true) => "Fewest",
+        (false, true) => "Most",
+        (true, false) => "Lowest",
+        (false, false) => "Highest",
+    }
+}
+
+/// Returns true for names such as `machines` and `stale reads`, but not `staleness`.
+fn is_plural(name: &str) -> bool {
+    name.ends_with('s') && !name.ends_with("ss")
 }
 
 fn number(value: &SearchNumber) -> String {
