@@ -64,24 +64,31 @@ fn failed_links(fault: &Fault) -> Option<&LinkEnds> {
 struct LocationHealth {
     /// An RNG substream label derived from the location's name.
     label: u64,
-    /// Number of active full outages.
-    full_outages: u16,
-    /// Number of active cache-only outages.
-    cache_outages: u16,
-    /// Number of active outages, full or cache-only, that other locations have detected.
-    detected_outages: u16,
+    full_outages: OutageCount,
+    cache_outages: OutageCount,
     slowdown: Slowdown,
+}
+
+/// Counts one kind of outage at a location. Random outages can overlap.
+#[derive(Clone, Copy, Debug, Default)]
+struct OutageCount {
+    active: u16,
+    /// How many of the active outages other locations have detected.
+    detected: u16,
 }
 
 impl LocationHealth {
     fn healthy(label: u64) -> LocationHealth {
         LocationHealth {
             label,
-            full_outages: 0,
-            cache_outages: 0,
-            detected_outages: 0,
+            full_outages: OutageCount::default(),
+            cache_outages: OutageCount::default(),
             slowdown: Slowdown::NONE,
         }
+    }
+
+    fn is_known_down(&self) -> bool {
+        self.full_outages.detected > 0
     }
 
     /// Updates the counters when an outage starts, is detected, or ends.
@@ -92,11 +99,11 @@ impl LocationHealth {
             &mut self.full_outages
         };
         match phase {
-            FaultPhase::Starts => *outages += 1,
-            FaultPhase::Detected => self.detected_outages += 1,
+            FaultPhase::Starts => outages.active += 1,
+            FaultPhase::Detected => outages.detected += 1,
             FaultPhase::Ends => {
-                *outages -= 1;
-                self.detected_outages -= u16::from(was_detected);
+                outages.active -= 1;
+                outages.detected -= u16::from(was_detected);
             }
         }
     }
@@ -280,12 +287,12 @@ impl<'a> Faults<'a> {
 
     /// Returns whether `location` is fully down. Cache-only outages don't count.
     pub(crate) fn is_down(&self, location: LocationIx) -> bool {
-        self.health[location].full_outages > 0
+        self.health[location].full_outages.active > 0
     }
 
     pub(crate) fn are_caches_down(&self, location: LocationIx) -> bool {
         let health = &self.health[location];
-        health.full_outages + health.cache_outages > 0
+        health.full_outages.active + health.cache_outages.active > 0
     }
 
     /// Returns whether any active fault cuts the directed link `from` → `to`.
@@ -330,13 +337,15 @@ impl<'a> Faults<'a> {
     /// Returns whether `from` routes around the caches at `location` because it has detected an
     /// outage or a partition.
     pub(crate) fn is_avoided(&self, from: LocationIx, location: LocationIx) -> bool {
-        self.health[location].detected_outages > 0 || self.is_partition_detected(from, location)
+        let health = &self.health[location];
+        health.full_outages.detected > 0
+            || health.cache_outages.detected > 0
+            || self.is_partition_detected(from, location)
     }
 
     /// Returns whether `from` knows that `location` is fully down or unreachable.
     pub(crate) fn is_known_unavailable(&self, from: LocationIx, location: LocationIx) -> bool {
-        let is_known_down = self.is_down(location) && self.health[location].detected_outages > 0;
-        is_known_down || self.is_partition_detected(from, location)
+        self.health[location].is_known_down() || self.is_partition_detected(from, location)
     }
 
     /// Returns whether any active link failure has been detected.
@@ -372,4 +381,22 @@ pub(crate) fn clock_faults(case: &Case) -> impl Iterator<Item = ClockFault> + '_
         }),
         _ => None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn detecting_a_cache_outage_does_not_reveal_a_full_outage() {
+        let mut health = LocationHealth::healthy(0);
+        health.record_outage_phase(FaultPhase::Starts, true, false);
+        health.record_outage_phase(FaultPhase::Detected, true, false);
+        health.record_outage_phase(FaultPhase::Starts, false, false);
+        assert!(!health.is_known_down());
+
+        health.record_outage_phase(FaultPhase::Detected, false, false);
+        health.record_outage_phase(FaultPhase::Ends, true, true);
+        assert!(health.is_known_down());
+    }
 }
