@@ -136,7 +136,7 @@ impl<'c> FetchLoadEstimator<'c> {
                 FetchingTier::First => (stream.location, edge_reads),
                 FetchingTier::Upper(upper) => {
                     let at = upper.location_for(stream.location);
-                    (at, self.edge_misses(edge_reads))
+                    (at, self.misses_reaching_upper(edge_reads))
                 }
             };
             *reads_by_cache.entry(at).or_default() += reads / f64::from(rules.sub_caches);
@@ -144,15 +144,19 @@ impl<'c> FetchLoadEstimator<'c> {
         reads_by_cache
     }
 
-    /// Estimates an edge cache's misses per second for one key, given that key's read rate.
-    fn edge_misses(&self, reads_per_second: f64) -> f64 {
-        if hottest_uncacheable_key(self.first_rules, self.namespace).is_some() {
-            return reads_per_second;
+    /// Estimates how many of one key's reads per second miss in both the local and edge tiers.
+    fn misses_reaching_upper(&self, reads_per_second: f64) -> f64 {
+        let Namespace { local, edge, .. } = self.namespace;
+
+        let mut misses = reads_per_second;
+        for rules in [local, edge].into_iter().flatten() {
+            if hottest_uncacheable_key(rules, self.namespace).is_none() {
+                // This is a renewal process: each miss is followed by one TTL's worth of hits.
+                let hits_per_miss = misses * rules.lifetimes().mean_fresh.as_secs_f64();
+                misses /= 1.0 + hits_per_miss;
+            }
         }
-        // This is a renewal process: each miss is followed by one TTL's worth of hits.
-        let hits_per_miss =
-            reads_per_second * self.first_rules.lifetimes().mean_fresh.as_secs_f64();
-        reads_per_second / (1.0 + hits_per_miss)
+        misses
     }
 
     /// Returns a lower bound on mean fetch latency, in seconds, by assuming that a fetch waits only

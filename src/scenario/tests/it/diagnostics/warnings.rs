@@ -273,6 +273,9 @@ reads of the same key of `store` wait for one another in edge: the upper cache d
 "#]],
     );
     assert!(!warns(&upper("1s"), "wait for one another"));
+
+    let three_tiers = upper("1s").with("cache.local = { ttl = '0s', coalesce = false }");
+    assert!(!warns(&three_tiers, "wait for one another"));
 }
 
 fn service_time(time: &str) -> ScenarioText {
