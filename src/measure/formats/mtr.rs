@@ -4,6 +4,7 @@
 
 use serde::Deserialize;
 
+use super::probes::record_packet_loss;
 use crate::distribution::Distribution;
 use crate::error::FormatError;
 use crate::measurements::Measurements;
@@ -43,6 +44,8 @@ struct Hub {
     host: String,
     #[serde(rename = "Snt")]
     sent: f64,
+    #[serde(rename = "Loss%", default)]
+    loss_percent: f64,
     #[serde(rename = "Avg")]
     mean: f64,
     #[serde(rename = "Best")]
@@ -70,12 +73,16 @@ fn read(input: &Input) -> Result<ParsedFile, FormatError> {
     for hop in destinations {
         let min = hop.least * MILLISECOND;
         let mean = hop.mean * MILLISECOND;
-        if mean == 0.0 || ![min, mean, hop.sent].into_iter().all(is_amount) {
+        let received = (hop.sent * (1.0 - hop.loss_percent / 100.0)).round();
+        if mean == 0.0 || ![min, mean, received].into_iter().all(is_amount) {
             measurements.warn("the destination did not respond");
             continue;
         }
-        let times = Distribution::from_summary(min, mean, Some(hop.sent));
-        measurements.add_round_trips(input.path.endpoints(&hop.host), Some(times));
+
+        let endpoints = input.path.endpoints(&hop.host);
+        record_packet_loss(&mut measurements, &endpoints, hop.sent, received);
+        let times = Distribution::from_summary(min, mean, Some(received));
+        measurements.add_round_trips(endpoints, Some(times));
     }
     Ok(ParsedFile::new(lines, measurements))
 }
@@ -128,7 +135,7 @@ fn parse_hop(columns: &[&str], fields: &[&str]) -> Result<Hub, SkipReason> {
     let number = |name: &str| {
         let mut pairs = columns.iter().rev().zip(fields.iter().rev());
         match pairs.find(|(column, _)| **column == name) {
-            Some((_, field)) => parse_amount(field),
+            Some((_, field)) => parse_amount(field.trim_end_matches('%')),
             None => Err(SkipReason::unreadable(format!(
                 "the column `{name}` is missing"
             ))),
@@ -142,6 +149,8 @@ fn parse_hop(columns: &[&str], fields: &[&str]) -> Result<Hub, SkipReason> {
     Ok(Hub {
         host: host.unwrap_or_default().to_owned(),
         sent: number("Snt")?,
+        // The column is optional, since `mtr --order` can omit it.
+        loss_percent: number("Loss%").unwrap_or(0.0),
         mean: number("Avg")?,
         least: number("Best")?,
     })

@@ -48,14 +48,35 @@ pub(super) fn record_packet_loss(
 
 /// Parses the first number followed by `ms` and converts it to nanoseconds.
 ///
-/// This handles `time=82.9 ms`, `Zeit=83ms`, and `82.9 ms (82.9 avg, 0% loss)`.
+/// This handles `time=82.9 ms`, `Zeit=83ms`, and `82.9 ms (82.9 avg, 0% loss)`. Windows reports
+/// fast replies as `time<1ms`, which counts as the midpoint, 0.5 ms.
 pub(super) fn parse_round_trip(text: &str) -> Result<f64, SkipReason> {
     for (index, _) in text.match_indices("ms") {
         let before = text[..index].trim_end();
         if before.ends_with(|c: char| c.is_ascii_digit()) {
-            let number = before.rsplit(['=', ' ', '<']).next().unwrap_or_default();
-            return duration(number, MILLISECOND);
+            let field = before.rsplit(['=', ' ']).next().unwrap_or_default();
+            return match field.rsplit_once('<') {
+                Some((_, bound)) => Ok(duration(bound, MILLISECOND)? / 2.0),
+                None => duration(field, MILLISECOND),
+            };
         }
     }
     Err(SkipReason::unreadable("the reply has no time"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn upper_bound_counts_as_midpoint() {
+        assert_eq!(
+            parse_round_trip("bytes=32 time<1ms TTL=128").ok(),
+            Some(0.5e6)
+        );
+        assert_eq!(
+            parse_round_trip("bytes=32 time=1ms TTL=128").ok(),
+            Some(1e6)
+        );
+    }
 }

@@ -118,7 +118,7 @@ impl Period {
 
     fn describe_gaps(&self, requests: usize) -> Option<String> {
         let gaps = self.segments.len() - 1;
-        if gaps == 0 {
+        if gaps == 0 || self.seconds() == 0.0 {
             return None;
         }
 
@@ -140,6 +140,8 @@ impl Period {
         /// The peak-to-mean warning limit includes a sampling noise margin of
         /// `NOISE_FACTOR / √requests`.
         const NOISE_FACTOR: f64 = 4.0;
+        /// Keeps the rate finite if half the requests share a timestamp.
+        const MIN_PEAK_SECONDS: f64 = 0.001;
 
         if timestamps.len() < MIN_REQUESTS_FOR_RATES {
             return None;
@@ -152,7 +154,7 @@ impl Period {
 
         let requests = timestamps.len() as f64;
         let mean_rate = requests / self.seconds();
-        let peak_rate = half as f64 / (shortest + self.resolution);
+        let peak_rate = half as f64 / (shortest + self.resolution).max(MIN_PEAK_SECONDS);
         let is_uneven = peak_rate > mean_rate * (1.0 + MIN_EXCESS + NOISE_FACTOR / requests.sqrt());
         if !is_uneven {
             return None;
@@ -235,4 +237,23 @@ fn find_gaps(timestamps: &[f64], resolution: f64) -> Vec<usize> {
 fn hour_occurrences(hour: usize, at: f64) -> f64 {
     let today = (at % DAY) / HOUR - hour as f64;
     (at / DAY).floor() + today.clamp(0.0, 1.0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rates_are_finite_if_requests_share_timestamps() {
+        let two_bursts = [vec![0.5; 100], vec![100.5; 100]].concat();
+        let steady = (1..=90).map(|tenths| 0.5 + f64::from(tenths) / 10.0);
+        let burst_then_steady = [vec![0.5; 110], steady.collect()].concat();
+
+        for timestamps in [two_bursts, burst_then_steady] {
+            let period = Period::new(&timestamps).expect("there are requests");
+            for warning in period.warnings(&timestamps) {
+                assert!(!warning.contains("inf"), "{warning}");
+            }
+        }
+    }
 }

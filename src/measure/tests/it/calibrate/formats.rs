@@ -204,6 +204,11 @@ fn summaries_yield_available_statistics() {
         r#"FRA.SIN.shifted = { by = "159ms", rest.exponential.mean = "3ms" }"#,
     );
     check(
+        "mtr-fra-sin.txt",
+        &MTR.replace("10.1.1.2 0.0%", "10.1.1.2 25.0%"),
+        "45 samples",
+    );
+    check(
         "from-fra.txt",
         FPING_SUMMARY,
         r#"FRA.SIN.shifted = { by = "159ms""#,
