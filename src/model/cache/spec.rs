@@ -18,10 +18,10 @@ use crate::station::{CacheService, ServiceSpec};
     reason = "they are independent keys of a scenario"
 )]
 pub struct TierSpec {
-    /// Time to live. An entry is fresh while fill ≤ t < fill + TTL, and hits do not extend it. Use
-    /// a distribution to add jitter, so that entries stored together do not expire together. With
-    /// `"never"`, the default, an entry lasts until it is purged, refreshed, evicted, or idle for
-    /// `sliding_ttl`.
+    /// Time to live; default `"never"`. An entry is fresh while fill ≤ t < fill + TTL, and hits do
+    /// not extend it. Use a distribution to add jitter, so that entries stored together do not
+    /// expire together. With `"never"`, an entry lasts until it is purged, refreshed, evicted, or
+    /// idle for `sliding_ttl`.
     #[serde(default = "Ttl::omitted")]
     pub ttl: Ttl,
     /// Idle timeout, like `expireAfterAccess` or `max-idle`: removes an entry that has not been
@@ -34,8 +34,8 @@ pub struct TierSpec {
     /// The TTL limit implied by `ttl_capped`. Set by [`TierSpec::cap_by`].
     #[serde(skip)]
     pub cap: TtlCap,
-    /// When the TTL starts counting: when the entry is stored (default) or when its value was read
-    /// from a replica.
+    /// When the TTL starts counting: when the entry is stored or when its value was read from a
+    /// replica; default `fill`.
     #[serde(default)]
     pub ttl_from: TtlFrom,
     /// Negative caching: whether to cache "not found" results; default true.
@@ -72,7 +72,7 @@ pub struct TierSpec {
     /// `"0.5ms"`, or a table with a time for each. None by default.
     pub service: Option<Spanned<ServiceSpec<CacheService>>>,
     /// Edge and upper caches only: maximum concurrent requests per location, 1 to 1,000,000.
-    /// Requires `service`. Unlimited by default, so requests never queue.
+    /// Requires `service`. Unlimited by default. Without a limit, requests never queue.
     pub concurrency: Option<Spanned<u32>>,
     /// Edge and upper caches only: maximum queue length per location. Requests are rejected when
     /// the queue is full. Requires `concurrency`. Unlimited by default.
@@ -121,8 +121,8 @@ pub enum TtlFrom {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PurgeSpec {
-    /// Purge scope: only the written key (default), or every key that shares its tag. Entries are
-    /// purged regardless of their version.
+    /// Purge scope: only the written key, or every key that shares its tag; default `key`. Entries
+    /// are purged regardless of their version.
     #[serde(default)]
     pub by: PurgeBy,
     /// Soft purge: whether to mark entries as expired instead of removing them; default false.

@@ -16,10 +16,10 @@ use super::ConflictsSpec;
 pub struct ClockSpec {
     /// Initial offset from true time.
     pub(crate) skew: Skew,
-    /// Standard deviation of the clock drift in parts per million; 0 to 1,000, default 0.
+    /// Standard deviation of the clock drift in parts per million, 0 to 1,000; default 0.
     #[serde(default)]
     pub(crate) drift_ppm: DriftPpm,
-    /// Which clock timestamps a write: the coordinator's (default) or the client's.
+    /// Which clock timestamps a write: the coordinator's or the client's; default `coordinator`.
     #[serde(default)]
     pub(crate) whose: StampClock,
 }

@@ -41,8 +41,8 @@ pub struct Retries {
     /// Cap on the delay before jitter is applied; default 20 s, as in the AWS SDKs.
     #[serde(default = "Retries::default_longest")]
     pub longest: Duration,
-    /// Uniform random variation in each delay: `"60%"` turns 125 ms into 50 to 200 ms. The default,
-    /// `true`, means 100%. Without jitter, operations that fail together retry in lockstep.
+    /// Uniform random variation in each delay: `"60%"` turns 125 ms into 50 to 200 ms, and `true`
+    /// means 100%; default `true`. Without jitter, operations that fail together retry in lockstep.
     #[serde(default = "Jitter::full")]
     pub jitter: Jitter,
     /// Retry budget shared by the clients at each location, as a fraction of the operations they

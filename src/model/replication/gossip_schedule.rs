@@ -24,7 +24,7 @@ pub struct GossipScheduleSpec {
     /// Number of random peers a replica contacts per round, 1 or more; default 1.
     #[serde(default = "defaults::number::<u16, 1>")]
     pub(crate) fan_out: u16,
-    /// Data transfer direction: `push`, `pull`, or `both` (default).
+    /// Data transfer direction: `push`, `pull`, or `both`; default `both`.
     #[serde(default)]
     pub(crate) direction: Direction,
     /// How gossip rounds are timed within each interval; default `spread`.

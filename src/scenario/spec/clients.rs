@@ -94,8 +94,7 @@ pub(crate) struct ClientSpec {
     /// default, operations are independent.
     pub(crate) sessions: Option<SessionsSpec>,
     /// How long a user's reads bypass caches and go to the primary or leader after that user's
-    /// write is acknowledged, as in Rails. Requires `sessions` or `steps`. Off by default, or with
-    /// `"0s"`.
+    /// write is acknowledged, as in Rails. Requires `sessions` or `steps`. Off by default.
     pub(crate) primary_after_write: Option<Spanned<Duration>>,
     /// Retry policy for rejected or timed-out operations; none by default.
     pub(crate) retries: Option<Spanned<Retries>>,

@@ -28,7 +28,7 @@ pub(crate) struct ScenarioFile {
     /// Random seed; 1 by default. The same seed gives the same results.
     #[serde(default = "defaults::number::<u64, 1>")]
     pub(crate) seed: u64,
-    /// Multiplier for the per-case work budget; 1 by default, or about 20 CPU seconds. A run stops
+    /// Multiplier for the per-case work budget of about 20 CPU seconds; default 1. A run stops
     /// early once the result is clear.
     #[schemars(extend("x-replaces" = ["trials"]))]
     pub(crate) effort: Option<Spanned<f64>>,

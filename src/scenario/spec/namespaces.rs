@@ -50,7 +50,7 @@ pub(crate) struct NamespaceSpec {
     /// PostgreSQL and etcd set it to false.
     pub(crate) shardable: Option<bool>,
     /// Maximum concurrent requests per machine (threads, cores, or connections), 1 to 1,000,000.
-    /// Requires `service`. Unlimited by default, so requests never queue.
+    /// Requires `service`. Unlimited by default. Without a limit, requests never queue.
     pub(crate) concurrency: Option<Spanned<u32>>,
     /// Maximum queue length per machine. A full queue rejects new requests. Requires `concurrency`.
     /// Unlimited by default.
@@ -229,7 +229,7 @@ pub(crate) struct VisibilitySpec {
     pub(crate) delays: Option<Spanned<Vec<Duration>>>,
     /// Locations that send probes; by default up to 12 of the locations where clients read.
     pub(crate) from: Option<Spanned<LocationNames>>,
-    /// Fraction of writes to probe and track. The default keeps the overhead low.
+    /// Fraction of writes to probe and track; by default, few enough to keep the overhead low.
     pub(crate) writes: Option<Probability>,
     /// Number of isolated writes per trial; 0 by default. Each is simulated with no other traffic
     /// and paired with one read from a probe location. If you set this, `t_visibility` is estimated
