@@ -19,5 +19,8 @@ $(cat src/report/charts/fonts/OFL.txt)
 
 # Rust crates
 
+A few crates don't include a license file, so their text below says "NOT FOUND". We use each of them under the MIT
+license, whose terms are in LICENSE-MIT. Their authors hold the copyright.
+
 $crates
 END
