@@ -1,12 +1,88 @@
 #!/usr/bin/env bash
 # Runs the checks that .ci/run skips. Use it before a release and after changing the model.
 #
-#     tools/before-release.sh [CARGO ARGS FOR THE WASM BUILD]
+#     tools/before-release.sh             install the tools, and run every stage
+#     tools/before-release.sh STAGE...    run only these stages
 #
-# Takes about two hours on two cores and stops at the first failure. Requires root on Debian,
-# actionlint, mdBook, cargo-deny, cargo-fuzz, and the wasm32-unknown-unknown Rust target.
+# Every stage together takes about three hours on two cores, and the first failure stops the run. Requires root on
+# Debian, actionlint, mdBook, cargo-deny, cargo-fuzz, and the wasm32-unknown-unknown Rust target.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+. .ci/step
+target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+export EDGELAG=$target/release/edgelag
+
+# Validation comes early, since background load makes it flaky. The browser and long tests use the site's engine.
+stages=(site dependencies crates validation suite long browser integrations fuzz)
+
+# Lints the GitHub workflows and builds the site, including the WebAssembly engine.
+stage_site() {
+  step actionlint
+  step tools/site.sh
+}
+
+stage_dependencies() {
+  step cargo deny check
+}
+
+# Checks that each crate builds from its own package.
+stage_crates() {
+  step cargo package --locked --workspace
+}
+
+# Validates predictions against real stores.
+stage_validation() {
+  build_binary
+  tools/validation/install.sh redis-server nginx-light postgresql
+  step python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
+  step tools/validation/validate.py --edgelag "$EDGELAG" --short
+  step tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
+}
+
+# Repeats the tests of .ci/run in the release profile.
+stage_suite() {
+  step cargo test --release --workspace --all-features -- --include-ignored --skip before_release_
+  build_binary
+  step npm test --prefix tests/browser
+}
+
+# Runs the longest statistical tests and the Slurm test.
+stage_long() {
+  slurm=$(tools/slurm/one-machine.sh)
+  trap 'kill $slurm 2>/dev/null || true' EXIT
+  step cargo test --release --tests -- --ignored before_release_
+}
+
+# Tests a page that runs the WebAssembly engine in Chromium.
+stage_browser() {
+  build_binary
+  step npm run before-release --prefix tests/browser
+}
+
+# Tests Dask, Ray, MPI, submitit, randomly timed signals, and Cloudflare's tools. The versions of Cloudflare's tools
+# depend on whether PATH has Node.js 20 or a later release.
+stage_integrations() {
+  build_binary
+  step tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
+  step tools/interruptions.py 100 --edgelag "$EDGELAG"
+  step tools/npm/test/integrations/run.sh "$EDGELAG"
+}
+
+# Fuzzes each input parser for 15 minutes on one core.
+stage_fuzz() {
+  step xargs -n 1 -P "$(nproc)" tools/fuzz/run.py 900 <<<"scenario trace measurements history"
+}
+
+build_binary() {
+  step cargo build --release
+}
+
+if (($# > 0)); then
+  . .ci/env
+  run_stages "$@"
+  exit
+fi
 
 for program in actionlint mdbook cargo-deny cargo-fuzz; do
   if ! command -v "$program" >/dev/null; then
@@ -16,42 +92,5 @@ for program in actionlint mdbook cargo-deny cargo-fuzz; do
 done
 
 . .ci/install
-. .ci/step
-target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-export EDGELAG=$target/release/edgelag
-
-# Lint the GitHub workflows and build the site, including the WebAssembly engine.
-step actionlint
-step tools/site.sh "$@"
-
-# Audit the dependencies, and check that each crate builds from its own package.
-step cargo deny check
-step cargo package --locked --workspace
-
-# Validate predictions against real stores. Do this early, since background load makes it flaky.
-step cargo test --release --workspace --all-features --no-run
-tools/validation/install.sh redis-server nginx-light postgresql
-step python3 -m unittest discover -v -s tools/validation/tests -t tools/validation
-step tools/validation/validate.py --edgelag "$EDGELAG" --short
-step tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
-
-# Run the full Rust suite, including the slow statistical tests and the Slurm tests.
-slurm=$(tools/slurm/one-machine.sh)
-trap 'kill $slurm 2>/dev/null || true' EXIT
-step cargo test --release --workspace --all-features -- --include-ignored
-
-# Test the pages in Chromium, including one that runs the WebAssembly engine.
-step npm test --prefix tests/browser
-step npm run before-release --prefix tests/browser
-
-# Test the Dask, Ray, MPI, and submitit integrations, then interrupt runs with randomly timed signals.
-step tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
-step tools/interruptions.py 100 --edgelag "$EDGELAG"
-
-# Test against Cloudflare's tools. Their versions depend on whether PATH has Node.js 20 or a later release.
-step tools/npm/test/integrations/run.sh "$EDGELAG"
-
-# Fuzz each input parser for 15 minutes on one core.
-step xargs -n 1 -P "$(nproc)" tools/fuzz/run.py 900 <<<"scenario trace measurements history"
-
+run_stages "${stages[@]}"
 echo "all: $SECONDS s"
