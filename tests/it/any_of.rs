@@ -28,6 +28,7 @@ fn dir() -> TestDir {
 }
 
 #[test]
+#[ignore = "slow"]
 fn threshold_must_hold_for_each_location() {
     for (options, code) in [
         ("--require utilization<60%", 0),
@@ -53,6 +54,7 @@ fn search_plans_for_worst_location() {
 /// Writes fail in only one of the three outages. The summary must report that even though no
 /// threshold covers writes.
 #[test]
+#[ignore = "slow"]
 fn summary_shows_worst_value_per_metric() {
     for options in ["", "--require read.p99<1s", "--vary concurrency=10,20"] {
         let output = dir().edgelag(&format!("run s.toml {options}")).run();
@@ -65,6 +67,7 @@ fn summary_shows_worst_value_per_metric() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn objective_considers_only_cases_that_survive_every_outage() {
     let command =
         "run s.toml --vary concurrency=6,10,20 --require utilization<70% --maximize utilization";

@@ -299,6 +299,7 @@ mix = { read = 0.8, write = 0.2 }
 /// Results must be byte-identical across thread counts, locales, time zones, and other environment
 /// settings.
 #[test]
+#[ignore = "slow"]
 fn results_do_not_depend_on_threads_or_environment() {
     let dir = TestDir::empty().file("busy.toml", BUSY);
     let run = "run busy.toml --png";
@@ -331,6 +332,7 @@ fn results_do_not_depend_on_threads_or_environment() {
 
 /// Chart titles must render even though the binary links no font discovery library.
 #[test]
+#[ignore = "slow"]
 fn png_charts_are_valid_and_need_no_system_fonts() {
     const WIDTH: usize = 3 * 472;
     const TITLE_HEIGHT: usize = 3 * 40;

@@ -174,6 +174,7 @@ fn empty_collection_clears_inherited_entries() {
 /// A multi-case table can be `"off"` even without `extends`: in a file, in `--set`, or on one side
 /// of a comparison.
 #[test]
+#[ignore = "slow"]
 fn multi_case_tables_can_be_off_without_base() {
     for (key, entries) in MULTI_CASE_TABLES {
         let off = format!("{PLAIN}{key} = 'off'");

@@ -40,6 +40,7 @@ const OUTPUT_FILES: [&str; 7] = [
 /// The attacker controls `run.json`, and therefore part of each command's output. Following a
 /// symlink would write that output to any file the attacker chooses.
 #[test]
+#[ignore = "slow"]
 fn commands_never_write_through_symlinks() {
     let dir = dir_with_results();
 

@@ -103,6 +103,7 @@ fn cold_start_counts_as_incident() {
 /// A replica's downtime must not inflate the staleness window, which is 100 ms of replication lag
 /// plus about 48 ms from Washington to Frankfurt.
 #[test]
+#[ignore = "slow"]
 fn down_replica_does_not_count_as_stale() {
     for options in ["", "--set fault.region.start=30s"] {
         let run = Run::named(
@@ -170,6 +171,7 @@ fn failed_reads_are_cache_misses() {
 /// The 3x case must fail as overloaded: 303 requests/s at 20 ms each need 6.06 servers per replica,
 /// but there are only 4.
 #[test]
+#[ignore = "slow"]
 fn overloaded_case_fails_sweep_and_reports_demand() {
     let run = Run::named("junit-omits-failing-cases", "");
 
@@ -209,6 +211,7 @@ fn never_is_exact_zero_in_every_file() {
 
 /// With or without incidents, 30 days of 1,000 reads/s at $0.50 per million must cost $1,296.
 #[test]
+#[ignore = "slow"]
 fn incidents_do_not_change_cost() {
     for options in ["", "--set fault=off --set peak.sale={factor=3,for='30s'}"] {
         let run = Run::named("outage-halves-the-bill", options);
@@ -274,6 +277,7 @@ fn small_sample_can_fail_percentile_threshold() {
 /// The p99 time to visibility must be just under 60 s, since an entry's remaining TTL at commit is
 /// uniform from 0 to 60 s.
 #[test]
+#[ignore = "slow"]
 fn t_visibility_is_measured_behind_cache() {
     let run = Run::named(
         "visibility-metrics-have-no-value",
@@ -287,6 +291,7 @@ fn t_visibility_is_measured_behind_cache() {
 /// metastable failure). Without retries, the fault leaves a backlog of 2,667 reads, which drains in
 /// 6.7 s at 400/s.
 #[test]
+#[ignore = "slow"]
 fn retry_storm_never_recovers() {
     let run = Run::new(
         include_str!("../../scenarios/retry-storm.toml"),

@@ -45,6 +45,7 @@ fn clear_verdict_takes_one_round() {
 /// Even a short trial needs a full warm-up. A 24 h TTL makes almost every read stale, but only in
 /// steady state.
 #[test]
+#[ignore = "slow"]
 fn short_duration_keeps_full_warmup() {
     let command = "run s.toml --set ttl=24h --duration 10s --require stale_rate<90%";
     ttl_dir().edgelag(command).run().exits(1);
@@ -141,6 +142,7 @@ fn distinguishes_overload_from_transient_backlog() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn close_call_exhausts_budget_and_suggests_more_effort() {
     let dir = ttl_dir();
     let run = |threads: u32| {

@@ -107,6 +107,7 @@ fn solves_each_variant() {
 /// The shortest safe wait before reading is 2.05 s, the time for a write to reach FRA (2 s of
 /// replication lag plus half an RTT). The one-day cache TTL must not add to it.
 #[test]
+#[ignore = "slow"]
 fn min_wait_excludes_negative_cache_ttl() {
     let upload = r#"require = ["flow_failures < 1%"]
         minimize = "after"

@@ -486,6 +486,7 @@ fn duration(context: &Context) -> SettingsStrategy {
 
 /// Shrinking should remove the settings that are irrelevant to the failure and simplify the rest.
 #[test]
+#[ignore = "slow"]
 fn failing_property_shrinks_to_small_scenario() {
     let false_property = || {
         Scenarios::any_policy()

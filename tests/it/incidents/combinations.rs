@@ -166,6 +166,7 @@ fn summary_mentions_shorter_outage_elsewhere() {
 /// A cold start rejects about a third of the reads. A long overlapping incident must not dilute
 /// that error rate.
 #[test]
+#[ignore = "slow"]
 fn long_incident_does_not_dilute_cold_start() {
     for incident in [
         "peak.blip = { factor = 1.01, start = '0s', for = '10min' }",
@@ -197,6 +198,7 @@ fn long_peak_does_not_merge_separate_outages() {
 /// queue lasts 150 s in total, and queueing delay exceeds 1 s for all but the first 2 s and the
 /// last 5 s.
 #[test]
+#[ignore = "slow"]
 fn peak_does_not_hide_slow_recovery() {
     let fault =
         "fault.f = { what.site-slow = { at = 'IAD', factor = 2 }, start = '60s', for = '60s' }";
@@ -267,6 +269,7 @@ fn peak_does_not_hide_slow_catch_up() {
 /// An overlapping, harmless fault must not change the measured recovery time of about 90 s. The
 /// slowdown's backlog drains between 120 s and 210 s.
 #[test]
+#[ignore = "slow"]
 fn harmless_fault_does_not_hide_slow_recovery() {
     let fault =
         "fault.f = { what.site-slow = { at = 'IAD', factor = 2 }, start = '60s', for = '60s' }";

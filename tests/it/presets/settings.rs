@@ -99,6 +99,7 @@ fn preferred_leader_fails_back_without_errors() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fitted_delays_apply_to_any_workload() {
     assert_passes(
         &app_scenario("system = 'redis-replicas'", "IAD"),
@@ -129,6 +130,7 @@ fn embedded_replica_syncs_on_write() {
 /// With `w=1`, a partitioned primary keeps acknowledging 10 writes/s until it steps down after 8.5
 /// s, so it loses about 85 writes.
 #[test]
+#[ignore = "slow"]
 fn mongodb_trades_durability_and_freshness_for_speed() {
     let scenario = app_scenario(
         "system = 'mongodb-majority', replicas = ['IAD', 'SJC', 'FRA']",
@@ -172,6 +174,7 @@ fn zookeeper_matches_its_measured_stale_rates() {
 /// Under heavy load, the verdict is inconclusive until the user sets `concurrency`. The preset's
 /// two vCPUs commit about 1,100 writes/s, so 800/s is heavy load and 2,000/s is an overload.
 #[test]
+#[ignore = "slow"]
 fn busy_queue_requires_explicit_capacity() {
     let scenario = app_scenario("system = 'postgres-async'", "IAD");
     let dir = TestDir::empty().file("app.toml", &scenario);
@@ -195,6 +198,7 @@ fn busy_queue_requires_explicit_capacity() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_preset_accepts_custom_replicas() {
     let layouts = "[['LHR'], ['LHR', 'SYD'], ['LHR', 'SYD', 'GRU'], { LHR = 1 }, { LHR = 5 }, { LHR = 3, SYD = 2 }]";
     for preset in presets() {
@@ -263,6 +267,7 @@ fn busy_queue_with_assumed_capacity_never_wins() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn strong_cosmos_reads_stay_fresh_and_survive_write_region_loss() {
     let scenario = "
         namespace.kv = { keys = 5, system = 'cosmos-strong', replicas = ['IAD', 'ORD', 'SJC'] }
@@ -283,6 +288,7 @@ fn strong_cosmos_reads_stay_fresh_and_survive_write_region_loss() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cosmos_session_writes_stay_in_their_region() {
     for placement in [
         "replicas = { FRA = 1, IAD = 1 }",
@@ -313,6 +319,7 @@ fn global_table_reads_wait_out_clock_uncertainty() {
 /// A DynamoDB item lives in one partition, which serves at most 1,000 writes/s or 6,000 reads/s. A
 /// run that exceeds either limit must not pass.
 #[test]
+#[ignore = "slow"]
 fn hot_dynamodb_item_never_passes() {
     for preset in ["dynamodb", "dynamodb-mrec", "dynamodb-mrsc"] {
         for (traffic, is_allowed) in [

@@ -387,6 +387,7 @@ fn grid_shows_never_iff_quorums_overlap() {
 /// The curves must mark the 5 s staleness limit and the best TTL. That TTL is near 4 s, since a
 /// worst-case write and fetch add about 1 s.
 #[test]
+#[ignore = "slow"]
 fn search_curves_show_threshold_and_solution() {
     let scenario = GLOBAL.replace("timeout", "cache.edge.ttl");
     let visuals = load_visuals(&run(

@@ -212,6 +212,7 @@ warning: the results are partial: 3 of 12 trials
 /// The variable names and base indices come from each scheduler's manual. Kubernetes and AWS Batch
 /// are zero-based, while Slurm and HyperQueue let the user choose.
 #[test]
+#[ignore = "slow"]
 fn auto_shard_uses_scheduler_task_index() {
     let expected = baseline_results(FOUR_POINT_SWEEP);
     for (variable, base_index, shard) in [

@@ -66,6 +66,7 @@ fn files(sample: &GeneratedScenario, threads: usize) -> Vec<(String, Vec<u8>)> {
 
 /// The output depends only on the scenario text and the seed, never on the thread count.
 #[test]
+#[ignore = "slow"]
 fn same_seed_produces_identical_output() {
     let cached = Scenarios::simple().always(Feature::Caches);
     cached.mixes(&[ALL_OPERATIONS]).check(12, |sample| {

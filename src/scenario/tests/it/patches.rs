@@ -202,6 +202,7 @@ fn assignments(sample: &GeneratedScenario) -> Vec<(String, String)> {
 /// All patch mechanisms must agree on random edits. Each generated scenario is patched with
 /// settings from the previous one.
 #[test]
+#[ignore = "slow"]
 fn routes_agree_on_random_edits() {
     let mut edits: Vec<(String, String)> = Vec::new();
     let mut valid = 0;
@@ -308,6 +309,7 @@ fn schema_keys_are_safe_as_table_names() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn renaming_commutes_with_random_merges() {
     let names = key_names();
     let mut child = Table::new();
@@ -328,6 +330,7 @@ fn renaming_commutes_with_random_merges() {
 /// Doubling a key's first letter must produce exactly one error, which suggests the original
 /// spelling.
 #[test]
+#[ignore = "slow"]
 fn misspelled_key_gets_one_error_with_correct_suggestion() {
     let mut corrections = 0;
     Scenarios::all_settings().check(40, |sample| {

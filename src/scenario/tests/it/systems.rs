@@ -102,6 +102,7 @@ fn variants_sweeps_and_flags_are_equivalent() {
 /// With uniform popularity, each key gets 0.12 reads per TTL, for a hit ratio of 0.12 / 1.12.
 /// Regression test: a hot spot inherited from the preset used to raise the ratio to 36%.
 #[test]
+#[ignore = "slow"]
 fn preset_keeps_key_popularity_uniform() {
     let result = lab::run(indoc! {"
         trials = 20

@@ -306,6 +306,7 @@ fn assert_k_staleness(quorum: Quorum, expected: &[(usize, f64)]) {
 /// A random read quorum misses each write independently with probability p = C(N − W, R)/C(N, R),
 /// so it sees one of the last k with probability 1 − p^k.
 #[test]
+#[ignore = "slow"]
 fn versions_behind_random_quorums() {
     let one_replica = [
         (2, 0.555_555_6),

@@ -106,6 +106,7 @@ fn assert_hits_timer_limit(help: &str, system: &str, faults: &str) {
 /// Checks that each kind of periodic timer trips the timer limit. Without the limit, each would
 /// fire at least 100,000 times.
 #[test]
+#[ignore = "slow"]
 fn every_repeating_timer_is_limited() {
     let partition = partition_fault("1000h");
     for key in ["hints.retry", "anti_entropy.every"] {

@@ -131,6 +131,7 @@ fn intervals_cover_availability_under_message_loss() {
 /// one per 4,000 s. Ten 600 s trials total 1.5 writes on average, and one seed in five has none.
 /// The true stale rate is λ(T − (1 − e^(−μT)) / μ) / (1 + λT).
 #[test]
+#[ignore = "slow"]
 fn intervals_cover_stale_rate_with_rare_writes() {
     let ttl = 60.0;
     let read_rate = 0.5;

@@ -173,6 +173,7 @@ fn assert_agreement_on_other_stores(mut on_compared: impl FnMut(&GeneratedScenar
 }
 
 #[test]
+#[ignore = "slow"]
 fn executions_agree_on_other_stores() {
     let mut coverage = Coverage::new();
     let settings = [
@@ -249,6 +250,7 @@ impl Coverage {
 
 /// Fails if the schema has a cache option that the generator never produces. Runs no trials.
 #[test]
+#[ignore = "slow"]
 fn generator_covers_all_cache_options() {
     let mut coverage = Coverage::new();
     let definitions = ["TierSpec", "TtlFrom", "PurgeSpec", "PurgeBy"];

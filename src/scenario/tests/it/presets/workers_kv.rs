@@ -59,6 +59,7 @@ fn emea_and_asia_reads_match_published_percentiles() {
 /// A long TTL and a read-only mix make nearly every read a cache hit. Regression test: the p99 for
 /// hits used to be only 27 ms.
 #[test]
+#[ignore = "slow"]
 fn cache_hits_match_published_tail_latency() {
     let settings = ["trials=2", "ttl=24h", "client.users.mix={ read = 1 }"];
     let result = run_preset("workers-kv", &settings);

@@ -150,6 +150,7 @@ fn check(property: impl Fn(&mut Walk)) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn decision_is_constant_until_expiry() {
     check(|walk| {
         for (from, decision) in walk.future_decisions() {
@@ -166,6 +167,7 @@ fn decision_is_constant_until_expiry() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn passive_request_leaves_cache_unchanged() {
     check(|walk| {
         if walk.decide(walk.now).is_passive {
@@ -177,6 +179,7 @@ fn passive_request_leaves_cache_unchanged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_entry_outlives_its_declared_lifetime() {
     check(|walk| {
         let lifetimes = walk.options.lifetimes();

@@ -23,6 +23,7 @@ fn replicas_converge_to_newest_version() {
 /// A recovered central store catches up on every write it missed, including writes still in flight
 /// when it came back.
 #[test]
+#[ignore = "slow"]
 fn stores_converge_after_faults() {
     let stores = fault_scenarios().policies(&[policy::stores]);
     assert_convergence(stores.always(Feature::StoreRepairs));

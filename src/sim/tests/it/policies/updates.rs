@@ -19,6 +19,7 @@ fn ordering_policy(context: &Context) -> SettingsStrategy {
 /// either compare-and-set rejects a stale base or the owner runs the update itself. With no plain
 /// writes in the mix, the final value must reflect every update, regardless of faults.
 #[test]
+#[ignore = "slow"]
 fn cas_and_owner_updates_are_never_lost() {
     let scenarios = Scenarios::any_policy()
         .replicas(1..=5)

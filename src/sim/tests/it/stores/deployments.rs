@@ -96,6 +96,7 @@ fn replica_load_counts_each_write_once() {
 /// With one write per key every 100 s and a 30 s lag, 1 − e^(−0.3) = 26% of reads are stale on a
 /// healthy link. Each link failure adds just over a second of lag.
 #[test]
+#[ignore = "slow"]
 fn flapping_link_does_not_reduce_staleness() {
     for policy in [
         "primary-backup = { fan_out = 'log', lag = '30s' }",

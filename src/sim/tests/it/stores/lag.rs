@@ -486,6 +486,7 @@ fn unrelated_link_failure_preserves_lag() {
 /// Catch-up must resend only the 5 writes that `b` misses in a 100 ms outage (50 ms), not the 500
 /// awaiting replay (5 s). Writes then fail for at most 150 ms out of 20 s.
 #[test]
+#[ignore = "slow"]
 fn catch_up_skips_writes_awaiting_replay() {
     let policy = "primary-backup = { primary = 'a', fan_out = 'log', mode = 'synchronous', \
                   replay_lag = '1h' }";

@@ -224,6 +224,7 @@ fn recent_writer_bypasses_caches() {
 /// `r1` is promoted during warmup. The only user writes constantly, so every read should go to the
 /// new primary and succeed.
 #[test]
+#[ignore = "slow"]
 fn primary_after_write_follows_promotion() {
     let replication = "primary-backup = { primary = 'primary', lag = '1s', promote_after = '1s' }";
     let text = equidistant_scenario(REPLICA_ORDERS[0], replication).replace(

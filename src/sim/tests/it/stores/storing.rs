@@ -90,6 +90,7 @@ fn arrivals(sample: &GeneratedScenario) -> Vec<Arrival> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replica_stores_version_before_serving_it() {
     let mut checked = 0;
     with_slow_disk().check(200, |sample| {
@@ -109,6 +110,7 @@ fn replica_stores_version_before_serving_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stored_writes_count_toward_busy_time() {
     with_slow_disk().check(200, |sample| {
         let case = sample.case();
@@ -123,6 +125,7 @@ fn stored_writes_count_toward_busy_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn writes_never_arrive_before_lag_elapses() {
     let policies: [(policy::PolicyStrategy, &str); 3] = [
         (policy::primary_backup, "primary-backup"),

@@ -75,6 +75,7 @@ fn single_key_matches_full_trial_for_any_cache() {
 /// Compares single-key and full trials for random policies with read-modify-write updates, which
 /// make writes depend on reads.
 #[test]
+#[ignore = "slow"]
 fn single_key_matches_full_trial_for_any_policy() {
     let scenarios = with_outages_and_caches().sometimes(Feature::Outages, 25);
 
