@@ -23,6 +23,9 @@ pub enum Message {
     Repair(Version),
     /// Tells a replica to store the op's version and forward it to its peers in the same region.
     Relay,
+    /// Replays a write that the replica missed (hinted handoff). Real systems throttle hints, so
+    /// the replica stores them with spare capacity only.
+    Hint,
     /// Acknowledges [`Message::Store`] or [`Message::Repair`].
     Stored {
         /// The acknowledging replica.

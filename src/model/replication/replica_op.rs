@@ -142,25 +142,25 @@ impl ReplicaOp {
         }
     }
 
-    /// Returns the version carried by a `Store`, `Relay`, or `Repair`, or `None` for any other
-    /// message.
+    /// Returns the version carried by a `Store`, `Relay`, `Hint`, or `Repair`, or `None` for any
+    /// other message.
     #[inline]
     pub fn version_to_store(&self, message: Message) -> Option<Version> {
         match message {
-            Message::Store | Message::Relay => Some(self.version),
+            Message::Store | Message::Relay | Message::Hint => Some(self.version),
             Message::Repair(version) => Some(version),
             _ => None,
         }
     }
 
-    /// Returns the destination replica if `message` is a write's `Store` or `Relay`.
+    /// Returns the destination replica if `message` is a write's `Store`, `Relay`, or `Hint`.
     #[inline]
     fn write_recipient(&self, to: Participant, message: Message) -> Option<ReplicaIx> {
         match (self.kind, to, message) {
             (
                 ReplicaOpKind::Write,
                 Participant::Replica(replica),
-                Message::Store | Message::Relay,
+                Message::Store | Message::Relay | Message::Hint,
             ) => Some(replica),
             _ => None,
         }

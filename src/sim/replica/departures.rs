@@ -91,7 +91,7 @@ impl ReplicaGroup<'_> {
     fn is_durable(&self, outgoing: OutgoingMessage, wait: Duration) -> bool {
         let is_write = matches!(
             outgoing.trip.message,
-            Message::Store | Message::Relay | Message::Spread | Message::Apply
+            Message::Store | Message::Relay | Message::Hint | Message::Spread | Message::Apply
         );
         let is_queued = wait > Duration::ZERO;
         is_write && (is_queued || self.spec.policy.resends_writes())

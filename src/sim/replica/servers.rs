@@ -108,21 +108,25 @@ impl ReplicaHandler<'_, '_> {
             return;
         }
 
-        // Preserve log order by queuing new entries behind the replica's catch-up backlog.
         let location = self.group.placement.at[replica];
-        if let Some(write) = write
-            && self.group.spec.policy.orders_writes()
-            && self.group.leader_for_replica(replica) != Some(replica)
-            && let Some(station) =
-                self.group
-                    .spec
-                    .station(ServerRole::Replicas, task.work, location)
-            && self
-                .stations
-                .has_background_work(station, task.weight_key.key)
+        let station = self
+            .group
+            .spec
+            .station(ServerRole::Replicas, task.work, location);
+        // Preserve log order by queuing new entries behind the replica's catch-up backlog.
+        let is_behind_backlog = |station| {
+            write.is_some()
+                && self.group.spec.policy.orders_writes()
+                && self.group.leader_for_replica(replica) != Some(replica)
+                && self
+                    .stations
+                    .has_background_work(station, task.weight_key.key)
+        };
+        if let Some(station) = station
+            && (message == Message::Hint || is_behind_backlog(station))
         {
             let job = ReplicaJob::Deliver(self.replica_ops.hold(id), node, message);
-            self.group.being_stored.insert(write);
+            self.group.being_stored.extend(write);
             self.stations.submit_in_background(
                 self.context,
                 station,
@@ -153,8 +157,10 @@ impl ReplicaHandler<'_, '_> {
             return None;
         };
 
-        let is_write = matches!(message, Message::Store | Message::Relay | Message::Spread)
-            && self.replica_ops[id].replica_op.kind == ReplicaOpKind::Write;
+        let is_write = matches!(
+            message,
+            Message::Store | Message::Relay | Message::Hint | Message::Spread
+        ) && self.replica_ops[id].replica_op.kind == ReplicaOpKind::Write;
         let may_repeat = self.group.spec.has_faults || self.group.spec.policy.has_anti_entropy();
         (is_write && may_repeat).then(|| self.write_at(id, replica))
     }
@@ -170,6 +176,7 @@ impl ReplicaHandler<'_, '_> {
         let work = match message {
             Message::Store
             | Message::Relay
+            | Message::Hint
             | Message::Spread
             | Message::Repair(_)
             | Message::Revive(_) => ServiceKind::ReplicaWrite,

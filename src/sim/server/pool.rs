@@ -7,6 +7,7 @@ use slab::Slab;
 
 use edgelag_base::{Duration, KeyId, StationIx, Time};
 use edgelag_model::case::{QueueRules, Resource};
+use edgelag_model::replication::Message;
 use edgelag_model::station::{Balance, ServerRole, ServiceKind, StationSpec};
 
 use crate::context::Context;
@@ -153,8 +154,9 @@ impl<'a> Station<'a> {
 
     pub(super) fn submit_in_background(&mut self, context: &mut Context, task: Task, job: Job) {
         // A new write counts toward normal demand even when it queues behind a recovering replica's
-        // catch-up writes.
-        if matches!(job, Job::Replica(_, ReplicaJob::Deliver(..))) {
+        // catch-up writes. A hint is itself a catch-up write.
+        if matches!(job, Job::Replica(_, ReplicaJob::Deliver(_, _, message)) if message != Message::Hint)
+        {
             self.count_demand(context, task);
         }
 

@@ -340,6 +340,7 @@ impl MemberMessage {
         match self.message {
             Message::Store
             | Message::Relay
+            | Message::Hint
             | Message::Apply
             | Message::Spread
             | Message::Repair(_)

@@ -314,7 +314,9 @@ impl MessageReader {
         let write_version = self.write_versions.get(&request).copied();
         match message {
             Message::ReadReply { version, .. } => MessageKind::Answer.with_version(version),
-            Message::Store | Message::Relay => MessageKind::Write.with_version(write_version),
+            Message::Store | Message::Relay | Message::Hint => {
+                MessageKind::Write.with_version(write_version)
+            }
             Message::Repair(version) => MessageKind::Write.with_version(version),
             Message::Spread => MessageKind::Gossip.with_version(write_version),
             Message::Revive(version) => MessageKind::Gossip.with_version(version),

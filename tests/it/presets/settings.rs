@@ -374,3 +374,22 @@ fn hot_item_limit_follows_size_consistency_and_time() {
         );
     }
 }
+
+/// Each node stores all 400 writes/s and serves at most all 100 reads/s, at 1 ms each, so it's at
+/// most 50% busy. Cassandra throttles hints (`hinted_handoff_throttle`), so replaying the 24,000
+/// missed writes must not overload the recovered node.
+#[test]
+#[ignore = "slow"]
+fn cassandra_hints_do_not_overload_recovered_node() {
+    let scenario = format!(
+        "client.app = {{ at = 'FRA', reads = '100/s', writes = '400/s' }}
+        fault.outage = {{ what.replica-down.at = 'FRA.1', {OUTAGE} }}
+        [namespace.kv]
+        system = 'cassandra-local-quorum'
+        keys = 100_000
+        replicas = ['FRA']
+        concurrency = 1
+        service = {{ read = '1ms', write = '1ms' }}"
+    );
+    assert_passes(&scenario, "", &["utilization < 60%", "read.p99 < 50ms"]);
+}

@@ -12,7 +12,8 @@ use crate::replication::effect::{Delivery, Effect, Message, Participant, Timer};
 use crate::replication::placement::Placement;
 use crate::replication::replica_op::ReplicaOp;
 
-/// Hinted handoff: saves the writes that a replica misses and replays them later.
+/// Hinted handoff: saves the writes that a replica misses and replays them later, using the
+/// replica's spare capacity.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct HintsSpec {
@@ -92,7 +93,7 @@ impl HintsSpec {
             context.effects.push(Effect::Send {
                 from: holder,
                 to: Participant::Replica(home),
-                message: Message::Store,
+                message: Message::Hint,
                 extra_delay: Duration::ZERO,
                 delivery: Delivery::Independent,
             });
