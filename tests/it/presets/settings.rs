@@ -393,3 +393,19 @@ fn cassandra_hints_do_not_overload_recovered_node() {
     );
     assert_passes(&scenario, "", &["utilization < 60%", "read.p99 < 50ms"]);
 }
+
+/// Both vendors document that a crash loses the commits that the primary hasn't shipped. With the
+/// presets' 1 ms shipping delay, that's 0.5 writes on average at 500 writes/s.
+#[test]
+#[ignore = "slow"]
+fn asynchronous_databases_lose_writes_in_a_crash() {
+    for preset in ["mysql-replicas", "postgres-async"] {
+        let scenario = format!(
+            "namespace.kv = {{ keys = 100_000, system = '{preset}', concurrency = 16 }}
+            client.app = {{ at = 'IAD', writes = '500/s' }}
+            fault.crash = {{ what.replica-down = {{ at = 'IAD', disk = 'lost' }}, start = '2s', for = '1s' }}"
+        );
+        let flags = "--trials 100 --duration 6s --set sample=off";
+        assert_passes(&scenario, flags, &["lost_writes > 0.1"]);
+    }
+}
