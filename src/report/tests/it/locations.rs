@@ -119,7 +119,7 @@ fn locations_sum_to_total() {
     let mut propagation_checks = 0;
     let mut visibility_checks = 0;
     let mut timeline_checks = 0;
-    Scenarios::simultaneous_events().check(400, |sample| {
+    Scenarios::simultaneous_events().check(480, |sample| {
         let tables = Tables::new(&sample.text());
         for (cause, sums) in tables.sums("causes.csv", "cause", |row| row.number("stale_reads")) {
             assert_eq!(sums.total, sums.locations, "{cause}");
