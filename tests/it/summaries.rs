@@ -189,7 +189,7 @@ fn forbidden_setting_never_passes() {
     let summary = run_summary(include_str!("summaries/short-ttl.toml"), "", 1);
     let lines = &summary.lines;
 
-    assert_eq!(lines[0], "FAIL: none of the 2 cases passes");
+    assert_eq!(lines[0], "FAIL: neither case passes");
     assert!(
         lines[1].starts_with("TTL 30 s fails: max staleness "),
         "{lines:#?}"
@@ -206,7 +206,7 @@ fn forbidden_setting_never_passes() {
 fn closest_placement_reports_worst_city() {
     let lines = run_summary(include_str!("summaries/worst-city.toml"), "", 1).lines;
 
-    assert_eq!(lines[0], "FAIL: none of the 2 cases passes");
+    assert_eq!(lines[0], "FAIL: neither case passes");
     assert!(
         number_after(&lines[1], "Paris fails: read latency p99 in Sydney ") > 170.0,
         "{lines:#?}"

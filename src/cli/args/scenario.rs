@@ -96,7 +96,7 @@ pub(crate) struct CasesArgs {
     /// The scenario's own thresholds still apply. See `edgelag list metrics` for the names.
     #[arg(long, value_name = "THRESHOLD")]
     require: Vec<String>,
-    /// Solve for a setting (servers, keep), or choose by a metric (cost, read.p99)
+    /// Solve for a setting (machines, keep), or choose by a metric (cost, read.p99)
     ///
     /// For a setting, finds the lowest value that passes all thresholds. For a metric, picks the
     /// best passing case.

@@ -101,14 +101,15 @@ fn threshold_lines(run: &DecidedRun) -> Vec<String> {
         return vec![format!("INCONCLUSIVE: {label} unknown in every {cases}")];
     }
 
+    let no_case = match total {
+        2 => "neither case".to_owned(),
+        _ => format!("none of the {total} cases"),
+    };
     let mut lines = vec![match passing.len() {
         0 if decision.with_status(Status::Fail).len() == total => {
-            format!("FAIL: none of the {total} cases passes")
+            format!("FAIL: {no_case} passes")
         }
-        0 => format!(
-            "{}: none of the {total} cases is known to pass",
-            status_label(outcome)
-        ),
+        0 => format!("{}: {no_case} is known to pass", status_label(outcome)),
         count if count == total => format!("{}: all {total} cases pass", status_label(outcome)),
         count => {
             let verb = if count == 1 { "passes" } else { "pass" };

@@ -80,6 +80,11 @@ fn suggest_metric(input: &str) -> Option<String> {
         let name = if metric == "latency" { "p99" } else { metric };
         return Some(format!("{op}.{name}"));
     }
+    if let Some((stat, "latency") | ("latency", stat)) = input.split_once('_')
+        && Stat::from_name(stat).is_some()
+    {
+        return Some(format!("read.{stat}"));
+    }
     if let Some(metric) = find_by_display_label(&input.replace('_', " ")) {
         return Some(metric.to_string());
     }
