@@ -177,6 +177,7 @@ fn suggestions_preserve_meaning() {
         ("failed_flows", "flow_failures"),
         ("write_error_rate", "write.error_rate"),
         ("stale", "stale_rate"),
+        ("p99_latency", "read.p99"),
     ] {
         let message = error(&with_thresholds(&[&format!("{input} == 0")], EXACT));
         assert!(
