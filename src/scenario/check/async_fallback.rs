@@ -4,14 +4,22 @@
 //! simulated primary keeps waiting instead, so it would report failed writes where MySQL accepts
 //! them, and no data loss where MySQL can lose them in a failover.
 
-use edgelag_base::{NamespaceIx, ReplicaIx};
+use edgelag_base::{Duration, NamespaceIx, ReplicaIx, Time};
 use edgelag_model::case::{Case, Namespace};
-use edgelag_model::faults::{Fault, FaultEffect};
+use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, LinkImpairment};
 use edgelag_model::replication::PolicyKind;
+use edgelag_model::retransmission::resumes_after;
 
 use crate::check::faults::fault_table;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, quoted};
+
+/// How long the primary waits for acknowledgments (`rpl_semi_sync_source_timeout`).
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The loss rate at which a link counts as down. A message outlasts [`TIMEOUT`] after six losses in
+/// a row, which at this rate happens to one in a million.
+const MIN_LOSS: f64 = 0.1;
 
 /// Reports each namespace with `limits.async_fallback` whose primary can run short of backups.
 pub(crate) fn check_async_fallback(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
@@ -21,8 +29,8 @@ pub(crate) fn check_async_fallback(case: &Case, file: &ScenarioFile, errors: &mu
         };
 
         let message = format!(
-            "this fault leaves the primary of `{}` with too few backups, so it would fall back to \
-             asynchronous replication, which edgelag doesn't model",
+            "this fault can leave the primary of `{}` with too few backups for {TIMEOUT}, so it \
+             would fall back to asynchronous replication, which edgelag doesn't model",
             namespace.name
         );
         let help = format!(
@@ -35,98 +43,139 @@ pub(crate) fn check_async_fallback(case: &Case, file: &ScenarioFile, errors: &mu
     }
 }
 
-/// Returns the first fault that can trigger the fallback, alone or with overlapping faults.
+/// Returns a fault that can trigger the fallback, alone or with overlapping faults.
 fn find_trigger(case: &Case, index: NamespaceIx) -> Option<&Fault> {
     let namespace = &case.namespaces[index];
     let PolicyKind::PrimaryBackup(policy) = namespace.policy.kind() else {
         return None;
     };
-    if !namespace.limits.as_ref()?.async_fallback || policy.min_acks() == 0 {
+    if !namespace.limits.as_ref()?.async_fallback {
         return None;
     }
 
-    let faults: Vec<&Fault> = case
-        .faults_affecting(index)
-        .map(|(_, fault)| fault)
-        .filter(|fault| fault.effect.can_drop_responses())
-        .collect();
-    let connectivity = |faults| Connectivity {
+    let faults = case.faults_affecting(index).map(|(_, fault)| fault);
+    let outages = Outages {
         index,
         namespace,
-        faults,
+        faults: faults
+            .filter(|fault| longest_stall(fault) > TIMEOUT)
+            .collect(),
     };
 
-    // Any replica may become the primary once a fault has hit the first one.
-    let first_primary = namespace.policy.initial_leader()?;
-    let may_fail_over =
-        namespace.policy.promotes() && connectivity(faults.clone()).may_fail_over(first_primary);
-    let primaries: Vec<ReplicaIx> = namespace
-        .placement
-        .replicas()
-        .filter(|&replica| may_fail_over || replica == first_primary)
-        .collect();
-
-    faults.iter().copied().find(|fault| {
-        let overlapping = faults
-            .iter()
-            .filter(|other| may_be_active_at_start(other, fault));
-        let during = connectivity(overlapping.copied().collect());
-        primaries.iter().any(|&primary| {
-            during.is_up(primary) && during.count_backups(primary) < usize::from(policy.min_acks())
-        })
+    // The number of reachable backups changes only when a fault starts or ends.
+    let periods = case
+        .faults
+        .iter()
+        .filter_map(|fault| fault.schedule.fixed_period());
+    let changes = periods.flat_map(|period| [period.start, period.end]);
+    changes.chain([Time::ZERO]).find_map(|time| {
+        outages
+            .possible_primaries(time)
+            .find_map(|primary| outages.starves(primary, policy.min_acks(), time))
     })
 }
 
-/// Returns whether `other` can be active when `fault` starts. Random faults can overlap any fault.
-fn may_be_active_at_start(other: &Fault, fault: &Fault) -> bool {
-    match (other.schedule.fixed_period(), fault.schedule.fixed_period()) {
-        (Some(other), Some(fault)) => other.contains(&fault.start),
-        _ => true,
+/// Returns how long `fault` can delay an acknowledgment.
+fn longest_stall(fault: &Fault) -> Duration {
+    let duration = match &fault.schedule {
+        FaultSchedule::Always => Duration::MAX,
+        FaultSchedule::At { from, until } => until.since(*from),
+        FaultSchedule::Random { duration, .. } => duration.max(),
+    };
+
+    let FaultEffect::Link { impairment, .. } = fault.effect else {
+        return duration;
+    };
+    match impairment {
+        LinkImpairment::Slow { added, .. } => added + added,
+        LinkImpairment::Lossy(loss) if loss.as_f64() < MIN_LOSS => Duration::ZERO,
+        _ if duration > TIMEOUT => duration,
+        _ => resumes_after(Time::ZERO..Time::ZERO + duration).since(Time::ZERO),
     }
 }
 
-/// The state of a namespace's replicas and links while all of `faults` are active.
-struct Connectivity<'c> {
+/// The faults that can stall a namespace's writes for longer than [`TIMEOUT`].
+struct Outages<'c> {
     index: NamespaceIx,
     namespace: &'c Namespace,
     faults: Vec<&'c Fault>,
 }
 
-impl Connectivity<'_> {
-    fn is_up(&self, replica: ReplicaIx) -> bool {
-        let locations = &self.namespace.placement.at;
-        self.faults.iter().all(|fault| {
-            let outage = fault
-                .effect
-                .takes_down(locations[replica], self.index, locations);
-            outage.is_none()
+impl<'c> Outages<'c> {
+    /// Iterates over the replicas that may be a running primary at `time`.
+    fn possible_primaries(&self, time: Time) -> impl Iterator<Item = ReplicaIx> {
+        let Namespace {
+            policy, placement, ..
+        } = self.namespace;
+        let first = policy.initial_leader();
+
+        let failover = policy.election().filter(|election| {
+            self.faults.iter().any(|fault| {
+                let period = fault.schedule.fixed_period();
+                period.is_none_or(|period| period.start <= time)
+                    && longest_stall(fault) >= election.timeout
+                    && first.is_some_and(|first| self.deposes(fault, first))
+            })
+        });
+
+        placement.replicas().filter(move |&replica| {
+            let is_electable = failover.is_some_and(|rules| rules.electable.contains(replica));
+            // A random outage may be inactive, so only a scheduled one rules a replica out.
+            let is_down = self.active_at(time).any(|fault| {
+                fault.schedule.fixed_period().is_some() && self.takes_down(fault, replica)
+            });
+            (first == Some(replica) || is_electable) && !is_down
         })
     }
 
-    fn are_connected(&self, a: ReplicaIx, b: ReplicaIx) -> bool {
-        let [a, b] = [a, b].map(|replica| self.namespace.placement.at[replica]);
-        self.faults.iter().all(|fault| match &fault.effect {
-            FaultEffect::Link { ends, .. } => !ends.affects(a, b) && !ends.affects(b, a),
-            _ => true,
-        })
-    }
-
-    /// Counts the backups that can acknowledge `primary`'s writes.
-    fn count_backups(&self, primary: ReplicaIx) -> usize {
-        self.namespace
-            .placement
+    /// Returns one of the responsible faults if `primary` can have fewer than `min_acks` reachable
+    /// backups at `time`.
+    fn starves(&self, primary: ReplicaIx, min_acks: u16, time: Time) -> Option<&'c Fault> {
+        let placement = &self.namespace.placement;
+        let causes: Vec<&Fault> = placement
             .replicas()
             .filter(|&backup| backup != primary)
-            .filter(|&backup| self.is_up(backup) && self.are_connected(primary, backup))
-            .count()
+            .filter_map(|backup| {
+                self.active_at(time).find(|fault| {
+                    self.takes_down(fault, backup) || self.separates(fault, primary, backup)
+                })
+            })
+            .collect();
+
+        let reachable = placement.count() - 1 - causes.len() as u16;
+        causes.last().copied().filter(|_| reachable < min_acks)
     }
 
-    /// Returns whether `primary` is down or partitioned from a majority of the replicas.
-    fn may_fail_over(&self, primary: ReplicaIx) -> bool {
+    /// Iterates over the faults that may be active at `time`, which includes every random fault.
+    fn active_at(&self, time: Time) -> impl Iterator<Item = &'c Fault> {
+        self.faults.iter().copied().filter(move |fault| {
+            let period = fault.schedule.fixed_period();
+            period.is_none_or(|period| period.contains(&time))
+        })
+    }
+
+    /// Returns whether `fault` takes `primary` down or partitions it from half of the replicas.
+    fn deposes(&self, fault: &Fault, primary: ReplicaIx) -> bool {
         let placement = &self.namespace.placement;
         let unreachable = placement
             .replicas()
-            .filter(|&replica| !self.are_connected(primary, replica));
-        !self.is_up(primary) || unreachable.count() > usize::from(placement.count() / 2)
+            .filter(|&replica| self.separates(fault, primary, replica));
+        self.takes_down(fault, primary) || 2 * unreachable.count() >= usize::from(placement.count())
+    }
+
+    fn takes_down(&self, fault: &Fault, replica: ReplicaIx) -> bool {
+        let locations = &self.namespace.placement.at;
+        let outage = fault
+            .effect
+            .takes_down(locations[replica], self.index, locations);
+        outage.is_some()
+    }
+
+    fn separates(&self, fault: &Fault, a: ReplicaIx, b: ReplicaIx) -> bool {
+        let FaultEffect::Link { ends, .. } = &fault.effect else {
+            return false;
+        };
+        let [a, b] = [a, b].map(|replica| self.namespace.placement.at[replica]);
+        ends.affects(a, b) || ends.affects(b, a)
     }
 }

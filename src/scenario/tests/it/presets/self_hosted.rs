@@ -166,13 +166,17 @@ fn triggers_async_fallback(settings: &str, faults: &[String]) -> bool {
 }
 
 /// MySQL stops waiting for acknowledgments after 10 s (`rpl_semi_sync_source_timeout`). A fault
-/// must be rejected exactly if a running primary can be left with too few replicas.
+/// must be rejected if a running primary can be left with too few replicas for that long.
 #[test]
 fn mysql_rejects_faults_that_end_semi_synchronous_replication() {
     let fault = |kind: &str, at: &str, start: u32| {
         format!("what.{kind}.at = [{at}], start = '{start}s', for = '60s'")
     };
     let down = |at: &str, start: u32| fault("replica-down", at, start);
+    let blip = "what.partition.at = 'IAD', start = '10s', for = '1s'".to_owned();
+    let reboot = "what.replica-down.at = 'IAD', start = '10s', for = '15s'".to_owned();
+    let random = "what.replica-down.at = 'replicas', rate = '60/h', for = '60s', each = true";
+    let link = |kind: &str, value: &str| format!("what.{kind} = {{ from = 'IAD', {value} }}");
     let one_ack = "replication.primary-backup.mode.semi-synchronous = 1";
     let two_acks = "replication.primary-backup.mode.semi-synchronous = 2";
     let no_fallback = format!("{one_ack}\nlimits.async_fallback = false");
@@ -186,6 +190,18 @@ fn mysql_rejects_faults_that_end_semi_synchronous_replication() {
         (one_ack, vec![down("'IAD', 'FRA'", 10)], true),
         (one_ack, vec![fault("site-down", "'FRA', 'SIN'", 10)], true),
         (one_ack, vec![fault("partition", "'IAD'", 10)], true),
+        (one_ack, vec![down("'FRA', 'SIN'", 10), reboot], true),
+        (one_ack, vec![random.to_owned()], true),
+        (one_ack, vec![blip], false),
+        (
+            one_ack,
+            vec![fault("partition", "'SIN'", 10), down("'IAD'", 200)],
+            false,
+        ),
+        (one_ack, vec![link("link-lossy", "share = '0.1%'")], false),
+        (one_ack, vec![link("link-lossy", "share = '50%'")], true),
+        (one_ack, vec![link("link-slow", "added = '50ms'")], false),
+        (one_ack, vec![link("link-slow", "added = '15s'")], true),
         (two_acks, vec![down("'FRA'", 10)], true),
         ("", vec![fault("partition", "'IAD'", 10)], false),
         (&no_fallback, vec![fault("partition", "'IAD'", 10)], false),
