@@ -6,7 +6,7 @@
 //! test replication only 10 times. Likewise, a sampled operation counts once, regardless of its
 //! weight.
 
-use edgelag_base::dist::{Dist, LagCycles};
+use edgelag_base::dist::LagCycles;
 use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{
     Case, Flow, IndependenceUnit, MetricName, OpLabel, Stage, TailAssumption, TypicalWeights,
@@ -116,7 +116,7 @@ impl EffectiveSample {
             trials: trial_count,
             commits,
             effective_writes: case.effective_write_rate(index).map(|rate| {
-                rate.min(lag_spike_rate(case, index))
+                rate.min(case.lag_spike_rate(index))
                     * simulated_seconds(case, &weights)
                     * trial_count
             }),
@@ -580,7 +580,7 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
 
     let lags = namespaces
         .into_iter()
-        .flat_map(|index| ordered_lags(case, index));
+        .flat_map(|index| case.ordered_lags(index));
     match lags.map(LagCycles::episode_duration).max() {
         None | Some(Duration::ZERO) => f64::INFINITY,
         Some(episode) => case.duration.since(case.warmup).as_secs_f64() / episode.as_secs_f64(),
@@ -610,50 +610,4 @@ fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
         .timeout
         .map_or(0, Duration::as_nanos) as f64;
     Some(measured / (longest + timeout).max(1.0))
-}
-
-/// Returns the lag distributions that cause head-of-line blocking, because they delay writes
-/// delivered in order.
-fn ordered_lags(case: &Case, index: NamespaceIx) -> Vec<&Dist<Duration>> {
-    let policy = &case.namespaces[index].policy;
-    let mut lags = Vec::new();
-    if let Some(replica_lags) = policy.lags()
-        && policy.keeps_message_order()
-    {
-        lags.extend(replica_lags.distributions());
-    }
-
-    let ordered_streams = case.streams_into(index).filter(|stream| !stream.unordered);
-    lags.extend(ordered_streams.filter_map(|stream| stream.lag.as_ref()));
-    lags
-}
-
-/// Returns the per-second rate of rare lag spikes in ordered replication. Returns infinity if such
-/// spikes aren't the main cause of stale reads.
-///
-/// For example, if the lag is one hour 0.05% of the time, a spike occurs once every 2,000 hours.
-/// Even a million writes between spikes reveal nothing about the spikes.
-fn lag_spike_rate(case: &Case, index: NamespaceIx) -> f64 {
-    const MAX_PROBABILITY: f64 = 0.005;
-
-    let ttl_tiers = case.namespaces[index]
-        .tiers()
-        .filter(|tier| tier.purge.is_none());
-    let cache_nanos: f64 = ttl_tiers
-        .map(|tier| tier.lifetimes().mean_until_renewal().as_nanos() as f64)
-        .sum();
-
-    let spike_rate = |lag: &Dist<Duration>| {
-        let (mut probability, mut tail_mean) = (0.0, 0.0);
-        let spike = lag.discretized().into_iter().find(|point| {
-            probability += point.probability;
-            tail_mean += point.probability * point.value;
-            2.0 * tail_mean > lag.mean() + cache_nanos
-        })?;
-        (probability <= MAX_PROBABILITY).then(|| 1e9 * probability / spike.value)
-    };
-    ordered_lags(case, index)
-        .into_iter()
-        .filter_map(spike_rate)
-        .fold(f64::INFINITY, f64::min)
 }

@@ -120,6 +120,52 @@ impl Case {
         (variance > 0.0).then(|| mean * mean / variance)
     }
 
+    /// Returns the lag distributions that cause head-of-line blocking, because they delay writes
+    /// delivered in order.
+    pub fn ordered_lags(&self, index: NamespaceIx) -> Vec<&Dist<Duration>> {
+        let policy = &self.namespaces[index].policy;
+        let mut lags = Vec::new();
+        if let Some(replica_lags) = policy.lags()
+            && policy.keeps_message_order()
+        {
+            lags.extend(replica_lags.distributions());
+        }
+
+        let ordered_streams = self.streams_into(index).filter(|stream| !stream.unordered);
+        lags.extend(ordered_streams.filter_map(|stream| stream.lag.as_ref()));
+        lags
+    }
+
+    /// Returns the per-second rate of rare lag spikes in ordered replication. Returns infinity if
+    /// such spikes aren't the main cause of stale reads.
+    ///
+    /// For example, if the lag is one hour 0.05% of the time, a spike occurs once every 2,000
+    /// hours. Even a million writes between spikes reveal nothing about the spikes.
+    pub fn lag_spike_rate(&self, index: NamespaceIx) -> f64 {
+        const MAX_PROBABILITY: f64 = 0.005;
+
+        let ttl_tiers = self.namespaces[index]
+            .tiers()
+            .filter(|tier| tier.purge.is_none());
+        let cache_nanos: f64 = ttl_tiers
+            .map(|tier| tier.lifetimes().mean_until_renewal().as_nanos() as f64)
+            .sum();
+
+        let spike_rate = |lag: &Dist<Duration>| {
+            let (mut probability, mut tail_mean) = (0.0, 0.0);
+            let spike = lag.discretized().into_iter().find(|point| {
+                probability += point.probability;
+                tail_mean += point.probability * point.value;
+                2.0 * tail_mean > lag.mean() + cache_nanos
+            })?;
+            (probability <= MAX_PROBABILITY).then(|| 1e9 * probability / spike.value)
+        };
+        self.ordered_lags(index)
+            .into_iter()
+            .filter_map(spike_rate)
+            .fold(f64::INFINITY, f64::min)
+    }
+
     /// Returns an approximate upper bound on the fraction of reads whose key was written within the
     /// preceding `window`. Returns 1 if reads may be correlated with writes, as in a flow.
     pub fn recently_written_fraction(&self, index: NamespaceIx, window: Duration) -> f64 {
