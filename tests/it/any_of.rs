@@ -1,5 +1,6 @@
 //! Tests `any_of` faults, where a result must hold no matter which location fails.
 
+use edgelag_test_support::lab;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::TestDir;
@@ -107,4 +108,46 @@ fn rejects_ambiguous_faults() {
         output.exits(2).add_stderr_to(&mut messages, extra);
     }
     messages.assert_eq(stored("any_of/ambiguous_faults_are_refused"));
+}
+
+/// Two regions have three nodes each. A site consists of a region's clients and its nodes.
+#[test]
+fn sites_fail_with_their_nodes() {
+    const RANDOM: &str = "each = true, rate = '1/h', for = '1min'";
+
+    for (fault, expected) in [
+        ("what.site-down.any_of = 'replicas'".to_owned(), vec![4; 2]),
+        (
+            "what.replica-down.any_of = 'replicas'".to_owned(),
+            vec![1; 6],
+        ),
+        (
+            format!("what.site-down.at = 'replicas', {RANDOM}"),
+            vec![4; 2],
+        ),
+        (
+            format!("what.partition.at = 'replicas', {RANDOM}"),
+            vec![4; 2],
+        ),
+        (
+            format!("what.site-down.at = ['IAD.1', 'IAD.2'], {RANDOM}"),
+            vec![1; 2],
+        ),
+    ] {
+        let scenario = lab::load(&format!(
+            "namespace.kv = {{ system = 'cassandra-local-quorum', keys = 100 }}
+             client.users = {{ at = 'replicas', reads = '10/s' }}
+             fault.outage = {{ {fault} }}"
+        ));
+
+        let mut sizes = Vec::new();
+        for case in &scenario.cases {
+            sizes.extend(
+                case.faults
+                    .iter()
+                    .map(|fault| case.fault_locations(fault).len()),
+            );
+        }
+        assert_eq!(sizes, expected, "{fault}");
+    }
 }

@@ -7,6 +7,7 @@ use edgelag_base::{Duration, InputError, LocationIx, NamespaceIx, Rate, Spanned,
 use edgelag_model::faults::{
     DiskState, Fault, FaultEffect, FaultKind, FaultSchedule, LinkEnds, LinkImpairment, SiteClients,
 };
+use edgelag_model::topology::Location;
 
 use crate::check::names::{check_table_names, find_namespace};
 use crate::resolve::locations::LocationTable;
@@ -107,9 +108,9 @@ impl UnresolvedFaults {
                     let message = "only one fault can have `any_of`";
                     errors.push(Diagnostic::new_with_help(message, names.span(), "use `at`"));
                 }
-                any_of = effect.independent_locations().to_vec();
+                any_of = effect.independent_locations(locations.used());
                 if let Some(&first) = any_of.first() {
-                    effect = effect.only_at(first);
+                    effect = effect.only_at(first, locations.used());
                 }
             }
             let schedule = resolve_schedule(spec, file).map_err(|error| errors.push(error));
@@ -159,13 +160,17 @@ impl UnresolvedFaults {
         })
     }
 
-    /// Builds the final fault list for a case with `location_count` locations.
-    pub(super) fn into_faults(self, location_count: usize) -> Vec<Fault> {
+    /// Builds the final fault list once all of the case's `locations` are known.
+    pub(super) fn into_faults(self, locations: &[Location]) -> Vec<Fault> {
+        let location_count = locations.len();
         let mut faults = Vec::new();
         for fault in &self.pending {
             if fault.each {
-                for &location in fault.effect.independent_locations() {
-                    let effect = fault.effect.only_at(location).expand(location_count);
+                for location in fault.effect.independent_locations(locations) {
+                    let effect = fault
+                        .effect
+                        .only_at(location, locations)
+                        .expand(location_count);
                     faults.push(fault.to_fault(effect, Some(location)));
                 }
             } else {
@@ -191,9 +196,29 @@ impl PendingFault {
 }
 
 impl PendingEffect {
-    /// Returns the locations that fail independently if the fault sets `each`. Empty if the fault
-    /// kind doesn't support that option.
-    fn independent_locations(&self) -> &[LocationIx] {
+    /// Returns the locations that fail separately under `each` or `any_of`. Empty if the fault kind
+    /// doesn't support those options.
+    fn independent_locations(&self, locations: &[Location]) -> Vec<LocationIx> {
+        let targets = self.targets().iter().copied();
+        targets
+            .filter(|&target| self.failure_domain(target, locations) == target)
+            .collect()
+    }
+
+    /// Returns the target that `target` fails with, which is usually itself. A site outage or a
+    /// partition hits a location and its nodes together.
+    fn failure_domain(&self, target: LocationIx, locations: &[Location]) -> LocationIx {
+        let hits_whole_site = matches!(
+            self,
+            PendingEffect::Partition(_) | PendingEffect::Resolved(FaultEffect::Site { .. })
+        );
+        match locations[target].parent {
+            Some(parent) if hits_whole_site && self.targets().contains(&parent) => parent,
+            _ => target,
+        }
+    }
+
+    fn targets(&self) -> &[LocationIx] {
         match self {
             PendingEffect::Partition(at)
             | PendingEffect::Resolved(
@@ -208,7 +233,7 @@ impl PendingEffect {
 
     /// Returns a copy of this effect that targets only `location`, one of its
     /// `independent_locations`.
-    fn only_at(&self, location: LocationIx) -> PendingEffect {
+    fn only_at(&self, location: LocationIx, locations: &[Location]) -> PendingEffect {
         let mut effect = self.clone();
         if let PendingEffect::Partition(at)
         | PendingEffect::Resolved(
@@ -218,7 +243,7 @@ impl PendingEffect {
             | FaultEffect::Clock { at, .. },
         ) = &mut effect
         {
-            *at = vec![location];
+            at.retain(|&target| self.failure_domain(target, locations) == location);
         }
         effect
     }

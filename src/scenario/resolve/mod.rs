@@ -356,7 +356,7 @@ impl<'f> PartialCase<'f> {
             namespaces,
             client_groups,
             flows,
-            faults: self.faults.into_faults(self.locations.count()),
+            faults: self.faults.into_faults(self.locations.used()),
             peaks: self.peaks,
             sample: None,
             limits: file.limits.per_trial(1),
