@@ -145,7 +145,7 @@ fn failover_comparison_reports_downtime_and_lost_writes() {
             .any(|count| downtime.contains(count)),
         "{downtime}"
     );
-    let lost = number_after(run.line("no loss seen with sync"), "With async, ");
+    let lost = number_after(run.line("no loss with sync"), "With async, ");
     assert!((370.0..=530.0).contains(&lost), "{lost}");
 }
 

@@ -76,7 +76,10 @@ impl Case {
                 self.is_never_stale(index)
             }
             MetricName::ErrorRate | MetricName::FailedRequests => !namespace.may_fail,
-            MetricName::LostWrites => self.never_loses_writes(namespace),
+            MetricName::LostWrites => {
+                self.never_loses_writes(namespace)
+                    || (self.keeps_a_copy(index) && !may_discard_writes(namespace))
+            }
             MetricName::LostUpdates => {
                 !matches!(namespace.updates, UpdatesSpec::ReadThenWrite)
                     && self.is_never_stale(index)
@@ -151,9 +154,26 @@ impl Case {
     }
 
     fn never_loses_writes(&self, namespace: &Namespace) -> bool {
-        !self.may_lose_writes()
-            && !namespace.conflicts.uses_clocks()
-            && !namespace.policy.forgets_deletes()
+        !self.may_lose_writes() && !may_discard_writes(namespace)
+    }
+
+    /// Returns true if every acknowledged write is on a replica that never fails, where the next
+    /// leader will find it. For example, one synchronous backup covers the loss of the primary.
+    fn keeps_a_copy(&self, index: NamespaceIx) -> bool {
+        let Namespace {
+            policy, placement, ..
+        } = &self.namespaces[index];
+        let effects = || self.faults_affecting(index).map(|(_, fault)| &fault.effect);
+
+        // A network fault can hide the surviving copy from the next leader.
+        if effects().any(|effect| matches!(effect, FaultEffect::Link { .. })) {
+            return false;
+        }
+
+        let crashed = placement.at.iter().filter(|&&at| {
+            effects().any(|effect| effect.takes_down(at, index, &placement.at).is_some())
+        });
+        crashed.count() <= usize::from(policy.tolerated_crashes())
     }
 
     fn guarantees_read_your_writes(&self, index: NamespaceIx, has_token: bool) -> bool {
@@ -442,4 +462,9 @@ impl Case {
         }
         longest + self.network.extra_delay_tail_bound(tail.draws) + tail.queue_wait
     }
+}
+
+/// Returns true if replicas can discard an acknowledged write in favor of an older one.
+fn may_discard_writes(namespace: &Namespace) -> bool {
+    namespace.conflicts.uses_clocks() || namespace.policy.forgets_deletes()
 }

@@ -69,6 +69,8 @@ pub(super) struct Leadership {
     pub(super) fence_after: Option<Duration>,
     /// Whether a leader restarts empty after disk loss instead of restoring from other replicas.
     pub(super) wipes_backups: bool,
+    /// How many replicas can crash, even with their disks, without losing an acknowledged write.
+    pub(super) tolerated_crashes: u16,
     /// Delay before the leader notifies followers of a commit, or `None` if followers expose writes
     /// without waiting for the notice.
     pub(super) commit_notice: Option<Duration>,

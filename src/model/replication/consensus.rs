@@ -719,13 +719,21 @@ impl Protocol for Consensus {
             ConsensusRead::Past(age) => ReadPlan::Steps(ReadSteps::LookBack(age)),
         };
 
+        let election = self.election();
+        let tolerated_crashes = if election.can_lose_writes() {
+            0
+        } else {
+            election.write_quorum() - 1
+        };
+
         Capabilities {
             copies: ReplicationScope::Except(self.roles.arbiters),
             writer: Writer::Leader(Leadership {
                 initial: self.roles.initial_leader,
-                election: Some(self.election()),
+                election: Some(election),
                 fence_after: None,
                 wipes_backups: false,
+                tolerated_crashes,
                 commit_notice: (!self.spec.uncommitted_reads).then_some(self.spec.commit_notice),
             }),
             propagation: Propagation::Followers(Propagator::in_log_order(self.lags.clone())),

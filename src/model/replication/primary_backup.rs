@@ -533,6 +533,11 @@ impl Protocol for PrimaryBackup {
                 election: promotion,
                 fence_after: self.fence_after,
                 wipes_backups: self.wipes_backups,
+                tolerated_crashes: if self.wipes_backups {
+                    0
+                } else {
+                    self.min_acks()
+                },
                 commit_notice: None,
             }),
             propagation: Propagation::Followers(self.propagator.clone()),

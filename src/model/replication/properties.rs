@@ -192,6 +192,13 @@ impl Policy {
         self.leadership()?.fence_after
     }
 
+    /// Returns how many replicas can crash, even with their disks, without losing an acknowledged
+    /// write. Returns 0 for leaderless policies, whose durability isn't derived.
+    pub(crate) fn tolerated_crashes(&self) -> u16 {
+        self.leadership()
+            .map_or(0, |leader| leader.tolerated_crashes)
+    }
+
     /// Returns true if a leader that loses its disk restarts empty instead of restoring from other
     /// replicas.
     #[inline]

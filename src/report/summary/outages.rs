@@ -158,8 +158,11 @@ fn describe_data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
     };
 
     let lossless = cases_near(0.0);
+    let is_guaranteed = values
+        .iter()
+        .filter(|(case, _)| lossless.contains(case))
+        .all(|(_, value)| value.is_guaranteed);
     if worst.value() == 0.0 {
-        let is_guaranteed = values.iter().all(|(_, value)| value.is_guaranteed);
         return Some(prefix_with_cases(
             run,
             &lossless,
@@ -181,7 +184,12 @@ fn describe_data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
         line += " on average";
     }
     if !lossless.is_empty() {
-        line += &format!("; no loss seen with {}", run.names.group(&lossless));
+        let loss = if is_guaranteed {
+            "no loss"
+        } else {
+            "no loss seen"
+        };
+        line += &format!("; {loss} with {}", run.names.group(&lossless));
     }
     Some(line)
 }

@@ -3,9 +3,9 @@
 //! A threshold such as "no stale reads" or a limit on maximum staleness can pass on these
 //! guarantees alone, so an unsound guarantee means a false pass.
 
-use edgelag_base::Duration;
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_experiment::{self as experiment, CaseTrials, Scope, SummaryRow};
-use edgelag_model::case::{Case, MetricName, Stat, TailAssumption};
+use edgelag_model::case::{Case, MetricKey, MetricName, Stat, TailAssumption};
 use edgelag_model::workload::OpKind;
 use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab;
@@ -122,6 +122,58 @@ fn guarantees_hold_with_any_settings() {
             coverage.bounds >= 25 && coverage.zeros >= 100,
             "{coverage:?}"
         );
+    }
+}
+
+/// Crashes the leader and its nearest followers, which hold the newest writes. Losses must be ruled
+/// out exactly if one of each write's copies is on another replica.
+#[test]
+fn writes_survive_fewer_crashes_than_copies() {
+    const NEAREST_FIRST: [&str; 5] = ["IAD", "ORD", "FRA", "NRT", "SIN"];
+
+    for (policy, copies) in [
+        ("primary-backup = { promote_after = '1s' }", 1),
+        ("primary-backup = { mode.semi-synchronous = 1 }", 2),
+        (
+            "primary-backup = { mode.semi-synchronous = 1, promote_after = '1s', replay_lag = '2s' }",
+            2,
+        ),
+        (
+            "primary-backup = { mode.semi-synchronous = 2, promote_after = '10ms', lag = '300ms' }",
+            3,
+        ),
+        (
+            "primary-backup = { mode.dynamic = 1, promote_after = '1s' }",
+            2,
+        ),
+        ("consensus = {}", 3),
+    ] {
+        for crashes in 1..=3 {
+            for downtime in ["20ms", "3s"] {
+                let scenario = format!(
+                    "trials = 2
+                     duration = '12s'
+                     namespace.kv = {{ keys = 1000, replicas = {NEAREST_FIRST:?}, replication.{policy} }}
+                     client.users = {{ at = ['IAD', 'SIN'], writes = '100/s' }}
+                     [fault.crash]
+                     what.replica-down = {{ at = {:?}, disk = 'lost' }}
+                     start = '3s'
+                     for = '{downtime}'",
+                    &NEAREST_FIRST[..crashes]
+                );
+
+                let case = &lab::load(&scenario).cases[0];
+                let is_ruled_out = case.rules_out(NamespaceIx(0), MetricKey::LOST_WRITES);
+                assert_eq!(is_ruled_out, crashes < copies, "{scenario}");
+                if is_ruled_out {
+                    let rows = lab::rows(&scenario);
+                    let lost = rows
+                        .iter()
+                        .find(|row| row.metric_key() == MetricKey::LOST_WRITES);
+                    assert_eq!(lost.unwrap().estimate.value, 0.0, "{scenario}");
+                }
+            }
+        }
     }
 }
 
