@@ -6,11 +6,14 @@
 //! error rate. For each run above the 5% limit, downtime is estimated from the time between its
 //! first and last errors.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, ClientGroup, Episode, Incident, OpLabel, TimeGrid};
+use edgelag_model::case::{Case, ClientGroup, Episode, Incident, Namespace, OpLabel, TimeGrid};
+use edgelag_model::replication::ReplicaOpKind;
 use edgelag_model::workload::OpKind;
+use edgelag_plan::offered_load::replicas_on_route;
 use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
 use edgelag_stats::{Counts, InterimAnalyses, IntervalEstimate, constant_runs, jackknife_margin};
 
@@ -92,15 +95,26 @@ pub(crate) fn outages(
         return Vec::new();
     }
 
-    let mut combined = vec![RequestSeries::default(); trials.trials.len()];
-    for (_, local) in &by_location {
-        for (sum, series) in combined.iter_mut().zip(local) {
-            sum.merge(series);
+    let pool = |positions: Vec<usize>| {
+        let mut pooled = vec![RequestSeries::default(); trials.trials.len()];
+        for position in positions {
+            for (sum, series) in pooled.iter_mut().zip(&by_location[position].1) {
+                sum.merge(series);
+            }
         }
-    }
+        pooled
+    };
+    let combined = pool((0..by_location.len()).collect());
     let combined = Vec::from_iter(&combined);
 
     let incidents = case.timed_incidents();
+    let clients = by_location.iter().map(|&(at, _)| at);
+    let dependents: Vec<_> = dependent_groups(&case.namespaces[namespace], op, clients, &incidents)
+        .into_iter()
+        .filter(|group| group.len() < by_location.len())
+        .map(pool)
+        .collect();
+
     let episodes = phases.grid.episodes();
     let measure = |first: usize, last: usize| {
         let mut episode = episodes[first].clone();
@@ -125,11 +139,14 @@ pub(crate) fn outages(
             .map(|(at, series)| (*at, timer.estimate(series)))
             .collect();
         let combined = timer.estimate(&combined);
+        let dependents = dependents
+            .iter()
+            .map(|series| timer.estimate(&Vec::from_iter(series)));
         Outage {
             namespace,
             op,
             incidents: episode.names().cloned().collect(),
-            worst: worst_downtime(combined, &locations, &incidents),
+            worst: worst_downtime(combined, &locations, dependents, &incidents),
             locations,
             combined,
             is_permanent: episode.has_permanent_fault,
@@ -193,14 +210,73 @@ fn series_by_location<'a>(
     by_location
 }
 
+/// Returns, for each replica or upper cache that an incident targets, the positions in `clients` of
+/// the locations that send `op` requests there.
+///
+/// Only those requests are evidence about the incident. If Sydney reads from a failed replica in
+/// Singapore, a million successful reads in Virginia don't rule out an outage.
+fn dependent_groups(
+    namespace: &Namespace,
+    op: OpKind,
+    clients: impl Iterator<Item = LocationIx>,
+    incidents: &[Incident],
+) -> BTreeSet<Vec<usize>> {
+    let mut groups: BTreeMap<LocationIx, Vec<usize>> = BTreeMap::new();
+    for (position, client) in clients.enumerate() {
+        for host in hosts_on_path(namespace, op, client) {
+            groups.entry(host).or_default().push(position);
+        }
+    }
+
+    groups.retain(|host, _| {
+        incidents
+            .iter()
+            .any(|incident| incident.locations.contains(host))
+    });
+    groups.into_values().collect()
+}
+
+/// Returns the upper cache, coordinators, and queried replicas that normally handle `op` requests
+/// from `client`.
+fn hosts_on_path(namespace: &Namespace, op: OpKind, client: LocationIx) -> BTreeSet<LocationIx> {
+    let Namespace {
+        policy, placement, ..
+    } = namespace;
+    if op != OpKind::Read {
+        let routes = policy.possible_routes(ReplicaOpKind::Write, client, placement);
+        return routes
+            .iter()
+            .map(|possible| possible.route.coordinator())
+            .collect();
+    }
+
+    let upper = namespace
+        .upper
+        .as_ref()
+        .map(|upper| upper.location_for(client));
+    let mut hosts = BTreeSet::from_iter(upper);
+    for possible in policy.possible_routes(ReplicaOpKind::Read, upper.unwrap_or(client), placement)
+    {
+        hosts.insert(possible.route.coordinator());
+        hosts.extend(
+            replicas_on_route(namespace, possible.route)
+                .iter()
+                .map(|replica| replica.at),
+        );
+    }
+    hosts
+}
+
 /// Estimates the downtime at the worst location.
 ///
 /// Ranks locations by lower confidence bound, because the highest point estimate is usually noise
 /// from a low-traffic location. The result's upper bound covers every location's point estimate.
-/// For locations that an incident targets, it covers their upper bounds too.
+/// For locations that an incident targets, it covers their upper bounds too, and likewise for each
+/// pooled group of `dependents` (see [`dependent_groups`]).
 fn worst_downtime(
     combined: Downtime,
     locations: &[(LocationIx, Downtime)],
+    dependents: impl Iterator<Item = Downtime>,
     incidents: &[Incident],
 ) -> Downtime {
     // Pooling locations helps with sparse traffic, but overstates downtime when they fail one after
@@ -213,7 +289,9 @@ fn worst_downtime(
         .filter(|local| local.range().1 < combined.seconds.value)
         .unwrap_or(combined);
 
-    let mut ceiling = worst.range().1;
+    let mut ceiling = dependents
+        .map(|group| group.range().1)
+        .fold(worst.range().1, f64::max);
     for (at, local) in locations {
         if local.range().0 > worst.range().0 {
             worst = *local;
