@@ -83,13 +83,20 @@ impl Backlog {
     /// without enqueuing it. `work` excludes any slowdown.
     pub(super) fn observe(&mut self, elapsed: f64, work: f64, conditions: Conditions) {
         self.estimator.record(elapsed * conditions.traffic, work);
-        let window = self.estimator.window;
+
+        // A short, overloaded queue rejects requests based on the load estimate alone, so the
+        // estimate has to keep up as a cold cache fills.
+        let window = if !self.is_steady && self.is_real && self.is_too_short() {
+            self.estimator.recent()
+        } else {
+            self.estimator.window
+        };
         let scale = conditions.traffic * conditions.slowdown;
         self.utilization = Utilization {
             value: scale * window.rate(),
             error: scale * window.standard_error(),
         };
-        self.quantum = conditions.slowdown * window.quantum();
+        self.quantum = conditions.slowdown * self.estimator.window.quantum();
         self.limit = conditions.limit;
 
         self.seconds = (self.seconds - elapsed).max(0.0);

@@ -110,6 +110,23 @@ impl LoadEstimator {
         }
     }
 
+    /// Returns the totals for roughly the newest eighth of the window.
+    ///
+    /// Under a steady drift, the whole window trails the load by about ten standard errors before a
+    /// change is detected. This part trails it by less than one of its own.
+    pub(super) fn recent(&self) -> Totals {
+        const MIN_REQUESTS: u64 = 256;
+
+        let mut recent = self.open_bucket;
+        for &bucket in self.buckets.iter().rev() {
+            if recent.requests >= MIN_REQUESTS && recent.exposure >= self.window.exposure / 8.0 {
+                break;
+            }
+            recent += bucket;
+        }
+        recent
+    }
+
     pub(super) fn restart(&mut self) {
         *self = LoadEstimator {
             lifetime: self.lifetime,
