@@ -37,6 +37,21 @@ struct SizeDiagnosis {
     obstacle: SamplingObstacle,
 }
 
+impl SizeDiagnosis {
+    fn cannot_sample(obstacle: SamplingObstacle) -> SizeDiagnosis {
+        SizeDiagnosis {
+            summary: "the traffic cannot be sampled",
+            obstacle,
+        }
+    }
+
+    fn add_to(self, error: Diagnostic, document: &Document) -> Diagnostic {
+        with_obstacle_span(error, &self.obstacle, document)
+            .with_help(format!("{}: {}", self.summary, self.obstacle.reason))
+            .with_help(self.obstacle.fix)
+    }
+}
+
 /// Builds an error saying that `obstacle` prevents sampling. `span` points to the `sample` setting.
 pub(crate) fn cannot_sample_error(
     obstacle: &SamplingObstacle,
@@ -72,12 +87,19 @@ pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) 
         return error.with_help("lower `sample`");
     }
 
-    let Some(SizeDiagnosis { summary, obstacle }) = diagnose_size(case) else {
-        return error;
-    };
-    with_obstacle_span(error, &obstacle, document)
-        .with_help(format!("{summary}: {}", obstacle.reason))
-        .with_help(obstacle.fix)
+    match diagnose_size(case) {
+        Some(diagnosis) => diagnosis.add_to(error, document),
+        None => error,
+    }
+}
+
+/// Adds the feature that prevents sampling, and its alternative, to an error about a run's cost.
+pub(crate) fn explain_obstacle(
+    error: Diagnostic,
+    obstacle: SamplingObstacle,
+    document: &Document,
+) -> Diagnostic {
+    SizeDiagnosis::cannot_sample(obstacle).add_to(error, document)
 }
 
 /// Returns a warning if the case's trials are still large even though sampling is allowed.
@@ -129,7 +151,7 @@ fn diagnose_size(case: &Case) -> Option<SizeDiagnosis> {
     }
 
     if let Some(obstacle) = case.sampling_obstacle() {
-        return diagnosis("the traffic cannot be sampled", obstacle);
+        return Some(SizeDiagnosis::cannot_sample(obstacle));
     }
     if let Some(obstacle) = small_cache_obstacle(case) {
         return diagnosis("a sample needs many keys", obstacle);

@@ -6,7 +6,7 @@ use edgelag_model::case::Case;
 use edgelag_model::workload::ArrivalsSpec;
 use edgelag_plan::{IncidentTimes, PlanError, RunOptions, RunPlan, Sampling};
 
-use crate::check::sample_advice::{cannot_sample_error, is_sampling_off};
+use crate::check::sample_advice::{cannot_sample_error, explain_obstacle, is_sampling_off};
 use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
 use crate::text::{Diagnostic, Document};
@@ -39,11 +39,16 @@ pub(super) fn plan_run(
             file.sample.as_ref().map_or(traffic, Spanned::span),
             document,
         ),
-        PlanError::OverBudget { needed_effort } => Diagnostic::new_with_help(
-            OVER_BUDGET,
-            traffic,
-            format!("allow more time with --effort {needed_effort}"),
-        ),
+        PlanError::OverBudget { needed_effort } => {
+            let error = Diagnostic::unlabeled(OVER_BUDGET, traffic);
+            let help = format!("allow more time with --effort {needed_effort}");
+            match case.sampling_obstacle() {
+                Some(obstacle) => {
+                    explain_obstacle(error, obstacle, document).with_help(format!("or {help}"))
+                }
+                None => error.with_help(help),
+            }
+        }
     })
 }
 
