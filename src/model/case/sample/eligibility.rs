@@ -5,6 +5,7 @@
 //! this module filters out the harmless ones. For example, a retry budget matters only if requests
 //! can fail.
 
+use edgelag_base::dist::Dist;
 use edgelag_base::words::quoted;
 use edgelag_base::{Duration, NamespaceIx, ReplicaIx, Time};
 
@@ -17,6 +18,7 @@ use crate::faults::{Fault, FaultEffect, LinkImpairment};
 use crate::network::Leg;
 use crate::quota::QuotaSpec;
 use crate::replication::{Coupling, ReplicaLags};
+use crate::station::{ServerRole, ServiceKind};
 use crate::workload::OpKind;
 
 /// The quantile treated as worst-case lag. Longer lags are too rare to move a metric.
@@ -429,23 +431,61 @@ impl Case {
             clients.map(ClientGroup::writes_per_second).sum()
         };
 
-        // Head-of-line blocking is rare if the mean gap between messages exceeds the delay spread.
-        let spread = self.network.extra_delay_tail_bound(100.0).as_secs_f64();
-        if mean_rate * self.max_peak_factor() * spread < 1.0 {
+        // Head-of-line blocking is rare if the mean gap between messages exceeds their extra delay.
+        let extra_delay = self.network.extra_delay_tail_bound(100.0).as_secs_f64();
+        if mean_rate * self.max_peak_factor() * extra_delay < 1.0 {
             return false;
         }
         let Some(trip) = self.critical_replica_delay(namespace) else {
             return false;
         };
 
+        let spread = self
+            .network
+            .random_delays()
+            .map(|delay| delay.quantile(0.99).as_secs_f64() - delay.min().as_secs_f64())
+            .fold(0.0, f64::max);
+
+        // A follower stores a write before acknowledging it, so variable service times break up the
+        // burst.
+        let service_spread =
+            self.min_over_replicas(namespace, ServiceKind::ReplicaWrite, |times| {
+                (times.quantile(0.99) - times.quantile(0.01)).as_secs_f64()
+            });
+        if service_spread >= spread && !logs_reads && !namespace.policy.relays() {
+            return false;
+        }
+
         // Head-of-line blocking adds about `spread` seconds each way.
-        let round_trip = 2.0 * (trip.as_secs_f64() + spread);
+        let [read_time, write_time] =
+            [ServiceKind::ReplicaRead, ServiceKind::ReplicaWrite].map(|kind| {
+                self.min_over_replicas(namespace, kind, |times| times.median().as_secs_f64())
+            });
+        let latency = 2.0 * (trip.as_secs_f64() + spread) + read_time.min(write_time);
         let error = if logs_reads {
             2.0 * WRITE_LATENCY_ERROR
         } else {
             WRITE_LATENCY_ERROR
         };
-        error * spread > NEGLIGIBLE_ERROR * round_trip
+        error * spread > NEGLIGIBLE_ERROR * latency
+    }
+
+    /// Returns the smallest `statistic` of any replica's service times for `kind` requests. A
+    /// replica without a service time counts as 0.
+    fn min_over_replicas(
+        &self,
+        namespace: &Namespace,
+        kind: ServiceKind,
+        statistic: impl Fn(&Dist<Duration>) -> f64,
+    ) -> f64 {
+        let service_at = |at| {
+            let station = namespace.station(ServerRole::Replicas, kind, at)?;
+            self.stations[station].service.get(kind)
+        };
+        let replicas = namespace.placement.at.iter();
+        replicas
+            .map(|&at| service_at(at).map_or(0.0, &statistic))
+            .fold(f64::INFINITY, f64::min)
     }
 
     /// Estimates the median one-way delay from the leader to the replica it waits on. With
@@ -455,17 +495,18 @@ impl Case {
     /// Returns `None` if the leader alone is a majority or there is no such replica.
     fn critical_replica_delay(&self, namespace: &Namespace) -> Option<Duration> {
         let policy = &namespace.policy;
-        let rank = match policy.election() {
-            Some(election) if !policy.relays() => election.majority() - 1,
-            _ => 1,
-        };
+        let election = policy.election().filter(|_| !policy.relays());
+        let rank = election.map_or(1, |election| election.majority() - 1);
         if rank == 0 {
             return None;
         }
 
         let placement = &namespace.placement;
         let from = placement.at[policy.initial_leader().unwrap_or(ReplicaIx(0))];
-        let to = placement.at[*placement.nearest[from].get(rank)?];
+        let mut awaited = placement.nearest[from]
+            .iter()
+            .filter(|&&replica| election.is_none_or(|election| election.voters.contains(replica)));
+        let to = placement.at[*awaited.nth(rank)?];
         Some(self.network.median_delay(Leg::WriteRequest, from, to))
     }
 

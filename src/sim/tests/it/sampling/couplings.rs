@@ -164,6 +164,30 @@ fn rejects_consensus_with_high_relative_jitter() {
     assert_contains_all(&error, &["high jitter relative to their delay"]);
 }
 
+/// Within a region, jitter exceeds the network delay, but variable service times keep
+/// acknowledgments from leaving in bursts. ZooKeeper's vary the least of any preset.
+#[test]
+#[ignore = "slow: three logs in full"]
+fn presets_with_nearby_voters_match_full_runs() {
+    for system in [
+        "system = 'zookeeper', replicas.IAD = 3",
+        "system = 'cockroachdb', replicas.IAD = 3",
+        "system = 'dynamodb-mrsc'",
+    ] {
+        let scenario = formatdoc! {"
+            trials = 20
+            duration = '3s'
+            namespace.kv = {{ {system}, keys = 10_000, concurrency = 500 }}
+            client.users = {{ at = 'IAD', reads = '2000/s', writes = '6000/s' }}"};
+
+        let runs = SamplingComparison::run(&scenario, 10_000);
+        for op in ["write", "read"] {
+            let label = format!("{system}: {op}");
+            runs.assert_agree(&label, TOLERANCE, |run| run.metric(op, "latency", "mean"));
+        }
+    }
+}
+
 /// Builds a scenario with a million ops/s. The arguments add TOML at the top level and to the
 /// namespace and client tables.
 fn large_scenario(top: &str, namespace: &str, clients: &str) -> String {
