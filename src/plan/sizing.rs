@@ -13,8 +13,8 @@ use crate::sampling::min_operations;
 use crate::sampling::queues::QueueForecast;
 use crate::steady_state::{backlog_factor, time_scale, trace_warmup};
 use crate::tuning::{
-    MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, TARGET_FAULTS,
-    TARGET_OPERATIONS_PER_KIND,
+    MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, SAMPLED_OPERATIONS,
+    TARGET_FAULTS, TARGET_OPERATIONS_PER_KIND,
 };
 
 /// A placeholder duration (100 years) that a case uses until [`choose_duration`] picks the real
@@ -134,7 +134,32 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
             seconds /= 2.0;
         }
     }
-    seconds.max(min_seconds).min(max_trial_seconds(case))
+    seconds
+        .max(min_seconds)
+        .max(time_for_lag_spikes(case))
+        .min(max_trial_seconds(case))
+}
+
+/// Returns the seconds needed to see enough rare lag spikes to bound the stale-read rate, or 0 if
+/// longer trials wouldn't help.
+///
+/// Spikes depend on time, not traffic, so following a few keys for longer sees more of them at the
+/// same cost. That stops working once the hottest keys alone fill the sample.
+fn time_for_lag_spikes(case: &Case) -> f64 {
+    let min_rate = case
+        .namespace_indices()
+        .filter(|&index| case.write_rate(index) > 0.0 && !case.is_never_stale(index))
+        .map(|index| case.lag_spike_rate(index))
+        .fold(f64::INFINITY, f64::min);
+    if min_rate.is_infinite() || !prefers_sampling(case) {
+        return 0.0;
+    }
+
+    let mut seconds = (TARGET_OPERATIONS_PER_KIND / min_rate).min(max_trial_seconds(case));
+    while seconds > 1.0 && min_operations(case, seconds) > SAMPLED_OPERATIONS {
+        seconds /= 2.0;
+    }
+    seconds
 }
 
 /// Returns the seconds needed to reach the target event count for every namespace, flow, and random
