@@ -8,7 +8,7 @@ use std::cell::LazyCell;
 use std::ops::Range;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, IncidentKind, IncidentTiming, TrafficStream};
+use edgelag_model::case::{Case, IncidentKind, IncidentTiming, Namespace, TrafficStream};
 use edgelag_model::faults::{Fault, FaultEffect, FaultSchedule, SiteClients};
 
 use crate::offered_load::{OfferedLoad, OfferedLoads, estimate_loads};
@@ -352,4 +352,37 @@ pub fn peak_utilization(case: &Case) -> f64 {
     case.limited_stations()
         .map(|(station, servers)| loads[station] / f64::from(servers))
         .fold(0.0, f64::max)
+}
+
+/// Returns true if the load estimates are accurate, rather than just lower bounds.
+///
+/// They miss part of the load from caches and change streams, consider one fault at a time, and
+/// follow rerouted traffic only for scheduled crashes.
+pub(crate) fn has_predictable_load(case: &Case) -> bool {
+    let is_direct =
+        |namespace: &Namespace| !namespace.has_caches() && namespace.change_stream.is_none();
+    let has_simple_faults = match &case.faults[..] {
+        [] => true,
+        [fault] => triggers_failover(case, fault) && fault.schedule.fixed_period().is_some(),
+        _ => false,
+    };
+    has_simple_faults && case.namespaces.iter().all(is_direct)
+}
+
+/// Returns true if every machine is known to keep up even with every read hedged. A hedge storm
+/// then can't sustain itself (see `Case::hedge_storm`).
+pub(crate) fn has_capacity_for_hedges(case: &Case) -> bool {
+    let keeps_up = |case: &Case, down: &[LocationIx]| {
+        let loads = estimate_loads(case).stations;
+        case.limited_stations().all(|(station, servers)| {
+            down.contains(&case.stations[station].at)
+                || loads[station].uncached + loads[station].hedges < f64::from(servers)
+        })
+    };
+
+    let hedges = |namespace: &Namespace| namespace.policy.hedges_by_quantile();
+    !case.namespaces.iter().any(hedges)
+        || (has_predictable_load(case)
+            && keeps_up(case, &[])
+            && load_conditions(case).all(|condition| keeps_up(&condition.case, &condition.down)))
 }

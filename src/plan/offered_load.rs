@@ -29,6 +29,9 @@ pub struct OfferedLoad {
     pub hits: f64,
     /// The replica load from reads, assuming a 0% hit ratio.
     pub cold: f64,
+    /// The extra replica load if every uncached read were hedged, assuming that hedges are spread
+    /// like the initial requests.
+    pub hedges: f64,
 }
 
 impl OfferedLoad {
@@ -97,6 +100,7 @@ fn add_read_load(
 
     // The miss ratio is expensive to estimate, and only needed if a replica has a service time.
     let misses = LazyCell::new(|| reads * min_miss_ratio(case, clients, from));
+    let hedges_per_request = max_hedges_per_request(namespace, from);
     for QueriedReplica {
         at,
         requests_per_read,
@@ -109,15 +113,41 @@ fn add_read_load(
             ServiceKind::ReplicaRead,
             at,
         ) {
-            let load = &mut loads.stations[station];
-            load.uncached += uncached_reads
+            let uncached = uncached_reads
                 * requests_per_read
                 * seconds
                 * imbalance(case, station, clients, OpKind::Read);
+
+            let load = &mut loads.stations[station];
+            load.uncached += uncached;
+            load.hedges += uncached * hedges_per_request;
             load.cold += reads * requests_per_read * seconds;
             load.misses += *misses * requests_per_read * seconds;
         }
     }
+}
+
+/// Returns the ratio of hedged to initial requests if every read from location `from` is hedged:
+/// 0.5 for a quorum of two, or 0 if no spare replica is up.
+fn max_hedges_per_request(namespace: &Namespace, from: LocationIx) -> f64 {
+    let Namespace {
+        policy, placement, ..
+    } = namespace;
+    if policy.hedge().is_none() {
+        return 0.0;
+    }
+
+    // On a ring, other keys may have a spare replica even if the route's key doesn't.
+    let is_ring = policy.copies_per_key(placement) < placement.count();
+    policy
+        .possible_routes(ReplicaOpKind::Read, from, placement)
+        .iter()
+        .flat_map(|possible| possible.route.candidates())
+        .filter(|group| {
+            is_ring || group.certain.len() + group.possible.len() > usize::from(group.queried)
+        })
+        .map(|group| 1.0 / f64::from(group.queried))
+        .fold(0.0, f64::max)
 }
 
 /// Adds a stream's write load to the replicas that store the data.
@@ -265,22 +295,27 @@ pub fn replicas_on_route(namespace: &Namespace, route: Route) -> Vec<QueriedRepl
     }
 
     // Replica selection can be random or depend on the key, so use a Monte Carlo estimate.
-    let mut replicas: Vec<QueriedReplica> = namespace
-        .placement
-        .at
-        .iter()
-        .map(|&at| QueriedReplica {
-            at,
-            requests_per_read: 0.0,
-        })
-        .collect();
+    let placement = &namespace.placement;
+    let mut counts = vec![0_u32; placement.at.len()];
     for draw in 0..REPLICA_DRAWS {
         let read = route.for_request(KeyId(draw), RngStream::for_trial(0, draw));
-        read.for_each_queried(|replica| {
-            replicas[replica].requests_per_read += 1.0 / f64::from(REPLICA_DRAWS);
-        });
+        read.for_each_queried(|replica| counts[replica] += 1);
     }
 
-    replicas.retain(|replica| replica.requests_per_read > 0.0);
+    // Ties are broken at random, so pool equally near replicas. Otherwise, noise would overstate the
+    // busiest one's load by about 10%.
+    let from = route.coordinator();
+    let mut queried = placement.nearest[from].clone();
+    queried.retain(|&replica| counts[replica] > 0);
+
+    let mut replicas = Vec::new();
+    for tied in queried.chunk_by(|&a, &b| placement.rank(from, a) == placement.rank(from, b)) {
+        let requests: u32 = tied.iter().map(|&replica| counts[replica]).sum();
+        let requests_per_read = f64::from(requests) / f64::from(REPLICA_DRAWS) / tied.len() as f64;
+        replicas.extend(tied.iter().map(|&replica| QueriedReplica {
+            at: placement.at[replica],
+            requests_per_read,
+        }));
+    }
     replicas
 }

@@ -5,13 +5,15 @@ use std::sync::Arc;
 
 use edgelag_model::case::{Case, Rounds, SamplingObstacle, SamplingPlan};
 
+use crate::load_conditions::{has_predictable_load, peak_utilization};
 use crate::sampling::queues::QueueForecast;
 use crate::sampling::{self};
 use crate::sizing::{has_timeline, prefers_sampling};
 use crate::tuning::{
     BUDGET, BUSY_QUEUE_OPERATIONS, DEFAULT_OPERATIONS, FIRST_ROUND_FRACTION, MAX_FIRST_TRIALS,
-    MAX_OPERATIONS, MAX_UNDERESTIMATE, MIN_FIRST_TRIALS, PILOT_TRIALS, SAMPLED_ABOVE,
-    SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE, STALL_BUDGET_FACTOR,
+    MAX_OPERATIONS, MAX_UNDERESTIMATE, MIN_FIRST_TRIALS, MODERATE_LOAD_OPERATIONS,
+    MODERATE_UTILIZATION, PILOT_TRIALS, SAMPLED_ABOVE, SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE,
+    STALL_BUDGET_FACTOR,
 };
 use crate::work::{estimate_events, measured_work};
 
@@ -115,19 +117,36 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanErro
                 };
                 (scale * MAX_OPERATIONS, scale * SAMPLED_OPERATIONS)
             } else {
-                // Scale the sample with `effort` for busy queues, since only larger trials, not
-                // more trials, reduce a queue's sampling error.
                 let queues = QueueForecast::new(case);
-                let operations = if queues == QueueForecast::Busy {
-                    options.effort.max(1.0) * BUSY_QUEUE_OPERATIONS
-                } else {
-                    DEFAULT_OPERATIONS
-                };
-                (max_unsampled_operations(case, queues, options), operations)
+                (
+                    max_unsampled_operations(case, queues, options),
+                    operations_for_queues(case, queues, options),
+                )
             };
             let is_large = case.operations() > cutoff;
             Ok((is_large && case.sampling_obstacle().is_none()).then_some(operations))
         }
+    }
+}
+
+/// Returns the operations per sampled trial that the case's queues need.
+///
+/// Only larger trials, not more trials, reduce a queue's sampling error. That error dominates near
+/// capacity, so extra effort goes entirely to the sample there. At moderate load, it's split evenly
+/// between the sample and the trial count.
+fn operations_for_queues(case: &Case, queues: QueueForecast, options: RunOptions) -> f64 {
+    let effort = options.effort.max(1.0);
+    let has_moderate_load = options.is_auto_sized
+        && case.bandwidths.is_empty()
+        && has_predictable_load(case)
+        && peak_utilization(case) < MODERATE_UTILIZATION;
+
+    if has_moderate_load {
+        effort.sqrt() * MODERATE_LOAD_OPERATIONS
+    } else if queues == QueueForecast::Busy {
+        effort * BUSY_QUEUE_OPERATIONS
+    } else {
+        DEFAULT_OPERATIONS
     }
 }
 

@@ -113,6 +113,11 @@ pub(crate) const MIN_ENTRIES_PER_QUEUE: f64 = 200.0;
 /// during an incident, enough to estimate its load to within 0.5%.
 pub(crate) const BUSY_QUEUE_OPERATIONS: f64 = 600_000.0;
 
+/// The operation budget for a sampled trial whose machines stay below `MODERATE_UTILIZATION`. Waits
+/// grow as 1 / (1 − utilization), so a 1% error in the load changes them by only about 5%.
+pub(crate) const MODERATE_LOAD_OPERATIONS: f64 = 200_000.0;
+pub(crate) const MODERATE_UTILIZATION: f64 = 0.8;
+
 /// The operation budget per client or coordinator that hedges at a latency quantile. A hedger sends
 /// its first 100 reads unhedged, and this budget limits such reads to 1% of the total.
 pub(crate) const OPERATIONS_PER_HEDGER: f64 = 20_000.0;

@@ -154,7 +154,7 @@ impl Placement {
     /// Returns `replica`'s rank in `location`'s preference order. Lower is better, and tied
     /// replicas share a rank.
     #[inline]
-    pub(super) fn rank(&self, location: LocationIx, replica: ReplicaIx) -> u16 {
+    pub fn rank(&self, location: LocationIx, replica: ReplicaIx) -> u16 {
         self.ranks[location][replica]
     }
 

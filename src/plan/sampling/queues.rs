@@ -5,7 +5,7 @@ use edgelag_base::Bandwidth;
 use edgelag_model::case::{Case, ClientGroup, Load, QueueModel, QueueRules, Resource};
 use edgelag_model::faults::FaultEffect;
 
-use crate::load_conditions::peak_loads;
+use crate::load_conditions::{has_capacity_for_hedges, peak_loads};
 use crate::offered_load::{OfferedLoads, estimate_loads};
 use crate::tuning::SAMPLED_OPERATIONS;
 
@@ -30,6 +30,7 @@ impl QueueForecast {
         let rules = QueueRules::new(case);
         let loads = estimate_loads(case);
         let peaks = peak_loads(case);
+        let hedges_fit = has_capacity_for_hedges(case);
         let may_lose_caches = case.starts_cold
             || case
                 .faults
@@ -60,7 +61,9 @@ impl QueueForecast {
             };
             match rules.model(resource, load) {
                 QueueModel::Uncontended => QueueForecast::Quiet,
-                QueueModel::Busy if case.hedge_storm(resource, expected_load).is_none() => {
+                QueueModel::Busy
+                    if hedges_fit || case.hedge_storm(resource, expected_load).is_none() =>
+                {
                     QueueForecast::Busy
                 }
                 QueueModel::Busy | QueueModel::Unmodeled(_) => QueueForecast::Unknown,

@@ -181,7 +181,7 @@ impl<'a> Stations<'a> {
         trial: &Trial,
         namespaces: &[Segmented<NamespaceCounters>],
     ) -> Option<UnmodeledQueue> {
-        trial.sample.as_ref()?;
+        let plan = trial.sample.as_ref()?.plan;
         let case = trial.case;
         let load = |resource| match resource {
             Resource::Servers(index) => self.all[index].sampled.as_ref().map(SampledQueue::load),
@@ -201,8 +201,8 @@ impl<'a> Stations<'a> {
             let load = load(resource)?;
             match rules.model(resource, load) {
                 QueueModel::Unmodeled(queue) => Some(queue),
-                QueueModel::Busy => case.hedge_storm(resource, load),
-                QueueModel::Uncontended => None,
+                QueueModel::Busy if !plan.hedges_fit => case.hedge_storm(resource, load),
+                QueueModel::Busy | QueueModel::Uncontended => None,
             }
         });
         unmodeled_queues.min_by_key(|queue| Reverse(queue.reach))
