@@ -35,7 +35,7 @@ pub struct Assessment {
     pub overloaded: Option<Overload>,
     /// Whether the case has busy servers whose capacity the preset only guesses at. If so, the
     /// verdict is inconclusive at best.
-    depends_on_assumed_capacity: bool,
+    pub(super) depends_on_assumed_capacity: bool,
     /// The peak utilization across all machines and phases, if measured.
     pub(super) utilization: Option<f64>,
     /// The fraction of requests queued or rejected at the most congested station.

@@ -10,6 +10,13 @@ use edgelag_scenario::{Search, SearchSeries};
 /// The approximate utilization at which latency and error thresholds typically start to fail.
 const TYPICAL_MAX_UTILIZATION: f64 = 0.92;
 
+/// Where to start a search, and how far to step from there.
+pub(super) struct Guess {
+    pub(super) value: f64,
+    /// The factor by which `value` is typically off.
+    pub(super) step: f64,
+}
+
 /// Returns true if the search minimizes `machines` or `concurrency`.
 pub(super) fn minimizes_capacity(search: &Search) -> bool {
     search.minimize && matches!(search.name(), "machines" | "concurrency")
@@ -19,7 +26,7 @@ pub(super) fn minimizes_capacity(search: &Search) -> bool {
 /// offered load can't predict that value.
 ///
 /// `cases` must include the cases for the search's starting value.
-pub(super) fn first_guess(search: &Search, series: &SearchSeries, cases: &[Case]) -> Option<f64> {
+pub(super) fn first_guess(search: &Search, series: &SearchSeries, cases: &[Case]) -> Option<Guess> {
     let start = series
         .points
         .iter()
@@ -36,7 +43,7 @@ pub(super) fn first_guess(search: &Search, series: &SearchSeries, cases: &[Case]
         .map(|threshold| threshold.limit)
         .reduce(f64::min);
 
-    let guess = if minimizes_capacity(search) {
+    let value = if minimizes_capacity(search) {
         (start.value.number * utilization() / limit.unwrap_or(TYPICAL_MAX_UTILIZATION)).ceil()
     } else if !search.minimize && search.name() == "traffic" {
         // Require an explicit utilization limit, because other thresholds may fail long before the
@@ -45,5 +52,8 @@ pub(super) fn first_guess(search: &Search, series: &SearchSeries, cases: &[Case]
     } else {
         return None;
     };
-    guess.is_normal().then_some(guess)
+
+    // The load predicts where a utilization threshold fails much better than it does for others.
+    let step = if limit.is_some() { 1.03 } else { 1.08 };
+    value.is_normal().then_some(Guess { value, step })
 }

@@ -36,9 +36,6 @@ const MAX_WORSE_FACTOR: f64 = 1e6;
 const MIN_STEP: f64 = 2.0;
 const MAX_STEP: f64 = 4.0;
 
-/// The initial step factor when the starting value is estimated from offered load. That estimate is
-/// more accurate than the scenario's value, so the step is smaller.
-const MIN_STEP_FROM_LOAD: f64 = 1.08;
 /// A step may deviate from its target by this factor to land on a round number.
 const STEP_TOLERANCE: f64 = 1.1;
 
@@ -79,6 +76,8 @@ pub struct TestedValue {
     budget_spent: f64,
     /// Whether the case is inconclusive because sampling can't reproduce a queue.
     has_unknown_queue: bool,
+    /// Whether the case is inconclusive because servers with a preset's assumed capacity are busy.
+    depends_on_assumed_capacity: bool,
     utilization: Option<f64>,
     waiting_fraction: f64,
 }
@@ -128,6 +127,7 @@ impl TestedValue {
                 && assessment.checks.iter().any(|check| {
                     check.value == Err(MissingReason::Untested(UntestedReason::Queue))
                 }),
+            depends_on_assumed_capacity: assessment.depends_on_assumed_capacity,
             utilization: assessment.utilization,
             waiting_fraction: assessment.waiting_fraction,
             budget_spent: match case.rounds.fixed_trials() {
@@ -281,6 +281,16 @@ impl TriedValues {
     /// Returns the next value to try, or `None` if the search is done.
     fn next_value(&self) -> Option<String> {
         let tested = self.attempts.iter().filter_map(SearchAttempt::tested);
+
+        // Continuing would find where the assumed capacity stops mattering, not what the user needs.
+        if self.minimizes_capacity
+            && tested
+                .clone()
+                .any(|result| result.depends_on_assumed_capacity)
+        {
+            return None;
+        }
+
         let spent: f64 = tested.clone().map(|tested| tested.budget_spent).sum();
         let exhausted = tested
             .filter(|result| result.is_exhausted && !result.is_inconclusive_with_headroom())
@@ -324,7 +334,9 @@ impl TriedValues {
                 }
                 ComparisonSide::Better => self.minimizes_capacity && end.unmet.contains(&None),
             };
-            if is_pointless || inner.is_some_and(|(_, inner)| end.is_clearly_worse(inner)) {
+            // Also compare with the closest miss, since small setbacks add up over several steps.
+            let mut baselines = inner.copied().into_iter().chain(self.closest());
+            if is_pointless || baselines.any(|(_, baseline)| end.is_clearly_worse(baseline)) {
                 return None;
             }
             self.bisect_or_expand(position, side)
@@ -537,9 +549,9 @@ impl SearchProgress {
             let mut tried = TriedValues::new(search, series);
             let mut text = series.start.text.clone();
             if let Some(guess) = first_guess(search, series, cases) {
-                tried.reference = guess;
-                tried.min_step = MIN_STEP_FROM_LOAD;
-                text = series.scale.format_rounded(guess, RESOLUTION);
+                tried.reference = guess.value;
+                tried.min_step = guess.step;
+                text = series.scale.format_rounded(guess.value, RESOLUTION);
             }
 
             progress.tried.push(tried);
@@ -636,6 +648,7 @@ impl TimeSearch {
             is_exhausted: false,
             budget_spent: 0.0,
             has_unknown_queue: false,
+            depends_on_assumed_capacity: false,
             utilization: None,
             waiting_fraction: 0.0,
         };
@@ -851,6 +864,7 @@ mod tests {
             limit_usage: limit_usage[0].max(limit_usage[1]),
             is_exhausted: false,
             has_unknown_queue: false,
+            depends_on_assumed_capacity: false,
             utilization: None,
             waiting_fraction: 0.0,
             budget_spent: 0.0,
@@ -918,6 +932,17 @@ mod tests {
                 "{start}: {solution:?}"
             );
         }
+    }
+
+    /// Origin load falls as 1 / (1 + rate × TTL), so no single step toward a shorter TTL looks much
+    /// worse than the last.
+    #[test]
+    fn turns_around_when_results_worsen_gradually() {
+        let evaluate = |ttl: f64| Some([3.75 / (1.0 + 0.05 * ttl), ttl / 76.0]);
+        let tried = search(false, &unitless_scale(), 30.0, evaluate);
+
+        assert!(best_value(&tried).is_some_and(|ttl| ttl > 74.0));
+        assert!(tried.attempts[0].value.number > 5.0, "{tried:#?}");
     }
 
     /// The search must cross a plateau of equally bad results, as when short TTLs all saturate the

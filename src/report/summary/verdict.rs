@@ -259,6 +259,12 @@ fn search_lines(run: &DecidedRun, solutions: &Solutions) -> Vec<String> {
                 format_solution(run, solutions, best)
             )
         }
+        None if solution.status == Status::Inconclusive && solution.lowest == solution.highest => {
+            format!(
+                "INCONCLUSIVE: the search for {name} stopped at {}",
+                number(&solution.lowest)
+            )
+        }
         None => format!(
             "{}: no tested value of {name} from {} to {} {}",
             status_label(solution.status),
