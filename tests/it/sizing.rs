@@ -1,5 +1,6 @@
 //! Tests for automatic selection of a run's warm-up, duration, and trial count.
 
+mod production;
 mod short_runs;
 
 use edgelag_test_support::snapshot::{Transcript, stored};
