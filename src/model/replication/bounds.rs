@@ -21,8 +21,8 @@ pub struct StalenessBounds {
     /// Maximum age of both the follower's oldest missing write and its last contact with the
     /// leader; above 0s.
     pub age: Option<Duration>,
-    /// Whether a read waits for a follower that exceeds the bounds. By default it doesn't, and is
-    /// redirected to the leader.
+    /// Whether a read waits for a follower that exceeds the bounds, instead of going to the leader.
+    /// Default: `"nobody"`.
     #[serde(default)]
     pub(crate) waits: BoundEnforcement,
 }
