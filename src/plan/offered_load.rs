@@ -144,7 +144,9 @@ fn max_hedges_per_request(namespace: &Namespace, from: LocationIx) -> f64 {
         .iter()
         .flat_map(|possible| possible.route.candidates())
         .filter(|group| {
-            is_ring || group.certain.len() + group.possible.len() > usize::from(group.queried)
+            let replicas = group.certain.iter().chain(&group.possible);
+            let live = replicas.filter(|&&replica| !placement.is_avoided(from, replica));
+            is_ring || live.count() > usize::from(group.queried)
         })
         .map(|group| 1.0 / f64::from(group.queried))
         .fold(0.0, f64::max)

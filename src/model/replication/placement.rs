@@ -100,6 +100,11 @@ impl Placement {
         self.nearest[location].sort_by_key(|&replica| ranks[replica]);
     }
 
+    /// Returns true if [`Placement::avoid`] has made `replica` a last resort for `location`.
+    pub fn is_avoided(&self, location: LocationIx, replica: ReplicaIx) -> bool {
+        self.rank(location, replica) >= self.count()
+    }
+
     /// Returns the replica count, which is at least 1.
     pub fn count(&self) -> u16 {
         self.at.len() as u16

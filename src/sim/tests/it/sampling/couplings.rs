@@ -170,14 +170,14 @@ fn rejects_consensus_with_high_relative_jitter() {
 #[ignore = "slow: three logs in full"]
 fn presets_with_nearby_voters_match_full_runs() {
     for system in [
-        "system = 'zookeeper', replicas.IAD = 3",
-        "system = 'cockroachdb', replicas.IAD = 3",
+        "system = 'zookeeper', replicas.IAD = 3, concurrency = 500",
+        "system = 'cockroachdb', replicas.IAD = 3, concurrency = 500",
         "system = 'dynamodb-mrsc'",
     ] {
         let scenario = formatdoc! {"
             trials = 20
             duration = '3s'
-            namespace.kv = {{ {system}, keys = 10_000, concurrency = 500 }}
+            namespace.kv = {{ {system}, keys = 10_000 }}
             client.users = {{ at = 'IAD', reads = '2000/s', writes = '6000/s' }}"};
 
         let runs = SamplingComparison::run(&scenario, 10_000);
