@@ -126,6 +126,21 @@ fn hot_key_loads_one_machine() {
     }
 }
 
+/// Under Zipf 1, the hottest of 100,000 keys gets 8.27% of the reads. A hash adds a tenth of the
+/// rest to its machine, for 17.4% in all. Round-robin placement would give only 16.2%.
+#[test]
+#[ignore = "slow"]
+fn hottest_key_shares_its_machine_with_other_hot_keys() {
+    let scenario = STORE
+        .replace("100_000", "{ count = 100_000, popularity.zipf = 1.0 }")
+        .replace("12000/s", "8000/s");
+    for options in ["--set sample=off", "--duration 10min --set sample=100000"] {
+        let results = run(&scenario, &format!("--trials 6 {options}"));
+        let utilization = value(&results, "utilization");
+        assert!((utilization / 0.698 - 1.0).abs() < 0.02, "{utilization}");
+    }
+}
+
 /// Utilization must reach 90%: the flash crowd adds 600 reads/s to a machine that already serves
 /// 1,200 and can handle 2,000.
 #[test]

@@ -4,6 +4,9 @@
 //! Keys are spread evenly, approximating consistent hashing with many virtual nodes. With 4
 //! machines, keys 0–3 each land on a different machine, as do keys 4–7. Any remaining load skew
 //! comes from hot keys.
+//!
+//! A perfectly even spread would keep the hottest keys apart, which a hash doesn't do. To make up
+//! for that, one extra key can be placed with the hottest one (see [`Sharding::collision`]).
 
 use std::ops::Range;
 
@@ -15,6 +18,9 @@ pub struct Sharding {
     /// Number of machines (at least 1).
     pub machines: u32,
     pub balance: Balance,
+    /// A key that moves to machine 0, so that the hottest key's machine gets its expected load
+    /// under random hashing.
+    pub collision: Option<KeyId>,
 }
 
 /// The load skew across machines, as predicted from the configuration.
@@ -22,7 +28,8 @@ pub struct Sharding {
 pub enum Balance {
     /// Load is uniform to within about 1%.
     Even,
-    /// Key IDs follow popularity rank, so load decreases with machine index.
+    /// Key IDs follow popularity rank, so machine 0 is the busiest and load tends to decrease from
+    /// there.
     Ranked,
     /// Hot keys can land on any machine, so finding the busiest one takes a full simulation.
     Scattered,
@@ -32,6 +39,7 @@ impl Sharding {
     pub const ONE_MACHINE: Sharding = Sharding {
         machines: 1,
         balance: Balance::Even,
+        collision: None,
     };
 
     /// Returns the zero-based index of the machine that owns `key`.
@@ -40,7 +48,7 @@ impl Sharding {
         /// Fibonacci hashing multiplier.
         const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
 
-        if self.machines == 1 {
+        if self.machines == 1 || self.collision == Some(key) {
             return 0;
         }
         if self.balance == Balance::Ranked {
@@ -71,8 +79,15 @@ impl Sharding {
                     .saturating_sub(machines.start)
                     .min(count)
         };
-        let fraction = f64::from(owned_keys_below(keys.end) - owned_keys_below(keys.start))
-            / f64::from(keys.end - keys.start);
+        let mut owned_keys = owned_keys_below(keys.end) - owned_keys_below(keys.start);
+        if let Some(KeyId(moved)) = self.collision
+            && keys.contains(&moved)
+        {
+            owned_keys += u32::from(machines.contains(&0));
+            owned_keys -= u32::from(machines.contains(&(moved % self.machines)));
+        }
+
+        let fraction = f64::from(owned_keys) / f64::from(keys.end - keys.start);
         fraction * f64::from(self.machines) / f64::from(count)
     }
 }
@@ -86,6 +101,7 @@ mod tests {
         let sharding = Sharding {
             machines: 7,
             balance: Balance::Ranked,
+            collision: Some(KeyId(3)),
         };
         for keys in [0..1, 3..5, 5..30, 13..100] {
             for machines in [0..1, 2..4, 4..7] {
@@ -104,6 +120,7 @@ mod tests {
         let sharding = Sharding {
             machines: 6,
             balance: Balance::Even,
+            collision: None,
         };
         for stride in 1..=12 {
             let mut counts = [0; 6];
