@@ -133,7 +133,8 @@ fn hot_key_loads_one_machine() {
 fn hottest_key_shares_its_machine_with_other_hot_keys() {
     let scenario = STORE
         .replace("100_000", "{ count = 100_000, popularity.zipf = 1.0 }")
-        .replace("12000/s", "8000/s");
+        .replace("12000/s", "8000/s")
+        + "\nclient.negligible = { at = 'IAD', reads = '1/min', keys.popularity.zipf = 8 }";
     for options in ["--set sample=off", "--duration 10min --set sample=100000"] {
         let results = run(&scenario, &format!("--trials 6 {options}"));
         let utilization = value(&results, "utilization");

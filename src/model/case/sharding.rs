@@ -4,7 +4,7 @@ use edgelag_base::{KeyId, NamespaceIx, Time};
 
 use crate::case::{Case, ClientGroup, ClientGroupKeys};
 use crate::station::{Balance, Sharding};
-use crate::workload::{Popularity, PopularitySpec};
+use crate::workload::{OpKind, Popularity, PopularitySpec};
 
 impl Sharding {
     /// Shards each replica of a namespace across `machines` machines. The count must be nonzero.
@@ -14,13 +14,13 @@ impl Sharding {
         }
 
         let balance = Balance::new(case, index, machines);
-        let most_skewed = popularities(case, index)
+        let collision = dominant_popularity(case, index)
             .filter(|popularity| balance != Balance::Even && is_ranked(popularity))
-            .max_by(|a, b| request_fraction(a, 0).total_cmp(&request_fraction(b, 0)));
+            .and_then(|popularity| choose_collision(popularity, machines));
         Sharding {
             machines,
             balance,
-            collision: most_skewed.and_then(|popularity| choose_collision(popularity, machines)),
+            collision,
         }
     }
 
@@ -88,6 +88,20 @@ fn popularities(case: &Case, index: NamespaceIx) -> impl Iterator<Item = &Popula
     key_overrides(case, index)
         .map(|keys| &keys.popularity)
         .chain([case.namespaces[index].catalog.popularity()])
+}
+
+/// Returns the key popularity of the namespace's busiest source of reads or writes.
+fn dominant_popularity(case: &Case, index: NamespaceIx) -> Option<&Popularity> {
+    let sources = case.clients(index).flat_map(|clients| {
+        [
+            (clients.reads_per_second(), clients.keys_for(OpKind::Read)),
+            (clients.writes_per_second(), clients.keys_for(OpKind::Write)),
+        ]
+    });
+    let (_, keys) = sources.max_by(|(a, _), (b, _)| a.total_cmp(b))?;
+
+    let default_popularity = case.namespaces[index].catalog.popularity();
+    Some(keys.map_or(default_popularity, |keys| &keys.popularity))
 }
 
 /// Returns true if popularity never increases with the key ID.

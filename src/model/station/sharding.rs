@@ -2,11 +2,9 @@
 //! the bottleneck.
 //!
 //! Keys are spread evenly, approximating consistent hashing with many virtual nodes. With 4
-//! machines, keys 0–3 each land on a different machine, as do keys 4–7. Any remaining load skew
-//! comes from hot keys.
-//!
-//! A perfectly even spread would keep the hottest keys apart, which a hash doesn't do. To make up
-//! for that, one extra key can be placed with the hottest one (see [`Sharding::collision`]).
+//! machines, keys 0–3 each land on a different machine, as do keys 4–7. That would always keep the
+//! hottest keys apart, which a hash doesn't do, so one key may then move to the hottest key's
+//! machine (see [`Sharding::collision`]).
 
 use std::ops::Range;
 
