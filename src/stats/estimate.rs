@@ -117,6 +117,17 @@ impl TrialEstimate {
         self
     }
 
+    /// Raises a fraction's effective sample size to at least `observations`. They may outnumber the
+    /// fraction's own operations, if other operations were exposed to the same risk.
+    #[must_use]
+    pub fn with_indirect_evidence(mut self, observations: u64) -> TrialEstimate {
+        if let Some(sample_size) = &mut self.variation.effective_sample_size {
+            *sample_size = observations.max(*sample_size);
+        }
+        self.update_interval();
+        self
+    }
+
     /// Sets the effective operation count for a fraction estimated from a weighted sample.
     #[must_use]
     pub fn with_effective_count(mut self, operations: u64) -> TrialEstimate {

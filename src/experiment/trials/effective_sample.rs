@@ -271,8 +271,9 @@ impl EffectiveSample {
 
     /// Adds reads as evidence for the write error rate. `trials` must have no active faults.
     ///
-    /// When writes can fail only because of queueing, any request through the same queue is a valid
-    /// observation. For example, 200 writes among 50,000 reads can bound the error rate below 0.1%.
+    /// When independent writes can fail only because of queueing, any request through the same queue
+    /// is a valid observation. For example, 200 writes among 50,000 reads can bound the error rate
+    /// below 0.1%.
     pub(crate) fn with_queue_evidence(
         self,
         trials: &CaseTrials,
@@ -304,14 +305,15 @@ impl EffectiveSample {
             queue_wait: trials.longest_queue_wait(),
         };
 
-        match stations.map(busy_periods).min() {
-            Some(min_busy_periods) if case.writes_meet_timeouts(index, tail) => EffectiveSample {
-                queue_observations: (min_busy_periods as f64
-                    / self.weights.weight_for(OpLabel::All))
-                .min(MAX_OBSERVATIONS),
-                ..self
-            },
-            _ => self,
+        if !case.has_independent_writes(index) || !case.writes_fail_only_in_queues(index, tail) {
+            return self;
+        }
+
+        let min_busy_periods = stations.map(busy_periods).min().unwrap_or(0);
+        let observations = min_busy_periods as f64 / self.weights.weight_for(OpLabel::All);
+        EffectiveSample {
+            queue_observations: observations.min(MAX_OBSERVATIONS),
+            ..self
         }
     }
 
@@ -391,15 +393,15 @@ impl EffectiveSample {
                 .max(sample_size);
         }
 
-        if (metric, self.op) == (MetricName::ErrorRate, OpLabel::WRITE)
-            && counts.iter().all(|&(errors, _)| errors.into() == 0)
-        {
-            sample_size = sample_size.max(self.queue_observations);
-        }
-        let is_write_driven = matches!(metric, MetricName::StaleRate | MetricName::Behind);
-
         // The cast saturates, so infinity becomes `u64::MAX`.
         let mut fraction = estimate_fraction(counts, sample_size as u64)?;
+        if (metric, self.op) == (MetricName::ErrorRate, OpLabel::WRITE)
+            && fraction.estimate.value == 0.0
+        {
+            fraction = fraction.with_indirect_evidence(self.queue_observations as u64);
+        }
+
+        let is_write_driven = matches!(metric, MetricName::StaleRate | MetricName::Behind);
         if let Some(writes) = self.effective_writes
             && is_write_driven
         {

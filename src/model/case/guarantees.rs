@@ -95,14 +95,18 @@ impl Case {
         }
     }
 
-    /// Returns true if writes can't time out under the assumptions in `tail`. Barring faults, only
-    /// a full queue can then fail a write.
-    pub fn writes_meet_timeouts(&self, index: NamespaceIx, tail: TailAssumption) -> bool {
+    /// Returns true if, barring faults, a write can fail only at a queue that is full or slower than
+    /// `tail` assumes.
+    pub fn writes_fail_only_in_queues(&self, index: NamespaceIx, tail: TailAssumption) -> bool {
         /// A write can queue twice: at its coordinator and at the other replicas.
         const QUEUES_ON_PATH: u32 = 2;
 
         let namespace = &self.namespaces[index];
-        if namespace.quota.is_some() || !self.bandwidths.is_empty() || namespace.policy.relays() {
+        if namespace.quota.is_some()
+            || !self.bandwidths.is_empty()
+            || namespace.policy.relays()
+            || matches!(namespace.updates, UpdatesSpec::CompareAndSet(_))
+        {
             return false;
         }
 

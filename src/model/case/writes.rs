@@ -120,6 +120,17 @@ impl Case {
         (variance > 0.0).then(|| mean * mean / variance)
     }
 
+    /// Returns true if writes arrive one at a time, as a Poisson process. They then see the same
+    /// queue lengths as any other random arrival (the PASTA property), whereas the writes in a batch
+    /// also queue behind each other.
+    pub fn has_independent_writes(&self, index: NamespaceIx) -> bool {
+        self.writers(index).all(|clients| {
+            let streams = &self.arrival_source(clients).streams;
+            streams.iter().all(|stream| stream.process.is_poisson())
+                && self.step_for(clients).is_none_or(|step| step.keys == 1)
+        })
+    }
+
     /// Returns the lag distributions that cause head-of-line blocking, because they delay writes
     /// delivered in order.
     pub fn ordered_lags(&self, index: NamespaceIx) -> Vec<&Dist<Duration>> {

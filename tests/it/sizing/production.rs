@@ -149,3 +149,54 @@ fn machine_search_asks_for_the_real_capacity() {
     assert!(summary.contains("set your own `concurrency`"), "{summary}");
     assert!(!summary.contains("passes"), "{summary}");
 }
+
+/// Writes are too rare to bound their own error rate, but they share a queue with reads that never
+/// come close to the timeout. The verdict must not depend on how rare they are.
+#[test]
+#[ignore = "slow"]
+fn reads_bound_the_error_rate_of_rare_writes() {
+    for incident in ["start = 'cold'", "peak.sale = { for = '20s', factor = 2 }"] {
+        for writes in ["1/s", "20/s"] {
+            let scenario = format!(
+                "{incident}
+                 trials = 4
+                 require = ['error_rate < 0.1%']
+                 client.app = {{ at = 'IAD', reads = '6000/s', writes = '{writes}', timeout = '1s' }}
+                 [namespace.kv]
+                 keys = 50_000
+                 replicas = ['IAD']
+                 machines = 2
+                 concurrency = 16
+                 service.exponential.mean = '4ms'
+                 cache.edge.ttl = '10s'"
+            );
+
+            for check in run(&scenario, "")["thresholds"].as_array().unwrap() {
+                assert_eq!(check["status"], "pass", "{incident}, {writes}: {check}");
+            }
+        }
+    }
+}
+
+/// A batch of four writes sometimes overflows a two-slot queue that reads almost never fill, so 2.8%
+/// of the writes fail. Short runs may see no error, but must not pass.
+#[test]
+#[ignore = "slow"]
+fn reads_say_nothing_about_batched_writes() {
+    let scenario = "
+        require = ['write.error_rate < 0.1%']
+        client.app = { at = 'IAD', reads = '10/s' }
+        client.batch = { at = 'IAD', arrivals.poisson = '1/min', steps = [{ write = 'kv', keys = 4 }] }
+        [namespace.kv]
+        keys = 10000
+        replicas = ['IAD']
+        machines = 3
+        concurrency = 1
+        queue = 2
+        service = '1ms'";
+
+    for seed in 1..=5 {
+        let options = format!("--seed {seed} --duration 2min --trials 5");
+        assert_ne!(run(scenario, &options)["thresholds"][0]["status"], "pass");
+    }
+}
