@@ -56,7 +56,7 @@ fn strong_dynamodb_reads_cost_twice_as_much() {
     assert_passes(
         scenario,
         "--set read_from=primary",
-        &["cost > $31.8", "cost < $33"],
+        &["cost > $31.8", "cost < 33"],
     );
 }
 

@@ -155,11 +155,15 @@ fn parse_byte_rate(text: &str) -> Result<f64, InputError> {
 }
 
 fn parse_dollars(text: &str) -> Result<f64, InputError> {
-    let Some(amount) = text.strip_suffix("USD").or_else(|| text.strip_prefix('$')) else {
-        let input_error = InputError::new(format!("`{text}` is not an amount of money"));
-        return Err(input_error.help("for example: 500 USD"));
-    };
-    parse_number(amount.trim(), "1.5")
+    // The currency is optional, as it is in prices.
+    let amount = text.strip_suffix("USD").or_else(|| text.strip_prefix('$'));
+    match amount.unwrap_or(text).trim().parse::<f64>() {
+        Ok(dollars) if dollars.is_finite() => Ok(normalize_zero(dollars)),
+        _ => {
+            let input_error = InputError::new(format!("`{text}` is not an amount of money"));
+            Err(input_error.help("for example: 500 USD"))
+        }
+    }
 }
 
 fn parse_fraction(text: &str) -> Result<f64, InputError> {
