@@ -168,14 +168,14 @@ fn max_read_p99(summary: &RunSummary) -> f64 {
     slowest
 }
 
-/// The summary must flag that replica locations differ, since only Cassandra sends Tokyo reads
+/// The summary must flag that replica placement differs, since only Cassandra sends Tokyo reads
 /// overseas. With the same `--regions`, both systems serve those reads locally.
 #[test]
 #[ignore = "slow"]
 fn setup_flags_differing_replica_locations() {
     let scenario = include_str!("summaries/regions.toml");
     let summary = run_summary(scenario, "--show read.p99", 0);
-    assert!(setup(&summary, "System").contains("replica locations differ"));
+    assert!(setup(&summary, "System").contains("replica placement differs"));
     assert!(max_read_p99(&summary) > 100.0, "{summary:#?}");
 
     let summary = run_summary(scenario, "--show read.p99 --regions IAD,FRA,NRT", 0);

@@ -190,9 +190,9 @@ fn systems(run: &DecidedRun) -> Vec<String> {
                 .collect()
         });
 
-        // Warn if replica locations differ between cases, since that confounds latency comparisons.
+        // Warn if replica placement differs between cases, since that confounds latency comparisons.
         if !phrases.iter().any(|phrase| phrase.starts_with(STORED_IN)) {
-            phrases.push("replica locations differ between the cases".to_owned());
+            phrases.push("replica placement differs between the cases".to_owned());
         }
         let text = phrases.join(SetupLine::SEPARATOR);
         lines.push(match namespaces.len() {
