@@ -7,7 +7,7 @@
 
 use edgelag_model::case::QueueBias;
 
-use crate::server::sampled_queue::estimator::LoadEstimator;
+use crate::server::sampled_queue::estimator::{LoadEstimator, Totals};
 
 /// The backlog depth, in quanta, above which an overload is plausible.
 const SUSPECT_QUANTA: f64 = 10.0;
@@ -29,6 +29,17 @@ pub(super) struct Utilization {
 }
 
 impl Utilization {
+    fn new(totals: Totals, scale: f64) -> Utilization {
+        Utilization {
+            value: scale * totals.rate(),
+            error: scale * totals.standard_error(),
+        }
+    }
+
+    fn upper_bound(self) -> f64 {
+        self.value + 2.0 * self.error
+    }
+
     pub(super) fn lower_bound(self) -> f64 {
         self.value - 2.0 * self.error
     }
@@ -59,6 +70,8 @@ pub(super) struct Backlog {
     is_steady: bool,
     pub(super) estimator: LoadEstimator,
     pub(super) utilization: Utilization,
+    /// The load multiplier from active peaks and slowdowns.
+    scale: f64,
     seconds: f64,
     limit: f64,
     quantum: f64,
@@ -72,6 +85,7 @@ impl Backlog {
             is_steady,
             estimator: LoadEstimator::default(),
             utilization: Utilization::default(),
+            scale: 1.0,
             seconds: 0.0,
             limit: f64::INFINITY,
             quantum: 0.0,
@@ -91,11 +105,8 @@ impl Backlog {
         } else {
             self.estimator.window
         };
-        let scale = conditions.traffic * conditions.slowdown;
-        self.utilization = Utilization {
-            value: scale * window.rate(),
-            error: scale * window.standard_error(),
-        };
+        self.scale = conditions.traffic * conditions.slowdown;
+        self.utilization = Utilization::new(window, self.scale);
         self.quantum = conditions.slowdown * self.estimator.window.quantum();
         self.limit = conditions.limit;
 
@@ -131,10 +142,16 @@ impl Backlog {
     }
 
     /// Extrapolates the current load across a gap between sampling windows.
+    ///
+    /// A gap amplifies noise: misreading a 70% load as 107% for 12 minutes invents a 50 s backlog.
+    /// An uncertain overload therefore counts only if the preceding windows don't rule it out.
     pub(super) fn skip(&mut self, seconds: f64) {
+        let smoothed = Utilization::new(self.estimator.smoothed(), self.scale);
+        let is_certain = self.utilization.lower_bound() >= 1.0;
+        let is_possible = self.utilization.value >= 1.0 && smoothed.upper_bound() >= 1.0;
         let is_overloaded = match self.bias {
-            QueueBias::Pessimistic => self.utilization.value >= 1.0,
-            QueueBias::Optimistic => self.utilization.lower_bound() >= 1.0,
+            QueueBias::Pessimistic => is_certain || is_possible,
+            QueueBias::Optimistic => is_certain,
         };
         if is_overloaded || self.utilization.value < 1.0 {
             self.seconds = (self.seconds + (self.utilization.value - 1.0) * seconds)
@@ -169,5 +186,42 @@ impl Backlog {
 
     fn is_too_short(&self) -> bool {
         self.limit < MIN_CAPACITY_QUANTA * self.quantum
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the wait after a 10-minute gap, given the load in each 1 s window before it. A window
+    /// has `requests` requests, so its relative error is 1 / √requests.
+    fn wait_after_gap(loads: &[f64], requests: u32) -> f64 {
+        let conditions = Conditions {
+            traffic: 1.0,
+            slowdown: 1.0,
+            limit: f64::INFINITY,
+        };
+        let spacing = 1.0 / f64::from(requests);
+
+        let mut backlog = Backlog::new(QueueBias::Pessimistic, false);
+        for load in loads {
+            backlog.estimator.restart();
+            for _ in 0..requests {
+                backlog.observe(spacing, load * spacing, conditions);
+            }
+        }
+        backlog.skip(600.0);
+        backlog.wait().unwrap()
+    }
+
+    #[test]
+    fn gap_ignores_one_noisy_window() {
+        assert_eq!(wait_after_gap(&[0.65, 0.65, 0.65, 0.65, 1.05], 36), 0.0);
+    }
+
+    #[test]
+    fn gap_extends_plausible_or_certain_overload() {
+        assert!(wait_after_gap(&[0.8, 0.9, 0.85, 0.95, 1.05], 36) > 29.0);
+        assert!(wait_after_gap(&[0.65, 0.65, 0.65, 0.65, 1.05], 10_000) > 29.0);
     }
 }

@@ -49,6 +49,15 @@ impl Totals {
         self.exposure.max(1e-9)
     }
 
+    fn weighted(self, weight: f64) -> Totals {
+        Totals {
+            requests: self.requests,
+            exposure: weight * self.exposure,
+            work: weight * self.work,
+            sum_squares: weight * weight * self.sum_squares,
+        }
+    }
+
     fn without(self, part: Totals) -> Totals {
         Totals {
             requests: self.requests - part.requests,
@@ -86,6 +95,8 @@ pub(super) struct LoadEstimator {
     open_bucket: Totals,
     /// Totals since the last change point or restart.
     pub(super) window: Totals,
+    /// The windows before each restart, with exponentially decaying weights.
+    history: Totals,
     pub(super) lifetime: Totals,
 }
 
@@ -127,8 +138,19 @@ impl LoadEstimator {
         recent
     }
 
+    /// Returns the totals for the current window and the last few before it. They are less noisy
+    /// than one window, but lag behind a changing load.
+    pub(super) fn smoothed(&self) -> Totals {
+        let mut totals = self.history;
+        totals += self.window;
+        totals
+    }
+
     pub(super) fn restart(&mut self) {
+        const DECAY: f64 = 2.0 / 3.0;
+
         *self = LoadEstimator {
+            history: self.smoothed().weighted(DECAY),
             lifetime: self.lifetime,
             ..LoadEstimator::default()
         };
