@@ -66,7 +66,12 @@ const EXAMPLES: &[(&str, &str, &str, i32)] = &[
         "peak-region-down.toml --trials 2",
         0,
     ),
-    ("too_few_trials", FIXTURES, "peak-steady.toml --trials 3", 3),
+    (
+        "too_few_trials",
+        FIXTURES,
+        "peak-steady.toml --trials 3 --require write.error_rate<0.001%",
+        3,
+    ),
     (
         "no_placement_meets_the_threshold",
         FIXTURES,
