@@ -49,9 +49,8 @@ stage_suite() {
 
 # Runs the longest statistical tests and the Slurm test.
 stage_long() {
-  slurm=$(tools/slurm/one-machine.sh)
-  trap 'kill $slurm 2>/dev/null || true' EXIT
-  step cargo test --release --tests -- --ignored before_release_
+  start_slurm
+  step cargo test --release --tests --no-fail-fast -- --ignored before_release_
 }
 
 # Tests a page that runs the WebAssembly engine in Chromium.
@@ -64,6 +63,7 @@ stage_browser() {
 # depend on whether PATH has Node.js 20 or a later release.
 stage_integrations() {
   build_binary
+  start_slurm
   step tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
   step tools/interruptions.py 100 --edgelag "$EDGELAG"
   step tools/npm/test/integrations/run.sh "$EDGELAG"
@@ -76,6 +76,15 @@ stage_fuzz() {
 
 build_binary() {
   step cargo build --release
+}
+
+# Starts a one-node cluster on the first call, and stops it when the script exits.
+slurm=
+start_slurm() {
+  if [ -z "$slurm" ]; then
+    slurm=$(tools/slurm/one-machine.sh)
+    trap 'kill $slurm 2>/dev/null || true' EXIT
+  fi
 }
 
 if (($# > 0)); then
