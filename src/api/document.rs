@@ -177,7 +177,7 @@ impl MetricEntry {
     fn new(candidate: &Candidate, selector: &MetricSelector) -> MetricEntry {
         let lookup = candidate.value(selector);
         let value = lookup.as_ref().ok();
-        let interval = value.and_then(|value| value.estimate.interval);
+        let interval = value.and_then(MetricValue::confidence_interval);
 
         MetricEntry {
             case: candidate.assessment.case.clone(),

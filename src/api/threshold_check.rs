@@ -68,7 +68,7 @@ impl ThresholdCheck {
         let threshold = &check.threshold;
         let metric = threshold.selector.metric;
         let value = check.value.as_ref().ok();
-        let interval = value.and_then(|value| value.estimate.interval);
+        let interval = value.and_then(MetricValue::confidence_interval);
 
         ThresholdCheck {
             case: assessment.case.clone(),

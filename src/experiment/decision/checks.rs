@@ -193,16 +193,10 @@ fn decide(threshold: &Threshold, value: &MetricValue) -> Result<Status, Inconclu
     }
 
     let is_maximum = threshold.selector.metric.is_maximum();
-    let (low, high) = match value.estimate.interval {
+    let (low, high) = match value.confidence_interval() {
         Some(interval) => interval,
         None if is_maximum => (value.value(), f64::INFINITY),
-        None => (
-            value
-                .variation
-                .lower_bound
-                .ok_or(InconclusiveReason::TooFewSamples)?,
-            f64::INFINITY,
-        ),
+        None => return Err(InconclusiveReason::TooFewSamples),
     };
     match (threshold.allows(low), threshold.allows(high)) {
         (true, true) => Ok(Status::Pass),

@@ -156,6 +156,14 @@ impl MetricValue {
         narrow_scope(subject, self.location.as_deref(), self.phase.as_ref())
     }
 
+    /// Returns the confidence interval to report and to check thresholds against, or `None` if the
+    /// data can't support one. A percentile with too few tail values gets a one-sided interval,
+    /// `(low, ∞)`.
+    pub fn confidence_interval(&self) -> Option<(f64, f64)> {
+        let one_sided = self.variation.lower_bound.map(|low| (low, f64::INFINITY));
+        self.estimate.interval.or(one_sided)
+    }
+
     /// Returns true if the interval has no finite upper bound.
     pub fn is_unbounded(&self) -> bool {
         self.range().1 == f64::INFINITY

@@ -68,7 +68,7 @@ impl<'r> ThresholdRow<'r> {
     fn to_csv_row(&self, report: &Report, assessment: &Assessment) -> CsvRow {
         let metric = self.selector.metric;
         let threshold = self.check.map(|check| &check.threshold);
-        let estimate = self.value.map(|value| value.estimate);
+        let interval = self.value.and_then(MetricValue::confidence_interval);
 
         let key = CsvRow::for_case(report.scenario, &assessment.case)
             .name(self.text)
@@ -76,9 +76,9 @@ impl<'r> ThresholdRow<'r> {
             .plain(metric.to_string());
 
         with_scope(key, self.value)
-            .optional_number(estimate.map(|estimate| estimate.value))
+            .optional_number(self.value.map(MetricValue::value))
             .plain(metric.unit().name())
-            .interval(estimate.and_then(|estimate| estimate.interval), csv_number)
+            .interval(interval, csv_number)
             .name(threshold.map_or("", |threshold| threshold.operator.symbol()))
             .optional_number(threshold.map(|threshold| threshold.limit))
             .plain(self.status)

@@ -99,10 +99,10 @@ pub(crate) fn missing_text(reason: MissingReason) -> &'static str {
 pub(crate) fn is_uncertain(metric: MetricKey, value: &MetricValue) -> bool {
     // In a bimodal distribution, a percentile can sit at one end of its confidence interval, so the
     // half-width alone understates the error.
-    let (low, _) = value.range();
+    let interval = value.confidence_interval();
     let may_be_far_lower = metric.unit() == Unit::Seconds
         && value.value() > metric.floor()
-        && low < value.value() / 2.0;
+        && interval.is_some_and(|(low, _)| low < value.value() / 2.0);
     !value.is_lower_bound
         && value.value().is_finite()
         && !metric.is_maximum()
@@ -124,9 +124,9 @@ pub fn has_wide_interval(metric: MetricKey, estimate: &IntervalEstimate) -> bool
     shows_digits && high > metric.floor() && half_width > estimate.value / 2.0
 }
 
-/// Formats a value's confidence interval, such as `24–26%`. Returns an empty string if the value is
-/// a maximum or lower bound, if it has no two-sided interval, or if both ends round to the same
-/// number.
+/// Formats a value's confidence interval, such as `24–26%`, or `≥300 ms` if it is one-sided.
+/// Returns an empty string if the value is a maximum or lower bound, if it has no interval, or if
+/// both ends round to the same number.
 pub fn interval(metric: MetricKey, value: &MetricValue) -> String {
     interval_with_digits(metric, value, 0)
 }
@@ -137,11 +137,19 @@ pub(crate) fn interval_with_digits(
     value: &MetricValue,
     extra_digits: u8,
 ) -> String {
-    let Some((low, high)) = value.estimate.interval else {
+    let Some((low, high)) = value.confidence_interval() else {
         return String::new();
     };
-    if value.is_lower_bound || metric.is_maximum() || high.is_infinite() {
+    if value.is_lower_bound || metric.is_maximum() {
         return String::new();
+    }
+    if high.is_infinite() {
+        // A negligible lower bound says nothing about the value.
+        if low <= metric.floor() {
+            return String::new();
+        }
+        let low = amount_with_digits(metric, low, extra_digits);
+        return format!("{AT_LEAST}{low}");
     }
 
     let [low, high] =

@@ -37,7 +37,14 @@ fn assert_expected_verdicts(seed: u32) {
     for (name, verdict, true_value) in EXPECTED_VERDICTS {
         let check = first_threshold(&scenario(name), &options);
         assert_eq!(check["status"], verdict, "{name}, seed {seed}: {check}");
-        assert_covers(&check, true_value);
+
+        // A percentile whose tail comes from a few stalls has only a lower confidence bound.
+        if name == "rare-stall" && check["ci_hi"].is_null() {
+            let low = check["ci_lo"].as_f64();
+            assert!(low.is_some_and(|low| low <= true_value), "{check}");
+        } else {
+            assert_covers(&check, true_value);
+        }
     }
 
     let race = first_threshold(&scenario("rare-purge-race"), &options);
@@ -94,6 +101,30 @@ fn unobserved_events_are_inconclusive() {
         let check = first_threshold(&scenario(name), "--duration 1s --trials 4");
         assert_eq!(check["status"], "inconclusive", "{name}");
     }
+}
+
+/// About 200 reads are too few for a two-sided p99 interval, but enough to fail a 1 ms limit. Every
+/// format must report the one-sided bound behind that verdict, or the estimate would look exact.
+#[test]
+fn percentile_with_few_samples_reports_lower_bound() {
+    let scenario =
+        "namespace.kv = { keys = 10, replicas = ['IAD'], service.exponential.mean = '100ms' }
+        client.users = { at = 'IAD', reads = '10/s' }";
+    let options = "--duration 5s --trials 4 --require read.p99<1ms";
+    let true_p99 = 0.1 * 100f64.ln();
+
+    let results = run(scenario, options);
+    let check = &results["thresholds"][0];
+    assert_eq!(check["status"], "fail");
+    assert!(check["ci_hi"].is_null(), "{check}");
+    let low = check["ci_lo"].as_f64().unwrap();
+    assert!(0.001 < low && low < true_p99, "{check}");
+    assert_eq!(metric(&results, "read.p99")["ci_lo"], check["ci_lo"]);
+
+    let dir = TestDir::empty().file("s.toml", scenario);
+    let output = dir.edgelag(&format!("run s.toml -o out {options}")).run();
+    assert!(output.stdout().contains("95% CI ≥"), "{}", output.stdout());
+    assert_eq!(dir.table("out/thresholds.csv")[0]["ci_hi"], "inf");
 }
 
 /// Throughput must stay within 500 reads/s, whether a server pool or a quota sets that limit.
