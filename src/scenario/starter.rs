@@ -31,12 +31,15 @@ pub fn starter_scenario(preset: &Preset) -> String {
 fn scenario_text(system: &str, keys: u64, replica: &str) -> String {
     format!(
         r#"#:schema scenario.schema.json
-# require = ["staleness.p99 < 5s", "read.p99 < 300ms"]
+# require = ["stale_rate < 1%", "read.p99 < 300ms"]
 
 [namespace.kv]
 keys = {keys}  # equally popular; for hot keys: {{ count = {keys}, popularity.zipf = 0.9 }}
 system = "{system}"
-# Or describe your own store: replicas = ["Virginia", "Frankfurt"], replication = "quorum", cache.edge.ttl = "60s"
+# To describe your own store, replace `system` with:
+# replicas = ["Virginia", "Frankfurt"]
+# replication = "quorum"
+# cache.edge.ttl = "60s"
 
 [client.users]
 at = "world"  # or ["London", "us-east-1"], or {{ US = 60, Europe = 40 }}

@@ -25,12 +25,15 @@ fn describes_only_workload() {
         .exits(0)
         .stdout_eq(str![[r##"
 #:schema scenario.schema.json
-# require = ["staleness.p99 < 5s", "read.p99 < 300ms"]
+# require = ["stale_rate < 1%", "read.p99 < 300ms"]
 
 [namespace.kv]
 keys = 1000  # equally popular; for hot keys: { count = 1000, popularity.zipf = 0.9 }
 system = "workers-kv"
-# Or describe your own store: replicas = ["Virginia", "Frankfurt"], replication = "quorum", cache.edge.ttl = "60s"
+# To describe your own store, replace `system` with:
+# replicas = ["Virginia", "Frankfurt"]
+# replication = "quorum"
+# cache.edge.ttl = "60s"
 
 [client.users]
 at = "world"  # or ["London", "us-east-1"], or { US = 60, Europe = 40 }
@@ -74,6 +77,36 @@ fn loads_without_warnings_on_every_preset() {
     }
 
     assert!(warnings.is_empty(), "{warnings:#?}");
+}
+
+/// Every commented-out example must work as written, whichever preset the file starts from.
+#[test]
+#[ignore = "slow"]
+fn examples_are_valid_on_every_preset() {
+    let uncomment = |text: &str, keys: &[&str]| {
+        keys.iter().fold(text.to_owned(), |text, key| {
+            assert!(text.contains(&format!("# {key}")), "no `{key}` in {text}");
+            text.replace(&format!("# {key}"), key)
+        })
+    };
+
+    for preset in presets() {
+        let starter = new_scenario(&format!("--on {}", preset.name));
+        let bad_day = uncomment(&starter, &["require", "[", "factor", "for", "what"]);
+        let own_store = uncomment(&bad_day, &["replicas", "replication", "cache"])
+            .replace("system =", "# system =");
+
+        let dir = TestDir::empty().file("s.toml", bad_day);
+        let output = dir.edgelag("check s.toml").run().exits(0);
+        assert!(
+            !output.stderr().contains("no result"),
+            "{}",
+            output.stderr()
+        );
+
+        // The example fault names one of the preset's replicas, which the new store may lack.
+        load(own_store.split("[fault").next().unwrap());
+    }
 }
 
 /// Each preset's starter scenario must also load on other systems. Presets with faults are skipped,
