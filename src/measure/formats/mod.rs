@@ -22,6 +22,7 @@ mod ycsb;
 
 use crate::error::FormatError;
 use crate::parsed_file::Format;
+use crate::text::json;
 
 /// Supported formats in detection order. The first match wins, so the least distinctive formats go
 /// last.
@@ -60,11 +61,18 @@ pub(crate) fn recognize(text: &str) -> Result<&'static Format, FormatError> {
 }
 
 fn unrecognized(text: &str) -> FormatError {
+    const PROMETHEUS_EXPORT: &str = "query the histogram's buckets over time: \
+                                     curl HOST:9090/api/v1/query -d 'query=NAME_bucket[1h]'";
+
     if text.contains("# TYPE ") || text.contains("_bucket{") {
         FormatError::WrongExport {
             found: "a single Prometheus scrape",
-            export: "query the histogram's buckets over time: \
-                     curl HOST:9090/api/v1/query -d 'query=NAME_bucket[1h]'",
+            export: PROMETHEUS_EXPORT,
+        }
+    } else if json::has_key(text, "errorType") {
+        FormatError::WrongExport {
+            found: "a failed Prometheus query",
+            export: PROMETHEUS_EXPORT,
         }
     } else if text.contains("http_req_duration") {
         FormatError::WrongExport {
@@ -74,6 +82,32 @@ fn unrecognized(text: &str) -> FormatError {
     } else {
         FormatError::UnknownFormat {
             known: FORMATS.iter().map(|format| format.name).collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::file::MeasurementFile;
+    use crate::measurements::ReadPurpose;
+
+    #[test]
+    fn wrong_export_names_the_right_one() {
+        for (text, help) in [
+            ("# TYPE latency histogram", "NAME_bucket[1h]"),
+            (
+                r#"{"status":"error","errorType":"bad_data"}"#,
+                "NAME_bucket[1h]",
+            ),
+            (
+                r#"{"data":{"resultType":"scalar","result":[1,"2"]}}"#,
+                "NAME_bucket[1h]",
+            ),
+            ("http_req_duration...: avg=5ms", "k6 run --out json"),
+        ] {
+            let result = MeasurementFile::read("file", text.as_bytes(), ReadPurpose::Calibration);
+            let error = result.unwrap_err().to_string();
+            assert!(error.contains(help), "{error}");
         }
     }
 }

@@ -38,6 +38,7 @@ struct Data {
 }
 
 #[derive(Deserialize)]
+#[serde(expecting = "a series, such as a result of the query NAME_bucket[1h]")]
 struct Series {
     metric: Labels,
     /// The sample returned by an instant query.

@@ -11,27 +11,31 @@ use crate::text::{Diagnostic, Diagnostics, Document, Node, nearest, quoted};
 const FAULT_EXAMPLE: &str = "a complete fault is a [fault.outage] table with \
                              what.replica-down.at = \"Frankfurt\" and for = \"60s\"";
 
+const PEAK_EXAMPLE: &str = "to simulate a traffic peak, add a [peak.sale] table with \
+                            factor = 3 and for = \"10min\"";
+
 /// The tables where a misplaced key may belong, most likely first. Searching the whole schema would
 /// find unrelated keys with the same name, such as a trace's `ttl` column.
-const COMMON_TABLES: [&str; 8] = [
+const COMMON_TABLES: [&str; 10] = [
     "namespace.NAME",
     "client.NAME",
     "namespace.NAME.cache.edge",
     "namespace.NAME.keys",
+    "namespace.NAME.keys.popularity",
     "namespace.NAME.replication.primary-backup",
     "namespace.NAME.replication.quorum",
     "namespace.NAME.replication.consensus",
     "fault.NAME",
+    "peak.NAME",
 ];
 
 /// Keys that get no misplaced-key hint. They're so generic that the user more likely picked the
 /// wrong name than the wrong table.
-const GENERIC_KEYS: [&str; 9] = [
+const GENERIC_KEYS: [&str; 8] = [
     "at",
     "client",
     "count",
     "namespace",
-    "peak",
     "rate",
     "regions",
     "site",
@@ -66,6 +70,9 @@ fn explain_misplaced_keys(node: &Node, table: &Shape, errors: &mut [Diagnostic])
 fn where_key_belongs(key: &str, current: &Shape) -> Option<String> {
     if GENERIC_KEYS.contains(&key) {
         return None;
+    }
+    if key == "peak" {
+        return Some(PEAK_EXAMPLE.to_owned());
     }
     // A nested `duration` may not mean the trial length, so don't just tell the user to move it to
     // the top level.

@@ -1,6 +1,7 @@
 //! Validates `[fault.NAME]` tables and resolves their targets and schedules.
 
 use indexmap::IndexSet;
+use itertools::Itertools;
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, InputError, LocationIx, NamespaceIx, Rate, Spanned, Time};
@@ -386,13 +387,21 @@ impl EffectResolver<'_, '_> {
         }
 
         // These errors abort the case, so `locations` needs no rollback.
+        let help = self.list_replicas();
         for location in unused {
             let name = self.locations.name(location);
             let message = format!("`{name}` has no clients, caches or replicas that could fail");
             self.errors
-                .push(Diagnostic::unlabeled(message, names.span()));
+                .push(Diagnostic::new_with_help(message, names.span(), &help));
         }
         Vec::new()
+    }
+
+    /// Returns a help message that lists every replica location.
+    fn list_replicas(&self) -> String {
+        let locations = self.replicas.iter().copied().flatten().unique();
+        let mut names = locations.map(|&location| self.locations.name(location));
+        format!("the replicas are at {}", names.join(", "))
     }
 
     /// Resolves a `replica-down` fault to the replicas that match both its location and namespace

@@ -156,6 +156,12 @@ fn misplaced_key_is_told_where_it_belongs() {
         ("namespace.kv.ttl = '5s'", "`namespace.NAME.cache.edge`"),
         ("replicas = ['FRA']", "belongs in `namespace.NAME`"),
         ("client.app.machines = 4", "belongs in `namespace.NAME`"),
+        (
+            "namespace.kv.zipf = 0.9",
+            "`namespace.NAME.keys.popularity`",
+        ),
+        ("client.app.factor = 3", "belongs in `peak.NAME`"),
+        ("client.app.peak.factor = 3", "[peak.sale]"),
         ("peak.sale.duration = '1h'", "did you mean `for`?"),
     ] {
         let errors = lab::try_load(text, "").unwrap_err();
