@@ -32,6 +32,8 @@ jobs:
     runs-on: ${{ matrix.runner }}
     env:
       BINARY: target/${{ matrix.target }}/dist/edgelag${{ matrix.suffix }}
+      # Windows would otherwise encode the example's output as cp1252, which lacks its symbols.
+      PYTHONUTF8: "1"
     steps:
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v5
@@ -84,13 +86,17 @@ jobs:
         with: { name: dist-crates, path: target/package/*.crate }
 
   site:
+    needs: notices
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v5
+        with: { name: notices }
       - uses: dtolnay/rust-toolchain@1.95.0
         with: { targets: wasm32-unknown-unknown }
       - run: cargo install mdbook --version 0.5.2 --locked
       - run: tools/site.sh
+      - run: cp LICENSE-* target/site
       - run: tar -czf edgelag-site.tar.gz -C target site
       - uses: actions/upload-artifact@v4
         with: { name: dist-site, path: edgelag-site.tar.gz }
