@@ -264,8 +264,11 @@ def run_edgelag(comparison):
             rows = list(csv.DictReader(file))
 
     filters = {"location": "*", "op": "read", "metric": comparison.metric, "stat": comparison.stat}
-    row = next(row for row in rows if filters.items() <= row.items())
-    return Run(float(row["value"]), process.cpu_seconds / comparison.operations)
+    # A cold start splits the results into phases, but the peers report on the whole run.
+    phases = [row for row in rows if filters.items() <= row.items()]
+    values = [float(row["value"]) for row in phases]
+    value = statistics.fmean(values, weights=[int(row["n"]) for row in phases])
+    return Run(value, process.cpu_seconds / comparison.operations)
 
 
 def run_peer(comparison):
