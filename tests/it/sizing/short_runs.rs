@@ -111,6 +111,7 @@ fn percentile_with_few_samples_reports_lower_bound() {
         "namespace.kv = { keys = 10, replicas = ['IAD'], service.exponential.mean = '100ms' }
         client.users = { at = 'IAD', reads = '10/s' }";
     let options = "--duration 5s --trials 4 --require read.p99<1ms";
+    // The p99 of an exponential distribution is ln 100 times its mean.
     let true_p99 = 0.1 * 100f64.ln();
 
     let results = run(scenario, options);
