@@ -15,7 +15,7 @@ use super::flow_explanation::{FlowExplanation, TrialRecording};
 use super::flow_selection::{pick_flows, worst_flow};
 use super::lost_update::Overwrite;
 use super::selection::ReadSelector;
-use super::typical_read::{MAX_SAMPLED_OPERATIONS, trace_limit};
+use super::typical_read::{MAX_SAMPLED_OPERATIONS, history_limit, trace_limit};
 
 /// The replay budget, as a fraction of the run's operations.
 const BUDGET_FRACTION: f64 = 0.1;
@@ -89,12 +89,12 @@ impl FailingTrial {
         };
 
         if self.flow.is_none() {
-            // Stop when the hottest key's trace would reach the size limit. That key has the most
-            // update conflicts and the fastest-growing trace.
+            // Stop when the history or the hottest key's trace would reach the size limit. That key
+            // has the most update conflicts and the fastest-growing trace.
             until = case
                 .namespace_indices()
                 .map(|index| trace_limit(case, index, KeyId(0)))
-                .fold(until, Time::min);
+                .fold(until.min(history_limit(case)), Time::min);
         }
 
         let history = record_trial_until(case, self.trial, until);

@@ -287,13 +287,8 @@ fn is_affordable(case: &Case, until: Time, run_operations: f64) -> bool {
         <= (run_operations * BUDGET_FRACTION).max(MIN_BUDGET)
 }
 
-/// Estimates when `key`'s trace will reach [`MAX_TRACE_BYTES`]. Returns [`Time::NEVER`] if the
-/// trial ends first or is sampled, since sampled trials are already short.
+/// Estimates when `key`'s trace will reach [`MAX_TRACE_BYTES`].
 pub(super) fn trace_limit(case: &Case, namespace: NamespaceIx, key: KeyId) -> Time {
-    if case.sample.is_some() {
-        return Time::NEVER;
-    }
-
     let popularity = case.namespaces[namespace].catalog.popularity();
     let group_rates = case
         .clients(namespace)
@@ -304,10 +299,29 @@ pub(super) fn trace_limit(case: &Case, namespace: NamespaceIx, key: KeyId) -> Ti
     } else {
         ClientGroup::operations_per_second
     };
-    let records_per_second: f64 = case.client_groups.iter().map(recorded_rate).sum();
 
-    let bytes_per_second =
-        TRACE_BYTES_PER_OPERATION * key_rate + size_of::<Record>() as f64 * records_per_second;
+    let history_rate = history_bytes_per_second(case, recorded_rate);
+    size_limit(case, TRACE_BYTES_PER_OPERATION * key_rate + history_rate)
+}
+
+/// Estimates when a recording of every operation will reach [`MAX_TRACE_BYTES`].
+pub(super) fn history_limit(case: &Case) -> Time {
+    let history_rate = history_bytes_per_second(case, ClientGroup::operations_per_second);
+    size_limit(case, history_rate)
+}
+
+fn history_bytes_per_second(case: &Case, recorded_rate: fn(&ClientGroup) -> f64) -> f64 {
+    let records_per_second: f64 = case.client_groups.iter().map(recorded_rate).sum();
+    size_of::<Record>() as f64 * records_per_second
+}
+
+/// Returns when a recording that grows at `bytes_per_second` reaches [`MAX_TRACE_BYTES`]. Returns
+/// [`Time::NEVER`] if the trial ends first or is sampled, since sampled trials are already short.
+fn size_limit(case: &Case, bytes_per_second: f64) -> Time {
+    if case.sample.is_some() {
+        return Time::NEVER;
+    }
+
     let span = Duration::from_secs_f64(MAX_TRACE_BYTES / bytes_per_second);
     if span >= case.duration.since(case.warmup) {
         return Time::NEVER;

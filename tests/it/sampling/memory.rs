@@ -94,6 +94,28 @@ fn stale_read_explanation_uses_bounded_memory() {
     command.run().exits(0);
 }
 
+/// Explaining a lost update must fit in 40 MB, even if no key is hot enough to end the replay early.
+/// The time budget alone would allow recording 600,000 operations, which takes over 60 MB.
+#[test]
+#[ignore = "slow"]
+fn lost_update_explanation_uses_bounded_memory() {
+    let dir = TestDir::empty().file("keys.toml", MANY_KEYS);
+    let mut command = dir.edgelag("run keys.toml -o out --threads 1");
+    for setting in [
+        "duration=1200s",
+        "sample=off",
+        "namespace.kv.keys={ count = 1_000, popularity = 'uniform' }",
+        "client.users.arrivals.poisson=1000/s",
+        "client.users.mix={ read = 0.995, update = 0.005 }",
+        "limits.memory=40MB",
+    ] {
+        command = command.set(setting);
+    }
+
+    command.run().exits(0);
+    assert!(dir.text("out/story.svg").contains("change lost"));
+}
+
 /// The run must fit in 100 MB. With tens of thousands of sampled keys, separate key tables for 200
 /// client groups would take over 200 MB.
 #[test]
