@@ -137,7 +137,7 @@ impl ChangeStreams {
     pub(crate) fn complete(&mut self, context: &mut Context, id: ChangeId, result: ReadResponse) {
         let should_retry = result.failure.is_some()
             && self.is_newest(id)
-            && context.now() < context.trial.case.traffic_end();
+            && context.now() < context.trial.traffic_end;
         if !should_retry {
             self.in_flight.remove(id);
             return;

@@ -212,9 +212,11 @@ impl<'a> CaseResults<'a> {
             name: MetricName::SupersededWrites,
             ..MetricKey::LOST_WRITE_RATE
         };
-        let mut namespaces = self.case.namespaces.iter();
-        let namespace =
-            namespaces.find(|namespace| lost_writes.namespace.as_ref() == Some(&namespace.name));
+        let namespace = lost_writes
+            .namespace
+            .as_deref()
+            .and_then(|name| self.case.find_namespace(name))
+            .map(|index| &self.case.namespaces[index]);
         let scope = lost_writes.scope().with_phase(None);
         let rate = |key| self.summary.get(&scope, key).map(|row| row.estimate.value);
         match rate(superseded_key).zip(rate(MetricKey::LOST_WRITE_RATE)) {

@@ -379,6 +379,13 @@ impl<'a> CaseMetrics<'a> {
         parts
     }
 
+    fn selected_namespaces(&self, selector: &MetricSelector) -> Vec<NamespaceIx> {
+        match &selector.namespace {
+            Some(name) => self.case.find_namespace(name).into_iter().collect(),
+            None => self.case.namespace_indices().collect(),
+        }
+    }
+
     /// Returns the selected location codes, where `None` is the aggregate over all locations.
     fn selected_locations<'s>(&'s self, selector: &'s MetricSelector) -> Vec<Option<&'s str>> {
         match &selector.locations {
@@ -458,20 +465,10 @@ impl<'a> CaseMetrics<'a> {
         }
 
         let mut parts = Vec::new();
-        for (position, namespace) in self.case.namespaces.iter().enumerate() {
-            if selector
-                .namespace
-                .as_ref()
-                .is_some_and(|name| *name != namespace.name)
-            {
-                continue;
-            }
-            let scope = narrow_scope(Scope::for_namespace(&namespace.name), location, phase);
-            parts.extend(self.namespace_parts(
-                metric,
-                NamespaceIx::from_position(position),
-                &scope,
-            ));
+        for index in self.selected_namespaces(selector) {
+            let name = &self.case.namespaces[index].name;
+            let scope = narrow_scope(Scope::for_namespace(name), location, phase);
+            parts.extend(self.namespace_parts(metric, index, &scope));
         }
 
         if metric.is_additive() && parts.len() > 1 {
@@ -530,17 +527,7 @@ impl<'a> CaseMetrics<'a> {
         phase: Option<&Phase>,
     ) -> Vec<MetricPart> {
         let case = self.case;
-        let is_selected = |position: &usize| {
-            let name = &case.namespaces[*position].name;
-            selector
-                .namespace
-                .as_ref()
-                .is_none_or(|selected_name| selected_name == name)
-        };
-        let namespaces: Vec<NamespaceIx> = (0..case.namespaces.len())
-            .filter(is_selected)
-            .map(NamespaceIx::from_position)
-            .collect();
+        let namespaces = self.selected_namespaces(selector);
 
         let mut parts = Vec::new();
         for station in &case.stations {
@@ -698,10 +685,11 @@ impl<'a> CaseMetrics<'a> {
             return false;
         }
 
-        let case = self.case;
-        case.namespace_indices()
-            .filter(|&index| scope.namespace() == Some(&case.namespaces[index].name))
-            .flat_map(|index| case.clients(index))
+        let Some(index) = self.namespace_of(scope) else {
+            return false;
+        };
+        self.case
+            .clients(index)
             .filter(|clients| kinds.iter().any(|&kind| clients.mix.fraction(kind) > 0.0))
             .any(|clients| self.has_random_arrivals(clients, scope))
     }
@@ -730,13 +718,14 @@ impl<'a> CaseMetrics<'a> {
 
     /// Returns true if only writes can exercise the metric and the scope's namespace has none.
     fn lacks_writes(&self, scope: &Scope, key: MetricKey) -> bool {
-        let mut namespaces = (0..self.case.namespaces.len()).map(NamespaceIx::from_position);
-        let is_named =
-            |&index: &NamespaceIx| Some(&*self.case.namespaces[index].name) == scope.namespace();
         key.definition().tested_by.needs_writes()
-            && namespaces
-                .find(is_named)
+            && self
+                .namespace_of(scope)
                 .is_some_and(|index| self.case.write_rate(index) == 0.0)
+    }
+
+    fn namespace_of(&self, scope: &Scope) -> Option<NamespaceIx> {
+        self.case.find_namespace(scope.namespace()?)
     }
 
     /// Returns true if any operation of this kind succeeded in `scope`.

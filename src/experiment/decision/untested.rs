@@ -82,12 +82,7 @@ fn namespace_for<'a>(value: &MetricValue, metrics: &CaseMetrics<'a>) -> Option<&
 }
 
 pub(super) fn namespace_index(value: &MetricValue, metrics: &CaseMetrics) -> Option<NamespaceIx> {
-    let name = value.namespace.as_deref()?;
-    let namespaces = &metrics.case().namespaces;
-    let position = namespaces
-        .iter()
-        .position(|namespace| namespace.name == name)?;
-    Some(NamespaceIx::from_position(position))
+    metrics.case().find_namespace(value.namespace.as_deref()?)
 }
 
 fn has_unread_caches(namespace: &Namespace, metrics: &CaseMetrics) -> bool {

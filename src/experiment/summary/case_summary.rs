@@ -2,7 +2,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use edgelag_base::{Duration, NamespaceIx, StationIx};
+use edgelag_base::{Duration, StationIx};
 use edgelag_model::case::{ClientGroup, MetricKey, MetricName, Phase, UnmodeledQueue};
 use edgelag_model::station::ServiceKind;
 use edgelag_stats::TrialEstimate;
@@ -232,10 +232,6 @@ impl CaseSummary {
 /// to correct for repeated interim analyses.
 fn finalize_intervals(rows: &mut [SummaryRow], trials: &CaseTrials) {
     let case = trials.case;
-    let namespaces: FxHashMap<&str, NamespaceIx> = case
-        .namespace_indices()
-        .map(|index| (case.namespaces[index].name.as_str(), index))
-        .collect();
     let is_ruled_out = |row: &SummaryRow| {
         if row.metric_key().counts_failed_flows() {
             let flow = case
@@ -244,8 +240,8 @@ fn finalize_intervals(rows: &mut [SummaryRow], trials: &CaseTrials) {
                 .find(|flow| row.scope().flow() == Some(&flow.name));
             return flow.is_some_and(|flow| case.rules_out_failures(flow, row.stat()));
         }
-        let index = row.namespace().and_then(|name| namespaces.get(name));
-        index.is_some_and(|&index| case.rules_out(index, row.metric_key()))
+        let index = row.namespace().and_then(|name| case.find_namespace(name));
+        index.is_some_and(|index| case.rules_out(index, row.metric_key()))
     };
 
     for row in rows {

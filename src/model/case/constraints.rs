@@ -189,6 +189,9 @@ impl ExecutionConstraints {
             starts_cold: _,
             warmup: _,
             duration: _,
+            // These fields are derived from `namespaces` and `faults`.
+            namespace_by_name: _,
+            may_lose_writes: _,
             // These fields don't affect the simulation.
             label: _,
             thresholds: _,

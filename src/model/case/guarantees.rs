@@ -158,7 +158,7 @@ impl Case {
     }
 
     fn never_loses_writes(&self, namespace: &Namespace) -> bool {
-        !self.may_lose_writes() && !may_discard_writes(namespace)
+        !self.may_lose_writes && !may_discard_writes(namespace)
     }
 
     /// Returns true if every acknowledged write is on a replica that never fails, where the next

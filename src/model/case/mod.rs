@@ -37,6 +37,8 @@ mod writes;
 use std::ops::Range;
 use std::sync::Arc;
 
+use rustc_hash::FxHashMap;
+
 use edgelag_base::{Bandwidth, Duration, LocationIx, NamespaceIx, Probability, Time};
 
 use crate::cache::Capacity;
@@ -101,6 +103,8 @@ pub struct Case {
     pub network: Arc<Network>,
     /// The namespaces, indexed by [`NamespaceIx`]. A trial simulates them all together.
     pub namespaces: Vec<Namespace>,
+    /// The index behind [`Case::find_namespace`].
+    pub namespace_by_name: Arc<FxHashMap<String, NamespaceIx>>,
     /// The client groups across all namespaces, indexed by
     /// [`ClientGroupIx`](edgelag_base::ClientGroupIx).
     pub client_groups: Vec<ClientGroup>,
@@ -108,6 +112,8 @@ pub struct Case {
     pub flows: Vec<Flow>,
     /// The faults to inject.
     pub faults: Vec<Fault>,
+    /// Whether a disk failure or a failover to a backup could lose committed writes.
+    pub may_lose_writes: bool,
     /// Traffic peaks in chronological order. They never overlap, and each starts before the trial
     /// ends. The client groups already include streams for the extra traffic.
     pub peaks: Vec<Peak>,
@@ -197,6 +203,11 @@ impl Case {
         (0..self.namespaces.len()).map(NamespaceIx::from_position)
     }
 
+    /// Looks up a namespace by name in constant time.
+    pub fn find_namespace(&self, name: &str) -> Option<NamespaceIx> {
+        self.namespace_by_name.get(name).copied()
+    }
+
     /// Returns how long clients generate traffic in a trial, including warm-up and cooldown.
     pub fn simulated_span(&self) -> Duration {
         self.traffic_end().since(self.starts_at())
@@ -278,15 +289,15 @@ impl Case {
             .sum()
     }
 
-    /// Returns whether a disk failure or a failover to a backup could lose committed writes.
-    pub fn may_lose_writes(&self) -> bool {
+    /// Populates [`Case::may_lose_writes`] from the faults and the replication policies.
+    pub fn detect_write_loss(&mut self) {
         let loses_disks = self.faults.iter().any(|fault| fault.effect.loses_disk());
         let has_lossy_failover = self
             .namespaces
             .iter()
             .any(|namespace| namespace.has_faults && namespace.policy.failover_loses_writes());
 
-        loses_disks || has_lossy_failover
+        self.may_lose_writes = loses_disks || has_lossy_failover;
     }
 
     /// Returns whether this case exposes `namespace` to anything that could lose acknowledged
@@ -296,7 +307,7 @@ impl Case {
     /// Namespaces that merge conflicting writes count surviving updates instead.
     pub fn tests_for_lost_writes(&self, namespace: &Namespace) -> bool {
         let may_change_leader = namespace.has_faults && namespace.policy.election().is_some();
-        let is_tested = self.may_lose_writes() || may_change_leader;
+        let is_tested = self.may_lose_writes || may_change_leader;
 
         (is_tested && !namespace.conflicts.merges()) || namespace.conflicts.uses_clocks()
     }

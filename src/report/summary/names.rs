@@ -90,16 +90,20 @@ pub(super) fn policy_name(namespace: &Namespace) -> &'static str {
     }
 }
 
-/// Returns the client groups declared in the scenario, including one per flow step. Skips the
-/// synthetic writers that model change streams and cache-aside fills.
+/// Returns the client groups declared in the scenario, including one per flow step.
 pub(super) fn declared_clients(case: &Case) -> impl Iterator<Item = &ClientGroup> {
-    case.client_groups.iter().filter(|client_group| {
-        let has_change_stream = case.namespaces[client_group.namespace]
-            .change_stream
-            .is_some();
-        client_group.fills_misses_for.is_none()
-            && (!has_change_stream || client_group.writes_per_second() == 0.0)
-    })
+    case.client_groups
+        .iter()
+        .filter(|client_group| is_declared(case, client_group))
+}
+
+/// Returns false for the synthetic writers that model change streams and cache-aside fills.
+pub(super) fn is_declared(case: &Case, client_group: &ClientGroup) -> bool {
+    let has_change_stream = case.namespaces[client_group.namespace]
+        .change_stream
+        .is_some();
+    client_group.fills_misses_for.is_none()
+        && (!has_change_stream || client_group.writes_per_second() == 0.0)
 }
 
 /// Returns one client group per `[client.NAME]` table. A flow is represented by its first step,

@@ -343,6 +343,14 @@ impl<'f> PartialCase<'f> {
         rebuild_change_client_groups(file, specs.len(), &mut client_groups);
         link_namespaces(&mut namespaces, &client_groups);
 
+        let namespace_by_name = namespaces
+            .iter()
+            .enumerate()
+            .map(|(position, namespace)| {
+                (namespace.name.clone(), NamespaceIx::from_position(position))
+            })
+            .collect();
+
         let mut case = Case {
             label: label.to_owned(),
             seed: file.seed,
@@ -354,9 +362,11 @@ impl<'f> PartialCase<'f> {
             locations: self.locations.used().to_vec(),
             network: self.network,
             namespaces,
+            namespace_by_name: Arc::new(namespace_by_name),
             client_groups,
             flows,
             faults: self.faults.into_faults(self.locations.used()),
+            may_lose_writes: false,
             peaks: self.peaks,
             sample: None,
             limits: file.limits.per_trial(1),
@@ -367,6 +377,7 @@ impl<'f> PartialCase<'f> {
             objective: None,
             featured_metrics: Vec::new(),
         };
+        case.detect_write_loss();
         case.add_standby_locations();
         set_stations(&mut case, file, &self.sites.servers);
         case.divide_capacities();

@@ -328,7 +328,7 @@ fn clocks(trial: &Trial, spec: &Namespace) -> Option<Clocks> {
         &spec.conflicts,
         streams,
         trial.starts_at,
-        case.traffic_end(),
+        trial.traffic_end,
         clock_faults(case),
     )
 }

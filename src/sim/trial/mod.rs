@@ -61,6 +61,8 @@ pub(crate) struct Trial<'a> {
     pub(crate) number: u32,
     /// Cached from [`Case::starts_at`], which scans every namespace.
     pub(crate) starts_at: Time,
+    /// Cached from [`Case::traffic_end`], which scans every namespace.
+    pub(crate) traffic_end: Time,
     /// The root from which all of the trial's RNG streams derive.
     pub(crate) rng_stream: RngStream,
     pub(crate) streams: Streams,
@@ -129,6 +131,7 @@ impl<'a> Trial<'a> {
             case,
             number,
             starts_at: case.starts_at(),
+            traffic_end: case.traffic_end(),
             rng_stream,
             streams: Streams::new(case, rng_stream),
             network: &case.network,
@@ -147,6 +150,11 @@ impl<'a> Trial<'a> {
             max_timers: case.max_timers(),
             on_progress,
         }
+    }
+
+    /// Returns [`Case::simulated_span`] in constant time.
+    pub(crate) fn simulated_span(&self) -> Duration {
+        self.traffic_end.since(self.starts_at)
     }
 
     /// Returns `true` if reads of `key` may be thinned.

@@ -193,14 +193,12 @@ impl World<'_> {
     fn progress(&self) -> f64 {
         let trial = self.context.trial;
         if let Some(sample) = &trial.sample {
-            return sample.elapsed_fraction(
-                &(trial.starts_at..trial.case.traffic_end()),
-                self.context.now(),
-            );
+            return sample
+                .elapsed_fraction(&(trial.starts_at..trial.traffic_end), self.context.now());
         }
 
         let seconds_until = |time: Time| time.since(trial.starts_at).as_secs_f64();
-        (seconds_until(self.context.now()) / seconds_until(trial.case.traffic_end())).min(1.0)
+        (seconds_until(self.context.now()) / seconds_until(trial.traffic_end)).min(1.0)
     }
 
     /// Handles the next event or arrival, whichever comes first. Returns `false` if neither

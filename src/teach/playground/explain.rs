@@ -87,12 +87,6 @@ pub(super) fn record_replay(scenario: &ScenarioText) -> Result<Recording, Reques
     Err(last_error)
 }
 
-fn find_namespace(case: &Case, name: &str) -> Option<NamespaceIx> {
-    let mut namespaces = case.namespaces.iter();
-    let position = namespaces.position(|namespace| namespace.name == name)?;
-    Some(NamespaceIx::from_position(position))
-}
-
 /// Reruns the read's trial to explain why it was stale, and optionally evaluates fixes.
 ///
 /// # Errors
@@ -153,7 +147,7 @@ pub(super) fn explain(read: &ExplainRequest) -> Result<ExplainedRead, RequestErr
 
 impl ExplainRequest {
     fn selector(&self, case: &Case) -> Option<(NamespaceIx, ReadSelector)> {
-        let namespace = find_namespace(case, &self.namespace)?;
+        let namespace = case.find_namespace(&self.namespace)?;
         let location = case
             .locations
             .iter()

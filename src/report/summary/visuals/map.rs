@@ -15,7 +15,7 @@ use super::chart_data::ChartData;
 use crate::charts::map::{ALWAYS_LABELED, Component, Link, LinkKind, Map, MapLocation};
 use crate::charts::{Chart, Plot};
 use crate::summary::matrix::MetricRole;
-use crate::summary::names::declared_clients;
+use crate::summary::names::is_declared;
 use crate::text::format::capitalized;
 use crate::text::names::city;
 
@@ -302,7 +302,7 @@ impl MapBuilder {
         let namespace = &case.namespaces[index];
         let placement = &namespace.placement;
 
-        for client_group in declared_clients(case).filter(|group| group.namespace == index) {
+        for client_group in case.clients(index).filter(|group| is_declared(case, group)) {
             // Writes bypass caches, so draw caches only for client groups that read.
             let has_reads = client_group
                 .streams

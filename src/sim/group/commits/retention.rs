@@ -75,7 +75,7 @@ impl RetentionRules {
             },
             longest_fault: fault_durations.max().unwrap_or(Duration::ZERO),
             loses_disks: case.faults.iter().any(|fault| fault.effect.loses_disk()),
-            simulated_span: case.simulated_span(),
+            simulated_span: trial.simulated_span(),
         }
     }
 }

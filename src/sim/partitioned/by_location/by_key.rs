@@ -32,7 +32,7 @@ pub(super) fn is_eligible(
         .iter()
         .map(|arrivals| arrivals.stream(trial).reads_per_second())
         .sum();
-    let expected_reads = reads_per_second * trial.case.simulated_span().as_secs_f64();
+    let expected_reads = reads_per_second * trial.simulated_span().as_secs_f64();
 
     !trial.case.keys_interact()
         && expected_reads <= max_reads

@@ -30,9 +30,7 @@ impl Lesson {
     /// recording. This replays the same read under new settings, even if it's no longer stale.
     pub(crate) fn pinned_selector(&self) -> Result<RecordingSelector, RequestError> {
         let (case, recording) = self.record()?;
-        let namespace = case
-            .namespace_indices()
-            .find(|&index| case.namespaces[index].name == recording.namespace);
+        let namespace = case.find_namespace(&recording.namespace);
         let time = |nanos: i64| Time::ZERO + Duration::from_nanos(nanos.max(0) as u64);
         let read = recording.featured.map(|index| &recording.operations[index]);
 
