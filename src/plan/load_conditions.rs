@@ -334,7 +334,8 @@ pub(crate) fn peak_loads(case: &Case) -> Vec<f64> {
         .collect()
 }
 
-pub(crate) fn worst_slowdown<'a>(
+/// Returns the largest factor by which any of `faults` slows service at `location`, or 1 if none do.
+pub fn worst_slowdown<'a>(
     faults: impl IntoIterator<Item = &'a Fault>,
     location: LocationIx,
 ) -> f64 {

@@ -69,6 +69,8 @@ mod reference;
 mod replay;
 /// The HTML report and its charts.
 mod report;
+/// Overloads that retries sustain.
+mod retry_storms;
 /// Weighted sampling for high-traffic scenarios.
 mod sampling;
 /// The `serve` command, which exposes the simulated store to Workers and Wrangler.

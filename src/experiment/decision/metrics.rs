@@ -82,6 +82,8 @@ pub enum UntestedReason {
     Samples,
     /// Rare stalls dominate the metric, and the trials served too few requests to observe them.
     Stalls,
+    /// A queue spike too rare for the trials to show could start a retry storm.
+    RetryStorm,
     /// Incidents span the whole trial, leaving no steady state to measure.
     SteadyState,
     /// The metric depends on a queue that sampling can't reproduce or whose capacity is only

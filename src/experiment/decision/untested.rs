@@ -46,6 +46,9 @@ pub(super) fn untested_reason(
     if depends_on_unseen_stall(metric, value, metrics) {
         return Some(UntestedReason::Stalls);
     }
+    if metrics.summary().risks_retry_storm {
+        return Some(UntestedReason::RetryStorm);
+    }
 
     let case = metrics.case();
     let names = case

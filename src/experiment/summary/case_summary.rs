@@ -11,6 +11,7 @@ use super::case_rows::{RowDetail, case_rows};
 use super::failures::FailureMetrics;
 use super::incidents;
 use super::overload::{Overload, find_overload};
+use super::retry_storm::risks_retry_storm;
 use super::row::SummaryRow;
 use super::servers::{ServerTimeline, server_timelines};
 use super::unseen_tails::cover_unseen_tails;
@@ -41,6 +42,9 @@ pub struct CaseSummary {
     /// The name of a busy station whose capacity is a preset's guess. If set, the case is
     /// inconclusive.
     pub(crate) assumed_servers: Option<String>,
+    /// Whether a random queue spike could start a retry storm that the trials missed. If so, no
+    /// measured value can pass a threshold.
+    pub(crate) risks_retry_storm: bool,
     /// Names of the faults that were active after warm-up in at least one trial.
     pub(crate) observed_faults: FxHashSet<String>,
     /// Stations that served too few requests to reliably exhibit a
@@ -141,7 +145,7 @@ impl CaseSummary {
         }
 
         let overload = find_overload(trials, phases);
-        CaseSummary {
+        let mut summary = CaseSummary {
             label: trials.case.label.clone(),
             unmodeled_queue: trials.unmodeled_queue().cloned(),
             outages,
@@ -150,6 +154,7 @@ impl CaseSummary {
             cold_start_time: phases.cold_start_time(),
             assumed_servers: busy_assumed_servers(trials.case, &rows, overload.as_ref()),
             overload,
+            risks_retry_storm: false,
             checked_phases: phases.threshold_phases(),
             normal_phase: phases.has_incidents().then(|| phases.normal()),
             server_timelines: Vec::new(),
@@ -158,7 +163,9 @@ impl CaseSummary {
             rows,
             position_by_key,
             positions_by_metric,
-        }
+        };
+        summary.risks_retry_storm = risks_retry_storm(trials.case, &summary);
+        summary
     }
 
     pub(super) fn add_trials(&mut self, trials: &CaseTrials, failure_metrics: &FailureMetrics) {

@@ -14,6 +14,7 @@ mod failures;
 mod flows;
 mod incidents;
 mod overload;
+mod retry_storm;
 mod routing;
 mod row;
 mod sampled_queues;

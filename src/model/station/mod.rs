@@ -13,9 +13,13 @@ use serde::de::value::{I64Deserializer, MapAccessDeserializer, StrDeserializer};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 
 use edgelag_base::dist::{Dist, PointMass};
+use edgelag_base::math::exp;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, PeekedMap};
 
 pub use sharding::{Balance, Sharding};
+
+/// The highest per-request probability of a hedge or retry storm that we ignore.
+pub const NEGLIGIBLE_STORM_RISK: f64 = 1e-9;
 
 edgelag_base::named! {
     /// A type of work with its own service time.
@@ -331,6 +335,16 @@ pub(crate) fn waiting_probability(servers: f64, mean_busy: f64) -> f64 {
 
     let erlang_b = 1.0 / sum;
     erlang_b / (1.0 - mean_busy / servers * (1.0 - erlang_b))
+}
+
+/// Estimates the probability that a request waits longer than `wait` seconds, or returns 1 if the
+/// queue is unstable. `service` is E(S²) / E(S) for the service time S, in seconds.
+///
+/// Queueing delay has an exponential tail (Kingman, On queues in heavy traffic, JRSS B 24, 1962).
+/// The result is exact for M/M/c.
+pub fn long_wait_probability(servers: f64, mean_busy: f64, service: f64, wait: f64) -> f64 {
+    let decay_rate = 2.0 * (servers - mean_busy).max(0.0) / service;
+    waiting_probability(servers, mean_busy) * exp(-decay_rate * wait)
 }
 
 #[cfg(test)]

@@ -556,6 +556,10 @@ fn describe_missing(missing: MissingReason, metric: MetricKey) -> &'static str {
             UntestedReason::Stalls => {
                 "these trials are too few to show the rare, long service times"
             }
+            UntestedReason::RetryStorm => {
+                "a random spike can start a retry storm; add capacity, a short `queue`, or a longer \
+                 `timeout`"
+            }
             UntestedReason::SteadyState => "incidents take up the whole trial",
             UntestedReason::Queue => "it depends on a queue that the sample can't reproduce",
         },

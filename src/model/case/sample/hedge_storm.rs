@@ -5,15 +5,12 @@
 //! the queue never drains (a metastable failure). A single queue spike can trigger the storm, and
 //! sampling doesn't reproduce individual spikes.
 
-use edgelag_base::math::{exp, pow};
+use edgelag_base::math::pow;
 
 use crate::case::{Case, Load, Namespace, QueueImpact, Resource, UnmodeledQueue};
 use crate::faults::{FaultEffect, LinkImpairment};
 use crate::hedge_delay::HedgeAfter;
-use crate::station::{ServiceKind, StationSpec, waiting_probability};
-
-/// The highest per-request probability of a hedge storm that we ignore.
-const NEGLIGIBLE_RISK: f64 = 1e-9;
+use crate::station::{NEGLIGIBLE_STORM_RISK, ServiceKind, StationSpec, long_wait_probability};
 
 impl Case {
     /// Reports `resource` as unmodeled if sampling could miss a hedge storm under `load`.
@@ -28,7 +25,7 @@ impl Case {
             .iter()
             .filter(|namespace| namespace.read_station(station.at) == Some(index))
             .filter_map(|namespace| self.storm_risk(namespace, station, load))
-            .any(|risk| risk > NEGLIGIBLE_RISK);
+            .any(|risk| risk > NEGLIGIBLE_STORM_RISK);
         is_at_risk.then(|| UnmodeledQueue {
             name: self.resource_name(resource),
             reason: "with enough hedged reads to overload them".to_owned(),
@@ -68,11 +65,12 @@ impl Case {
         let read_time = |fraction| service.quantile(pow(fraction, 1.0 / quorum)).as_secs_f64();
         let critical_wait =
             (read_time(quantile.as_f64()) - read_time(1.0 - hedge_headroom)).max(0.0);
-
-        // Queueing delay has an exponential tail (Kingman, On queues in heavy traffic, JRSS B 24,
-        // 1962).
-        let decay_rate = 2.0 * (concurrency - busy) / load.service;
-        Some(waiting_probability(concurrency, busy) * exp(-decay_rate * critical_wait))
+        Some(long_wait_probability(
+            concurrency,
+            busy,
+            load.service,
+            critical_wait,
+        ))
     }
 }
 
