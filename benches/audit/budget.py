@@ -36,6 +36,7 @@ WORKLOADS = {
 MAX_KEYS = 100_000_000
 REMARKS = {
     "can't keep up": "overloaded",
+    "their capacity is assumed": "busy",
     "does not allow": "over a limit",
     "a sample can't reproduce": "**no queue model**",
 }
@@ -140,7 +141,7 @@ def main():
     arguments = parser.parse_args()
 
     if arguments.why:
-        print_table(arguments, "scenarios", ["scenario", "story", "in all"], why_row)
+        print_table(arguments, "scenarios", ["scenario", "story", "total"], why_row)
         print(f"| starter file | {' | '.join(why_row(arguments, None))} |")
         return
 
