@@ -6,9 +6,9 @@
 use std::cell::LazyCell;
 
 use edgelag_base::{Duration, KeyId, LocationIx, Probability, RngStream, StationIx};
-use edgelag_model::case::{Case, ClientGroup, Namespace, TrafficStream};
+use edgelag_model::case::{Case, ClientGroup, Namespace, StepRef, TrafficStream};
 use edgelag_model::replication::{PossibleRoute, ReplicaOpKind, Route};
-use edgelag_model::station::{ServerRole, ServiceKind};
+use edgelag_model::station::{Balance, ServerRole, ServiceKind};
 use edgelag_model::workload::{ArrivalProcess, OpKind, Popularity};
 
 /// The utilization at which a queue grows without bound: 1, minus a tolerance for rounding error.
@@ -195,6 +195,38 @@ fn add_write_load(
         {
             add_writes(route.coordinator(), writes * share);
         }
+    }
+}
+
+/// Returns an upper bound on the rate, per second, at which `clients` send `kind` operations to the
+/// busiest machine of `station`. Assumes that all of their peak traffic reaches the station.
+pub fn max_machine_rate(
+    case: &Case,
+    station: StationIx,
+    clients: &ClientGroup,
+    kind: OpKind,
+) -> f64 {
+    let rate: f64 = match clients.step {
+        // The streams of later steps omit peaks, so use the flow's own arrivals.
+        Some(StepRef { flow, index }) => {
+            let steps = &case.flows[flow].steps;
+            let streams = &case.client_groups[steps[0].client_group].streams;
+            let flows: f64 = streams.iter().map(|stream| stream.process.max_rate()).sum();
+            flows * f64::from(steps[index].keys) * clients.mix.fraction(kind)
+        }
+        None => clients
+            .streams
+            .iter()
+            .map(|stream| stream.process.max_rate() * stream.mix.fraction(kind))
+            .sum(),
+    };
+
+    let sharding = case.stations[station].sharding;
+    match sharding.balance {
+        Balance::Even | Balance::Ranked => {
+            rate * imbalance(case, station, clients, kind) / f64::from(sharding.machines)
+        }
+        Balance::Scattered => rate,
     }
 }
 

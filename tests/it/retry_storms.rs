@@ -5,10 +5,9 @@ use serde_json::Value;
 
 use crate::json_results::run;
 
-/// Half-idle machines whose queues rarely outlast the timeout. About once an hour, one does, and the
-/// retries then keep that machine overloaded for good.
-const FRAGILE: &str = indoc! {"
-    require = ['read.error_rate < 0.1%']
+/// Machines that the clients in these tests keep half busy.
+const STORE: &str = indoc! {"
+    require = ['error_rate < 0.1%']
 
     [namespace.kv]
     replicas = ['IAD']
@@ -16,7 +15,11 @@ const FRAGILE: &str = indoc! {"
     machines = 14
     concurrency = 2
     service.lognormal = { median = '90ms', sigma = 0.7 }
+"};
 
+/// Clients whose timeout a queue rarely outlasts. About once an hour, one does, and the retries
+/// then keep that machine overloaded for good.
+const USERS: &str = indoc! {"
     [client.users]
     at = 'IAD'
     reads = '115/s'
@@ -28,12 +31,12 @@ const FRAGILE: &str = indoc! {"
 /// Simulates every request for long enough to see a storm.
 const LONG_TRIALS: &str = "--duration 2h --trials 4 --set sample=off";
 
-fn first_threshold(options: &str) -> Value {
-    run(FRAGILE, options)["thresholds"][0].take()
+fn first_threshold(clients: &str, options: &str) -> Value {
+    run(&format!("{STORE}{clients}"), options)["thresholds"][0].take()
 }
 
-fn has_storm(options: &str) -> bool {
-    let check = first_threshold(&format!("{options} {LONG_TRIALS}"));
+fn has_storm(clients: &str, options: &str) -> bool {
+    let check = first_threshold(clients, &format!("{options} {LONG_TRIALS}"));
     check["value"].as_f64().is_some_and(|rate| rate > 0.01)
 }
 
@@ -52,9 +55,65 @@ fn storm_that_trials_miss_prevents_a_pass() {
          --set users.timeout=4.5s",
     ];
     for cause in causes {
-        assert!(has_storm(cause), "{cause}");
-        assert_ne!(first_threshold(cause)["status"], "pass", "{cause}");
+        assert!(has_storm(USERS, cause), "{cause}");
+        assert_ne!(first_threshold(USERS, cause)["status"], "pass", "{cause}");
     }
+}
+
+/// Each variant gives some machine about the load and the retries of [`USERS`] in another way.
+#[test]
+#[ignore = "slow"]
+fn storm_is_found_whatever_sends_the_traffic() {
+    let retries = "retries = { retries = 3, backoff = '0.2s' }";
+    let users = |traffic: &str| format!("[client.users]\nat = 'IAD'\n{traffic}\n");
+
+    let variants = [
+        // A few hot keys load one machine.
+        (
+            users(&format!("writes = '36/s'\ntimeout = '1s'\n{retries}")),
+            "--set kv.keys={count=100000,popularity.zipf=1.2}",
+        ),
+        // Most clients don't retry, but they use other replicas.
+        (
+            users(&format!("reads = '125/s'\ntimeout = '1s'\n{retries}")),
+            "--set kv.replicas=['IAD','FRA','SIN','SYD'] --set kv.replication=multi-primary \
+             --set client.others={at=['FRA','SIN','SYD'],reads='330/s'}",
+        ),
+        // The flow step retries, and the client doesn't.
+        (
+            users(&format!("steps = [{{ read = 'kv', {retries} }}]")),
+            "--set users.arrivals={poisson='125/s'} --set users.timeout=1.2s",
+        ),
+        // Almost all of an update's work is its get.
+        (
+            users(&format!("updates = '118/s'\ntimeout = '1.9s'\n{retries}")),
+            "--set kv.service={read.lognormal={median='90ms',sigma=0.7},write='5ms'}",
+        ),
+    ];
+    for (clients, options) in variants {
+        let check = first_threshold(&clients, options);
+        assert_eq!(check["status"], "inconclusive", "{options}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn storm_does_not_affect_a_namespace_with_its_own_servers() {
+    let flags = indoc! {"
+        namespace = 'kv'
+
+        [namespace.flags]
+        replicas = ['FRA']
+        keys = 100
+
+        [client.app]
+        namespace = 'flags'
+        at = 'FRA'
+        reads = '10/s'
+    "};
+    let options = "--set require=['read.p99{namespace=\"flags\"}<1s']";
+    let check = first_threshold(&format!("{USERS}{flags}"), options);
+    assert_eq!(check["status"], "pass");
 }
 
 #[test]
@@ -62,7 +121,7 @@ fn storm_that_trials_miss_prevents_a_pass() {
 fn sampled_trials_cannot_hide_a_storm() {
     let peak = "--set users.reads=40/s --set peak.sale={factor=2.5,for='2h'}";
     for options in ["--duration 2h", peak] {
-        let check = first_threshold(&format!("{options} --set sample=200000"));
+        let check = first_threshold(USERS, &format!("{options} --set sample=200000"));
         assert_ne!(check["status"], "pass", "{options}");
     }
 }
@@ -76,7 +135,7 @@ fn each_remedy_passes() {
         "--set kv.concurrency=6",
     ];
     for remedy in remedies {
-        assert!(!has_storm(remedy), "{remedy}");
-        assert_eq!(first_threshold(remedy)["status"], "pass", "{remedy}");
+        assert!(!has_storm(USERS, remedy), "{remedy}");
+        assert_eq!(first_threshold(USERS, remedy)["status"], "pass", "{remedy}");
     }
 }

@@ -46,7 +46,7 @@ pub(super) fn untested_reason(
     if depends_on_unseen_stall(metric, value, metrics) {
         return Some(UntestedReason::Stalls);
     }
-    if metrics.summary().risks_retry_storm {
+    if risks_retry_storm(value, metrics) {
         return Some(UntestedReason::RetryStorm);
     }
 
@@ -118,5 +118,13 @@ fn depends_on_unseen_stall(metric: MetricKey, value: &MetricValue, metrics: &Cas
             None => is_time && metric.stat == Stat::Mean,
         };
         is_affected && namespace_index(value, metrics).is_none_or(|index| station.serves(index))
+    })
+}
+
+fn risks_retry_storm(value: &MetricValue, metrics: &CaseMetrics) -> bool {
+    let namespace = namespace_index(value, metrics);
+    let mut stations = metrics.summary().storm_prone_stations.iter();
+    stations.any(|&station| {
+        namespace.is_none_or(|index| metrics.case().stations[station].serves(index))
     })
 }

@@ -11,7 +11,7 @@ use super::case_rows::{RowDetail, case_rows};
 use super::failures::FailureMetrics;
 use super::incidents;
 use super::overload::{Overload, find_overload};
-use super::retry_storm::risks_retry_storm;
+use super::retry_storm::storm_prone_stations;
 use super::row::SummaryRow;
 use super::servers::{ServerTimeline, server_timelines};
 use super::unseen_tails::cover_unseen_tails;
@@ -42,9 +42,9 @@ pub struct CaseSummary {
     /// The name of a busy station whose capacity is a preset's guess. If set, the case is
     /// inconclusive.
     pub(crate) assumed_servers: Option<String>,
-    /// Whether a random queue spike could start a retry storm that the trials missed. If so, no
-    /// measured value can pass a threshold.
-    pub(crate) risks_retry_storm: bool,
+    /// Stations where a random queue spike could start a retry storm that the trials missed. In the
+    /// namespaces that they serve, no measured value can pass a threshold.
+    pub(crate) storm_prone_stations: Vec<StationIx>,
     /// Names of the faults that were active after warm-up in at least one trial.
     pub(crate) observed_faults: FxHashSet<String>,
     /// Stations that served too few requests to reliably exhibit a
@@ -154,7 +154,7 @@ impl CaseSummary {
             cold_start_time: phases.cold_start_time(),
             assumed_servers: busy_assumed_servers(trials.case, &rows, overload.as_ref()),
             overload,
-            risks_retry_storm: false,
+            storm_prone_stations: Vec::new(),
             checked_phases: phases.threshold_phases(),
             normal_phase: phases.has_incidents().then(|| phases.normal()),
             server_timelines: Vec::new(),
@@ -164,7 +164,7 @@ impl CaseSummary {
             position_by_key,
             positions_by_metric,
         };
-        summary.risks_retry_storm = risks_retry_storm(trials.case, &summary);
+        summary.storm_prone_stations = storm_prone_stations(trials.case, &summary);
         summary
     }
 

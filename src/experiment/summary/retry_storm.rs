@@ -6,65 +6,121 @@
 //! trials miss it, and sampled trials don't reproduce spikes at all. We therefore estimate the risk
 //! from queueing theory. The estimate errs on the high side, often by a factor of 100.
 
-use edgelag_base::Duration;
 use edgelag_base::dist::PointMass;
+use edgelag_base::{Duration, StationIx};
 use edgelag_model::case::{Case, ClientGroup, MetricKey, Phase, Stage, Stat};
-use edgelag_model::station::{
-    NEGLIGIBLE_STORM_RISK, ServiceKind, StationOwner, StationSpec, long_wait_probability,
-};
+use edgelag_model::conflicts::Retries;
+use edgelag_model::station::{ServiceKind, StationSpec, long_wait_probability};
 use edgelag_model::workload::OpKind;
 use edgelag_plan::load_conditions::worst_slowdown;
+use edgelag_plan::offered_load::max_machine_rate;
 
 use super::CaseSummary;
 use super::scope_table::NANOS_PER_SECOND;
 use crate::scope::Scope;
 
-/// Returns true if any station risks a retry storm at the load that it had in some checked phase.
-pub(super) fn risks_retry_storm(case: &Case, summary: &CaseSummary) -> bool {
-    case.limited_stations().any(|(index, _)| {
+/// The highest storm rate per second that we ignore: one per year.
+const NEGLIGIBLE_STORM_RATE: f64 = 1.0 / (365.0 * 24.0 * 3600.0);
+
+/// The kinds of work that a read can cause.
+const READ_KINDS: [ServiceKind; 3] = [
+    ServiceKind::ReplicaRead,
+    ServiceKind::Hit,
+    ServiceKind::Fill,
+];
+
+/// Returns the stations that risk a retry storm at the load that they had in some checked phase.
+pub(super) fn storm_prone_stations(case: &Case, summary: &CaseSummary) -> Vec<StationIx> {
+    let retrying: Vec<&ClientGroup> = case
+        .client_groups
+        .iter()
+        .filter(|group| max_attempts(case, group, f64::INFINITY) > 1.0)
+        .collect();
+
+    let is_prone = |&index: &StationIx| {
         let station = &case.stations[index];
-        let clients = clients_using(case, station);
-        if clients.iter().all(|group| group.retries.is_none()) {
+        if !retrying.iter().any(|group| station.serves(group.namespace)) {
             return false;
         }
 
-        let model = StormModel {
-            case,
-            summary,
-            station,
-            clients,
-        };
+        let model = StormModel::new(case, summary, index);
         let phases = summary.checked_phases.iter();
         phases
-            .filter_map(|phase| model.risk(phase.as_ref()))
-            .any(|risk| risk > NEGLIGIBLE_STORM_RISK)
-    })
+            .filter_map(|phase| model.storm_rate(phase.as_ref()))
+            .any(|rate| rate > NEGLIGIBLE_STORM_RATE)
+    };
+    let stations = case.limited_stations().map(|(index, _)| index);
+    stations.filter(is_prone).collect()
 }
 
 struct StormModel<'a> {
     case: &'a Case,
     summary: &'a CaseSummary,
     station: &'a StationSpec,
-    clients: Vec<&'a ClientGroup>,
+    sources: Vec<LoadSource>,
 }
 
-/// The retries that one client group sends for one kind of operation when it times out.
-struct RetryLoad {
+/// One client group's operations of one kind, as seen by the station's busiest machine.
+///
+/// The trials don't record whose requests a machine serves, and routing changes during faults. The
+/// loads are therefore upper bounds, in busy servers, and may add up to more than the actual load.
+struct LoadSource {
+    read_load: f64,
+    write_load: f64,
+    /// `None` if the operations never time out.
+    timeouts: Option<Timeouts>,
+}
+
+/// When a source's operations time out, and how they respond.
+#[derive(Clone, Copy)]
+struct Timeouts {
     /// The queueing delay at which the operations start to time out, in seconds.
     wait: f64,
     /// The timeout, in seconds.
     timeout: f64,
-    /// The work that the retries add, as a fraction of the station's normal load.
-    extra_work: f64,
+    /// The mean number of retries per operation if every attempt times out.
+    retries: f64,
 }
 
-impl StormModel<'_> {
-    /// Estimates the probability that a request waits long enough to start a storm during `phase`,
+impl<'a> StormModel<'a> {
+    fn new(case: &'a Case, summary: &'a CaseSummary, index: StationIx) -> StormModel<'a> {
+        let station = &case.stations[index];
+        let mean = |kind: ServiceKind| station.mean_service[kind as usize].unwrap_or(0.0);
+        let read_service: f64 = READ_KINDS.into_iter().map(mean).sum();
+        let write_service = mean(ServiceKind::ReplicaWrite);
+
+        let mut sources = Vec::new();
+        let groups = case.client_groups.iter();
+        for group in groups.filter(|group| station.serves(group.namespace)) {
+            for kind in OpKind::ALL {
+                let (read_seconds, write_seconds) = match kind {
+                    OpKind::Read => (read_service, 0.0),
+                    OpKind::Write | OpKind::Delete => (0.0, write_service),
+                    OpKind::Update => (read_service, write_service),
+                };
+                let rate = max_machine_rate(case, index, group, kind);
+                sources.push(LoadSource {
+                    read_load: rate * read_seconds,
+                    write_load: rate * write_seconds,
+                    timeouts: Timeouts::new(case, summary, station, group, kind),
+                });
+            }
+        }
+
+        StormModel {
+            case,
+            summary,
+            station,
+            sources,
+        }
+    }
+
+    /// Estimates how many requests per second wait long enough to start a storm during `phase`,
     /// where `None` is the whole run.
     ///
     /// Returns `None` if retries can't tip the station into overload, or if it's overloaded anyway,
     /// which the trials do show.
-    fn risk(&self, phase: Option<&Phase>) -> Option<f64> {
+    fn storm_rate(&self, phase: Option<&Phase>) -> Option<f64> {
         let scope = Scope::from_station(self.case, self.station).with_phase(phase.cloned());
         let row = self.summary.get(&scope, MetricKey::UTILIZATION)?;
         let utilization = row.estimate.value;
@@ -72,116 +128,128 @@ impl StormModel<'_> {
             return None;
         }
 
-        let concurrency = f64::from(self.station.concurrency?);
-        let busy = utilization * concurrency;
-        let write_fraction = self.write_fraction(busy);
-        let tipping = self.tipping_load(1.0 / utilization - 1.0, write_fraction)?;
-
         let slowdown = if phase.is_none_or(|phase| phase.stage == Stage::During) {
             worst_slowdown(&self.case.faults, self.station.at)
         } else {
             1.0
         };
-        let service = ServiceMix::new(self.station, write_fraction, slowdown);
-
-        // A short queue rejects requests before they can time out, and rejections cost no work.
-        let slots = self.station.queue.map_or(f64::INFINITY, f64::from);
-        if slots * service.mean() / concurrency < tipping.wait {
-            return None;
-        }
+        let concurrency = f64::from(self.station.concurrency?);
+        let busy = utilization * concurrency;
+        let load = busy / slowdown;
+        let tipping = self.tipping_point(load, 1.0 / utilization - 1.0)?;
 
         // The first retries arrive one timeout later, and the queue drains in the meantime.
         let wait = tipping.wait + (1.0 - utilization) * tipping.timeout;
 
-        // A spike comes either from a burst of ordinary requests, or from one very slow request
-        // that takes a server out of the pool. The latter dominates if service is heavy-tailed.
-        let burst =
-            |servers| long_wait_probability(servers, busy, service.length_biased_mean(), wait);
-        Some(burst(concurrency) + service.probability_above(wait) * burst(concurrency - 1.0))
+        let rate_with = |write_fraction| {
+            let service = ServiceMix::new(self.station, write_fraction, slowdown);
+
+            // A short queue rejects requests before they can time out, and rejections cost no work.
+            let slots = self.station.queue.map_or(f64::INFINITY, f64::from);
+            if slots * service.mean() / concurrency < tipping.wait {
+                return 0.0;
+            }
+
+            // A spike comes either from a burst of ordinary requests, or from one very slow request
+            // that takes a server out of the pool. The latter dominates if service is heavy-tailed.
+            let burst =
+                |servers| long_wait_probability(servers, busy, service.length_biased_mean(), wait);
+            let probability =
+                burst(concurrency) + service.probability_above(wait) * burst(concurrency - 1.0);
+            probability * f64::from(self.station.sharding.machines) * busy / service.mean()
+        };
+        let rates = self.write_fraction_bounds(load).map(rate_with);
+        Some(f64::max(rates[0], rates[1]))
     }
 
-    /// Estimates the fraction of a machine's work that is writes, given its mean number of busy
-    /// servers. Assumes that every write reaches every replica.
-    fn write_fraction(&self, busy: f64) -> f64 {
-        let service = self.station.mean_service[ServiceKind::ReplicaWrite as usize];
-        let work = self.total_rate(OpKind::Write) * service.unwrap_or(0.0);
-        (work / f64::from(self.station.sharding.machines) / busy).min(1.0)
+    /// Returns the lowest and highest fraction of `load` that can be writes. Work that the clients'
+    /// reads can't explain counts as writes, since it comes from repairs or a change stream.
+    fn write_fraction_bounds(&self, load: f64) -> [f64; 2] {
+        let reads: f64 = self.sources.iter().map(|source| source.read_load).sum();
+        let writes: f64 = self.sources.iter().map(|source| source.write_load).sum();
+
+        let lowest = (1.0 - reads / load).max(0.0);
+        [lowest, (writes / load).clamp(lowest, 1.0)]
     }
 
-    /// Returns the retries that, as the queue grows, are the first to push the added work past
-    /// `headroom` times the normal load. Returns `None` if all retries together fit.
-    fn tipping_load(&self, headroom: f64, write_fraction: f64) -> Option<RetryLoad> {
-        let mut loads = self.retry_loads(OpKind::Write, write_fraction);
-        loads.extend(self.retry_loads(OpKind::Read, 1.0 - write_fraction));
-        loads.sort_by(|a, b| a.wait.total_cmp(&b.wait));
+    /// Returns the timeouts that, as the queue grows, are the first to push the retries' work past
+    /// `headroom` times `load`. Returns `None` if all retries together fit.
+    fn tipping_point(&self, load: f64, headroom: f64) -> Option<Timeouts> {
+        let mut sources: Vec<(Timeouts, f64)> = self
+            .sources
+            .iter()
+            .filter_map(|source| Some((source.timeouts?, source.read_load + source.write_load)))
+            .filter(|&(_, source_load)| source_load > 0.0)
+            .collect();
+        sources.sort_by(|(a, _), (b, _)| a.wait.total_cmp(&b.wait));
 
-        let mut extra_work = 0.0;
-        loads.into_iter().find(|load| {
-            extra_work += load.extra_work;
-            extra_work > headroom
-        })
-    }
-
-    /// Lists the retries of `kind` operations, which are `work_fraction` of the station's load.
-    fn retry_loads(&self, kind: OpKind, work_fraction: f64) -> Vec<RetryLoad> {
-        let total_rate = self.total_rate(kind);
-
-        let mut loads = Vec::new();
-        for &group in &self.clients {
-            let rate = request_rate(group, kind);
-            if let Some(timeout) = self.timeout(group, kind)
-                && rate > 0.0
-            {
-                let timeout = timeout.as_secs_f64();
-                loads.push(RetryLoad {
-                    wait: (timeout - self.normal_latency(group, kind)).max(0.0),
-                    timeout,
-                    extra_work: work_fraction * rate / total_rate
-                        * self.retries_per_operation(group),
-                });
+        let (mut extra_work, mut most_retries) = (0.0, 0.0);
+        for (timeouts, source_load) in sources {
+            extra_work += timeouts.retries * source_load / load;
+            // Even if the upper bounds overlap, no request is retried more often than this.
+            most_retries = f64::max(most_retries, timeouts.retries);
+            if f64::min(extra_work, most_retries) > headroom {
+                return Some(timeouts);
             }
         }
-        loads
+        None
+    }
+}
+
+impl Timeouts {
+    fn new(
+        case: &Case,
+        summary: &CaseSummary,
+        station: &StationSpec,
+        group: &ClientGroup,
+        kind: OpKind,
+    ) -> Option<Timeouts> {
+        let namespace = &case.namespaces[group.namespace];
+        let write_timeout = namespace.write_timeout.filter(|_| kind != OpKind::Read);
+        let timeouts = [group.timeout, namespace.timeout, write_timeout];
+        let timeout = timeouts
+            .into_iter()
+            .flatten()
+            .min()
+            .map(Duration::as_secs_f64)?;
+
+        // Part of the timeout goes to the network and to service. Use the p90 because retries from
+        // the most distant clients can be enough to start a storm.
+        let scope = Scope::for_namespace(&namespace.name).with_phase(summary.normal_phase.clone());
+        let row = summary.get(&scope, MetricKey::latency(kind, Stat::P90));
+        let latency = row.map_or(0.0, |row| row.estimate.value);
+        // An update queues twice, for its get and for its put.
+        let visits = if kind == OpKind::Update { 2.0 } else { 1.0 };
+
+        let replicas = f64::from(namespace.placement.count());
+        let machines = replicas * f64::from(station.sharding.machines);
+        Some(Timeouts {
+            wait: (timeout - latency).max(0.0) / visits,
+            timeout,
+            retries: max_attempts(case, group, machines) - 1.0,
+        })
+    }
+}
+
+/// Returns the mean number of attempts per operation if every attempt times out on one of
+/// `machines`. Closed-loop clients count as 1, because they slow down as the queue grows.
+fn max_attempts(case: &Case, group: &ClientGroup, machines: f64) -> f64 {
+    if group.has_closed_loop() {
+        return 1.0;
     }
 
-    /// Returns the mean number of retries per operation on a machine where every attempt times out.
-    /// Closed-loop clients count as 0, because they slow down as the queue grows.
-    fn retries_per_operation(&self, group: &ClientGroup) -> f64 {
-        let Some(rule) = group.retries.filter(|_| !group.has_closed_loop()) else {
-            return 0.0;
-        };
-
-        // Requests to every machine earn retry budget, and one slow machine can spend all of it.
-        let replicas = self.case.namespaces[group.namespace].placement.count();
-        let machines = f64::from(replicas) * f64::from(self.station.sharding.machines);
+    // Requests to every machine earn retry budget, and one slow machine can spend all of it.
+    let attempts = |rule: Retries| {
         let affordable = rule
             .budget
             .map_or(f64::INFINITY, |budget| machines * budget.as_f64());
-        f64::from(rule.retries).min(affordable)
-    }
+        1.0 + f64::from(rule.retries).min(affordable)
+    };
 
-    fn total_rate(&self, kind: OpKind) -> f64 {
-        let rates = self.clients.iter().map(|group| request_rate(group, kind));
-        rates.sum()
-    }
-
-    fn timeout(&self, group: &ClientGroup, kind: OpKind) -> Option<Duration> {
-        let namespace = &self.case.namespaces[group.namespace];
-        let write_timeout = namespace.write_timeout.filter(|_| kind == OpKind::Write);
-        let timeouts = [group.timeout, namespace.timeout, write_timeout];
-        timeouts.into_iter().flatten().min()
-    }
-
-    /// Returns how much of the timeout goes to the network and to service, in seconds. Uses the p90
-    /// because retries from the most distant clients can be enough to start a storm.
-    fn normal_latency(&self, group: &ClientGroup, kind: OpKind) -> f64 {
-        let scope = Scope::for_namespace(&self.case.namespaces[group.namespace].name)
-            .with_phase(self.summary.normal_phase.clone());
-        let row = self
-            .summary
-            .get(&scope, MetricKey::latency(kind, Stat::P90));
-        row.map_or(0.0, |row| row.estimate.value)
-    }
+    // A flow step retries only after the client has given up, so the two rules multiply.
+    let step_retries = case.step_for(group).and_then(|step| step.retries);
+    let rules = [group.retries, step_retries].into_iter().flatten();
+    rules.map(attempts).product()
 }
 
 /// The service time distribution over all of a station's requests, in seconds.
@@ -195,14 +263,10 @@ impl ServiceMix {
     /// of the work.
     fn new(station: &StationSpec, write_fraction: f64, slowdown: f64) -> ServiceMix {
         let mean = |kind: ServiceKind| station.mean_service[kind as usize].unwrap_or(0.0);
-        let read_kind = [
-            ServiceKind::ReplicaRead,
-            ServiceKind::Hit,
-            ServiceKind::Fill,
-        ]
-        .into_iter()
-        .max_by(|&a, &b| mean(a).total_cmp(&mean(b)))
-        .expect("the list is not empty");
+        let read_kind = READ_KINDS
+            .into_iter()
+            .max_by(|&a, &b| mean(a).total_cmp(&mean(b)))
+            .expect("the list is not empty");
 
         let mut points = Vec::new();
         for (kind, work_fraction) in [
@@ -240,20 +304,5 @@ impl ServiceMix {
             .iter()
             .map(|point| point.probability * function(point.value));
         terms.sum::<f64>() / total
-    }
-}
-
-fn clients_using<'a>(case: &'a Case, station: &StationSpec) -> Vec<&'a ClientGroup> {
-    match station.owner {
-        StationOwner::Location => case.client_groups.iter().collect(),
-        StationOwner::Namespace(index, _) => case.clients(index).collect(),
-    }
-}
-
-fn request_rate(group: &ClientGroup, kind: OpKind) -> f64 {
-    if kind == OpKind::Write {
-        group.writes_per_second()
-    } else {
-        group.reads_per_second()
     }
 }

@@ -18,9 +18,6 @@ use edgelag_base::{Duration, LocationIx, NamespaceIx, PeekedMap};
 
 pub use sharding::{Balance, Sharding};
 
-/// The highest per-request probability of a hedge or retry storm that we ignore.
-pub const NEGLIGIBLE_STORM_RISK: f64 = 1e-9;
-
 edgelag_base::named! {
     /// A type of work with its own service time.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]

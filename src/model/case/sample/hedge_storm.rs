@@ -10,7 +10,10 @@ use edgelag_base::math::pow;
 use crate::case::{Case, Load, Namespace, QueueImpact, Resource, UnmodeledQueue};
 use crate::faults::{FaultEffect, LinkImpairment};
 use crate::hedge_delay::HedgeAfter;
-use crate::station::{NEGLIGIBLE_STORM_RISK, ServiceKind, StationSpec, long_wait_probability};
+use crate::station::{ServiceKind, StationSpec, long_wait_probability};
+
+/// The highest per-request probability of a hedge storm that we ignore.
+const NEGLIGIBLE_RISK: f64 = 1e-9;
 
 impl Case {
     /// Reports `resource` as unmodeled if sampling could miss a hedge storm under `load`.
@@ -25,7 +28,7 @@ impl Case {
             .iter()
             .filter(|namespace| namespace.read_station(station.at) == Some(index))
             .filter_map(|namespace| self.storm_risk(namespace, station, load))
-            .any(|risk| risk > NEGLIGIBLE_STORM_RISK);
+            .any(|risk| risk > NEGLIGIBLE_RISK);
         is_at_risk.then(|| UnmodeledQueue {
             name: self.resource_name(resource),
             reason: "with enough hedged reads to overload them".to_owned(),
