@@ -94,9 +94,51 @@ pub fn choose_duration(case: &Case, incidents: &[IncidentTimes], warmup: Duratio
     if case.has_daily_curve() {
         end = warmup + DAY * ((end - warmup) / DAY).ceil().max(1.0);
     } else if end == 0.0 {
-        end = warmup + round_up(steady_duration(case, scale));
+        let measured = from_seconds(round_up(steady_duration(case, scale)));
+        return from_seconds(warmup) + round_to_whole_periods(case, measured);
     }
     from_seconds(end.ceil())
+}
+
+/// Rounds `measured` to the nearest multiple of the longest timer period that fits in it.
+///
+/// Otherwise, how often the timer fires would depend on its random phase. A 280-second timer fires
+/// once in most 300-second trials, so a few trials would agree closely on a rate that is 7% too low.
+fn round_to_whole_periods(case: &Case, measured: Duration) -> Duration {
+    /// Beyond this many periods, one firing more or less changes a rate by less than 1%.
+    const MANY_PERIODS: f64 = 100.0;
+
+    let periods = timer_periods(case).into_iter();
+    let Some(period) = periods.filter(|&period| period <= measured).max() else {
+        return measured;
+    };
+
+    let count = measured.as_secs_f64() / period.as_secs_f64();
+    if count > MANY_PERIODS {
+        return measured;
+    }
+    period * count.round() as u32
+}
+
+/// Returns the period of each timer that drives replication, caches, or clients.
+fn timer_periods(case: &Case) -> Vec<Duration> {
+    let mut periods = Vec::new();
+    for namespace in &case.namespaces {
+        periods.push(namespace.policy.sync_interval());
+        periods.extend(namespace.change_stream.as_ref().map(|stream| stream.batch));
+        for tier in namespace.tiers() {
+            periods.extend(tier.refresh_every);
+            periods.extend(tier.purge.as_ref().map(|purge| purge.batch));
+        }
+    }
+
+    for stream in case.client_groups.iter().flat_map(|group| &group.streams) {
+        periods.extend(stream.process.period());
+        periods.extend(stream.process.interval_per_key());
+    }
+
+    periods.retain(|&period| period > Duration::ZERO);
+    periods
 }
 
 /// Returns how long to measure a stationary case, in seconds.

@@ -182,7 +182,7 @@ impl Propagator {
     }
 
     /// Returns the poll interval, or zero if writes are pushed.
-    const fn poll_interval(&self) -> Duration {
+    pub(super) const fn poll_interval(&self) -> Duration {
         match self.fan_out {
             FanOut::Pull(every) => every,
             FanOut::PerKey | FanOut::Log | FanOut::Tree(_) => Duration::ZERO,

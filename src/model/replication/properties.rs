@@ -297,6 +297,19 @@ impl Policy {
         self.propagator()?.poll_timer()
     }
 
+    /// Returns how often replicas poll or gossip, or zero if they do neither.
+    #[inline]
+    pub fn sync_interval(&self) -> Duration {
+        match &self.capabilities.propagation {
+            Propagation::Followers(propagator) => propagator.poll_interval(),
+            Propagation::Gossip { every } => *every,
+            Propagation::None
+            | Propagation::Direct { .. }
+            | Propagation::Lossy(_)
+            | Propagation::Opaque => Duration::ZERO,
+        }
+    }
+
     /// Returns the follower lag settings, or `None` if the policy doesn't support them.
     #[inline]
     pub fn lags(&self) -> Option<&ReplicaLags> {

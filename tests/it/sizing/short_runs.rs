@@ -402,3 +402,45 @@ fn more_trials_do_not_hide_slowest_election() {
     let check = first_threshold(&scenario("longest-outage-is-only-observed"), options);
     assert!(check["value"].as_f64().unwrap() > 19.0, "{check}");
 }
+
+/// A 280 s timer fires exactly once in most 300 s trials. If a few such trials agreed, the rate
+/// would be 7% too low, with a confidence interval that is too narrow to reveal it.
+#[test]
+fn timers_fire_at_their_true_rate() {
+    let ten_keys = |settings| {
+        format!(
+            "client.users = {{ at = 'FRA', reads = '50/s', writes = '10/s' }}
+             namespace.kv = {{ keys = 10, {settings} }}"
+        )
+    };
+    let pull = "replicas = ['IAD', 'FRA'], replication.primary-backup.fan_out.pull = '280s'";
+    let refresh = "replicas = ['IAD'], cache.edge.refresh_every = '280s'";
+    let purge = "replicas = ['IAD'], cache.edge = { ttl = 'never', purge.batch = '280s' }";
+
+    // Each batch of 14,000 writes drains in 14 s, so the queue averages 7,000 for 5% of the time.
+    let stream = "client.editors = { at = 'FRA', namespace = 'db', writes = '50/s' }
+        client.users = { at = 'FRA', namespace = 'kv', reads = '1/s' }
+        namespace.db = { keys = 100_000, replicas = ['FRA'] }
+        [namespace.kv]
+        keys = 100_000
+        replicas = ['FRA']
+        service = '1ms'
+        concurrency = 1
+        source = { namespace = 'db', batch = '280s' }";
+
+    for (scenario, name, true_value) in [
+        (ten_keys(pull), "polls", 1.0 / 280.0),
+        (ten_keys(refresh), "polls", 10.0 / 280.0),
+        (ten_keys(purge), "origin_requests", 10.0 / 280.0),
+        (stream.to_owned(), "queue_length", 350.0),
+    ] {
+        for seed in 1..=3 {
+            let results = run(&scenario, &format!("--seed {seed} --trials 4"));
+            let value = metric(&results, name)["value"].as_f64().unwrap();
+            assert!(
+                (value / true_value - 1.0).abs() < 0.03,
+                "{scenario}\nseed {seed}: {name} is {value}, not {true_value}"
+            );
+        }
+    }
+}
