@@ -12,52 +12,35 @@
     reason = "each use is on the path of every event, and was measured to be faster"
 )]
 
-mod budget;
 mod cache;
-mod change_streams;
 mod client;
 mod context;
 pub mod counters;
 mod event;
 pub mod event_queue;
-mod execution;
 mod faults;
-mod partitioned;
-
-mod effect;
 mod flow;
-
 mod group;
-mod hold;
-mod id_slab;
-#[doc(hidden)]
-pub mod inspect;
-mod live;
-mod message;
 mod meter;
-mod network;
 mod observer;
-mod operations;
 pub mod oracle;
-mod polls;
-mod priority;
+mod partitioned;
 mod replica;
-mod request_record;
-mod requests;
-mod runs;
+mod request;
+mod run;
 mod server;
 mod session;
 mod trace;
 mod trial;
-mod trial_error;
 mod world;
-mod write_log;
 
 pub use edgelag_model::cache::Tier;
-pub use execution::Execution;
-pub use live::{ExternalOperation, Holder, LiveTrial, live};
 pub use observer::{HypotheticalRead, WhatIfQuery};
-pub use runs::{
+pub use run::execution::Execution;
+#[doc(hidden)]
+pub use run::inspect;
+pub use run::live::{ExternalOperation, Holder, LiveTrial, live};
+pub use run::{
     TracedKey, record_trial, record_trial_until, record_trial_while, run_trial, run_what_if,
     trace_key, trace_key_alone, trace_key_until,
 };
@@ -66,4 +49,4 @@ pub use session::history::{
 };
 pub use trace::{KeyTrace, Payload, ReadResult, ReplicaChange, StepKind, TraceId, TraceStep};
 pub use trial::OnProgress;
-pub use trial_error::{Overrun, TrialError};
+pub use trial::error::{Overrun, TrialError};

@@ -14,7 +14,7 @@ use edgelag_model::cache::{KeptBy, LookupMode, ReadResponse, Tier};
 use super::CacheHandler;
 use crate::event::CacheId;
 use crate::oracle::ResponseSource;
-use crate::requests::Request;
+use crate::request::Request;
 
 /// A cache entry used to serve a request.
 #[derive(Clone, Copy, Debug)]

@@ -9,8 +9,8 @@ use edgelag_model::case::{CacheGroup, Case, LimitedCaches, Namespace};
 
 use super::tiers::served_location;
 use super::{CacheHandler, Caches};
+use crate::context::effect::Effect;
 use crate::counters::weighted;
-use crate::effect::Effect;
 use crate::event::CacheId;
 use crate::meter::Meter;
 use crate::trace::StepKind;

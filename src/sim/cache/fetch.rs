@@ -11,11 +11,11 @@ use edgelag_model::cache::{CacheInput, LookupMode, ReadResponse, Tier};
 use edgelag_model::network::Leg;
 
 use super::{CacheHandler, Fetch, FetchCause, Lookup};
-use crate::effect::{Effect, ReplicaRead};
+use crate::context::effect::{Effect, ReplicaRead};
+use crate::event::priority;
 use crate::event::{CacheEvent, CacheId, FetchId, Requester, Waiter};
-use crate::message::Endpoints;
-use crate::priority;
-use crate::requests::{Request, SentValue, upstream_sub_cache};
+use crate::request::message::Endpoints;
+use crate::request::{Request, SentValue, upstream_sub_cache};
 use crate::trace::Payload;
 use crate::trial::streams::StreamLabel;
 

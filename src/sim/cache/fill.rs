@@ -11,10 +11,10 @@ use edgelag_model::cache::{
 use edgelag_model::station::ServiceKind;
 
 use super::{CacheHandler, Fetch, FetchCause};
-use crate::effect::{Effect, FetchDelivery};
+use crate::context::effect::{Effect, FetchDelivery};
+use crate::event::priority;
 use crate::event::{CacheEvent, CacheId, FetchId, Waiter};
 use crate::oracle::ResponseSource;
-use crate::priority;
 use crate::server::task::{CacheJob, Task};
 use crate::trace::{StepKind, TraceId};
 use crate::trial::sample::SampleWeightKey;

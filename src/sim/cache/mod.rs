@@ -23,17 +23,17 @@ use edgelag_model::cache::{CacheChange, CacheInput, LookupMode, ReadResponse, Ve
 use edgelag_model::case::Case;
 
 use crate::context::Context;
-use crate::effect::{Effect, Effects};
+use crate::context::effect::{Effect, Effects};
+use crate::event::id_slab::IdSlab;
 use crate::event::{CacheEvent, CacheId, Event, FetchId, OpId, ProbeId, Waiter};
 use crate::event_queue::Priority;
 use crate::group::ReplicaGroup;
-use crate::id_slab::IdSlab;
-use crate::message::MessageTag;
 use crate::meter::Meter;
-use crate::operations::Operations;
-use crate::requests::Probe;
+use crate::request::Probe;
+use crate::request::message::MessageTag;
 use crate::server::station::Stations;
 use crate::server::task::CacheJob;
+use crate::session::operations::Operations;
 use crate::trial::Trial;
 use capacity::BoundedCaches;
 use tiers::{KeyOrder, Tiers};

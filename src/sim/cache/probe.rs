@@ -3,9 +3,9 @@
 use edgelag_model::cache::ReadResponse;
 
 use super::{CacheHandler, SharedCacheState};
-use crate::effect::{Effect, Effects, ReplicaRead};
+use crate::context::effect::{Effect, Effects, ReplicaRead};
 use crate::event::{ProbeId, Requester, Waiter};
-use crate::requests::{Probe, Request};
+use crate::request::{Probe, Request};
 use crate::trial::arrival::sub_cache;
 
 impl CacheHandler<'_, '_> {

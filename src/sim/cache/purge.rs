@@ -10,16 +10,16 @@ use edgelag_model::network::Leg;
 use super::CacheHandler;
 use super::tiers::served_location;
 use crate::context::Context;
+use crate::event::priority;
 use crate::event::{CacheEvent, WaitingPurgeId};
 use crate::faults::connections::retransmit_limit;
 use crate::faults::{Dropped, Transmission};
 use crate::group::ReplicaGroup;
-use crate::priority;
-use crate::requests::{CommittedWrite, WaitingPurge};
+use crate::group::write_log::{LoggedEvent, ScheduledEvent};
+use crate::request::{CommittedWrite, WaitingPurge};
 use crate::trace::{Payload, StepKind, TraceId, TraceStep};
 use crate::trial::streams::StreamLabel;
 use crate::trial::{OpScope, Trial};
-use crate::write_log::{LoggedEvent, ScheduledEvent};
 
 /// An outgoing purge for one write and one cache group.
 #[derive(Clone, Copy)]

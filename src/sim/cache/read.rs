@@ -6,11 +6,11 @@ use edgelag_model::cache::{CacheAction, CacheInput, Hit, LookupMode, ReadRespons
 use edgelag_model::station::{ServerRole, ServiceKind};
 
 use super::{CacheHandler, FetchCause, Lookup};
+use crate::context::effect::{Effect, ReplicaRead};
 use crate::counters::TierOutcome;
-use crate::effect::{Effect, ReplicaRead};
+use crate::event::priority;
 use crate::event::{CacheId, FetchId, OpId, Waiter};
 use crate::oracle::ResponseSource;
-use crate::priority;
 use crate::server::task::{CacheJob, Job, Submission, Task};
 use crate::trace::{StepKind, TraceId};
 use crate::trial::sample::SampleWeightKey;

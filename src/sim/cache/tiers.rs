@@ -9,12 +9,12 @@ use edgelag_model::cache::{Cache, CacheSetup, Tier, TierRules};
 use edgelag_model::case::{CacheGroup, Case, Namespace};
 use edgelag_model::conflicts::ConflictsSpec;
 
+use crate::event::id_slab::IdSlab;
 use crate::event::{CacheId, FetchId, WaitingPurgeId};
-use crate::id_slab::IdSlab;
-use crate::requests::{WaitingPurge, WriteThrough};
+use crate::group::write_log::CacheLog;
+use crate::request::{WaitingPurge, WriteThrough};
 use crate::trial::Trial;
 use crate::trial::streams::StreamLabel;
-use crate::write_log::CacheLog;
 
 /// Per-namespace cache state.
 pub(crate) struct Tiers<'a> {

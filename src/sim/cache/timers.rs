@@ -7,9 +7,9 @@ use edgelag_base::{KeyId, Time};
 use edgelag_model::cache::{CacheInput, LookupMode};
 
 use super::{CacheHandler, FetchCause, Lookup};
-use crate::budget::RepeatingTimer;
+use crate::context::budget::RepeatingTimer;
+use crate::event::priority;
 use crate::event::{CacheEvent, CacheId};
-use crate::priority;
 use crate::trial::streams::StreamLabel;
 
 impl CacheHandler<'_, '_> {

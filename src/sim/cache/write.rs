@@ -6,14 +6,14 @@ use edgelag_model::cache::{CacheInput, EntryChange, ReadResponse, Tier};
 
 use super::CacheHandler;
 use super::tiers::Tiers;
-use crate::effect::Effect;
+use crate::context::effect::Effect;
+use crate::event::priority;
 use crate::event::{CacheEvent, CacheId, OpId};
+use crate::group::write_log::{LoggedEvent, ScheduledEvent};
 use crate::oracle::ResponseSource;
-use crate::priority;
-use crate::requests::{Operation, WriteThrough, upstream_sub_cache};
+use crate::request::{Operation, WriteThrough, upstream_sub_cache};
 use crate::trial::OpScope;
 use crate::trial::streams::StreamLabel;
-use crate::write_log::{LoggedEvent, ScheduledEvent};
 
 impl CacheHandler<'_, '_> {
     /// Handles a write's response at the writer's location: writes through on success, then

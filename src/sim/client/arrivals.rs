@@ -16,7 +16,7 @@ use crate::client::replay::{Replay, TraceFields};
 use crate::client::schedule::Schedule;
 use crate::client::selection::OpFilter;
 use crate::event_queue::Priority;
-use crate::requests::RowTtls;
+use crate::request::RowTtls;
 use crate::trial::arrival::{Arrival, NextArrival, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::sample::DrawnSample;

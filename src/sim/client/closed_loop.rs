@@ -9,8 +9,8 @@ use edgelag_model::workload::ArrivalProcess;
 use super::ClientHandler;
 use crate::client::arrivals::OperationSampler;
 use crate::context::Context;
+use crate::event::priority;
 use crate::event::{ClientEvent, ClosedLoopId};
-use crate::priority;
 use crate::trial::arrival::NextArrival;
 
 /// The RNG substream label for think times. Operations use their zero-based sequence numbers as

@@ -12,7 +12,7 @@ use edgelag_model::case::SamplingPlan;
 use super::ClientHandler;
 use crate::client::selection::OpFilter;
 use crate::event::ClientEvent;
-use crate::priority;
+use crate::event::priority;
 use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::sample::DrawnSample;

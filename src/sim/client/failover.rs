@@ -9,9 +9,9 @@ use crate::client::Clients;
 use crate::context::Context;
 use crate::event::{ClientEvent, OpId};
 use crate::faults::Dropped;
-use crate::message::{Endpoints, MessageTag};
 use crate::oracle::ResponseSource;
-use crate::requests::Operation;
+use crate::request::Operation;
+use crate::request::message::{Endpoints, MessageTag};
 use crate::trace::{StepKind, TraceId};
 use crate::trial::streams::StreamLabel;
 

@@ -19,8 +19,8 @@ use edgelag_model::workload::OpKind;
 use super::ClientHandler;
 use crate::client::arrivals::arrival_rng_stream;
 use crate::client::selection::OpFilter;
+use crate::event::priority;
 use crate::event::{CacheId, ClientEvent, HotReadId};
-use crate::priority;
 use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, NextArrival};
 

@@ -10,7 +10,7 @@ use edgelag_model::case::{LocationFraction, Trace, TraceCounts};
 use edgelag_model::workload::{CompactReader, CompactRows, ReplayedRow, TraceRows};
 
 use crate::client::selection::OpFilter;
-use crate::requests::RowTtls;
+use crate::request::RowTtls;
 use crate::trial::Trial;
 use crate::trial::arrival::{Arrival, sub_cache};
 use crate::trial::streams::StreamLabel;

@@ -9,10 +9,10 @@ use edgelag_model::conflicts::{Retries, UpdatesSpec};
 use edgelag_model::workload::OpKind;
 
 use super::ClientHandler;
+use crate::event::priority;
 use crate::event::{ClientEvent, OpId};
-use crate::priority;
-use crate::request_record::{EarlierAttempts, Rpc};
-use crate::requests::{Operation, Phase, first_phase};
+use crate::request::record::{EarlierAttempts, Rpc};
+use crate::request::{Operation, Phase, first_phase};
 use crate::trial::streams::StreamLabel;
 
 impl ClientHandler<'_, '_> {

@@ -13,12 +13,12 @@ use edgelag_model::workload::OpKind;
 use super::ClientHandler;
 use crate::client::Clients;
 use crate::context::Context;
+use crate::event::priority;
 use crate::event::{ClientEvent, RequestId, TimerId};
 use crate::faults::Dropped;
-use crate::message::Endpoints;
-use crate::priority;
-use crate::request_record::AttemptTimer;
-use crate::requests::{Operation, Phase, Response};
+use crate::request::message::Endpoints;
+use crate::request::record::AttemptTimer;
+use crate::request::{Operation, Phase, Response};
 use crate::trace::{StepKind, TraceId};
 use crate::trial::streams::StreamLabel;
 

@@ -10,7 +10,7 @@ use edgelag_model::faults::{LinkEnds, Occurrence};
 use edgelag_model::retransmission::resumes_after;
 
 use super::{Faults, failed_links};
-use crate::message::Endpoints;
+use crate::request::message::Endpoints;
 
 /// How long a replica-to-replica connection keeps retransmitting a message over a lossy link (one
 /// hour).

@@ -11,7 +11,7 @@ use edgelag_base::{ClientGroupIx, KeyId, Version};
 use edgelag_model::case::{Case, FlowStep, Item, ItemKey};
 
 use crate::group::ReplicaGroup;
-use crate::request_record::{ChangeNumber, ChangePart};
+use crate::request::record::{ChangeNumber, ChangePart};
 
 /// An ordered pair of keys that a flow writes together for the same item. `Changes` maps each link
 /// to the versions of `key` that were written along with `other`.

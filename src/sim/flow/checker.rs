@@ -7,8 +7,8 @@ use super::changes::Changes;
 use crate::flow::RunningFlow;
 use crate::flow::changes::Link;
 use crate::group::ReplicaGroup;
-use crate::request_record::ChangeNumber;
-use crate::requests::Response;
+use crate::request::Response;
+use crate::request::record::ChangeNumber;
 
 /// The version that a flow step expects a read to return.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]

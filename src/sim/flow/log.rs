@@ -10,7 +10,7 @@ use super::checker::FlowChecker;
 use crate::flow::changes::Link;
 use crate::flow::checker::{RequiredVersion, VersionMatch};
 use crate::flow::{FinishedPart, RunningFlow};
-use crate::request_record::{ChangeNumber, HistoryIx};
+use crate::request::record::{ChangeNumber, HistoryIx};
 use crate::session::history::{ChangeVersions, FailedFlow, Record};
 
 /// An operation log for running and failed flows.

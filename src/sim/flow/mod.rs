@@ -13,13 +13,13 @@ use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
 use crate::counters::{FlowCounters, Segmented};
+use crate::event::id_slab::IdSlab;
 use crate::event::{ClosedLoopId, FlowId};
 use crate::flow::changes::Changes;
 use crate::flow::log::FlowLog;
-use crate::id_slab::IdSlab;
 use crate::oracle::ClientId;
-use crate::request_record::ChangeNumber;
-use crate::requests::{Response, RowTtls};
+use crate::request::record::ChangeNumber;
+use crate::request::{Response, RowTtls};
 use crate::session::users::Users;
 use crate::trial::arrival::sub_cache;
 use crate::trial::streams::StreamLabel;

@@ -6,8 +6,8 @@
 use edgelag_base::{Duration, LocationIx, Time};
 use edgelag_model::replication::{Coupling, ReplicaOpKind};
 
+use crate::event::hold::{Hold, Holds, ReplicaOpId};
 use crate::group::ReplicaGroup;
-use crate::hold::{Hold, Holds, ReplicaOpId};
 
 /// How long until a confirmation is presumed lost and the next read retries it. Matches etcd's
 /// `readIndexRetryTime`.

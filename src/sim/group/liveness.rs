@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::group::ReplicaGroup;
 use crate::group::membership::Failback;
 use crate::group::terms::Term;
-use crate::requests::Request;
+use crate::request::Request;
 
 impl ReplicaGroup<'_> {
     /// Returns whether `node` is up. `coordinator` is the location that coordinates the replica op.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use edgelag_base::ReplicaIx;
 use edgelag_model::replication::{Log, LogPosition, LogTarget};
 
-use crate::hold::Hold;
+use crate::event::hold::Hold;
 
 /// A namespace's log wait queues, one per replica.
 #[derive(Default)]

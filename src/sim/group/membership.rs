@@ -10,9 +10,9 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
 use edgelag_model::replication::Message;
 
+use crate::event::hold::Hold;
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
-use crate::hold::Hold;
 
 /// The health of a namespace's replicas. Only faults change it.
 #[derive(Debug)]

@@ -10,7 +10,7 @@ use edgelag_model::replication::{MergingWrite, ReplacedWrites};
 use super::commits::Oracle;
 use crate::group::ReplicaGroup;
 use crate::oracle::{KeptUpdates, UpdateConflict};
-use crate::requests::NewValue;
+use crate::request::NewValue;
 use crate::trial::Trial;
 
 impl ReplicaGroup<'_> {

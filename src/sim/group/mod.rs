@@ -20,6 +20,7 @@ pub(crate) mod terms;
 pub(crate) mod transit;
 pub(crate) mod unapplied_writes;
 pub(crate) mod version_waiters;
+pub(crate) mod write_log;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -51,9 +52,9 @@ use crate::group::membership::Membership;
 use crate::group::terms::Terms;
 use crate::group::unapplied_writes::{ReceivedWrite, UnappliedWrites};
 use crate::group::version_waiters::VersionWaiters;
+use crate::group::write_log::{CacheLog, NamespaceLog};
 use crate::oracle::CommitHistory;
 use crate::trial::Trial;
-use crate::write_log::{CacheLog, NamespaceLog};
 use commits::retention::{Retention, RetentionRules};
 use commits::{Commits, Oracle};
 

@@ -4,7 +4,7 @@ use edgelag_base::Time;
 use edgelag_model::quota::QuotaRequest;
 
 use crate::group::ReplicaGroup;
-use crate::requests::Request;
+use crate::request::Request;
 use crate::trial::Trial;
 
 impl ReplicaGroup<'_> {

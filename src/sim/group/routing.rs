@@ -4,7 +4,7 @@ use edgelag_base::{Time, Version};
 use edgelag_model::replication::{Placement, ReplicaOp, ReplicaOpKind, Requester, Route};
 
 use crate::group::ReplicaGroup;
-use crate::requests::Request;
+use crate::request::Request;
 use crate::trial::streams::StreamLabel;
 
 impl ReplicaGroup<'_> {

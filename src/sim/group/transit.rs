@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::faults::Faults;
 use crate::faults::connections::STREAM_RETRANSMIT_LIMIT;
 use crate::faults::links::{Dropped, Transmission};
-use crate::message::Endpoints;
+use crate::request::message::Endpoints;
 use crate::trial::MemberMessage;
 use crate::trial::streams::StreamLabel;
 

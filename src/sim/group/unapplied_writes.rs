@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, ReplicaIx, Time, Version};
 
-use crate::hold::Hold;
+use crate::event::hold::Hold;
 
 /// Identifies one follower's copy of a write.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

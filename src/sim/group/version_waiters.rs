@@ -5,8 +5,8 @@ use rustc_hash::FxHashMap;
 use edgelag_base::{KeyId, ReplicaIx, Version};
 use edgelag_model::replication::{AppliedVersion, Replicas};
 
+use crate::event::hold::Hold;
 use crate::group::terms::Term;
-use crate::hold::Hold;
 
 /// A read that is blocked until `replica` has `version`.
 #[derive(Debug)]

@@ -17,7 +17,7 @@ use edgelag_model::replication::{IsolatedWrite, PossibleRoute, ReplicaOpKind, Ro
 use super::round_trips::{Legs, RoundTripSampler};
 use super::time_to_visibility::VisibilityCalculator;
 use crate::counters::TrialResult;
-use crate::message::Endpoints;
+use crate::request::message::Endpoints;
 use crate::trial::streams::StreamLabel;
 use crate::trial::{OnProgress, Trial};
 

@@ -22,14 +22,14 @@ use edgelag_model::case::CacheGroup;
 
 use crate::cache::tiers::Tiers;
 use crate::context::Context;
+use crate::context::effect::{Effect, Effects};
 use crate::counters::{Merge, NamespaceCounters, Segmented, TrialResult};
-use crate::effect::{Effect, Effects};
+use crate::event::priority;
 use crate::event::{CacheId, Event, ObserverEvent, ProbedWriteId};
 use crate::group::ReplicaGroup;
-use crate::priority;
-use crate::requests::{Probe, ProbeKind};
+use crate::group::write_log::{LoggedEvent, ScheduledEvent};
+use crate::request::{Probe, ProbeKind};
 use crate::trial::{OpScope, Trial};
-use crate::write_log::{LoggedEvent, ScheduledEvent};
 use probe::ProbedWrite;
 use tracked_writes::TrackedWrites;
 

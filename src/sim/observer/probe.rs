@@ -4,10 +4,10 @@ use edgelag_base::{KeyId, LocationIx, NamespaceIx, RngStream, Time, Version};
 
 use super::selection::ObservationWeight;
 use super::{DueEvent, Observers, TrialView};
+use crate::context::effect::Commit;
 use crate::counters::ProbeOrigin;
-use crate::effect::Commit;
 use crate::event::{ObserverEvent, ProbedWriteId};
-use crate::requests::{Probe, ProbeKind};
+use crate::request::{Probe, ProbeKind};
 use crate::trial::OpScope;
 use crate::trial::streams::StreamLabel;
 

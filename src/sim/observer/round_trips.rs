@@ -4,7 +4,7 @@ use edgelag_base::{Duration, Rng, RngStream};
 use edgelag_model::network::{Leg, LinkDelay};
 use edgelag_model::replication::ReplicaRoundTrip;
 
-use crate::message::Endpoints;
+use crate::request::message::Endpoints;
 use crate::trial::Trial;
 
 const BATCH_SIZE: usize = 64;

@@ -15,7 +15,7 @@ use edgelag_model::replication::{
 use super::TrialView;
 use crate::event::CacheId;
 use crate::group::ReplicaGroup;
-use crate::requests::StartedWrite;
+use crate::request::StartedWrite;
 use crate::trial::detours::Detour;
 use crate::trial::read_times::RARE_DELAY;
 

@@ -10,7 +10,7 @@ use edgelag_model::case::VisibilityPlan;
 
 use super::selection::ObservationWeight;
 use crate::group::ReplicaGroup;
-use crate::requests::StartedWrite;
+use crate::request::StartedWrite;
 
 /// One namespace's tracked writes.
 #[derive(Default)]

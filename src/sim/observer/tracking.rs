@@ -12,12 +12,12 @@ use edgelag_model::replication::AppliedVersion;
 use super::selection::ObservationWeight;
 use super::tracked_writes::{ReaderState, TrackedWrite};
 use super::{DueEvent, Observers, TrialView};
-use crate::effect::{Commit, FetchDelivery};
+use crate::context::effect::{Commit, FetchDelivery};
 use crate::event::{CacheId, ObserverEvent, TrackedWriteId};
-use crate::requests::StartedWrite;
+use crate::group::write_log::ScheduledEvent;
+use crate::request::StartedWrite;
 use crate::trial::OpScope;
 use crate::trial::streams::StreamLabel;
-use crate::write_log::ScheduledEvent;
 
 impl Observers {
     /// Starts tracking `write` if sampling selects it.

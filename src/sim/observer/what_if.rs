@@ -6,7 +6,7 @@ use super::{Observers, TrialView};
 use crate::event::ObserverEvent;
 use crate::group::commits::Oracle;
 use crate::oracle::{CommitReader, ReadCheck};
-use crate::requests::{Probe, ProbeKind};
+use crate::request::{Probe, ProbeKind};
 use crate::trace::ReadResult;
 use crate::trial::streams::StreamLabel;
 

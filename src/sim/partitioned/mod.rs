@@ -11,11 +11,11 @@ pub(crate) mod by_location;
 use edgelag_base::parallel;
 use edgelag_model::case::Case;
 
-use crate::budget::Budget;
 use crate::client::selection::OpFilter;
+use crate::context::budget::Budget;
 use crate::counters::TrialResult;
+use crate::trial::error::TrialError;
 use crate::trial::{OnProgress, OpScope, Trial};
-use crate::trial_error::TrialError;
 use crate::world::World;
 
 /// Runs a trial. Returns `None` if it needed a version that had already been garbage collected.

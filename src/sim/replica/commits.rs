@@ -5,12 +5,12 @@ use edgelag_model::replication::ReplicaOp;
 
 use super::ReplicaHandler;
 use super::running::RunningReplicaOp;
-use crate::effect::{Commit, Effect};
+use crate::context::effect::{Commit, Effect};
+use crate::event::hold::ReplicaOpId;
 use crate::group::ReplicaGroup;
-use crate::hold::ReplicaOpId;
 use crate::meter::Meter;
 use crate::oracle::UpdateConflict;
-use crate::requests::CommittedWrite;
+use crate::request::CommittedWrite;
 use crate::trace::StepKind;
 
 impl ReplicaHandler<'_, '_> {

@@ -11,12 +11,12 @@ use edgelag_model::network::Leg;
 use edgelag_model::replication::{ReadPath, ReplicaOpKind};
 
 use super::ReplicaHandler;
-use crate::effect::{Effect, Effects, ReplicaRead};
+use crate::context::effect::{Effect, Effects, ReplicaRead};
+use crate::event::id_slab::IdSlab;
+use crate::event::priority;
 use crate::event::{ComputedReadId, Event, Requester};
 use crate::group::ReplicaGroup;
-use crate::id_slab::IdSlab;
-use crate::priority;
-use crate::requests::Request;
+use crate::request::Request;
 use crate::trial::Trial;
 use crate::trial::streams::StreamLabel;
 

@@ -7,10 +7,10 @@ use edgelag_model::replication::{
 };
 
 use super::ReplicaHandler;
-use crate::budget::RepeatingTimer;
-use crate::effect::Effect;
+use crate::context::budget::RepeatingTimer;
+use crate::context::effect::Effect;
 use crate::event::Event;
-use crate::hold::ReplicaOpId;
+use crate::event::hold::ReplicaOpId;
 use crate::replica::waiting::WaitCondition;
 use crate::trace::StepKind;
 use crate::trial::streams::StreamLabel;

@@ -6,13 +6,13 @@ use edgelag_model::replication::{Delivery, Message, Participant, ReplicaOpKind};
 use super::ReplicaHandler;
 use super::running::RunningReplicaOp;
 use crate::event::Event;
+use crate::event::hold::ReplicaOpId;
+use crate::event::priority;
 use crate::faults::Dropped;
 use crate::group::background_traffic::OrderedMessage;
 use crate::group::channels::Channel;
 use crate::group::transit::{OutgoingMessage, Transit};
-use crate::hold::ReplicaOpId;
-use crate::priority;
-use crate::requests::SentValue;
+use crate::request::SentValue;
 use crate::trace::Payload;
 use crate::trial::MemberMessage;
 

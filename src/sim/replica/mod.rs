@@ -10,6 +10,7 @@
 //! 5. `responses` returns the result to the requester.
 
 mod availability;
+pub(crate) mod change_streams;
 mod commits;
 pub(crate) mod computed_reads;
 mod departures;
@@ -33,14 +34,14 @@ use edgelag_model::replication;
 use edgelag_model::replication::ReplicaOpKind;
 
 use crate::context::Context;
-use crate::effect::Effects;
+use crate::context::effect::Effects;
 use crate::event::Event;
+use crate::event::hold::{Hold, ReplicaOpId};
+use crate::event::id_slab::IdSlab;
 use crate::group::ReplicaGroup;
-use crate::hold::{Hold, ReplicaOpId};
-use crate::id_slab::IdSlab;
 use crate::meter::Meter;
-use crate::operations::Operations;
 use crate::server::station::Stations;
+use crate::session::operations::Operations;
 use computed_reads::ComputedReads;
 use running::RunningReplicaOp;
 

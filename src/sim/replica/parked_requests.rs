@@ -5,7 +5,7 @@ use edgelag_model::replication::Participant;
 
 use super::ReplicaHandler;
 use crate::event::Requester;
-use crate::hold::ReplicaOpId;
+use crate::event::hold::ReplicaOpId;
 
 impl ReplicaHandler<'_, '_> {
     /// Parks a request if its coordinator is down, has an expired lease, or is handing off

@@ -5,9 +5,9 @@ use edgelag_model::replication::{AppliedVersion, Message, Participant, Timer};
 
 use super::ReplicaHandler;
 use crate::event::Event;
+use crate::event::hold::{Hold, ReplicaOpId};
+use crate::event::priority;
 use crate::group::unapplied_writes::ReceivedWrite;
-use crate::hold::{Hold, ReplicaOpId};
-use crate::priority;
 use crate::trace::StepKind;
 
 impl ReplicaHandler<'_, '_> {

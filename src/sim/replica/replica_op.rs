@@ -9,13 +9,13 @@ use edgelag_model::workload::OpKind;
 
 use super::ReplicaHandler;
 use super::running::RunningReplicaOp;
-use crate::effect::ReplicaRead;
+use crate::context::effect::ReplicaRead;
+use crate::context::network::Redirection;
+use crate::event::hold::ReplicaOpId;
 use crate::event::{ChangeId, Event, OpId, Requester};
 use crate::group::confirmations::EntryPoint;
-use crate::hold::ReplicaOpId;
-use crate::message::Endpoints;
-use crate::network::Redirection;
-use crate::requests::{NewValue, Request, SentValue};
+use crate::request::message::Endpoints;
+use crate::request::{NewValue, Request, SentValue};
 use crate::trace::Payload;
 use crate::trial::OpScope;
 use crate::trial::streams::StreamLabel;

@@ -6,14 +6,14 @@ use edgelag_model::network::Leg;
 use edgelag_model::replication::ReplicaOpKind;
 
 use super::ReplicaHandler;
-use crate::effect::Effect;
+use crate::context::effect::Effect;
 use crate::event::Event;
+use crate::event::hold::ReplicaOpId;
+use crate::event::priority;
 use crate::faults::links::Dropped;
 use crate::group::confirmations::EntryPoint;
-use crate::hold::ReplicaOpId;
-use crate::message::{Endpoints, MessageTag};
-use crate::priority;
-use crate::requests::SentValue;
+use crate::request::SentValue;
+use crate::request::message::{Endpoints, MessageTag};
 use crate::trace::{Payload, StepKind};
 use crate::trial::streams::StreamLabel;
 

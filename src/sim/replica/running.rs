@@ -4,14 +4,14 @@ use edgelag_base::{LocationIx, NamespaceIx, RngStream, Time, Version};
 use edgelag_model::cache::ReadResponse;
 use edgelag_model::replication::{ReplicaOp, ReplicaOpKind, Route, StrongRead};
 
+use crate::event::hold::Holds;
+use crate::event::priority;
 use crate::event::{OpId, Requester};
 use crate::event_queue::Priority;
 use crate::group::terms::Term;
-use crate::hold::Holds;
-use crate::message::MessageTag;
-use crate::priority;
-use crate::request_record::WriteTags;
-use crate::requests::{NewValue, Request};
+use crate::request::message::MessageTag;
+use crate::request::record::WriteTags;
+use crate::request::{NewValue, Request};
 use crate::session::tokens::TokenRequirement;
 
 /// An in-flight read or write running through the replication policy.

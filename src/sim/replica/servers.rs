@@ -11,14 +11,14 @@ use edgelag_model::station::{ServerRole, ServiceKind};
 
 use super::ReplicaHandler;
 use crate::event::Event;
+use crate::event::hold::{Hold, ReplicaOpId};
+use crate::event::priority;
 use crate::faults::Transmission;
 use crate::faults::connections::retransmit_limit;
 use crate::group::membership::MissedWrite;
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
-use crate::hold::{Hold, ReplicaOpId};
-use crate::message::Endpoints;
-use crate::priority;
+use crate::request::message::Endpoints;
 use crate::server::task::{Job, ReplicaJob, Submission, Task};
 use crate::trial::sample::SampleWeightKey;
 use crate::trial::streams::StreamLabel;

@@ -10,10 +10,10 @@ use edgelag_model::replication::{Policy, ReplicaOp, ReplicaOpKind};
 
 use super::ReplicaHandler;
 use super::running::RunningReplicaOp;
-use crate::effect::Effect;
+use crate::context::effect::Effect;
 use crate::event::Event;
+use crate::event::hold::ReplicaOpId;
 use crate::group::ReplicaGroup;
-use crate::hold::ReplicaOpId;
 use crate::replica::waiting::WaitCondition;
 use crate::session::tokens::{RequiredState, TokenRequirement};
 use crate::trial::streams::StreamLabel;

@@ -2,8 +2,8 @@
 //! confirmation in flight queue up and share the next confirmation.
 
 use super::ReplicaHandler;
+use crate::event::hold::{Hold, ReplicaOpId};
 use crate::group::confirmations::{EntryPoint, WaitingReads};
-use crate::hold::{Hold, ReplicaOpId};
 
 impl ReplicaHandler<'_, '_> {
     /// Queues a read at `entry` if it must wait for an in-flight confirmation to end. Returns

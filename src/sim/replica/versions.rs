@@ -9,11 +9,11 @@ use edgelag_model::replication::{ReplicaOp, ReplicaOpKind};
 use super::ReplicaHandler;
 use super::running::RunningReplicaOp;
 use crate::context::Context;
-use crate::effect::Effect;
+use crate::context::effect::Effect;
 use crate::event::Requester;
+use crate::event::hold::ReplicaOpId;
 use crate::group::ReplicaGroup;
-use crate::hold::ReplicaOpId;
-use crate::requests::{NewValue, StartedWrite};
+use crate::request::{NewValue, StartedWrite};
 use crate::trace::StepKind;
 use crate::trial::streams::StreamLabel;
 

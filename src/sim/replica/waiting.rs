@@ -7,9 +7,9 @@ use edgelag_model::replication::{AppliedVersion, LogTarget, Message, Participant
 use super::ReplicaHandler;
 use crate::context::Context;
 use crate::event::Event;
+use crate::event::hold::{Hold, ReplicaOpId};
 use crate::group::ReplicaGroup;
 use crate::group::version_waiters::VersionWaiter;
-use crate::hold::{Hold, ReplicaOpId};
 
 /// The state a replica must reach to unblock a replica op. The target is fixed when the wait
 /// starts.

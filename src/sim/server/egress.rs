@@ -6,8 +6,8 @@ use edgelag_model::cache::ReadResponse;
 use crate::context::Context;
 use crate::counters::{Segmented, weighted};
 use crate::faults::Dropped;
-use crate::message::Endpoints;
-use crate::requests::{Phase, Response, SentValue};
+use crate::request::message::Endpoints;
+use crate::request::{Phase, Response, SentValue};
 use crate::server::station::Stations;
 use crate::trial::sample::SampleWeightKey;
 

@@ -13,7 +13,7 @@ use crate::server::pool::Station;
 use crate::server::sampled_queue::{QuorumWaits, SampledQueue};
 use crate::server::task::{Job, Submission, Task};
 use crate::trial::Trial;
-use crate::trial_error::{ExceededLimit, TrialError};
+use crate::trial::error::{ExceededLimit, TrialError};
 
 /// All stations and egress links in a trial.
 #[derive(Default)]

@@ -5,11 +5,11 @@ use edgelag_model::cache::ReadResponse;
 use edgelag_model::replication::{Message, Participant};
 use edgelag_model::station::ServiceKind;
 
+use crate::event::hold::Hold;
 use crate::event::{FetchId, Waiter};
 use crate::event_queue::Priority;
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
-use crate::hold::Hold;
 use crate::oracle::ResponseSource;
 use crate::trial::sample::SampleWeightKey;
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod history;
 mod inclusion;
+pub(crate) mod operations;
 mod preconditions;
 pub(crate) mod recorder;
 pub(crate) mod tokens;

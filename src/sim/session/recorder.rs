@@ -8,8 +8,8 @@ use edgelag_model::workload::OpKind;
 
 use crate::event::RequestId;
 use crate::oracle::{Cause, ReadCheck};
-use crate::request_record::{HistoryIx, RequestRecords};
-use crate::requests::{CheckedRead, Operation, Phase, first_phase};
+use crate::request::record::{HistoryIx, RequestRecords};
+use crate::request::{CheckedRead, Operation, Phase, first_phase};
 use crate::session::history::{History, Record, RecordState, Staleness, WriteProgress};
 use crate::session::users::{UserAt, Users};
 use crate::trial::Trial;

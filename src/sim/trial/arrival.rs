@@ -7,8 +7,8 @@ use edgelag_base::{ClientGroupIx, KeyId, LocationIx, Rng, RngStream, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::workload::OpKind;
 
+use crate::event::priority;
 use crate::event_queue::Priority;
-use crate::priority;
 use crate::trial::streams::StreamLabel;
 
 /// An operation that is about to start. Each arrival has its own RNG stream, which determines its

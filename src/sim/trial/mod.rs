@@ -2,6 +2,7 @@
 
 pub(crate) mod arrival;
 pub(crate) mod detours;
+pub(crate) mod error;
 pub(crate) mod initial_entries;
 mod item_writes;
 pub(crate) mod key_choice;
@@ -28,12 +29,12 @@ use edgelag_model::network::{Leg, Network};
 use edgelag_model::replication::{Message, Participant};
 
 use crate::trial::detours::Detours;
+use crate::trial::error::{ExceededLimit, Overrun, TrialError};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::request_rates::ReadRates;
 use crate::trial::sample::DrawnSample;
 use crate::trial::sampled_keys::SampledKeys;
 use crate::trial::streams::{StreamLabel, Streams};
-use crate::trial_error::{ExceededLimit, Overrun, TrialError};
 use value_sizes::ValueSizes;
 
 /// The number of events between cancellation checks.

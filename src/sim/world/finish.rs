@@ -7,7 +7,7 @@ use crate::meter::Meter;
 use crate::session::history::History;
 use crate::session::violations::count_session_violations;
 use crate::trial::OnProgress;
-use crate::trial_error::TrialError;
+use crate::trial::error::TrialError;
 
 impl World<'_> {
     /// Runs the trial to completion. Returns `Ok(None)` if it needed a garbage-collected version

@@ -7,24 +7,24 @@ use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time};
 
 use crate::cache::Caches;
 use crate::cache::tiers::KeyOrder;
-use crate::change_streams::ChangeStreams;
 use crate::client::Clients;
 use crate::client::arrivals::ArrivalQueue;
 use crate::client::selection::OpFilter;
 use crate::context::Context;
-use crate::effect::Effects;
+use crate::context::effect::Effects;
+use crate::event::priority;
 use crate::event_queue::Priority;
 use crate::faults::Faults;
 use crate::group::ReplicaGroup;
 use crate::group::commits::retention::RetentionRules;
 use crate::meter::Meter;
 use crate::observer::Observers;
-use crate::priority;
 use crate::replica::ReplicaOps;
+use crate::replica::change_streams::ChangeStreams;
 use crate::server::station::Stations;
 use crate::trial::arrival::NextArrival;
+use crate::trial::error::TrialError;
 use crate::trial::{CANCEL_CHECK_INTERVAL, OnProgress, OpScope, Trial};
-use crate::trial_error::TrialError;
 
 mod faults;
 mod finish;

@@ -10,13 +10,13 @@ use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 
 use crate::client::arrivals::ArrivalStream;
+use crate::group::write_log::ScheduledEvent;
 use crate::partitioned::access::AccessDelay;
 use crate::partitioned::by_location::ReadWorker;
 use crate::partitioned::by_location::drawn_reads::{DrawnRead, KeyNumbering};
 use crate::trial::arrival::Arrival;
+use crate::trial::error::TrialError;
 use crate::trial::{CANCEL_CHECK_INTERVAL, OnProgress, Trial};
-use crate::trial_error::TrialError;
-use crate::write_log::ScheduledEvent;
 
 /// The number of reads whose key data is prefetched at once.
 const PREFETCH_BATCH_SIZE: usize = 64;

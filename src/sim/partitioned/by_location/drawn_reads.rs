@@ -4,11 +4,11 @@ use edgelag_base::{KeyId, NamespaceIx, RngStream, Time};
 use edgelag_model::case::Case;
 
 use crate::client::arrivals::{ArrivalStream, Batch};
+use crate::event::priority;
 use crate::event_queue::Priority;
+use crate::group::write_log::ScheduledEvent;
 use crate::partitioned::access::AccessDelay;
-use crate::priority;
 use crate::trial::Trial;
-use crate::write_log::ScheduledEvent;
 
 const READS_PER_BATCH: usize = 128;
 

@@ -11,7 +11,7 @@ use crate::client::arrivals::ArrivalStream;
 use crate::event::CacheId;
 use crate::oracle::ResponseSource;
 use crate::partitioned::access::AccessDelay;
-use crate::requests::{CheckedRead, Request};
+use crate::request::{CheckedRead, Request};
 
 /// Every read has weight 1, because sampled trials are never partitioned by location.
 const WEIGHT: u64 = 1;

@@ -19,15 +19,15 @@ use crate::client::replayed_reads::ReplayedReads;
 use crate::client::selection::OpFilter;
 use crate::counters::TrialResult;
 use crate::group::ReplicaGroup;
+use crate::group::write_log::{NamespaceLog, ScheduledEvent};
 use crate::meter::Meter;
 use crate::observer::{ObservedWrites, Observers, ServedSince};
 use crate::partitioned::PartitionOutput;
 use crate::partitioned::by_location::drawn_reads::DrawnReads;
 use crate::partitioned::by_location::parallel_fold::parallel_fold;
+use crate::trial::error::TrialError;
 use crate::trial::{OnProgress, OpScope, Trial};
-use crate::trial_error::TrialError;
 use crate::world::World;
-use crate::write_log::{NamespaceLog, ScheduledEvent};
 
 /// Runs a trial on the thread pool with `threads` workers, or on the calling thread if `threads` is
 /// 1.

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use edgelag_base::parallel;
 
-use crate::trial_error::TrialError;
+use crate::trial::error::TrialError;
 
 /// Folds `parts` on the thread pool with `threads` workers, or on the calling thread if `threads`
 /// is 1. Each thread creates an accumulator with `init` and adds parts to it with `fold`.

@@ -14,11 +14,11 @@ use edgelag_model::replication::{Message, Participant, ReplicaOpKind};
 
 use crate::context::Context;
 use crate::event::MembershipChange;
+use crate::event::hold::Hold;
 use crate::group::ReplicaGroup;
 use crate::group::membership::{CatchUpResponse, HeldBackWrite, MissedWrite};
 use crate::group::terms::Term;
 use crate::group::unapplied_writes::ReceivedWrite;
-use crate::hold::Hold;
 use crate::replica::ReplicaHandler;
 use crate::trace::ReplicaChange;
 

@@ -3,9 +3,9 @@
 use edgelag_base::{Duration, ReplicaIx};
 
 use crate::context::Context;
+use crate::event::priority;
 use crate::event::{Event, MembershipChange};
 use crate::group::ReplicaGroup;
-use crate::priority;
 use crate::replica::ReplicaHandler;
 use crate::trace::{ReplicaChange, StepKind};
 

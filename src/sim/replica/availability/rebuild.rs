@@ -3,8 +3,8 @@
 
 use edgelag_base::{Duration, ReplicaIx};
 
-use crate::budget::RepeatingTimer;
 use crate::context::Context;
+use crate::context::budget::RepeatingTimer;
 use crate::event::MembershipChange;
 use crate::group::ReplicaGroup;
 use crate::oracle::LossCause;

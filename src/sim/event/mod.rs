@@ -1,5 +1,9 @@
 //! Simulation events and the IDs they carry. Each ID is an index into a slab or vector.
 
+pub(crate) mod hold;
+pub(crate) mod id_slab;
+pub(crate) mod priority;
+
 use std::num::NonZeroU32;
 
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, ReplicaIx, StationIx};
@@ -7,7 +11,7 @@ use edgelag_model::cache::Tier;
 use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::replication::{Message, Participant};
 
-use crate::hold::{Hold, ReplicaOpId};
+use crate::event::hold::{Hold, ReplicaOpId};
 
 /// An operation's slab index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

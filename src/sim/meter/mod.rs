@@ -1,5 +1,7 @@
 //! Checks reads for staleness and collects per-namespace metrics.
 
+pub(crate) mod polls;
+
 use edgelag_base::{KeyId, LocationIx, NamespaceIx, Time, Version};
 use edgelag_model::cache::{ReadResponse, Tier};
 use edgelag_model::case::{Case, Namespace};
@@ -12,7 +14,7 @@ use crate::counters::{CompletedRead, NamespaceCounters, Segmented, weighted};
 use crate::group::ReplicaGroup;
 use crate::group::commits::Oracle;
 use crate::oracle::{CommitReader, ReadCheck, ResponseSource};
-use crate::requests::CheckedRead;
+use crate::request::CheckedRead;
 use crate::trial::Trial;
 use crate::trial::value_sizes::ValueSizes;
 

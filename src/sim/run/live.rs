@@ -12,14 +12,14 @@ use edgelag_model::cache::{LookupMode, Tier};
 use edgelag_model::case::Case;
 use edgelag_model::workload::OpKind;
 
-use crate::budget::Budget;
+use crate::context::budget::Budget;
 use crate::event_queue::Priority;
-use crate::requests::{Request, RowTtls};
+use crate::request::{Request, RowTtls};
 use crate::session::history::Record;
 use crate::session::recorder::Recorder;
 use crate::trial::arrival::{Arrival, NextArrival, sub_cache};
+use crate::trial::error::TrialError;
 use crate::trial::{OpScope, Trial};
-use crate::trial_error::TrialError;
 use crate::world::World;
 
 /// A running trial whose clock the caller controls.

@@ -6,11 +6,11 @@ use edgelag_model::faults::{FaultEffect, LinkImpairment, Occurrence};
 use edgelag_model::network::Leg;
 
 use crate::context::Context;
+use crate::event::priority;
 use crate::event::{Event, FaultPhase};
 use crate::faults::connections::retransmit_limit;
 use crate::faults::{Dropped, Faults, Transmission};
-use crate::message::Endpoints;
-use crate::priority;
+use crate::request::message::Endpoints;
 use crate::trial::streams::StreamLabel;
 
 /// The path of a redirected read: from one coordinator back to the requester, then on to another

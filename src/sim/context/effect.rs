@@ -9,8 +9,8 @@ use edgelag_model::replication::{AppliedVersion, LogPosition, StrongRead};
 
 use crate::event::{CacheId, FetchId, FlowId, OpId, Requester, Waiter};
 use crate::oracle::ResponseSource;
-use crate::request_record::{HistoryIx, WriteTags};
-use crate::requests::{CommittedWrite, Probe, Request, StartedWrite};
+use crate::request::record::{HistoryIx, WriteTags};
+use crate::request::{CommittedWrite, Probe, Request, StartedWrite};
 
 /// A message between subsystems, dispatched by the world.
 #[derive(Debug)]

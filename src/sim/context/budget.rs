@@ -15,7 +15,7 @@ use edgelag_model::case::Namespace;
 use edgelag_model::replication::{PolicyKind, Timer};
 
 use crate::trial::Trial;
-use crate::trial_error::{ExceededLimit, TrialError};
+use crate::trial::error::{ExceededLimit, TrialError};
 
 /// A timer that can re-arm itself indefinitely.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -8,12 +8,12 @@ use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 use edgelag_model::cache::ReadResponse;
 
 use crate::context::Context;
-use crate::effect::Commit;
+use crate::context::effect::Commit;
+use crate::event::id_slab::IdSlab;
+use crate::event::priority;
 use crate::event::{ChangeId, Event};
 use crate::group::ReplicaGroup;
-use crate::id_slab::IdSlab;
-use crate::priority;
-use crate::requests::Request;
+use crate::request::Request;
 use crate::trial::streams::StreamLabel;
 
 /// Delay before retrying a change whose write failed.

@@ -8,7 +8,7 @@ use edgelag_model::replication::VersionHistory;
 use crate::event::{CacheEvent, Event, ObserverEvent};
 use crate::event_queue::Priority;
 use crate::oracle::CommitHistory;
-use crate::requests::{CommittedWrite, WriteThrough};
+use crate::request::{CommittedWrite, WriteThrough};
 
 /// The effects of all writes in one namespace.
 pub(crate) struct NamespaceLog {

@@ -18,7 +18,7 @@ use edgelag_model::replication::{LogPosition, StrongRead};
 
 use crate::event::{ClosedLoopId, FlowId, OpId, RequestId};
 use crate::oracle::ClientId;
-use crate::requests::{Operation, RowTtls};
+use crate::request::{Operation, RowTtls};
 use crate::trial::streams::StreamLabel;
 
 /// Storage for the records of in-flight requests.

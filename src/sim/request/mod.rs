@@ -1,5 +1,8 @@
 //! Messages passed between subsystems: client operations, responses, and replica requests.
 
+pub(crate) mod message;
+pub(crate) mod record;
+
 use rand::RngExt;
 
 use edgelag_base::{
@@ -10,16 +13,16 @@ use edgelag_model::case::{CacheGroup, Namespace};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::workload::OpKind;
 
+use crate::event::priority;
 use crate::event::{CacheId, ProbedWriteId, RequestId};
 use crate::event_queue::Priority;
 use crate::oracle::{ReadCheck, ResponseSource};
-use crate::priority;
 use crate::trace::{StepKind, TraceId};
 use crate::trial::sample::SampleWeightKey;
 use crate::trial::streams::StreamLabel;
 
 /// A single in-flight client RPC. State that spans RPCs lives in the
-/// [`RequestRecord`](crate::request_record::RequestRecord).
+/// [`RequestRecord`](crate::request::record::RequestRecord).
 #[derive(Clone, Copy, Debug)]
 
 pub(crate) struct Operation {

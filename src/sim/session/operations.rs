@@ -6,12 +6,12 @@ use edgelag_model::case::TokenScope;
 use edgelag_model::replication::StrongRead;
 use edgelag_model::workload::OpKind;
 
-use crate::effect::ReplicaRead;
+use crate::context::effect::ReplicaRead;
+use crate::event::id_slab::IdSlab;
 use crate::event::{OpId, Requester};
-use crate::id_slab::IdSlab;
 use crate::oracle::ClientId;
-use crate::request_record::{RequestRecords, WriteTags};
-use crate::requests::Operation;
+use crate::request::Operation;
+use crate::request::record::{RequestRecords, WriteTags};
 use crate::session::tokens::{RequiredState, TokenRequirement};
 use crate::session::users::Users;
 use crate::trial::Trial;

@@ -1,20 +1,26 @@
 //! Entry points for running a single trial to get its metrics, operation history, or key trace.
 
+pub(crate) mod execution;
+#[doc(hidden)]
+pub mod inspect;
+pub(crate) mod live;
+
 use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Time};
 use edgelag_model::case::Case;
 use edgelag_model::price::CostItem;
 
 use crate::counters::{FaultPeriod, TrialResult};
-use crate::execution::Execution;
 use crate::faults::Faults;
+use crate::meter::polls;
 use crate::observer::{HypotheticalRead, Observers, WhatIfQuery, isolated};
+use crate::partitioned;
+use crate::run::execution::Execution;
 use crate::session::history::History;
 use crate::session::recorder::Recorder;
 use crate::trace::{KeyTrace, Tracer};
+use crate::trial::error::TrialError;
 use crate::trial::{OnProgress, OpScope, Trial};
-use crate::trial_error::TrialError;
 use crate::world::World;
-use crate::{partitioned, polls};
 
 /// Runs one trial of a case.
 ///

@@ -1,13 +1,17 @@
 //! Bundles the state that every subsystem needs: the trial, clock, event queue, active faults,
 //! tracer, and event count.
 
+pub(crate) mod budget;
+pub(crate) mod effect;
+pub(crate) mod network;
+
 use edgelag_base::{Duration, KeyId, NamespaceIx, RngStream, Time, Version};
 
-use crate::budget::Budget;
+use crate::context::budget::Budget;
 use crate::event::Event;
 use crate::event_queue::{EventQueue, EventRank, Priority};
 use crate::faults::Faults;
-use crate::message::{Endpoints, MessageTag};
+use crate::request::message::{Endpoints, MessageTag};
 use crate::trace::{Payload, StepKind, TraceStep, Tracer};
 use crate::trial::{OpScope, Trial};
 

@@ -4,17 +4,17 @@ use edgelag_base::{GarbageCollection, KeyId, NamespaceIx, Version};
 use edgelag_model::case::Case;
 
 use crate::counters::TrialResult;
-use crate::execution::Execution;
 use crate::group::commits::Oracle;
 use crate::oracle::Ledger;
 use crate::partitioned::by_location;
-use crate::runs::{run_prepared, run_recorded, run_sequential};
+use crate::run::execution::Execution;
+use crate::run::{run_prepared, run_recorded, run_sequential};
 use crate::trace::Tracer;
+use crate::trial::error::TrialError;
 use crate::trial::{OnProgress, OpScope, Trial};
-use crate::trial_error::TrialError;
 use crate::world::World;
 
-pub use crate::runs::TracedTrial;
+pub use crate::run::TracedTrial;
 
 /// Runs a trial partitioned by location, which is valid only if reads can't affect writes. Each
 /// location group simulates its reads one key at a time if `by_key` is set, and in time order
