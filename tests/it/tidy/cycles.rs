@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use edgelag_test_support::repository::root;
+
 use super::{assert_no_violations, code_lines, modules_after, production_files, without_tests};
 
 /// Each crate's top-level modules must be layered, with imports pointing in one direction.
@@ -30,6 +32,44 @@ fn top_level_module_imports_are_acyclic() {
         deps.retain(|dep| modules.contains(dep));
     }
     assert_acyclic(graph);
+}
+
+/// The table of layers in `ARCHITECTURE.md` must list every module of `sim` below the ones that it
+/// imports.
+#[test]
+fn simulator_layers_match_architecture() {
+    let architecture = std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap();
+    let (_, table) = architecture.split_once("| Directory |").unwrap();
+    let layers: Vec<&str> = table
+        .lines()
+        .take_while(|row| !row.is_empty())
+        .filter_map(|row| row.split('|').nth(1))
+        .collect();
+    let layer_of = |module: &str| {
+        let name = format!("`{module}/`");
+        layers.iter().position(|layer| layer.contains(&name))
+    };
+
+    let mut violations = Vec::new();
+    for (name, text) in production_files("src/sim") {
+        let path = name.trim_start_matches("src/sim/");
+        let module = path.split('/').next().unwrap();
+        let Some(layer) = layer_of(module) else {
+            if module != "lib.rs" {
+                violations.push(format!("{name} is in no layer"));
+            }
+            continue;
+        };
+
+        for (number, line) in code_lines(without_tests(&text)) {
+            for dependency in modules_after(line, "crate::") {
+                if dependency != module && layer_of(dependency) >= Some(layer) {
+                    violations.push(format!("{name}:{number}: `{dependency}` isn't above it"));
+                }
+            }
+        }
+    }
+    assert_no_violations(violations);
 }
 
 /// Asserts that `graph` has no cycles, using Kahn's algorithm. On failure, lists the modules that
