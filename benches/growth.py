@@ -103,6 +103,31 @@ def write_rate(rate):
     return preamble(duration=2) + traffic.replace("\n[client", 'timeout = "2s"\n\n[client')
 
 
+def faults(count):
+    """Builds a scenario with `count` brief outages and almost no traffic."""
+    replicas = [f"r{number}" for number in range(7)]
+    outages_per_minute = 3
+    return f"""
+trials = 1
+duration = "{count // (outages_per_minute * len(replicas))}min"
+network.rtt.constant = "0s"
+locations.own = {{ {", ".join(f"{name} = {{}}" for name in ["here", *replicas])} }}
+client.users = {{ at = "here", reads = "0.1/s" }}
+
+[namespace.kv]
+keys = 1
+replicas = {replicas}
+replication.quorum = {{ r = 4, w = 1, coordinator = "local" }}
+timeout = "1us"
+
+[fault.down]
+what.site-down.at = {replicas}
+each = true
+rate = "{outages_per_minute}/min"
+for.exponential.mean = "1s"
+"""
+
+
 class Axis(NamedTuple):
     smallest: int
     scenario: Callable[[int], str]
@@ -123,6 +148,7 @@ AXES = {
     "duration-by-location": Axis(500, lambda seconds: preamble(duration=seconds) + store()),
     "rate": Axis(200_000, lambda rate: preamble() + store(rate=rate)),
     "write-rate": Axis(25_000, write_rate),
+    "faults": Axis(21_000, faults),
 }
 
 

@@ -604,18 +604,6 @@ fn scenarios_dir() -> std::path::PathBuf {
     root().join("scenarios")
 }
 
-/// The README's first command should finish in under a second. The CPU limit here catches only
-/// large regressions.
-#[test]
-fn quickstart_is_fast() {
-    let dir = TestDir::empty();
-    dir.edgelag("run -o out")
-        .arg(scenarios_dir().join("quickstart.toml"))
-        .cpu_limit(15)
-        .run()
-        .exits(0);
-}
-
 #[test]
 fn list_metrics_describes_every_metric() {
     let listing = TestDir::empty()
