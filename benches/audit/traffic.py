@@ -1,4 +1,8 @@
-"""Generates random high-traffic scenarios for sampled_vs_full.py, as dicts of dotted TOML keys."""
+"""Generates random high-traffic scenarios for sampled_vs_full.py, as dicts of dotted TOML keys.
+
+Cache tiers and purges have no family here. `weighted_counts_are_unbiased`, in
+src/sim/tests/it/sampling/properties.rs, draws those and compares them more strictly.
+"""
 
 import json
 import random
@@ -100,7 +104,7 @@ class Draft:
         }
         self.kv({"replicas": self.replicas, "replication": replication[self.policy]})
 
-    def cache(self, tier="edge"):
+    def cache(self):
         ttl = self.pick([2, 10, 30])
         options = [
             {},
@@ -111,8 +115,7 @@ class Draft:
             {"stale_if_error": "20s"},
             {"ttl": {"uniform": {"min": seconds(ttl / 2), "max": seconds(ttl)}}},
         ]
-        at = {"at": ["FRA", "IAD"]} if tier == "upper" else {}
-        self.kv({f"cache.{tier}": {"ttl": seconds(ttl)} | self.pick(options) | at})
+        self.kv({"cache.edge": {"ttl": seconds(ttl)} | self.pick(options)})
 
     def peak(self, factor):
         length = self.duration / 20
@@ -138,19 +141,6 @@ def presets(rng, operations):
     return draft
 
 
-def tiers(rng, operations):
-    draft = Draft(rng, operations, [300, 1800, 3600])
-    draft.store()
-    for tier in draft.pick(["edge", "edge upper", "local edge", "local edge upper"]).split():
-        draft.cache(tier)
-    draft.kv({"price": {"origin_requests.each_million": 0.4, "writes.each_million": 5}})
-    extra_rate = rate(draft.writes / 2)
-    draft.users(
-        draft.pick([{}, {"deletes": extra_rate}, {"expires": "120s"}, {"updates": extra_rate}])
-    )
-    return draft
-
-
 def bounded(rng, operations):
     draft = Draft(rng, operations, [300, 1200], (0.001, 0.02))
     draft.store(["single"])
@@ -158,17 +148,6 @@ def bounded(rng, operations):
     draft.kv({"keys.size.lognormal": {"median": "1kB", "sigma": draft.pick([0.5, 1])}})
     draft.kv({"cache.edge.capacity": draft.pick([{"entries": 3000}, {"bytes": "3MB"}])})
     draft.kv({"cache.edge.capacity.eviction": draft.pick(["lru", "lru", "fifo", "s3-fifo"])})
-    return draft
-
-
-def purges(rng, operations):
-    draft = Draft(rng, operations, [600, 3600], (0.0001, 0.001, 0.01, 0.05))
-    draft.store(["single", "primary"])
-    draft.cache()
-    options = [{}, {"loss": 0.05}, {"batch": "2s"}, {"lease": True}, {"repeat_after": "2s"}]
-    draft.kv({"cache.edge.purge": {"delay.exponential.mean": "150ms"} | draft.pick(options)})
-    if draft.maybe(0.3):
-        draft.kv({"cache.edge.write_through": 1})
     return draft
 
 
@@ -274,9 +253,8 @@ def overload(rng, operations):
     return draft
 
 
-# Duplicates add weight, so over a third of the scenarios have overload, retries, quotas, or faults.
-FAMILIES = [presets, tiers, faults, servers, overload, bounded, purges, faults, peaks, flows]
-FAMILIES += [overload]
+# Duplicates add weight, so almost half of the scenarios have overload, retries, quotas, or faults.
+FAMILIES = [presets, faults, servers, overload, bounded, faults, peaks, flows, overload]
 
 
 def draw(seed, number, operations):
