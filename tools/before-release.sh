@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Runs the checks that .ci/run skips. Use it before a release and after changing the model.
+# Runs what a release adds to `.ci/run nightly`: its artifacts, real systems, and the fuzzers.
 #
 #     tools/before-release.sh             install the tools, and run every stage
 #     tools/before-release.sh STAGE...    run only these stages
 #
-# Every stage together takes about three hours on two cores, and the first failure stops the run. Requires root on
+# Every stage together takes about two hours on two cores, and the first failure stops the run. Requires root on
 # Debian, actionlint, mdBook, cargo-deny, cargo-fuzz, and the wasm32-unknown-unknown Rust target.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -13,8 +13,8 @@ cd "$(dirname "$0")/.."
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 export EDGELAG=$target/release/edgelag
 
-# Validation comes early, since background load makes it flaky. The browser and long tests use the site's engine.
-stages=(site dependencies crates validation suite long browser integrations fuzz)
+# Validation comes early, since background load makes it flaky. The suite and browser tests use the site's engine.
+stages=(site dependencies crates validation suite browser integrations fuzz)
 
 # Lints the GitHub workflows and builds the site, including the WebAssembly engine.
 stage_site() {
@@ -40,32 +40,26 @@ stage_validation() {
   step tools/validation/as_user.py --edgelag "$EDGELAG" redis-replica postgres nginx-ttl
 }
 
-# Repeats the tests of .ci/run in the release profile.
+# Repeats the pre-merge tests in the release profile, and adds those that need Slurm or the WebAssembly engine.
 stage_suite() {
-  step cargo test --release --workspace --all-features -- --include-ignored --skip before_release_
-  build_binary
-  step npm test --prefix tests/browser
-}
-
-# Runs the longest statistical tests and the Slurm test.
-stage_long() {
   start_slurm
-  step cargo test --release --tests --no-fail-fast -- --ignored before_release_
+  step cargo nextest run --release --profile pre-merge --run-ignored all
+  step cargo nextest run --release --profile release --run-ignored all
 }
 
-# Tests a page that runs the WebAssembly engine in Chromium.
+# Tests the pages in Chromium, with the release binary and with the WebAssembly engine.
 stage_browser() {
   build_binary
-  step npm run before-release --prefix tests/browser
+  step npm test --prefix tests/browser
+  step npm run wasm --prefix tests/browser
 }
 
-# Tests Dask, Ray, MPI, submitit, randomly timed signals, and Cloudflare's tools. The versions of Cloudflare's tools
-# depend on whether PATH has Node.js 20 or a later release.
+# Tests Dask, Ray, MPI, submitit, and Cloudflare's tools. The versions of Cloudflare's tools depend on whether PATH
+# has Node.js 20 or a later release.
 stage_integrations() {
   build_binary
   start_slurm
   step tools/python/check.sh "$EDGELAG" "$target/wheel-tools" --engines
-  step tools/interruptions.py 100 --edgelag "$EDGELAG"
   step tools/npm/test/integrations/run.sh "$EDGELAG"
 }
 
@@ -89,6 +83,7 @@ start_slurm() {
 
 if (($# > 0)); then
   . .ci/env
+  check_stages "$@"
   run_stages "$@"
   exit
 fi
@@ -102,4 +97,3 @@ done
 
 . .ci/install
 run_stages "${stages[@]}"
-echo "all: $SECONDS s"

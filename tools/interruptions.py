@@ -266,11 +266,12 @@ def main() -> int:
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument(
-        "count", type=int, metavar="N", help="interruptions for each way to start edgelag"
+        "--count", type=int, default=6, help="interruptions for each way to start edgelag"
     )
     parser.add_argument(
         "--edgelag", type=Path, default=TOOLS.parent / "target/debug/edgelag", help="the program"
     )
+    parser.add_argument("--seed", type=int, default=1, help="selects the signals and their times")
     options = parser.parse_args()
 
     # Background jobs and `nohup` ignore these signals, and children would inherit that. Install a
@@ -278,7 +279,7 @@ def main() -> int:
     for signum in (signal.SIGINT, signal.SIGHUP):
         signal.signal(signum, signal.default_int_handler)
 
-    rng = random.Random()
+    rng = random.Random(options.seed)
     violations = 0
     for launcher in LAUNCHERS:
         violations += check_launcher(launcher, options.count, options.edgelag.resolve(), rng)

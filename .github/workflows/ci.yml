@@ -17,11 +17,15 @@ jobs:
     runs-on: ubuntu-24.04
     # .ci/install needs Debian's Chromium package. Ubuntu only ships a snap.
     container: rust:1.95-bookworm
-    timeout-minutes: 90
+    timeout-minutes: 45
+    env:
+      CARGO_TARGET_DIR: target
     steps:
       - uses: actions/checkout@v5
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-node@v5
         with: { node-version: "22" }
+      - uses: taiki-e/install-action@nextest
       - uses: Swatinem/rust-cache@v2
         with: { key: "${{ matrix.stage }}" }
       - run: rustup component add clippy rustfmt
@@ -49,11 +53,12 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with: { node-version: "22" }
+      - uses: taiki-e/install-action@nextest
       - run: bash -e .ci/install
       - run: rustup target add wasm32-unknown-unknown
       - run: tools/wasm/build.sh
       - run: cargo build --locked
-      - run: npm run before-release --prefix tests/browser
+      - run: npm run wasm --prefix tests/browser
 
   crates:
     runs-on: ubuntu-24.04

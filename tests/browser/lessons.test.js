@@ -7,6 +7,7 @@ import { test } from "node:test";
 import { assertIncludes } from "./support/assert.js";
 import { DESKTOP, PHONE, Tab, collapseSpaces } from "./support/browser.js";
 import { TempDir, fetchLessons } from "./support/edgelag.js";
+import { NIGHTLY } from "./support/tier.js";
 
 /** Expected event descriptions by lesson number, based on each lesson's `moments`. */
 const EVENTS = new Map([
@@ -168,7 +169,8 @@ class Student extends Tab {
 }
 
 for (const screen of [DESKTOP, PHONE]) {
-  test(`all lessons can be solved on a ${screen.name}`, async (t) => {
+  const tier = screen === DESKTOP ? {} : NIGHTLY;
+  test(`all lessons can be solved on a ${screen.name}`, tier, async (t) => {
     const student = await Student.blank(t, screen);
     const server = await new TempDir().serve(t);
     const lessons = await fetchLessons(server);

@@ -120,7 +120,7 @@ fn json_and_markdown_match_published_summary() {
 /// Checks the JSON and Markdown output of the slower published multi-case scenarios.
 #[test]
 #[ignore = "slow"]
-fn before_release_json_and_markdown_match_all_published_summaries() {
+fn json_and_markdown_match_all_published_summaries() {
     assert_formats_match_summary("flash-crowd");
     assert_formats_match_summary("policies-side-by-side");
     assert_formats_match_summary("cost-of-ttl");

@@ -3,7 +3,7 @@
 //! - `cargo test` runs the fast tests, which need only a Rust toolchain.
 //! - Tests that are slow or need an external tool are marked `#[ignore]` with the reason. A missing
 //!   tool fails the test. `.ci/run` installs the tools and runs these tests.
-//! - The slowest tests have a `before_release_` prefix and run only from `tools/before-release.sh`.
+//! - `.config/nextest.toml` leaves the slowest of them to `.ci/run nightly`.
 //!
 //! Set `SNAPSHOTS=overwrite` to update snapshots and generated files instead of checking them.
 

@@ -35,6 +35,7 @@ use proptest::strategy::Strategy;
 pub use context::Context;
 use part::{SettingsStrategy, all, maybe, number, one_of, set};
 use policy::PolicyStrategy;
+pub use runner::seeds;
 pub use sample::GeneratedScenario;
 
 /// A group of related settings that the generator emits only when enabled.
@@ -433,6 +434,12 @@ impl Scenarios {
     #[track_caller]
     pub fn check(&self, cases: usize, mut property: impl FnMut(&GeneratedScenario)) -> usize {
         runner::check(&self.strategy(), cases, &mut property)
+    }
+
+    /// Draws the first `count` scenarios that [`Scenarios::check`] tests by default. Ignores
+    /// `PROPTEST_RNG_SEED`.
+    pub fn draw(&self, count: usize) -> impl Iterator<Item = GeneratedScenario> + use<> {
+        runner::draw(self.strategy()).take(count)
     }
 
     fn strategy(&self) -> impl Strategy<Value = GeneratedScenario> + use<> {

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { DARK_PHONE, DESKTOP } from "../support/browser.js";
+import { NIGHTLY } from "../support/tier.js";
 import { CUT_MS, TRIAL, trialWithCut } from "./engine.js";
 import { Game, toReads } from "./game.js";
 
@@ -46,7 +47,8 @@ async function choosePolicy(game, cutCity, policy) {
 // Expected values come from the simulator's history. This also checks the game's CAP claim: the
 // "refuse" policy never serves stale data, and the "answer" policy never fails a read.
 for (const city of CITIES) {
-  test(`matches the simulator with ${city} partitioned`, async (t) => {
+  const tier = city === CITIES[0] ? {} : NIGHTLY;
+  test(`matches the simulator with ${city} partitioned`, tier, async (t) => {
     const game = await Game.open(t, "#cable", { screen: DARK_PHONE });
     await game.activate(`cut-${city}`);
     await game.activate("next");

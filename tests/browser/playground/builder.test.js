@@ -7,6 +7,7 @@ import { deflateRawSync } from "node:zlib";
 import { assertIncludes } from "../support/assert.js";
 import { DARK_PHONE, DESKTOP, collapseSpaces } from "../support/browser.js";
 import { SMALL, TempDir, repositoryFile } from "../support/edgelag.js";
+import { NIGHTLY } from "../support/tier.js";
 import { Playground } from "./playground.js";
 
 /** Asserts that running the downloaded scenario through the CLI reproduces the page's results. */
@@ -186,7 +187,7 @@ async function clickAtRandom(count) {
   return [...problems];
 }
 
-test("stays consistent through 100 random clicks", async (t) => {
+test("stays consistent through 100 random clicks", NIGHTLY, async (t) => {
   const playground = await Playground.open(t);
   assert.deepEqual(await playground.page.evaluate(clickAtRandom, 100), []);
 

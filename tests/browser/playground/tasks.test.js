@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { assertIncludes } from "../support/assert.js";
+import { NIGHTLY } from "../support/tier.js";
 import { Playground } from "./playground.js";
 
 /** Opens a new system and applies `choices` (control label to value) in order. */
@@ -28,7 +29,7 @@ test("finds the longest TTL that meets an SLO", async (t) => {
   playground.assertQuiet();
 });
 
-test("finds the machine count for peak load", async (t) => {
+test("finds the machine count for peak load", NIGHTLY, async (t) => {
   const playground = await build(t, {
     Replicas: "Frankfurt",
     Keys: "10000",
@@ -83,7 +84,7 @@ test("switching presets fixes the theme example", async (t) => {
   playground.assertQuiet();
 });
 
-test("Workers KV enforces a 30 s minimum TTL on both tiers", async (t) => {
+test("Workers KV enforces a 30 s minimum TTL on both tiers", NIGHTLY, async (t) => {
   const playground = await build(t, { "Or a preset": "Workers KV", "Cache TTL": "10" });
   assertIncludes(await playground.text("#rejection"), "the minimum is 30s");
   for (const label of ["Purge on write", "Machines per replica"])
@@ -97,7 +98,7 @@ test("Workers KV enforces a 30 s minimum TTL on both tiers", async (t) => {
   assertIncludes(await playground.tile("Stale reads"), "better");
 });
 
-test("key skew is shown and can be cleared", async (t) => {
+test("key skew is shown and can be cleared", NIGHTLY, async (t) => {
   const playground = await build(t, {
     Keys: "50000",
     Writes: "3",

@@ -9,10 +9,20 @@ import { test } from "node:test";
 import { assertIncludes } from "../support/assert.js";
 import { DESKTOP, PHONE, Tab } from "../support/browser.js";
 import { SMALL, TempDir, repositoryPath } from "../support/edgelag.js";
+import { NIGHTLY } from "../support/tier.js";
 import { lintReport } from "./faults.js";
 import { ODD_SCENARIOS } from "./odd.js";
 
 const REPORT = "out/report.html";
+
+/** One scenario for each kind of report: steady state, a fault, flows, a sweep, and a search. */
+const PRE_MERGE_SCENARIOS = [
+  "quickstart",
+  "partition",
+  "user-preferences",
+  "quorum-n-r-w",
+  "capacity-plan-cheapest",
+];
 
 /** Flags that shorten slow scenarios. Scenarios with faults or peaks need their full duration. */
 const SPEEDUP_FLAGS = {
@@ -72,7 +82,8 @@ const publishedFiles = readdirSync(repositoryPath("scenarios")).filter((file) =>
 );
 for (const file of publishedFiles) {
   const name = basename(file, ".toml");
-  test(`the report for ${name} is readable`, async (t) => {
+  const tier = PRE_MERGE_SCENARIOS.includes(name) ? {} : NIGHTLY;
+  test(`the report for ${name} is readable`, tier, async (t) => {
     const dir = new TempDir();
     const stdout = await run(dir, repositoryPath(`scenarios/${file}`), SPEEDUP_FLAGS[name]);
     await assertMatchesCli(t, dir, stdout);

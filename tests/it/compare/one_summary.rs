@@ -106,7 +106,7 @@ fn summary_matches_across_formats() {
 
 #[test]
 #[ignore = "slow"]
-fn before_release_summary_matches_across_formats_in_100_comparisons() {
+fn summary_matches_across_formats_in_100_comparisons() {
     let with_difference = check_random_comparisons(100);
     assert!(with_difference > 33, "{with_difference} have a difference");
 }

@@ -9,6 +9,7 @@ use edgelag_model::case::{MetricKey, MetricName, TimeCoverage};
 use edgelag_report::amount;
 use edgelag_report::text::format::capitalized;
 use edgelag_report::text::numbers::precise;
+use edgelag_test_support::generator::seeds;
 
 use super::Run;
 
@@ -31,8 +32,8 @@ const INCIDENTS: [&str; 7] = [
 
 /// Generates a random scenario that runs for `duration` seconds and has one incident. A fault or
 /// peak starts at `starts_at` seconds.
-fn random_scenario(seed: u32, starts_at: u32, duration: u32) -> String {
-    let mut rng = RngStream::for_trial(90, seed).rng();
+fn random_scenario(seed: u64, starts_at: u32, duration: u32) -> String {
+    let mut rng = RngStream::for_trial(90, seed as u32).rng();
     let mut pick = |options: &[&'static str]| *options.choose(&mut rng).unwrap();
 
     let incident = INCIDENTS[seed as usize % INCIDENTS.len()]
@@ -93,9 +94,9 @@ fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
 /// shift the end by one time step.
 #[test]
 #[ignore = "slow"]
-fn before_release_extra_steady_state_does_not_change_metrics() {
+fn extra_steady_state_does_not_change_metrics() {
     let (mut comparisons, mut mismatches) = (0, Vec::new());
-    for seed in 0..28 {
+    for seed in seeds(28) {
         let short = Run::new(&random_scenario(seed, 40, 150), "");
         let long = Run::new(&random_scenario(seed, 170, 450), "");
 
@@ -130,11 +131,11 @@ fn before_release_extra_steady_state_does_not_change_metrics() {
 /// interval widths, plus 25%.
 #[test]
 #[ignore = "slow"]
-fn before_release_harmless_peak_does_not_change_damage() {
+fn harmless_peak_does_not_change_damage() {
     const PEAKS: [(u32, u32); 5] = [(0, 140), (30, 100), (42, 90), (2, 43), (45, 2)];
 
     let (mut comparisons, mut mismatches) = (0, Vec::new());
-    for seed in 0..28 {
+    for seed in seeds(28) {
         let scenario = random_scenario(seed, 40, 180);
         // Skip scenarios that already have a peak, since peaks can't overlap.
         if scenario.contains("peak.") {
@@ -176,7 +177,7 @@ fn before_release_harmless_peak_does_not_change_damage() {
 #[test]
 #[ignore = "slow"]
 fn metric_values_agree_across_outputs() {
-    for seed in 0..21 {
+    for seed in seeds(21) {
         let metrics = "utilization,stale_rate,origin_requests,cost";
         let run = Run::new(
             &random_scenario(seed, 40, 150),

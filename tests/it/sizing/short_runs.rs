@@ -59,7 +59,7 @@ fn verdicts_are_correct() {
 
 #[test]
 #[ignore = "slow"]
-fn before_release_verdicts_are_correct_across_seeds() {
+fn verdicts_are_correct_across_seeds() {
     (2..=10).for_each(assert_expected_verdicts);
 }
 
@@ -366,7 +366,7 @@ fn hot_key_needs_own_writes_to_pass() {
 /// after its two pilot trials.
 #[test]
 #[ignore = "slow"]
-fn before_release_expensive_first_round_stops_after_pilot() {
+fn expensive_first_round_stops_after_pilot() {
     let dir = TestDir::empty().file("s.toml", scenario("budget-ignores-read-fan-out"));
     dir.edgelag("run s.toml -o out --duration 30min").run();
     assert_eq!(dir.json("out/run.json")["cases"][0]["trials"], 2);

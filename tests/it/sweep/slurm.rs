@@ -80,7 +80,7 @@ fn wait_for_trials(dir: &TestDir, shard: &str) {
 /// shards and merge them.
 #[test]
 #[ignore = "needs Slurm"]
-fn before_release_interrupted_job_array_gives_same_results() {
+fn interrupted_job_array_gives_same_results() {
     let dir = TestDir::empty().file("s.toml", LARGE_SWEEP);
     let state = run_command(&dir, "sinfo", &["--noheader", "--format=%t"]);
     assert!(

@@ -13,15 +13,19 @@
 //! number of stale reads or faults.
 
 use std::cell::RefCell;
+use std::iter;
+use std::ops::Range;
 use std::panic::{self, AssertUnwindSafe};
 
-use proptest::strategy::Strategy;
+use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{
     Config, RngAlgorithm, RngSeed, TestCaseError, TestError, TestRunner, basic_result_cache,
     contextualize_config,
 };
 
 use super::GeneratedScenario;
+
+const DEFAULT_SEED: RngSeed = RngSeed::Fixed(0);
 
 /// Checks `property` against generated scenarios and returns how many it checked.
 #[track_caller]
@@ -55,11 +59,36 @@ pub(super) fn check(
     }
 }
 
+/// Yields the scenarios that [`check`] tests with the default seed.
+pub(super) fn draw(
+    scenarios: impl Strategy<Value = GeneratedScenario>,
+) -> impl Iterator<Item = GeneratedScenario> {
+    let mut runner = TestRunner::new(Config {
+        rng_seed: DEFAULT_SEED,
+        ..config(0)
+    });
+    iter::repeat_with(move || {
+        // `TestRunner::run` also reseeds before each case.
+        *runner.rng() = runner.new_rng();
+        scenarios.new_tree(&mut runner).unwrap().current()
+    })
+    .filter_map(|scenario| scenario.repaired().ok())
+}
+
+/// Returns `count` seeds for a property that draws its own inputs. They start at
+/// `PROPTEST_RNG_SEED`, so that one variable reseeds every property.
+pub fn seeds(count: u64) -> Range<u64> {
+    let RngSeed::Fixed(first) = config(0).rng_seed else {
+        unreachable!("the seed has a default");
+    };
+    first..first + count
+}
+
 /// Builds the proptest configuration. `PROPTEST_*` environment variables take precedence.
 fn config(cases: u32) -> Config {
     let mut config = contextualize_config(Config {
         cases,
-        rng_seed: RngSeed::Fixed(0),
+        rng_seed: DEFAULT_SEED,
         // The default RNG is slow in debug builds.
         rng_algorithm: RngAlgorithm::XorShift,
         failure_persistence: None,

@@ -7,6 +7,7 @@ use rand::seq::IndexedRandom;
 use rand::{RngExt, SeedableRng};
 
 use edgelag_measure::{MeasuredHistory, visibility};
+use edgelag_test_support::generator::seeds;
 use edgelag_test_support::measurement_files::{HISTORY_COLUMNS, STALE_HISTORY};
 
 /// Generates history rows for a correct store. Client IDs are numeric and edgelag ignores the last
@@ -61,7 +62,7 @@ fn every_line_is_used_or_reported() {
     let mut accepted = 0;
     let mut rejected = 0;
 
-    for seed in 0..3_000 {
+    for seed in seeds(3_000) {
         let rng = &mut Xoshiro256PlusPlus::seed_from_u64(seed);
         let mut rows = valid_rows(rng);
         let index = rng.random_range(0..rows.len() - 1);

@@ -8,6 +8,7 @@ use rand::{RngExt, SeedableRng};
 use serde_json::{Value, json};
 
 use edgelag_report::Chart;
+use edgelag_test_support::generator::seeds;
 use edgelag_test_support::pictures;
 
 /// Values that tend to break axis scaling, tick placement, and division.
@@ -337,7 +338,7 @@ fn fuzz_chart(kind: &str, plot: fn(&mut Fuzzer) -> Value) {
         "svg", "style", "g", "rect", "circle", "line", "polyline", "polygon", "text", "title",
     ];
 
-    for seed in 0..150 {
+    for seed in seeds(150) {
         let mut fuzzer = Fuzzer::new(seed);
         let chart_json = json!({
             "name": "any",

@@ -1,6 +1,7 @@
 //! Differential tests for sequential and partitioned execution. The two may differ in speed and
 //! memory use, but their results must be byte-identical.
 
+mod coverage;
 mod settings;
 
 use indoc::{formatdoc, indoc};

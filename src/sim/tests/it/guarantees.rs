@@ -7,6 +7,7 @@ use edgelag_base::{ClientGroupIx, Duration, KeyId, LocationIx, Time};
 use edgelag_sim::oracle::{
     ClientId, Guarantee, SessionOp, ViolatedGuarantees, find_violations, find_violations_within,
 };
+use edgelag_test_support::generator::seeds;
 
 /// Parameters for generating a random history. Operations start about 1 ns apart.
 #[derive(Clone, Copy, Debug)]
@@ -116,15 +117,15 @@ fn brute_force_check(history: &[SessionOp], op: &SessionOp) -> ReferenceCheck {
 #[test]
 fn checker_matches_brute_force() {
     let mut cross_client_count = 0;
-    for seed in 0..300 {
+    for (index, seed) in seeds(300).enumerate() {
         let params = HistoryParams {
             operations: 150,
-            clients: [2, 5, 12, 30][seed % 4],
-            keys: [1, 3, 10][seed % 3],
-            write_fraction: [0.05, 0.1, 0.2, 0.4, 0.6][seed % 5],
-            max_lag: 20 + 20 * (seed as u64 % 7),
+            clients: [2, 5, 12, 30][index % 4],
+            keys: [1, 3, 10][index % 3],
+            write_fraction: [0.05, 0.1, 0.2, 0.4, 0.6][index % 5],
+            max_lag: 20 + 20 * (seed % 7),
         };
-        let history = random_history(params, seed as u64);
+        let history = random_history(params, seed);
 
         for (op, actual) in history.iter().zip(find_violations(&history)) {
             let expected = brute_force_check(&history, op);

@@ -247,7 +247,7 @@ fn lnkd_ssd() {
 /// tolerance.
 #[test]
 #[ignore = "slow"]
-fn before_release_lnkd_disk() {
+fn lnkd_disk() {
     let isolated_writes = format!(
         "namespace.pbs.visibility.isolated_writes={}",
         10_000_000 / TRIALS

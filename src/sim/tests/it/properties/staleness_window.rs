@@ -122,7 +122,7 @@ fn no_stale_reads_after_window_closes() {
 
 #[test]
 #[ignore = "slow"]
-fn before_release_no_stale_reads_after_window_closes_with_any_settings() {
+fn no_stale_reads_after_window_closes_with_any_settings() {
     for scenarios in [
         Scenarios::simultaneous_events(),
         Scenarios::all_settings(),

@@ -61,7 +61,7 @@ impl Mean {
 /// gives each a false positive rate of 1 in 16,000.
 #[test]
 #[ignore = "slow: full runs of many scenarios"]
-fn before_release_weighted_counts_are_unbiased() {
+fn weighted_counts_are_unbiased() {
     let mut comparisons = 0;
     let cases = Scenarios::read_heavy().check(80, |full| {
         let Some(sampled) = full.sampled() else {

@@ -247,7 +247,7 @@ fn weight_scales_every_count() {
 /// Repeats [`weight_scales_every_count`] with enough scenarios to exercise every rare counter.
 #[test]
 #[ignore = "slow"]
-fn before_release_weight_scales_rare_counts() {
+fn weight_scales_rare_counts() {
     let mut seen = BTreeSet::new();
     let mut names = Vec::new();
     all_settings().check(1_000, |sample| {

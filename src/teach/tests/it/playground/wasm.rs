@@ -66,7 +66,7 @@ fn run_request(name: &str, trials: u32) -> Value {
 /// needs any.
 #[test]
 #[ignore = "needs Node.js and the engine of tools/wasm/build.sh"]
-fn before_release_wasm_engine_matches_native() {
+fn wasm_engine_matches_native() {
     let mut comparison = run_request("quickstart", 2);
     comparison["vary"] = json!({ "path": "ttl", "values": ["\"1s\"", "\"5s\""] });
 

@@ -1,5 +1,5 @@
-// Tests the WebAssembly engine. Requires tools/wasm/build.sh, so only tools/before-release.sh runs
-// this file.
+// Tests the WebAssembly engine. Requires tools/wasm/build.sh, so `npm test` leaves this file to
+// `npm run wasm`.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

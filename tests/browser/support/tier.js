@@ -1,0 +1,4 @@
+// Leaves the slow tests that aren't on a main path to `.ci/run nightly`, which sets TIER=nightly.
+
+/** Test options that skip a test outside the nightly tier. */
+export const NIGHTLY = { skip: process.env.TIER !== "nightly" && "runs nightly" };
