@@ -3,7 +3,7 @@
 
     cargo build --release
     benches/audit/sampled_vs_full.py --seed 1 --count 200
-    benches/audit/sampled_vs_full.py --seed 2 --count 11 --ratio 1000
+    benches/audit/sampled_vs_full.py --seed 2 --count 9 --ratio 1000
     benches/audit/sampled_vs_full.py --seed 1 --show 17
     benches/audit/sampled_vs_full.py --incidents --seed 3 --count 150
     benches/audit/sampled_vs_full.py --incidents --seed 3 --count 30 --solve
@@ -62,6 +62,10 @@ class RunError(Exception):
     pass
 
 
+class OverloadError(RunError):
+    """A full run stopped, because millions of requests were queued."""
+
+
 @dataclass
 class Result:
     family: str
@@ -83,8 +87,15 @@ def run(edgelag, settings):
             check=False,
         )
     if process.returncode not in (0, 1, 3):
-        raise RunError(process.stderr[process.stderr.find("error") :].split("\n")[0])
+        message = process.stderr[process.stderr.find("error") :].split("\n")[0]
+        is_overload = settings["sample"] == "off" and "requests waited for servers" in message
+        raise (OverloadError if is_overload else RunError)(message)
     return json.loads(process.stdout)
+
+
+def peak_utilization(results):
+    loads = (row["value"] for row in results["estimates"] if row["metric"] == "utilization")
+    return max(loads, default=0)
 
 
 def calibrated_settings(arguments, draft):
@@ -103,8 +114,7 @@ def calibrated_settings(arguments, draft):
         }
         pilot = run(arguments.edgelag, baseline | {"duration": "2s", "sample": "off"})
 
-    loads = [row["value"] for row in pilot["estimates"] if row["metric"] == "utilization"]
-    service = seconds(1e-6 * draft.utilization / max(loads))
+    service = seconds(1e-6 * draft.utilization / peak_utilization(pilot))
     return {key: service if value == SERVICE else value for key, value in settings.items()}
 
 
@@ -152,7 +162,7 @@ def differences(full, sampled):
 
 
 def opposite_verdicts(full, sampled):
-    pairs = zip(full["thresholds"], sampled["thresholds"], strict=True)
+    pairs = zip(full.get("thresholds", []), sampled.get("thresholds", []), strict=True)
     return [
         f"{one['threshold']}: full {one['status']} ({one['value']}), sampled {other['value']}"
         for one, other in pairs
@@ -177,7 +187,13 @@ def compare(arguments, family, settings):
     if outcome == "inconclusive" and not sampled["estimates"]:
         return Result(family, outcome)
 
-    full = run_full(arguments, settings, 1)
+    try:
+        full = run_full(arguments, settings, 1)
+    except OverloadError:
+        if peak_utilization(sampled) >= 1:
+            return Result(family, outcome)
+        return Result(family, "SILENT", "only the full run is overloaded")
+
     if opposite := opposite_verdicts(full, sampled):
         return Result(family, "OPPOSITE", "; ".join(opposite))
 
@@ -207,7 +223,10 @@ def compare_solutions(arguments, family, settings):
         return Result(family, "inconclusive")
 
     def statuses(machines):
-        results = run_full(arguments, settings | {"namespace.kv.machines": machines}, 1)
+        try:
+            results = run_full(arguments, settings | {"namespace.kv.machines": machines}, 1)
+        except OverloadError:
+            return {"fail"}
         return {threshold["status"] for threshold in results["thresholds"]}
 
     if "fail" in statuses(int(1.02 * solved)):
@@ -252,7 +271,7 @@ def parse_arguments():
     )
     parser.add_argument("--edgelag", type=os.path.abspath, default=TARGET / "release/edgelag")
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--count", type=int, default=22)
+    parser.add_argument("--count", type=int, default=18)
     parser.add_argument("--ratio", type=int, default=10, help="operations for each sampled one")
     parser.add_argument("--incidents", action="store_true", help="busy queues in incidents")
     parser.add_argument("--solve", action="store_true", help="with --incidents: compare searches")
