@@ -58,6 +58,7 @@ jobs:
       - run: rustup target add wasm32-unknown-unknown
       - run: tools/wasm/build.sh
       - run: cargo build --locked
+      - run: cargo nextest run --run-ignored all playground::wasm::
       - run: npm run wasm --prefix tests/browser
 
   crates:
