@@ -7,7 +7,7 @@ import { deflateRawSync } from "node:zlib";
 import { assertIncludes } from "../support/assert.js";
 import { DARK_PHONE, DESKTOP, collapseSpaces } from "../support/browser.js";
 import { SMALL, TempDir, repositoryFile } from "../support/edgelag.js";
-import { NIGHTLY } from "../support/tier.js";
+import { NIGHTLY, SEED } from "../support/tier.js";
 import { Playground } from "./playground.js";
 
 /** Asserts that running the downloaded scenario through the CLI reproduces the page's results. */
@@ -145,8 +145,8 @@ test("explains and reverts an invalid choice", async (t) => {
  * Fuzzes the controls with random delays, so that clicks race with earlier runs' results. Returns
  * any problems seen while the page claimed to be up to date. Runs in the page.
  */
-async function clickAtRandom(count) {
-  let state = 7;
+async function clickAtRandom({ count, seed }) {
+  let state = 7 + seed;
   const pick = (items) => items[(state = (state * 48271) % 2147483647) % items.length];
   const queryAll = (selector) => [...document.querySelectorAll(selector)];
 
@@ -189,7 +189,7 @@ async function clickAtRandom(count) {
 
 test("stays consistent through 100 random clicks", NIGHTLY, async (t) => {
   const playground = await Playground.open(t);
-  assert.deepEqual(await playground.page.evaluate(clickAtRandom, 100), []);
+  assert.deepEqual(await playground.page.evaluate(clickAtRandom, { count: 100, seed: SEED }), []);
 
   await playground.waitForRun();
   await assertMatchesCli(playground);
