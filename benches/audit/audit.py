@@ -9,6 +9,9 @@ The audit runs random questions from questions.py as black-box tests, using only
 output. It fails on any false pass or error, over 1% false failures, under 95% correct verdicts, or
 under 92% confidence interval coverage.
 
+The nightly tier asks 130 questions. If 2% of intervals miss and 2% of verdicts are inconclusive, it
+fails by chance on 1 night in 60. If 5% of intervals miss, as they may, add 1 night in 16.
+
 Uses only the standard library. Doesn't run on Windows, which has no os.wait4.
 """
 

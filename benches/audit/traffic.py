@@ -177,11 +177,13 @@ def flows(rng, operations):
     if draft.maybe(0.3):
         draft.servers([0.01, 0.6])
 
-    read = {"read": "kv", "at": draft.cities[1], "after": draft.pick(["20ms", "300ms"])}
+    write = {"write": "kv", "session": "editor"}
+    read = {"read": "kv", "session": "editor", "at": draft.cities[1]}
+    read |= {"after": draft.pick(["20ms", "300ms"])}
     read |= draft.pick([{}, {"retries": {"retries": 2, "backoff": "200ms"}}])
     arrivals = rate(draft.reads * draft.pick([0.01, 0.2]))
     draft.add({"at": draft.cities[0], "arrivals.poisson": arrivals}, "client.editors.")
-    draft.add({"client.editors.steps": [{"write": "kv"}, read]})
+    draft.add({"client.editors.steps": [write, read]})
     return draft
 
 

@@ -6,7 +6,8 @@
 
 The audit uses the `ttl` question family, where zero network latency lets purges eliminate all stale
 reads. With a single cache, write-through does the same with fewer origin requests. The audit fails
-unless the correct fix ranks first for at least 90% of the questions.
+unless the correct fix ranks first for at least 90% of the questions. If 98% of all answers are
+right, 30 questions fail by chance in 1 run of 350.
 """
 
 import argparse

@@ -92,6 +92,9 @@ fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
 /// average threefold. The tolerance for sampling noise is the sum of both runs' confidence interval
 /// widths. If a phase's end is inferred from the results, allow another 25%, because noise can
 /// shift the end by one time step.
+///
+/// Two widths are over six standard errors of the difference, so with 18 degrees of freedom, 1,000
+/// comparisons fail by chance in about 1 run of 200.
 #[test]
 #[ignore = "slow"]
 fn extra_steady_state_does_not_change_metrics() {
@@ -128,7 +131,7 @@ fn extra_steady_state_does_not_change_metrics() {
 
 /// A peak that adds 0.1% more traffic only moves the phase boundaries. Regardless of its timing, it
 /// must not hide errors or change an incident's totals. The tolerance is the sum of both confidence
-/// interval widths, plus 25%.
+/// interval widths, plus 25%, which chance exceeds less often than in the test above.
 #[test]
 #[ignore = "slow"]
 fn harmless_peak_does_not_change_damage() {

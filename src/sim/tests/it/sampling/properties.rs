@@ -58,7 +58,7 @@ impl Mean {
 /// Checks that weighted counts are unbiased estimators of full counts.
 ///
 /// The test compares about 100 means. At 15 degrees of freedom, a tolerance of 5.5 standard errors
-/// gives each a false positive rate of 1 in 16,000.
+/// gives each a false positive rate of 1 in 16,000, and the test one of 1 in 160.
 #[test]
 #[ignore = "slow: full runs of many scenarios"]
 fn weighted_counts_are_unbiased() {
@@ -72,6 +72,10 @@ fn weighted_counts_are_unbiased() {
         let sampled = sampled
             .with(&format!("trials = 64, {no_tracking}"))
             .trials();
+        // edgelag withholds the results of a sample that can't reproduce a queue or a quota.
+        if sampled.iter().any(|trial| trial.unknown_queue.is_some()) {
+            return;
+        }
 
         let sampled_totals = totals_by_name(&sampled);
         for (name, full_totals) in totals_by_name(&full) {

@@ -257,6 +257,15 @@ fn weight_scales_rare_counts() {
         }
     });
 
+    // A few counters appear about once in 1,000 scenarios, so a fresh seed can miss them. The
+    // default seed has them all.
+    for sample in all_settings().draw(1_000) {
+        if names.iter().all(|name| seen.contains(name)) {
+            break;
+        }
+        assert_counts_scale_with_weight(sample.case(), &mut seen);
+    }
+
     names.retain(|name| !seen.contains(name));
     assert!(names.is_empty(), "no scenario has {names:?}");
 }
