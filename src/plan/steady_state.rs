@@ -699,6 +699,14 @@ pub(crate) fn cache_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let delays = Delays::planned(case, index);
     traffic_bound += delays.purge + delays.purge_repeat;
 
+    // One tier whose entries never expire doesn't shorten the TTLs of the others.
+    for tier in namespace.tiers() {
+        let lifetimes = tier.lifetimes();
+        if keeps_stale_values && !is_renewed(tier) && !lifetimes.is_unbounded() {
+            traffic_bound += lifetimes.max_fresh;
+        }
+    }
+
     // Add the longest retention period, since a stale value can't break a flow until the versions
     // it references have been discarded.
     let steps = case.flows.iter().flat_map(|flow| &flow.steps);

@@ -6,6 +6,7 @@ mod short_runs;
 use edgelag_test_support::snapshot::{Transcript, stored};
 
 use crate::edgelag::{TestDir, run_and_interrupt};
+use crate::json_results::{assert_covers, metric, run};
 
 /// A single key with a TTL of T = 4 s, λ = 2 reads/s, and μ = 0.1 writes/s. The closed-form stale
 /// rate is λ(T − (1 − exp(−μT))/μ)/(1 + λT) = 15.63%.
@@ -98,6 +99,26 @@ fn warmup_covers_change_stream_lag() {
     );
     let command = "run s.toml --duration 100s --require stale_rate<20%";
     dir.edgelag(command).run().exits(1);
+}
+
+/// Warm-up must cover the edge TTL, even if the upper tier keeps its entries until they're purged.
+/// An edge entry is 10 s old on average, so at 40 writes/s, a read is 400 versions behind.
+#[test]
+fn warmup_covers_ttl_in_front_of_tier_without_one() {
+    let scenario = "network.rtt.constant = '0ms'
+        client.users = { at = 'FRA', reads = '200/s', writes = '40/s' }
+        [namespace.kv]
+        keys = 1
+        replicas = ['IAD']
+        cache.edge.ttl = '20s'
+        cache.edge.sub_caches = 10
+        cache.upper = { at = ['IAD'], ttl = 'never', purge.delay = '1ms' }";
+
+    for is_capped in [false, true] {
+        let scenario = format!("{scenario}\ncache.edge.ttl_capped = {is_capped}");
+        let results = run(&scenario, "--duration 5s --trials 20 --show behind");
+        assert_covers(metric(&results, "behind"), 400.0);
+    }
 }
 
 /// Checks that warm-up leaves no backlog. A 20% miss ratio puts the server at 88% utilization, and
