@@ -467,6 +467,7 @@ impl OutageTimer<'_> {
                 self.add_down_run(&mut outage, trials, &run, is_certain);
             } else {
                 outage.max_seconds += self.max_undetected_seconds(&run, is_certain);
+                outage.max_seconds += self.possible_burst_seconds(trials, &run, limit);
             }
         }
         outage
@@ -501,6 +502,36 @@ impl OutageTimer<'_> {
             1.0
         };
         fraction * run.seconds()
+    }
+
+    /// Returns the downtime that the errors in a healthy-looking run would cause as a burst, or 0 if
+    /// they are too spread out to exceed `limit`.
+    ///
+    /// A few simulated errors don't make a change point, however many real ones they stand for. Even
+    /// a 50 ms burst is down for as long as its requests take to time out.
+    fn possible_burst_seconds(&self, trials: &[&RequestSeries], run: &Run, limit: f64) -> f64 {
+        let bins = self.grid.bins_in(run.times.clone());
+        let disrupted = trials
+            .iter()
+            .flat_map(|series| series.disruptions.range(bins.clone()))
+            .map(|(&bin, _)| bin);
+        let Some((first, last)) = disrupted.clone().min().zip(disrupted.max()) else {
+            return 0.0;
+        };
+
+        let burst: Vec<usize> = (first..=last).collect();
+        let counts: Counts = RequestSeries::pooled_counts(trials, &burst, self.weight)
+            .into_iter()
+            .sum();
+        if counts.rate() <= limit {
+            return 0.0;
+        }
+
+        trials
+            .iter()
+            .filter_map(|series| series.disruption_in(bins.clone()))
+            .reduce(Disruption::combine)
+            .map_or(0.0, |disruption| disruption.seconds())
     }
 
     /// Returns the time bins that an outage covers in a single trial.

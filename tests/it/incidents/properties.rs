@@ -177,6 +177,32 @@ fn harmless_peak_does_not_change_damage() {
     assert!(comparisons > 150, "only {comparisons} values");
 }
 
+/// Reads to a crashed replica time out in two bursts: for 250 ms after the crash, and for 50 ms
+/// just before its detection a second later. With a 1 s timeout, they are down for over 2 s, as a
+/// run without sampling confirms. A sample has only a few reads from the second burst.
+#[test]
+#[ignore = "slow"]
+fn sampled_downtime_allows_for_a_brief_burst() {
+    let scenario = "
+        require = ['read.longest_outage < 1.8s']
+        trials = 8
+        duration = '10min'
+        sample = 20_000
+        fault.crash = { what.site-down.at = 'SIN', start = '180s', for = '30s' }
+        client.users = { at = ['NRT', 'LHR', 'SYD'], reads = '320/s', writes = '3/s' }
+        [namespace.kv]
+        keys = { count = 10_000, popularity.hot-spot = { keys = 0.01, operations = 0.8 } }
+        replicas = ['IAD', 'FRA', 'SIN']
+        replication.primary-backup.primary = 'IAD'
+        timeout = '1s'";
+
+    assert_eq!(Run::new(scenario, "--set sample=off").exit_code, 1);
+    for seed in 1..=8 {
+        let run = Run::new(scenario, &format!("--seed {seed}"));
+        assert_ne!(run.exit_code, 0, "seed {seed}: {}", run.text());
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn metric_values_agree_across_outputs() {
