@@ -77,6 +77,28 @@ impl Phases {
         self.segments.get(phase).map_or(&[], Vec::as_slice)
     }
 
+    /// Returns the segments of a recovery phase that start before its fastest signal settles. Returns
+    /// `None` for other phases, and if that would be all or none of the segments.
+    pub(crate) fn early_segments(&self, phase: &Phase) -> Option<Vec<usize>> {
+        if phase.stage != Stage::Recovery {
+            return None;
+        }
+
+        let end = self
+            .aftermaths
+            .iter()
+            .filter_map(|aftermath| aftermath.first_settling_time)
+            .min()?;
+        let is_early = |&segment: &usize| match self.grid.segments()[segment].position {
+            SegmentPosition::Calm(elapsed) => elapsed < end,
+            SegmentPosition::BeforeFirst | SegmentPosition::Active => false,
+        };
+
+        let segments = self.segments(phase);
+        let early: Vec<usize> = segments.iter().copied().filter(is_early).collect();
+        (1..segments.len()).contains(&early.len()).then_some(early)
+    }
+
     /// Returns how long errors or backlog persist after a cold start, if that is the only incident.
     pub(crate) fn cold_start_time(&self) -> Option<Duration> {
         let ([episode], [aftermath]) = (self.grid.episodes(), &self.aftermaths[..]) else {
@@ -225,6 +247,22 @@ impl<'a> PhaseTrials<'a> {
             bins,
             restricted: segments.map(|segments| full_trials.restricted_to(segments)),
         }
+    }
+
+    /// Creates a view of the [early part](Phases::early_segments) of `phase`, if it has one.
+    pub(crate) fn early(
+        full_trials: &'a CaseTrials<'a>,
+        phases: &'a Phases,
+        phase: &Phase,
+    ) -> Option<PhaseTrials<'a>> {
+        let segments = phases.early_segments(phase)?;
+        Some(PhaseTrials {
+            full_trials,
+            grid: &phases.grid,
+            phase: Some(phase.clone()),
+            bins: phases.bins(&segments),
+            restricted: Some(full_trials.restricted_to(&segments)),
+        })
     }
 
     pub(crate) fn trials(&self) -> &CaseTrials<'a> {

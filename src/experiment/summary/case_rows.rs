@@ -6,6 +6,7 @@ use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationCounters, NamespaceCounters};
 use edgelag_stats::Resolution;
 
+use super::early_recovery::EarlyRows;
 use super::failures::{FailureMetrics, NamespaceFailures};
 use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
@@ -26,24 +27,48 @@ pub(super) enum RowDetail {
     Full,
 }
 
-/// Builds the whole-run rows, followed by the rows for each phase.
-pub(super) fn case_rows(
-    trials: &CaseTrials,
-    phases: &Phases,
-    failure_metrics: &FailureMetrics,
-    detail: RowDetail,
-) -> Vec<SummaryRow> {
-    let rows_in = |phase| {
-        period_rows(
-            &PhaseTrials::new(trials, phases, phase),
-            failure_metrics,
-            detail,
-        )
-    };
+/// Says which rows a case has and what time each covers. It comes from all trials, and applies to
+/// any subset of them.
+pub(super) struct RowLayout<'a> {
+    pub(super) phases: Phases,
+    pub(super) early_rows: EarlyRows,
+    pub(super) detail: RowDetail,
+    failure_metrics: &'a FailureMetrics,
+}
 
-    let mut rows = rows_in(None);
+impl<'a> RowLayout<'a> {
+    pub(super) fn new(
+        trials: &CaseTrials,
+        failure_metrics: &'a FailureMetrics,
+        detail: RowDetail,
+    ) -> RowLayout<'a> {
+        let phases = Phases::new(trials);
+        let early_rows = EarlyRows::choose(trials, &phases, |period| {
+            period_rows(period, failure_metrics, detail)
+        });
+        RowLayout {
+            phases,
+            early_rows,
+            detail,
+            failure_metrics,
+        }
+    }
+}
+
+/// Builds the whole-run rows, followed by the rows for each phase.
+pub(super) fn case_rows(trials: &CaseTrials, layout: &RowLayout) -> Vec<SummaryRow> {
+    let phases = &layout.phases;
+    let rows_in = |period: PhaseTrials| period_rows(&period, layout.failure_metrics, layout.detail);
+
+    let mut rows = rows_in(PhaseTrials::new(trials, phases, None));
     rows.extend(cost::rows(trials, phases));
-    rows.extend(phases.iter().flat_map(|phase| rows_in(Some(phase))));
+    for phase in phases.iter() {
+        let whole = rows_in(PhaseTrials::new(trials, phases, Some(phase)));
+        rows.extend(match PhaseTrials::early(trials, phases, phase) {
+            Some(early) => layout.early_rows.apply(whole, rows_in(early)),
+            None => whole,
+        });
+    }
     rows
 }
 

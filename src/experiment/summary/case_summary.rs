@@ -7,7 +7,7 @@ use edgelag_model::case::{ClientGroup, MetricKey, MetricName, Phase, UnmodeledQu
 use edgelag_model::station::ServiceKind;
 use edgelag_stats::TrialEstimate;
 
-use super::case_rows::{RowDetail, case_rows};
+use super::case_rows::{RowDetail, RowLayout, case_rows};
 use super::failures::FailureMetrics;
 use super::incidents;
 use super::overload::{Overload, find_overload};
@@ -16,7 +16,6 @@ use super::row::SummaryRow;
 use super::servers::{ServerTimeline, server_timelines};
 use super::unseen_tails::cover_unseen_tails;
 use crate::incidents::downtime::Outage;
-use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::summary::assumed_capacity::busy_assumed_servers;
 use crate::summary::sampled_queues::{cover_model_error, remove_unmodeled};
@@ -74,22 +73,19 @@ impl CaseSummary {
     /// Builds a full summary for reporting. `failure_metrics` must be collected from all cases in
     /// the run, so that they all report the same metrics.
     pub fn new(trials: &CaseTrials, failure_metrics: &FailureMetrics) -> CaseSummary {
-        let phases = Phases::new(trials);
+        let layout = RowLayout::new(trials, failure_metrics, RowDetail::Full);
         CaseSummary {
-            server_timelines: server_timelines(trials, &phases),
-            ..CaseSummary::build(trials, &phases, failure_metrics, RowDetail::Full)
+            server_timelines: server_timelines(trials, &layout),
+            ..CaseSummary::build(trials, &layout)
         }
     }
 
     /// Builds a summary without timelines, for evaluating thresholds and objectives. Every failure
     /// metric is included, so a failure that never occurred reads as 0.
     pub(crate) fn for_thresholds(trials: &CaseTrials) -> CaseSummary {
-        CaseSummary::build(
-            trials,
-            &Phases::new(trials),
-            &FailureMetrics::all_enabled(trials.case),
-            RowDetail::Full,
-        )
+        let failure_metrics = FailureMetrics::all_enabled(trials.case);
+        let layout = RowLayout::new(trials, &failure_metrics, RowDetail::Full);
+        CaseSummary::build(trials, &layout)
     }
 
     /// Builds a summary with only the rows aggregated across locations.
@@ -97,23 +93,15 @@ impl CaseSummary {
         trials: &CaseTrials,
         failure_metrics: &FailureMetrics,
     ) -> CaseSummary {
-        CaseSummary::build(
-            trials,
-            &Phases::new(trials),
-            failure_metrics,
-            RowDetail::Overall,
-        )
+        let layout = RowLayout::new(trials, failure_metrics, RowDetail::Overall);
+        CaseSummary::build(trials, &layout)
     }
 
-    fn build(
-        trials: &CaseTrials,
-        phases: &Phases,
-        failure_metrics: &FailureMetrics,
-        detail: RowDetail,
-    ) -> CaseSummary {
+    fn build(trials: &CaseTrials, layout: &RowLayout) -> CaseSummary {
+        let phases = &layout.phases;
         let analyze = |subset: &CaseTrials| {
-            let mut rows = case_rows(subset, phases, failure_metrics, detail);
-            let (incident_rows, outages) = match detail {
+            let mut rows = case_rows(subset, layout);
+            let (incident_rows, outages) = match layout.detail {
                 RowDetail::Full => incidents::rows(subset, phases),
                 RowDetail::Overall => Default::default(),
             };
@@ -169,10 +157,9 @@ impl CaseSummary {
     }
 
     pub(super) fn add_trials(&mut self, trials: &CaseTrials, failure_metrics: &FailureMetrics) {
-        let phases = Phases::new(trials);
+        let layout = RowLayout::new(trials, failure_metrics, RowDetail::Full);
         for trial in trials.split_by_trial() {
-            let mut rows =
-                CaseSummary::build(&trial, &phases, failure_metrics, RowDetail::Full).rows;
+            let mut rows = CaseSummary::build(&trial, &layout).rows;
             // Recovery detection pools all trials, so there is no per-trial recovery time.
             rows.retain(|row| self.is_reported(row) && row.metric_key() != MetricKey::RECOVERY);
             self.trials.push(TrialRows {

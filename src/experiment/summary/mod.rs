@@ -10,6 +10,7 @@ mod case_summary;
 mod conflicts;
 mod cost;
 mod durations;
+mod early_recovery;
 mod failures;
 mod flows;
 mod incidents;

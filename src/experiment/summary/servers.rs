@@ -1,17 +1,18 @@
 //! Server load metrics: per-station utilization and queueing, and per-location egress.
 
 use edgelag_base::{StationIx, Time};
-use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, TimeGrid, slice_width};
+use edgelag_model::case::{MetricKey, MetricName, OpLabel, Phase, Stat, TimeGrid, slice_width};
 use edgelag_model::station::StationSpec;
 use edgelag_sim::counters::StationCounters;
 use edgelag_stats::{IntervalEstimate, ratio_with_interval};
 
+use super::case_rows::RowLayout;
 use super::durations;
 use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
 use super::utilization::LoadSeries;
 use crate::curves::{TimelineMetric, TimelinePoint};
-use crate::incidents::phases::{PhaseTrials, Phases};
+use crate::incidents::phases::PhaseTrials;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
@@ -111,7 +112,7 @@ fn add_queue(
 
 /// Builds a load timeline for each concurrency-limited station. Returns no timelines if the case
 /// has an unmodeled queue.
-pub(super) fn server_timelines(trials: &CaseTrials, phases: &Phases) -> Vec<ServerTimeline> {
+pub(super) fn server_timelines(trials: &CaseTrials, layout: &RowLayout) -> Vec<ServerTimeline> {
     let case = trials.case;
 
     let mut timelines = Vec::new();
@@ -122,15 +123,19 @@ pub(super) fn server_timelines(trials: &CaseTrials, phases: &Phases) -> Vec<Serv
     for (index, _) in case.limited_stations() {
         timelines.push(ServerTimeline {
             scope: Scope::from_station(case, &case.stations[index]),
-            points: timeline_points(trials, phases, index),
+            points: timeline_points(trials, layout, index),
         });
     }
     timelines
 }
 
-fn timeline_points(trials: &CaseTrials, phases: &Phases, station: StationIx) -> Vec<TimelinePoint> {
-    let grid = &phases.grid;
-    let levels = utilization_by_bin(trials, phases, station);
+fn timeline_points(
+    trials: &CaseTrials,
+    layout: &RowLayout,
+    station: StationIx,
+) -> Vec<TimelinePoint> {
+    let grid = &layout.phases.grid;
+    let levels = utilization_by_bin(trials, layout, station);
     let width = slice_width(trials.case.duration);
     let starts = std::iter::successors(Some(Time::ZERO), |&start| Some(start + width));
 
@@ -159,16 +164,31 @@ fn timeline_points(trials: &CaseTrials, phases: &Phases, station: StationIx) -> 
 /// matches the summary table.
 fn utilization_by_bin(
     trials: &CaseTrials,
-    phases: &Phases,
+    layout: &RowLayout,
     station: StationIx,
 ) -> Vec<Option<IntervalEstimate>> {
+    let phases = &layout.phases;
+    let scope = Scope::from_station(trials.case, &trials.case.stations[station]);
+    let is_early = |phase: &&Phase| {
+        let scope = scope.clone().with_phase(Some((*phase).clone()));
+        layout.early_rows.contains(scope, MetricKey::UTILIZATION)
+    };
+
     let mut levels = vec![None; phases.grid.bin_count()];
     for phase in phases.threshold_phases() {
-        let bins = phases.measured_bins(trials.case, phase.as_ref());
-        let profile = LoadSeries::new(trials, &phases.grid, station, &bins)
-            .profile(phase.map(|phase| phase.stage));
-        for (&bin, level) in bins.iter().zip(profile) {
-            levels[bin] = max_estimate([levels[bin], level].into_iter());
+        let phase = phase.as_ref();
+        let whole = phases.measured_bins(trials.case, phase);
+        let early = phase
+            .filter(is_early)
+            .and_then(|phase| phases.early_segments(phase))
+            .map(|segments| phases.bins(&segments));
+
+        for bins in [Some(whole), early].into_iter().flatten() {
+            let profile = LoadSeries::new(trials, &phases.grid, station, &bins)
+                .profile(phase.map(|phase| phase.stage));
+            for (&bin, level) in bins.iter().zip(profile) {
+                levels[bin] = max_estimate([levels[bin], level].into_iter());
+            }
         }
     }
     levels

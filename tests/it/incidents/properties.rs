@@ -177,6 +177,54 @@ fn harmless_peak_does_not_change_damage() {
     assert!(comparisons > 150, "only {comparisons} values");
 }
 
+/// An unrelated namespace that never recovers stretches the recovery from 5 s to 200 s. That must
+/// not dilute the burst of load, stale reads, errors, or latency that follows the partition. The
+/// expected values come from the run without that namespace.
+#[test]
+#[ignore = "slow"]
+fn slow_recovery_does_not_dilute_a_fast_one() {
+    const NEVER_RECOVERS: &str = "
+        client.slow = { at = ['IAD', 'FRA'], namespace = 'slow', reads = '100/s', writes = '5/s' }
+        [namespace.slow]
+        keys = 1000
+        replicas = ['IAD', 'FRA', 'SIN']
+        replication.quorum = { r = 1, w = 1 }
+        timeout = '1s'";
+    let busy = "replicas = ['IAD'], concurrency = 1, service = '3ms', queue = 100";
+    let lagging = "replicas = ['IAD', 'FRA'], replication.primary-backup.lag = '10ms'";
+    let cached = "replicas = ['IAD'], cache.edge.ttl = '10s'";
+
+    for (store, metric, stat) in [
+        (busy, "utilization", "rate"),
+        (busy, "error_rate", "rate"),
+        (lagging, "stale_rate", "rate"),
+        (cached, "latency", "p99"),
+    ] {
+        let scenario = format!(
+            "trials = 4
+             duration = '240s'
+             fault.cut = {{ what.partition.at = 'FRA', start = '20s', for = '20s' }}
+             namespace.kv = {{ keys = 200, {store} }}
+             client.app = {{ at = ['IAD', 'FRA'], namespace = 'kv', reads = '200/s', writes = '20/s' }}"
+        );
+        let in_recovery = |scenario: &str| {
+            let run = Run::new(scenario, "");
+            let row = run.list("estimates").iter().find(|row| {
+                let key = ["namespace", "metric", "stat", "phase"].map(|column| &row[column]);
+                key == ["kv", metric, stat, "recovery"]
+            });
+            row.unwrap()["value"].as_f64().unwrap()
+        };
+
+        let alone = in_recovery(&scenario);
+        let together = in_recovery(&format!("{scenario}\n{NEVER_RECOVERS}"));
+        assert!(
+            alone > 0.0 && (together / alone - 1.0).abs() < 0.1,
+            "{metric} went from {alone} to {together}"
+        );
+    }
+}
+
 /// Reads to a crashed replica time out in two bursts: for 250 ms after the crash, and for 50 ms
 /// just before its detection a second later. With a 1 s timeout, they are down for over 2 s, as a
 /// run without sampling confirms. A sample has only a few reads from the second burst.

@@ -47,6 +47,8 @@ pub(crate) struct Aftermath {
     /// The time from the episode's end to the next steady state, or [`Duration::MAX`] if none is
     /// reached.
     pub(crate) settling_time: Duration,
+    /// The settling time of the fastest signal that left its baseline, if any did.
+    pub(crate) first_settling_time: Option<Duration>,
     /// The settling time for errors and backlog alone.
     pub(crate) error_time: Duration,
     /// The recovery results, indexed by namespace.
@@ -490,6 +492,12 @@ impl Scan<'_> {
         Aftermath {
             baseline: steady_bins,
             settling_time: settling.max_time_to_baseline(signals.iter().flatten(), None),
+            first_settling_time: signals
+                .iter()
+                .flatten()
+                .map(|signal| settling.time_to_baseline(signal, None))
+                .filter(|&time| time > Duration::ZERO)
+                .min(),
             error_time: settling.max_time_to_baseline(
                 signals
                     .iter()
