@@ -148,7 +148,7 @@ AXES = {
     "duration-by-location": Axis(500, lambda seconds: preamble(duration=seconds) + store()),
     "rate": Axis(200_000, lambda rate: preamble() + store(rate=rate)),
     "write-rate": Axis(25_000, write_rate),
-    "faults": Axis(21_000, faults),
+    "faults": Axis(16_800, faults),
 }
 
 
