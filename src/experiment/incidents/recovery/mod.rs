@@ -11,7 +11,7 @@ mod overlap;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use edgelag_base::{Duration, NamespaceIx, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, Episode, Incident, IncidentKind, TimeGrid};
 use edgelag_model::faults::FaultEffect;
@@ -326,11 +326,13 @@ fn is_isolated(case: &Case, index: NamespaceIx) -> bool {
         .incidents()
         .iter()
         .all(|incident| matches!(incident.kind, IncidentKind::Fault(_)));
-    let may_share_resources = case.stations.iter().any(|station| station.serves(index))
-        || !namespace.limited_tiers.is_empty()
-        || case
-            .locations_used_by(index)
-            .any(|at| case.bandwidth(at).is_some());
+    let has_limited_resources = |at| {
+        let mut stations = case.stations.iter();
+        case.bandwidth(at).is_some()
+            || stations.any(|station| station.at == at && station.serves(index))
+    };
+    let may_share_resources = !namespace.limited_tiers.is_empty()
+        || locations_on_paths(case, index).any(has_limited_resources);
     let follows_others = namespace.change_stream.is_some()
         || case
             .clients(index)
@@ -339,7 +341,8 @@ fn is_isolated(case: &Case, index: NamespaceIx) -> bool {
     has_only_faults && !may_share_resources && !follows_others
 }
 
-fn is_hit_by_fault(case: &Case, index: NamespaceIx) -> bool {
+/// Yields every location that can handle a namespace's requests, possibly with repeats.
+fn locations_on_paths(case: &Case, index: NamespaceIx) -> impl Iterator<Item = LocationIx> {
     let namespace = &case.namespaces[index];
     let placement = &namespace.placement;
 
@@ -347,8 +350,14 @@ fn is_hit_by_fault(case: &Case, index: NamespaceIx) -> bool {
     let routes = namespace
         .policy
         .possible_routes(ReplicaOpKind::Write, placement.at[0], placement);
-    let coordinators = routes.iter().map(|possible| possible.route.coordinator());
-    let used: Vec<_> = case.locations_used_by(index).chain(coordinators).collect();
+    let coordinators = routes
+        .into_iter()
+        .map(|possible| possible.route.coordinator());
+    case.locations_used_by(index).chain(coordinators)
+}
+
+fn is_hit_by_fault(case: &Case, index: NamespaceIx) -> bool {
+    let used: Vec<_> = locations_on_paths(case, index).collect();
 
     case.faults_affecting(index)
         .any(|(_, fault)| match &fault.effect {

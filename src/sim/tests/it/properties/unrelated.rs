@@ -4,7 +4,7 @@
 use edgelag_experiment::{self as experiment, SummaryRow};
 use edgelag_sim::Execution;
 use edgelag_test_support::generator::{GeneratedScenario, fault};
-use edgelag_test_support::lab::all_rows;
+use edgelag_test_support::lab::{all_rows, load, run_cases};
 
 use super::observers::coupled;
 
@@ -52,6 +52,63 @@ fn unrelated_namespace_changes_nothing() {
         compared += 1;
     });
     assert!(compared > 300, "only {compared} scenarios were compared");
+}
+
+/// The servers at the replicas are open to every namespace, but `aaa` never uses them. Its TTL
+/// must not shift the window that `kv`'s recovery is judged against.
+#[test]
+fn unused_shared_servers_do_not_couple_recoveries() {
+    let text = r#"
+        seed = 285546
+        trials = 1
+        warmup = "2s"
+        duration = "12s"
+        locations.edges = ["GRU", "LHR", "SIN"]
+        locations.own.aaa = { latitude = -3.0, longitude = 33.0 }
+        network.rtt.geo.profile = "public-internet"
+
+        [namespace.kv]
+        keys.count = 1
+        replicas = ["GRU", "SJC", "FRA"]
+        replication.gossip = { every = "300ms", timing = "in-step", fan_out = 2 }
+
+        [client.users]
+        namespace = "kv"
+        at = "edges"
+        per_location = true
+        arrivals.poisson = "4/s"
+        mix = { read = 0.7, write = 0.3 }
+        sessions.users = 1
+        hedge.after = "400ms"
+
+        [site.replicas]
+        at = ["GRU", "SJC", "FRA"]
+        concurrency = 2
+        service = { read.exponential.mean = "90ms", write = "30ms" }
+
+        [fault.first]
+        what.store-errors.namespaces = ["kv"]
+        start = "1400ms"
+        for = "4s"
+    "#;
+    let unrelated = r#"
+        [namespace.aaa]
+        keys.count = 3
+        replicas = ["aaa"]
+        cache.edge.ttl = "1s"
+
+        [client.aaa]
+        namespace = "aaa"
+        at = "aaa"
+        reads = "20/s"
+    "#;
+
+    let recovery = |text: &str| {
+        let mut rows = all_rows(&run_cases(&load(text)));
+        rows.retain(|row| row.namespace() == Some("kv") && row.metric().name() == "recovery");
+        rows[0].estimate
+    };
+    assert_eq!(recovery(text), recovery(&format!("{text}{unrelated}")));
 }
 
 /// Returns the `staleness` point estimates. Intervals are omitted because they depend on the fault
