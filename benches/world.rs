@@ -34,7 +34,7 @@ fn estimate_operations(case: &Case) -> u64 {
         .iter()
         .map(edgelag_model::case::ClientGroup::operations_per_second)
         .sum();
-    (rate * case.duration.as_nanos() as f64 / 1e9) as u64
+    (rate * case.plan.duration.as_nanos() as f64 / 1e9) as u64
 }
 
 /// Benchmarks one single-threaded trial of the scenario's only case.

@@ -135,7 +135,7 @@ impl<'a> ProgressReporter<'a> {
         const SEARCH_STEPS: f64 = 10.0;
 
         let steps = scenario.search.as_ref().map_or(1.0, |_| SEARCH_STEPS);
-        let trials = scenario.cases.iter().map(|case| case.rounds.last());
+        let trials = scenario.cases.iter().map(|case| case.plan.rounds.last());
         ProgressReporter::for_trials(options, steps * trials.map(f64::from).sum::<f64>())
     }
 

@@ -66,15 +66,15 @@ fn describe_work(cases: &[Case]) -> String {
     let rounds = || {
         cases
             .iter()
-            .flat_map(|case| [case.rounds.pilot(), case.rounds.last()])
+            .flat_map(|case| [case.plan.rounds.pilot(), case.plan.rounds.last()])
     };
     let operations = |trials: fn(Rounds) -> u32| {
         let case_operations =
-            |case: &Case| case.simulated_operations() * f64::from(trials(case.rounds));
+            |case: &Case| case.simulated_operations() * f64::from(trials(case.plan.rounds));
         round_to_four_digits(cases.iter().map(case_operations).sum()).ceil()
     };
     let totals = [operations(Rounds::pilot), operations(Rounds::last)];
-    let durations = cases.iter().map(|case| case.duration.as_secs_f64());
+    let durations = cases.iter().map(|case| case.plan.duration.as_secs_f64());
 
     format!(
         "{} {} of {} · about {} operations to simulate",

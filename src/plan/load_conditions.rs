@@ -71,7 +71,8 @@ fn busy_times(case: &Case) -> Vec<BusyTime> {
     let mut busy_times = Vec::new();
 
     if streams(case).any(|stream| stream.process.has_daily_cycle()) {
-        let step = case.duration.since(Time::ZERO).min(DAY).as_nanos() / u64::from(STEPS_PER_DAY);
+        let step =
+            case.plan.duration.since(Time::ZERO).min(DAY).as_nanos() / u64::from(STEPS_PER_DAY);
         for index in 0..=u64::from(STEPS_PER_DAY) {
             busy_times.push(BusyTime {
                 when: "at the busiest time of day".to_owned(),
@@ -132,7 +133,7 @@ fn busiest(case: &Case, instants: impl Iterator<Item = Time>) -> Option<Time> {
 /// `busy_times` within it. Returns `None` if the fault occurs at random times.
 fn busiest_time_in(case: &Case, fault: &Fault, busy_times: &[BusyTime]) -> Option<Time> {
     let active = fault.schedule.fixed_period()?;
-    let period = active.start..active.end.min(case.duration);
+    let period = active.start..active.end.min(case.plan.duration);
 
     let times = busy_times.iter().map(|busy| busy.time);
     let times_in_period = times.filter(|time| period.contains(time));
@@ -150,7 +151,7 @@ pub(crate) fn at_time(case: &Case, time: Option<Time>) -> Case {
         for stream in &mut clients.streams {
             // Scale the rate rather than overwrite it: a multi-key read is one arrival but several
             // operations.
-            let mean_arrivals = stream.process.mean_rate(case.duration);
+            let mean_arrivals = stream.process.mean_rate(case.plan.duration);
             if mean_arrivals > 0.0 {
                 stream.per_second *= stream.process.rate_at(time) / mean_arrivals;
             }
@@ -163,8 +164,8 @@ pub(crate) fn at_time(case: &Case, time: Option<Time>) -> Case {
 fn triggers_failover(case: &Case, fault: &Fault) -> bool {
     let max_duration = match fault.schedule {
         FaultSchedule::Always => Duration::MAX,
-        FaultSchedule::At { from, until } => until.min(case.duration).since(from),
-        FaultSchedule::Random { .. } => case.duration.since(Time::ZERO),
+        FaultSchedule::At { from, until } => until.min(case.plan.duration).since(from),
+        FaultSchedule::Random { .. } => case.plan.duration.since(Time::ZERO),
     };
     let takes_down = matches!(
         fault.effect,

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use edgelag_model::case::{Case, Rounds, SamplingObstacle, SamplingPlan};
 
 use crate::load_conditions::{has_predictable_load, peak_utilization};
+use crate::options::{PlanOptions, Sampling};
 use crate::sampling::queues::QueueForecast;
 use crate::sampling::{self};
 use crate::sizing::{has_timeline, prefers_sampling};
@@ -16,28 +17,6 @@ use crate::tuning::{
     STALL_BUDGET_FACTOR,
 };
 use crate::work::{estimate_events, measured_work};
-
-/// User settings that control the size of a run.
-#[derive(Clone, Copy, Debug)]
-pub struct RunOptions {
-    pub sampling: Sampling,
-    /// A fixed number of trials, which overrides the budget.
-    pub trials: Option<u32>,
-    /// A multiplier for the default compute budget. Must be positive.
-    pub effort: f64,
-    /// Whether the trial length was chosen automatically.
-    pub is_auto_sized: bool,
-}
-
-/// Controls whether trials simulate all traffic or a sample.
-#[derive(Clone, Copy, Debug)]
-pub enum Sampling {
-    /// Sample if the case is large and supports sampling.
-    Automatic,
-    Off,
-    /// Sample roughly this many operations per trial.
-    Operations(u64),
-}
 
 /// The reason a case can't run with the given options.
 #[derive(Debug)]
@@ -56,12 +35,12 @@ pub struct RunPlan {
 }
 
 impl RunPlan {
-    /// Plans a run. `case` must be valid and already have its [`StartPlan`](crate::StartPlan)
-    /// applied.
+    /// Plans a run. `case` must be valid and come from
+    /// [`Schedule::apply`](crate::Schedule::apply).
     ///
     /// # Errors
     /// Returns a [`PlanError`] if no plan satisfies the options.
-    pub fn new(case: &Case, options: RunOptions) -> Result<RunPlan, PlanError> {
+    pub fn new(case: &Case, options: &PlanOptions) -> Result<RunPlan, PlanError> {
         let size = sample_size(case, options)?;
         let sample = size
             .and_then(|operations| sampling::plan(case, operations))
@@ -79,7 +58,7 @@ impl RunPlan {
             ((FIRST_ROUND_FRACTION * affordable) as u32).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS);
 
         let needed_effort = f64::from(first_round) * events / (max_overdraft(case) * BUDGET);
-        if options.is_auto_sized && needed_effort > options.effort.max(1.0) {
+        if options.is_auto_sized() && needed_effort > options.effort.max(1.0) {
             return Err(PlanError::OverBudget {
                 needed_effort: needed_effort.ceil(),
             });
@@ -95,13 +74,14 @@ impl RunPlan {
 
     /// Applies the plan to `case`, which must be the case it was built for.
     pub fn apply(self, case: &mut Case) {
-        case.sample = self.sample;
-        case.rounds = self.rounds;
+        case.plan.sample = self.sample;
+        case.plan.rounds = self.rounds;
+        case.plan.limits.operations /= u64::from(self.rounds.first().max(1));
     }
 }
 
 /// Returns the operations per sampled trial, or `None` to simulate all traffic.
-fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanError> {
+fn sample_size(case: &Case, options: &PlanOptions) -> Result<Option<f64>, PlanError> {
     match options.sampling {
         Sampling::Off => Ok(None),
         Sampling::Operations(operations) => match case.sampling_obstacle() {
@@ -109,7 +89,7 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanErro
             None => Ok(Some(operations as f64)),
         },
         Sampling::Automatic => {
-            let (cutoff, operations) = if options.is_auto_sized && prefers_sampling(case) {
+            let (cutoff, operations) = if options.is_auto_sized() && prefers_sampling(case) {
                 let scale = if has_scarce_writes(case) {
                     SCARCE_WRITES_SCALE
                 } else {
@@ -134,9 +114,9 @@ fn sample_size(case: &Case, options: RunOptions) -> Result<Option<f64>, PlanErro
 /// Only larger trials, not more trials, reduce a queue's sampling error. That error dominates near
 /// capacity, so extra effort goes entirely to the sample there. At moderate load, it's split evenly
 /// between the sample and the trial count.
-fn operations_for_queues(case: &Case, queues: QueueForecast, options: RunOptions) -> f64 {
+fn operations_for_queues(case: &Case, queues: QueueForecast, options: &PlanOptions) -> f64 {
     let effort = options.effort.max(1.0);
-    let has_moderate_load = options.is_auto_sized
+    let has_moderate_load = options.is_auto_sized()
         && case.bandwidths.is_empty()
         && has_predictable_load(case)
         && peak_utilization(case) < MODERATE_UTILIZATION;
@@ -152,7 +132,7 @@ fn operations_for_queues(case: &Case, queues: QueueForecast, options: RunOptions
 
 /// Returns the operation count per trial above which a case is sampled, even though a full
 /// simulation would be more informative.
-fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: RunOptions) -> f64 {
+fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: &PlanOptions) -> f64 {
     /// The largest trial, in operations, that is worth simulating in full when sampling would leave
     /// most metrics inconclusive.
     const LAST_RESORT: f64 = 2e7;
@@ -168,7 +148,7 @@ fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: RunOpti
     };
 
     let effort = options.effort.max(1.0);
-    match (queues != QueueForecast::Unknown, options.is_auto_sized) {
+    match (queues != QueueForecast::Unknown, options.is_auto_sized()) {
         (true, true) => effort * within_budgets(0.5),
         (true, false) => effort * SAMPLED_ABOVE,
         (false, true) => effort * LAST_RESORT.min(within_budgets(max_overdraft(case))),
@@ -184,7 +164,7 @@ fn has_scarce_writes(case: &Case) -> bool {
     let mut rates = case
         .namespace_indices()
         .filter_map(|index| case.effective_write_rate(index));
-    case.has_incidents() && rates.any(|rate| rate * case.duration.as_secs_f64() < FEW_WRITES)
+    case.has_incidents() && rates.any(|rate| rate * case.plan.duration.as_secs_f64() < FEW_WRITES)
 }
 
 /// Returns how many trials of `events_per_trial` events fit in the default budget.

@@ -9,6 +9,7 @@ use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::faults::{Fault, FaultSchedule};
 use edgelag_model::station::StationSpec;
 
+use crate::options::{IncidentTimes, UNLIMITED_DURATION};
 use crate::sampling::min_operations;
 use crate::sampling::queues::QueueForecast;
 use crate::steady_state::{backlog_factor, time_scale, trace_warmup};
@@ -16,10 +17,6 @@ use crate::tuning::{
     MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, SAMPLED_OPERATIONS,
     TARGET_FAULTS, TARGET_OPERATIONS_PER_KIND,
 };
-
-/// A placeholder duration (100 years) that a case uses until [`choose_duration`] picks the real
-/// one.
-pub const UNLIMITED_DURATION: Duration = Duration::from_secs(36_500 * 86_400);
 
 const MINUTE: f64 = 60.0;
 const HOUR: f64 = 3_600.0;
@@ -35,9 +32,14 @@ pub struct TrialTimes {
 impl TrialTimes {
     pub fn from_case(case: &Case) -> TrialTimes {
         TrialTimes {
-            warmup: case.warmup.since(Time::ZERO),
-            duration: case.duration.since(Time::ZERO),
+            warmup: case.plan.warmup.since(Time::ZERO),
+            duration: case.plan.duration.since(Time::ZERO),
         }
+    }
+
+    /// Returns the length of the measurement window.
+    pub fn measured(self) -> Duration {
+        (Time::ZERO + self.duration).since(Time::ZERO + self.warmup)
     }
 
     /// Returns the field-wise maximum of `self` and `other`.
@@ -67,18 +69,12 @@ pub fn required_warmup(case: &Case) -> Duration {
     }
 }
 
-/// The user-specified timing of a fault or peak.
-#[derive(Clone, Copy, Debug)]
-pub struct IncidentTimes {
-    /// The start time, or `None` to let the planner choose. If `length` is also `None`, the
-    /// incident is always active.
-    pub start: Option<Duration>,
-    /// The incident's duration, or `None` if it never ends.
-    pub length: Option<Duration>,
-}
-
-/// Chooses the trial length for a case that was resolved with [`UNLIMITED_DURATION`].
-pub fn choose_duration(case: &Case, incidents: &[IncidentTimes], warmup: Duration) -> Duration {
+/// Chooses the trial length for a case that is scheduled with [`UNLIMITED_DURATION`].
+pub(crate) fn choose_duration(
+    case: &Case,
+    incidents: &[IncidentTimes],
+    warmup: Duration,
+) -> Duration {
     let scale = time_scale(case).as_secs_f64();
     let warmup = warmup.as_secs_f64();
 
@@ -86,8 +82,8 @@ pub fn choose_duration(case: &Case, incidents: &[IncidentTimes], warmup: Duratio
         .client_groups
         .iter()
         .filter_map(|group| group.trace.as_ref());
-    if let Some(last_row) = traces.map(|trace| trace.counts.last_replayed_at).max() {
-        return from_seconds(last_row.as_secs_f64().floor() + 1.0);
+    if let Some(end) = traces.map(|trace| trace.counts.replay_end()).max() {
+        return end.since(Time::ZERO);
     }
 
     let mut end = recovery_end(case, incidents, warmup, scale);
@@ -299,7 +295,7 @@ fn recovery_end(case: &Case, incidents: &[IncidentTimes], warmup: f64, scale: f6
         .map_or(0.0, Duration::as_secs_f64);
 
     let mut end: f64 = 0.0;
-    for &IncidentTimes { start, length } in incidents {
+    for &IncidentTimes { start, length, .. } in incidents {
         let start = start.map(Duration::as_secs_f64);
         let Some(length) = length.map(Duration::as_secs_f64) else {
             // An incident with no length runs until the trial ends. If it also has no start time,

@@ -34,10 +34,10 @@ const SEARCH_STEP: f64 = 1.25;
 
 /// The initial conditions for a case's trials.
 #[derive(Debug)]
-pub struct StartPlan {
+pub(crate) struct StartPlan {
     /// Indexed by namespace.
     namespaces: Vec<NamespaceStart>,
-    /// When queueing starts. See `Case::queues_start_at`.
+    /// When queueing starts. See `Plan::queues_start_at`.
     queues_begin: Time,
 }
 
@@ -62,7 +62,7 @@ struct InitialValues {
 
 impl StartPlan {
     /// Computes the start plan for `case`, which must not already have one applied.
-    pub fn new(case: &Case) -> StartPlan {
+    pub(crate) fn new(case: &Case) -> StartPlan {
         let mut plan = StartPlan {
             namespaces: case
                 .namespace_indices()
@@ -100,14 +100,16 @@ impl StartPlan {
     }
 
     /// Applies the plan to the case it was computed for.
-    pub fn apply(self, case: &mut Case) {
-        case.queues_start_at = self.queues_begin;
-        for (namespace, start) in case.namespaces.iter_mut().zip(self.namespaces) {
-            namespace.starts_at = start.starts_at;
-            namespace.cooldown = start.cooldown;
-            namespace.exhausted = start.exhausted;
+    pub(crate) fn apply(self, case: &mut Case) {
+        case.plan.queues_start_at = self.queues_begin;
+        for (index, start) in case.namespace_indices().zip(self.namespaces) {
+            let plan = &mut case.plan.namespaces[index];
+            plan.starts_at = start.starts_at;
+            plan.cooldown = start.cooldown;
+            plan.exhausted = start.exhausted;
+
             if let Some(values) = start.initial_values {
-                namespace
+                case.namespaces[index]
                     .catalog
                     .keep_existing(values.permanent_fraction, values.unexpired);
             }
@@ -238,8 +240,8 @@ pub(crate) fn trace_warmup(case: &Case) -> Duration {
 /// Returns how long before time zero a namespace's clients start.
 fn settling_time(case: &Case, index: NamespaceIx) -> Duration {
     let uncovered = (Time::ZERO + traffic_settling_time(case, index))
-        .max(case.warmup)
-        .since(case.warmup);
+        .max(case.plan.warmup)
+        .since(case.plan.warmup);
     (data_settling_time(case, index) + zero_if_negligible(case, uncovered)).min(MAX_SETTLING_TIME)
 }
 
@@ -277,7 +279,7 @@ fn cooldown(case: &Case, index: NamespaceIx) -> Duration {
         let staleness = cache_settling_time(case, index) + replication_time(case, index);
         time += staleness
             .min(time_to_rewrite(case, index))
-            .min(case.duration.since(Time::ZERO));
+            .min(case.plan.duration.since(Time::ZERO));
     }
     zero_if_negligible(case, time).min(MAX_SETTLING_TIME)
 }
@@ -331,7 +333,7 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     }
 
     // Cap the allowance for network lag, since a trial can't observe delays longer than itself.
-    let network_time = LAG_SETTLING_TIME.min(case.duration.since(Time::ZERO));
+    let network_time = LAG_SETTLING_TIME.min(case.plan.duration.since(Time::ZERO));
     time + longest_stale_if_error(case, index) + network_time
 }
 
@@ -445,7 +447,7 @@ fn queue_settling_time(case: &Case) -> Duration {
         {
             // Heavy-tailed service times produce arbitrarily long stalls, so cap the settling time
             // for a stall at what a trial can afford.
-            let max_stall = (MAX_STALL_SERVICES * service).min(case.duration.as_secs_f64());
+            let max_stall = (MAX_STALL_SERVICES * service).min(case.plan.duration.as_secs_f64());
             let stall = station
                 .stall()
                 .map_or(0.0, |stall| stall.seconds.min(max_stall));
@@ -627,7 +629,7 @@ fn zero_if_negligible(case: &Case, time: Duration) -> Duration {
     /// The fraction of the measured time that may be spent outside steady state.
     const NEGLIGIBLE_FRACTION: f64 = 0.01;
 
-    let measured_time = case.duration.since(case.warmup);
+    let measured_time = case.plan.duration.since(case.plan.warmup);
     if time.as_secs_f64() <= NEGLIGIBLE_FRACTION * measured_time.as_secs_f64() {
         return Duration::ZERO;
     }

@@ -31,7 +31,7 @@ pub(crate) fn estimate_events(case: &Case, sample: Option<&SamplingPlan>) -> f64
     let per_operation = per_read + PER_MESSAGE * messages / operations.max(f64::MIN_POSITIVE);
     let simulated_ops = sample.map_or_else(|| case.operations(), |sample| sample.operations);
 
-    let closed_loop_ops = case.closed_loops().lowest_rate * case.duration.as_secs_f64();
+    let closed_loop_ops = case.closed_loops().lowest_rate * case.plan.duration.as_secs_f64();
     queue_overhead(case, sample) * per_operation * (simulated_ops + closed_loop_ops)
         + 2.0 * PER_MESSAGE * simulated_polls(case, simulated_ops)
         + overhead(case)
@@ -43,12 +43,12 @@ pub(crate) fn measured_work(case: &Case, events: f64) -> f64 {
     const PER_SAMPLED_KEY: f64 = 20.0;
 
     // Events cost more in a single global queue, and more still when they carry sampling weights.
-    let simulation = match &case.sample {
+    let simulation = match &case.plan.sample {
         Some(_) => 4.0 * events + PER_SAMPLED_KEY * case.simulated_keys() as f64,
         None if case.needs_time_order() => 2.0 * events,
         None => events,
     };
-    queue_overhead(case, case.sample.as_deref()) * simulation + overhead(case)
+    queue_overhead(case, case.plan.sample.as_deref()) * simulation + overhead(case)
 }
 
 /// Returns the per-event cost multiplier. Simulating queues in a sampled trial roughly doubles the
@@ -75,7 +75,11 @@ fn simulated_polls(case: &Case, simulated_ops: f64) -> f64 {
     let mut polls = 0.0;
     for index in case.namespace_indices() {
         let namespace = &case.namespaces[index];
-        let seconds = case.duration.since(namespace.starts_at).as_secs_f64();
+        let seconds = case
+            .plan
+            .duration
+            .since(case.plan.namespaces[index].starts_at)
+            .as_secs_f64();
         let rates = case.clients(index).map(ClientGroup::operations_per_second);
         let operations = seconds * rates.sum::<f64>();
 

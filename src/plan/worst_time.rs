@@ -27,14 +27,14 @@ struct Impact {
 /// duration.
 ///
 /// Returns `None` if traffic has no daily curve or the trial is too short to move the incidents.
-pub fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<Time> {
+pub(crate) fn worst_midpoint(case: &Case, names: &[&str], length: Duration) -> Option<Time> {
     if !case.has_daily_curve() {
         return None;
     }
 
     // Reserve one step before the incidents for a baseline and one after for recovery.
-    let valid_range =
-        case.warmup + STEP + length.half()..case.duration.earlier_by(STEP + length.half());
+    let valid_range = case.plan.warmup + STEP + length.half()
+        ..case.plan.duration.earlier_by(STEP + length.half());
     let (movable_incidents, fixed_incidents): (Vec<Incident>, _) = case
         .incidents()
         .into_iter()

@@ -501,7 +501,7 @@ fn override_keeps_other_keys_in_joint_axis() {
 
         let values: Vec<_> = cases
             .iter()
-            .map(|case| (case.seed, case.rounds.first()))
+            .map(|case| (case.seed, case.plan.rounds.first()))
             .collect();
         assert_eq!(values, [(3, 9), (4, 9)]);
     }

@@ -163,7 +163,7 @@ fn lost_writes_match_exported_history() {
 
         // Disable the cooldown so that the counters cover every write in the history.
         let mut case = sample.case().clone();
-        case.namespaces[0].cooldown = edgelag_base::Duration::ZERO;
+        case.plan.namespaces[0].cooldown = edgelag_base::Duration::ZERO;
         let (result, history) = record_trial(&case, 0).expect("nothing waits");
         let all_rows = exported_rows(&case, &history, WriteEnd::Commit);
 

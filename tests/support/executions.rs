@@ -27,18 +27,18 @@ pub enum Agreement {
 /// counts, for the case's first round of trials. Stops early if a trial is aborted.
 pub fn assert_executions_agree(case: &Case) -> Agreement {
     let mut case = case.clone();
-    case.limits.timers = Some(case.max_timers().min(MAX_TIMERS));
+    case.plan.limits.timers = Some(case.max_timers().min(MAX_TIMERS));
     let case = &case;
 
     // Limit the event count by counting progress callbacks, which fire every 16,384 events.
-    let lasts_nanoseconds = case.duration.as_nanos() < 1_000;
+    let lasts_nanoseconds = case.plan.duration.as_nanos() < 1_000;
     let max_reports = if lasts_nanoseconds { 20 } else { 10_000 };
     // Extra threads only matter if the trial can be split by location or by key.
     let is_divisible = !case.needs_time_order() || case.key_groups(3) > 1;
     let thread_counts: &[usize] = if is_divisible { &[1, 3] } else { &[1] };
 
     let mut agreement = Agreement::SameEvents;
-    for trial in 0..case.rounds.first() {
+    for trial in 0..case.plan.rounds.first() {
         let reports = AtomicU32::new(0);
         let within_budget = |_| reports.fetch_add(1, Ordering::Relaxed) < max_reports;
         let sequential = match run_trial(case, trial, Execution::Sequential, 1, &within_budget) {

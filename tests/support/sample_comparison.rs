@@ -15,7 +15,7 @@ impl SamplingComparison {
     /// `sample` key itself.
     pub fn run(text: &str, sample: u32) -> SamplingComparison {
         let sampled = format!("sample = {sample}\n{text}");
-        assert!(load(&sampled).cases[0].sample.is_some(), "{sampled}");
+        assert!(load(&sampled).cases[0].plan.sample.is_some(), "{sampled}");
         SamplingComparison {
             full: run(&format!("sample = \"off\"\n{text}")),
             sampled: run(&sampled),

@@ -72,7 +72,7 @@ fn is_small(scenario: &Scenario) -> bool {
     let cases = &scenario.cases;
     let operations: f64 = cases
         .iter()
-        .map(|case| case.operations() * f64::from(case.rounds.last()))
+        .map(|case| case.operations() * f64::from(case.plan.rounds.last()))
         .sum();
     let has_few_keys = cases
         .iter()

@@ -54,16 +54,16 @@ impl FixBudget {
         let (fixed_trials, trial_cost) = match depth {
             FixDepth::Quick => (Some(QUICK_TRIALS), f64::INFINITY),
             FixDepth::Full { trials, events } => (
-                trials.or(case.rounds.fixed_trials()),
+                trials.or(case.plan.rounds.fixed_trials()),
                 1.0 / edgelag_plan::affordable_trials(case, events as f64),
             ),
         };
-        let effort = case.rounds.effort().unwrap_or(1.0);
+        let effort = case.plan.rounds.effort().unwrap_or(1.0);
         let per_case = COMPARISON_BUDGET / (fix_count + 1) as f64;
 
         // A fixed trial count or an `effort` above 1 applies to each fix in full, overriding the
         // shared budget.
-        let mut trials = fixed_trials.unwrap_or(case.rounds.first());
+        let mut trials = fixed_trials.unwrap_or(case.plan.rounds.first());
         let mut max_fixes = fix_count;
         let setting = if fixed_trials.is_some() {
             format!("trials={trials}")

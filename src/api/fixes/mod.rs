@@ -80,7 +80,7 @@ pub fn expected_trials(case: &Case, plan: &FixPlan) -> u64 {
         FixChange::Fixed(_) => 1,
         FixChange::Timed(_) => SEARCH_STEPS,
     });
-    (2 + runs.sum::<usize>()) as u64 * u64::from(case.rounds.first())
+    (2 + runs.sum::<usize>()) as u64 * u64::from(case.plan.rounds.first())
 }
 
 impl FixTester<'_> {

@@ -40,7 +40,7 @@ impl<'a> Pipeline<'a> {
     /// Propagates store errors.
     pub fn run_rounds<S: TrialStore>(&self, store: &mut S) -> Result<CompletedTrials, S::Error> {
         let cases = self.plan.cases;
-        let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.pilot()).collect();
+        let mut counts: Vec<u32> = cases.iter().map(|case| case.plan.rounds.pilot()).collect();
         let mut interim_results: Vec<InterimResult> = Vec::new();
 
         loop {
@@ -56,7 +56,7 @@ impl<'a> Pipeline<'a> {
             if cases
                 .iter()
                 .zip(&counts)
-                .any(|(case, &count)| count < case.rounds.last())
+                .any(|(case, &count)| count < case.plan.rounds.last())
             {
                 interim_results = self.analyze(&trials, &interim_results, store)?;
                 next = next_round(self.scenario, &interim_results);
@@ -126,7 +126,7 @@ impl<'a> Pipeline<'a> {
     fn salvage_trials(&self, store: &impl TrialStore) -> CompletedTrials {
         let mut trials = Vec::new();
         for (index, case) in self.plan.cases.iter().enumerate() {
-            let mut ids = first_trials(index, case.rounds.last());
+            let mut ids = first_trials(index, case.plan.rounds.last());
             if self.is_paired() {
                 ids.truncate(ids.iter().take_while(|&&trial| store.has(trial)).count());
             }
@@ -161,7 +161,7 @@ impl<'a> Pipeline<'a> {
     ) -> Result<CaseTrials<'a>, E> {
         let case = &self.plan.cases[trials[0].case];
         let mut case_trials = CaseTrials::new(case, &self.plan);
-        case_trials.analyses = InterimAnalyses::new(case.rounds.totals().count() as u32);
+        case_trials.analyses = InterimAnalyses::new(case.plan.rounds.totals().count() as u32);
         for &id in trials {
             case_trials.insert(id.trial, read(id)?);
         }

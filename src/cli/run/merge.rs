@@ -90,7 +90,7 @@ pub(crate) fn merge(dirs: &[PathBuf], args: &OutputArgs) -> Result<ExitCode, Cli
     let planned_count: u64 = plan
         .cases
         .iter()
-        .map(|case| u64::from(case.rounds.last()))
+        .map(|case| u64::from(case.plan.rounds.last()))
         .sum();
     print_message(&format!(
         "warning: the results are partial: {finished_count} of {planned_count} trials\n{hint}"

@@ -46,7 +46,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<ExitCode, CliError> {
         let error = CliError::user("--shard needs all cases in advance, so it cannot search");
         return Err(error.with_help("list the values with --vary, or use an executor in Python"));
     }
-    let is_fixed = |case: &Case| case.rounds.fixed_trials().is_some();
+    let is_fixed = |case: &Case| case.plan.rounds.fixed_trials().is_some();
     if args.shard.is_some() && !loaded.scenario.cases.iter().all(is_fixed) {
         let error = CliError::user("--shard needs a fixed number of trials");
         return Err(error.with_help("set one, such as --trials 100"));

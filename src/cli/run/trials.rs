@@ -72,7 +72,7 @@ impl TrialRunner<'_> {
     /// up front.
     pub(super) fn format_saved_count(&self) -> String {
         let saved = self.journal.trial_count();
-        let is_fixed = |case: &Case| case.rounds.fixed_trials().is_some();
+        let is_fixed = |case: &Case| case.plan.rounds.fixed_trials().is_some();
         if self.journal.header().is_search || !self.plan.cases.iter().all(is_fixed) {
             return pluralize(saved, "trial");
         }

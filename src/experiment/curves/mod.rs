@@ -257,7 +257,7 @@ impl<'a> CurveSource<'a> {
             latency: latency::overall(&totals, sample),
             stale_by: staleness::overall_stale_by(trial_counters, sample),
             versions_behind: staleness::overall_versions_behind(&totals, sample),
-            visibility: visibility::overall(namespace, trial_counters, sample),
+            visibility: visibility::overall(case, self.namespace_index, trial_counters, sample),
             propagation: self.propagation.overall(sample),
             causes: causes::overall(&totals, sample),
             causes_by_phase: Vec::new(),
@@ -286,6 +286,10 @@ impl<'a> CurveSource<'a> {
             .scale_sample(self.sample)
             .at_location(&trial_counters);
 
+        let delays = &case.plan.namespaces[self.namespace_index]
+            .observation
+            .delays;
+
         Some(Curves {
             case: case.label.clone(),
             namespace: namespace.name.clone(),
@@ -294,7 +298,7 @@ impl<'a> CurveSource<'a> {
             latency: latency::for_location(&trial_counters, &sample),
             stale_by: staleness::location_stale_by(&trial_counters, &sample),
             versions_behind: staleness::location_versions_behind(&trial_counters, &sample),
-            visibility: visibility::for_location(namespace, &trial_counters, &sample),
+            visibility: visibility::for_location(delays, &trial_counters, &sample),
             propagation: self.propagation.for_location(location, &sample),
             causes: causes::observed(&trial_counters, &sample),
             causes_by_phase: Vec::new(),

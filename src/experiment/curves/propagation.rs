@@ -30,7 +30,7 @@ impl PropagationCurves {
     pub(super) fn new(period: &PhaseTrials, index: usize) -> PropagationCurves {
         let trials = period.full_trials;
         let case = trials.case;
-        let namespace = &case.namespaces[index];
+        let namespace = &case.plan.namespaces[index];
         let longest_overall =
             MaxStaleness::for_namespace(trials, NamespaceIx::from_position(index));
 

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use edgelag_model::case::{MetricName, Namespace};
+use edgelag_base::Duration;
+use edgelag_model::case::{Case, MetricName};
 use edgelag_sim::counters::{
     Fraction, LocationCounters, NamespaceCounters, ProbeOrigin, TimeToVisibility,
 };
@@ -14,28 +15,31 @@ use crate::trials::{EffectiveSample, per_trial};
 /// Returns namespace-wide t-visibility points from all three sources: time to visibility, probes,
 /// and client reads.
 pub(super) fn overall(
-    namespace: &Namespace,
+    case: &Case,
+    index: usize,
     trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let totals = per_trial(trial_counters, |counters| &counters.all);
     let ages = per_trial(&totals, |counters| counters.by_age.iter().collect());
 
-    let mut points = from_time_to_visibility(namespace, trial_counters, sample);
-    points.extend(from_probes(namespace, &totals, sample));
+    let delays = &case.plan.namespaces[index].observation.delays;
+    let isolated_writes = case.namespaces[index].visibility.isolated_writes;
+    let mut points = from_time_to_visibility(delays, isolated_writes, trial_counters, sample);
+    points.extend(from_probes(delays, &totals, sample));
     points.extend(from_reads(&ages, sample));
     points
 }
 
 /// Returns one location's t-visibility points, from probes and client reads.
 pub(super) fn for_location(
-    namespace: &Namespace,
+    delays: &[Duration],
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let ages = per_trial(trial_counters, |counters| counters.by_age.pairs().collect());
 
-    let mut points = from_probes(namespace, trial_counters, sample);
+    let mut points = from_probes(delays, trial_counters, sample);
     points.extend(from_reads(&ages, sample));
     points
 }
@@ -43,7 +47,7 @@ pub(super) fn for_location(
 /// Estimates t-visibility from probe reads at each configured delay. Points for the writer's
 /// location come first.
 fn from_probes(
-    namespace: &Namespace,
+    delays: &[Duration],
     trial_counters: &[&LocationCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
@@ -52,7 +56,7 @@ fn from_probes(
         (ProbeOrigin::Writer, "own"),
         (ProbeOrigin::Elsewhere, "elsewhere"),
     ] {
-        for (index, delay) in namespace.visibility.delays.iter().enumerate() {
+        for (index, delay) in delays.iter().enumerate() {
             let probes = per_trial(trial_counters, |counters| {
                 match counters.probes.get(index) {
                     Some(by_origin) => by_origin[origin as usize].as_pair(),
@@ -110,18 +114,19 @@ fn from_reads(ages: &[Vec<(f64, Fraction)>], sample: &EffectiveSample) -> Vec<Vi
 /// Evaluates the time-to-visibility CDF at the configured delays, plus enough grid points to draw a
 /// smooth curve.
 fn from_time_to_visibility(
-    namespace: &Namespace,
+    delays: &[Duration],
+    isolated_writes: u64,
     trial_counters: &[&NamespaceCounters],
     sample: &EffectiveSample,
 ) -> Vec<VisibilityPoint> {
     let visibility_times = per_trial(trial_counters, |counters| &counters.time_to_visibility);
-    let sample = match namespace.visibility.isolated_writes {
+    let sample = match isolated_writes {
         0 => sample.for_tracked_writes(),
         isolated => sample.for_isolated_writes(isolated),
     };
 
     let mut points = Vec::new();
-    for (nanos, counts) in fresh_by_delay(namespace, &visibility_times) {
+    for (nanos, counts) in fresh_by_delay(delays, &visibility_times) {
         let Some(fresh) = sample.fraction(MetricName::FreshAtCommit, &counts) else {
             continue;
         };
@@ -137,7 +142,7 @@ fn from_time_to_visibility(
 
 /// Maps each delay, in nanoseconds, to per-trial (fresh reads, total reads) pairs.
 fn fresh_by_delay(
-    namespace: &Namespace,
+    delays: &[Duration],
     visibility_times: &[&TimeToVisibility],
 ) -> BTreeMap<u64, Vec<(u64, u64)>> {
     let mut by_delay = BTreeMap::new();
@@ -152,7 +157,7 @@ fn fresh_by_delay(
     }
 
     // The configured delays have exact counts, which take precedence over the histogram's.
-    for (index, delay) in namespace.visibility.delays.iter().enumerate() {
+    for (index, delay) in delays.iter().enumerate() {
         let counts = per_trial(visibility_times, |trial| {
             (
                 trial.at_once + trial.later_within(index),

@@ -75,7 +75,7 @@ impl Assessment {
         Assessment {
             case: case.label.clone(),
             trials: trials.trials.len() as u32,
-            rounds: case.rounds.limited_to(trials.affordable_trial_count()),
+            rounds: case.plan.rounds.limited_to(trials.affordable_trial_count()),
             budgets_spent: trials.trials.len() as f64 / trials.affordable_trial_count(),
             checks: Vec::new(),
             objective: None,

@@ -326,7 +326,9 @@ impl<'a> CaseMetrics<'a> {
         mut value: MetricValue,
         locations: &LocationFilter,
     ) -> MetricValue {
-        if self.case.sample.is_none() || *locations != LocationFilter::Each || value.is_lower_bound
+        if self.case.plan.sample.is_none()
+            || *locations != LocationFilter::Each
+            || value.is_lower_bound
         {
             return value;
         }

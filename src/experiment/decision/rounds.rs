@@ -276,7 +276,8 @@ fn is_violation_reachable(
     }
 
     let case = metrics.case();
-    let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.rounds.last());
+    let seconds = case.plan.duration.since(case.plan.warmup).as_secs_f64()
+        * f64::from(case.plan.rounds.last());
     let tail = TailAssumption {
         draws: (case.write_rate(index) * seconds).min(MAX_SIMULATED_WRITES),
         queue_wait: Duration::ZERO,

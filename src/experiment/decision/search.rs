@@ -121,7 +121,7 @@ impl TestedValue {
             unmet,
             limit_usage,
             is_exhausted: status == Status::Inconclusive
-                && case.rounds.fixed_trials().is_none()
+                && case.plan.rounds.fixed_trials().is_none()
                 && assessment.trials == assessment.rounds.last(),
             has_unknown_queue: status == Status::Inconclusive
                 && assessment.checks.iter().any(|check| {
@@ -130,7 +130,7 @@ impl TestedValue {
             depends_on_assumed_capacity: assessment.depends_on_assumed_capacity,
             utilization: assessment.utilization,
             waiting_fraction: assessment.waiting_fraction,
-            budget_spent: match case.rounds.fixed_trials() {
+            budget_spent: match case.plan.rounds.fixed_trials() {
                 Some(_) => 0.0,
                 None => f64::from(assessment.trials) / f64::from(assessment.rounds.last()),
             },

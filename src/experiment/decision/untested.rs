@@ -64,7 +64,7 @@ pub(super) fn untested_reason(
         IncidentTiming::Fixed(_) => !incident
             .periods()
             .iter()
-            .any(|period| period.end > case.warmup),
+            .any(|period| period.end > case.plan.warmup),
         IncidentTiming::Constant => false,
         // Confidence intervals for rates account for random faults that never fired. Intervals for
         // durations don't.

@@ -71,15 +71,16 @@ pub(crate) fn fault_intervals(trials: &CaseTrials, namespace: NamespaceIx) -> Ve
 
         for (&number, periods) in trials.numbers.iter().zip(by_trial) {
             let trial = if is_in_all_trials { None } else { Some(number) };
-            let is_visible =
-                |period: &FaultPeriod| period.until > 0 && period.from < case.duration.as_nanos();
+            let is_visible = |period: &FaultPeriod| {
+                period.until > 0 && period.from < case.plan.duration.as_nanos()
+            };
             for period in periods.into_iter().filter(is_visible) {
                 intervals.push(FaultInterval {
                     trial,
                     location: location.clone(),
                     kind: fault.kind.name(),
                     from: Duration::from_nanos(period.from).as_secs_f64(),
-                    to: Duration::from_nanos(period.until.min(case.duration.as_nanos()))
+                    to: Duration::from_nanos(period.until.min(case.plan.duration.as_nanos()))
                         .as_secs_f64(),
                 });
             }

@@ -145,7 +145,10 @@ impl Phases {
     pub(crate) fn measured_bins(&self, case: &Case, phase: Option<&Phase>) -> Vec<usize> {
         match phase {
             Some(phase) => self.bins(self.segments(phase)),
-            None => self.grid.bins_in(case.warmup..case.duration).collect(),
+            None => self
+                .grid
+                .bins_in(case.plan.warmup..case.plan.duration)
+                .collect(),
         }
     }
 
@@ -304,6 +307,7 @@ impl<'a> PhaseTrials<'a> {
         let case = self.full_trials.case;
         let end = self.bins.last().map(|&bin| self.grid.bin_times(bin).end);
         let is_unsampled = case
+            .plan
             .sample
             .as_ref()
             .is_some_and(|plan| end <= Some(plan.unsampled_until));
@@ -313,7 +317,7 @@ impl<'a> PhaseTrials<'a> {
             sample
         };
         sample
-            .during(self.seconds() / case.duration.since(case.warmup).as_secs_f64())
+            .during(self.seconds() / case.plan.duration.since(case.plan.warmup).as_secs_f64())
             .in_stage(phase.stage)
     }
 }

@@ -219,6 +219,7 @@ impl<'a> NamespaceTrials<'a> {
         location: Option<usize>,
     ) {
         let case = self.period.trials().case;
+        let plan = &case.plan.namespaces[self.index];
         let overall_longest = self.longest_stale;
 
         // A read-only workload is trivially fresh, so reporting 0 s would be misleading.
@@ -235,14 +236,14 @@ impl<'a> NamespaceTrials<'a> {
                     .location_counters(self.index, position)
                     .unwrap_or_default();
                 (
-                    overall_longest.at_location(case, self.namespace, &whole_run_counters),
+                    overall_longest.at_location(case, plan, &whole_run_counters),
                     Resolution::Coarse,
                 )
             }
             None => (overall_longest, Resolution::Fine),
         };
         let maximum = if self.period.phase.is_some() {
-            longest.in_phase(self.namespace, counters)
+            longest.in_phase(plan, counters)
         } else {
             longest
         };

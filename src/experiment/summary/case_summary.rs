@@ -251,8 +251,8 @@ fn observed_faults(trials: &CaseTrials) -> FxHashSet<String> {
     let periods = trials.trials.iter().flat_map(|trial| &trial.faults);
     periods
         .filter(|period| {
-            period.until > trials.case.warmup.as_nanos()
-                && period.from < trials.case.duration.as_nanos()
+            period.until > trials.case.plan.warmup.as_nanos()
+                && period.from < trials.case.plan.duration.as_nanos()
         })
         .map(|period| trials.case.faults[usize::from(period.fault)].name.clone())
         .collect()

@@ -203,7 +203,7 @@ impl<'a> NamespaceIncidents<'a> {
 
         let is_ongoing = outage.worst.seconds.is_lower_bound()
             || recovery.has_permanent_errors(episode)
-            || (errors_end.is_none() && end >= self.trials.case.duration);
+            || (errors_end.is_none() && end >= self.trials.case.plan.duration);
         mean_count(
             &counts,
             self.sample.for_op(OpLabel::Op(op)).weight(),
@@ -244,7 +244,7 @@ impl<'a> NamespaceIncidents<'a> {
             .map(|earlier| earlier.active.end);
         let start = earlier_ends
             .find(|&time| !has_losses(time..time + QUIET_PERIOD))
-            .unwrap_or(case.warmup);
+            .unwrap_or(case.plan.warmup);
 
         // Scan forward too, because a split brain can keep losing writes during later episodes.
         let mut later_ends = episodes[position..episodes.len() - 1]
@@ -252,20 +252,21 @@ impl<'a> NamespaceIncidents<'a> {
             .map(|later| later.active.end);
         let end = later_ends
             .find(|&time| !has_losses(time..time + QUIET_PERIOD))
-            .unwrap_or(case.duration);
+            .unwrap_or(case.plan.duration);
 
         // If writes were lost near either end of the trial, the total is censored: a longer trial
         // would have lost more.
         let episode = &episodes[position];
-        let lead_time = episodes[0].active.start.since(case.warmup);
+        let lead_time = episodes[0].active.start.since(case.plan.warmup);
         let final_window = case
+            .plan
             .duration
             .since(episode.active.end)
             .half()
             .half()
             .max(QUIET_PERIOD);
-        let is_censored = has_losses(case.warmup..case.warmup + lead_time.half().half())
-            || (end == case.duration
+        let is_censored = has_losses(case.plan.warmup..case.plan.warmup + lead_time.half().half())
+            || (end == case.plan.duration
                 && has_losses(
                     grid.bin_times(grid.bin_at(end.earlier_by(final_window)))
                         .start..end,

@@ -93,7 +93,10 @@ fn overloaded_servers(trials: &CaseTrials, phases: &Phases) -> Option<Overload> 
     };
 
     let Some(last) = grid.episodes().last() else {
-        return busiest_in(grid.bins_in(case.warmup..case.duration).collect(), false);
+        return busiest_in(
+            grid.bins_in(case.plan.warmup..case.plan.duration).collect(),
+            false,
+        );
     };
     let stage_bins = |stage| phases.bins(phases.segments(&Phase::for_all(stage)));
     // With a daily traffic curve, neither `Before` nor `After` is a steady state on its own, so

@@ -24,7 +24,7 @@ pub(super) fn cover_model_error(
     let may_have_queued = trials.longest_queue_wait() > Duration::ZERO
         || stations.any(|station| station.refused > 0)
         || !trials.case.bandwidths.is_empty();
-    if trials.case.sample.is_none() || !may_have_queued {
+    if trials.case.plan.sample.is_none() || !may_have_queued {
         return;
     }
 

@@ -126,7 +126,7 @@ impl<'a> ScopeTable<'a> {
 
         // Use the operation's sampling weight only for throughput. Other events, such as fetches,
         // aren't thinned by sampling and so have lower weights.
-        if self.case.sample.is_some() && key.name == MetricName::Throughput {
+        if self.case.plan.sample.is_some() && key.name == MetricName::Throughput {
             rate = rate.with_event_weight(
                 self.op_weight(key.op) / self.measured_seconds.iter().sum::<f64>(),
             );

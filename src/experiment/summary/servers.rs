@@ -136,11 +136,11 @@ fn timeline_points(
 ) -> Vec<TimelinePoint> {
     let grid = &layout.phases.grid;
     let levels = utilization_by_bin(trials, layout, station);
-    let width = slice_width(trials.case.duration);
+    let width = slice_width(trials.case.plan.duration);
     let starts = std::iter::successors(Some(Time::ZERO), |&start| Some(start + width));
 
     let mut points = Vec::new();
-    for start in starts.take_while(|&start| start < trials.case.duration) {
+    for start in starts.take_while(|&start| start < trials.case.plan.duration) {
         let bins: Vec<usize> = grid.bins_in(start..start + width).collect();
         let utilization = max_estimate(bins.iter().map(|&bin| levels[bin]));
         let queue_length = ratio_with_interval(&queue_lengths(trials, grid, station, &bins));

@@ -88,7 +88,12 @@ impl<'a> LoadSeries<'a> {
         let mut prefix_sums = vec![sum];
         for &bin in bins {
             let length = grid.bin_width(bin).as_nanos() as f64;
-            let mut periods = trials.case.sample.iter().flat_map(|sample| &sample.periods);
+            let mut periods = trials
+                .case
+                .plan
+                .sample
+                .iter()
+                .flat_map(|sample| &sample.periods);
             let period = periods.find(|period| period.times.contains(&grid.bin_times(bin).start));
             sum.length += length;
             sum.weighted_length += length * period.map_or(1.0, |period| period.weight as f64);
@@ -107,7 +112,7 @@ impl<'a> LoadSeries<'a> {
             max_closed_loop_backlog: trials.case.closed_loops().clients
                 * dispersion(&trial_counters)
                 / servers,
-            is_sampled: trials.case.sample.is_some(),
+            is_sampled: trials.case.plan.sample.is_some(),
             trial_counters,
             servers,
             bins,

@@ -69,7 +69,10 @@ impl<'a> CaseTrials<'a> {
     /// Estimates how many trials the default budget allows, based on the mean event count in the
     /// initial (pilot) trials.
     pub(crate) fn affordable_trial_count(&self) -> f64 {
-        let pilot = self.trials.iter().take(self.case.rounds.pilot() as usize);
+        let pilot = self
+            .trials
+            .iter()
+            .take(self.case.plan.rounds.pilot() as usize);
         let count = pilot.len() as f64;
         affordable_trials(
             self.case,

@@ -496,7 +496,7 @@ impl EffectiveSample {
 
 /// Returns the measured seconds per trial, excluding the time that sampling skips.
 fn simulated_seconds(case: &Case, weights: &TypicalWeights) -> f64 {
-    case.duration.since(case.warmup).as_secs_f64() / weights.time.typical
+    case.plan.duration.since(case.plan.warmup).as_secs_f64() / weights.time.typical
 }
 
 fn count_fetches(trial_counters: &[&LocationCounters]) -> f64 {
@@ -539,7 +539,7 @@ fn idle_fraction(trial_counters: &[&StationCounters]) -> Option<f64> {
 /// the backups, the whole trial is one window.
 fn burst_windows(case: &Case, index: NamespaceIx) -> f64 {
     let namespace = &case.namespaces[index];
-    let measured = case.duration.since(case.warmup);
+    let measured = case.plan.duration.since(case.plan.warmup);
 
     let replicas = namespace.placement.count();
     let mut burst = namespace.policy.typical_lag(replicas, measured);
@@ -585,7 +585,9 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
         .flat_map(|index| case.ordered_lags(index));
     match lags.map(LagCycles::episode_duration).max() {
         None | Some(Duration::ZERO) => f64::INFINITY,
-        Some(episode) => case.duration.since(case.warmup).as_secs_f64() / episode.as_secs_f64(),
+        Some(episode) => {
+            case.plan.duration.since(case.plan.warmup).as_secs_f64() / episode.as_secs_f64()
+        }
     }
 }
 
@@ -602,12 +604,12 @@ fn fault_windows(case: &Case, namespace: NamespaceIx) -> Option<f64> {
         if let FaultSchedule::Random { rate, duration } = &fault.schedule
             && rate.as_per_second() > 0.0
         {
-            mean_durations.push(duration.length_biased_mean(case.duration.since(Time::ZERO)));
+            mean_durations.push(duration.length_biased_mean(case.plan.duration.since(Time::ZERO)));
         }
     }
     let longest = mean_durations.into_iter().reduce(f64::max)?;
 
-    let measured = case.duration.since(case.warmup).as_nanos() as f64;
+    let measured = case.plan.duration.since(case.plan.warmup).as_nanos() as f64;
     let timeout = case.namespaces[namespace]
         .timeout
         .map_or(0, Duration::as_nanos) as f64;

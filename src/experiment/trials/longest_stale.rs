@@ -4,7 +4,7 @@
 //! whether to trust their projected lifetimes.
 
 use edgelag_base::{Duration, NamespaceIx};
-use edgelag_model::case::{Case, Namespace, TailAssumption};
+use edgelag_model::case::{Case, NamespacePlan, TailAssumption};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationCounters, StaleTimes, WeightSums};
 use edgelag_stats::KaplanMeier;
@@ -31,7 +31,7 @@ impl MaxStaleness {
         let trial_counters = trials.namespace_counters(index.index());
         let totals = per_trial(&trial_counters, |counters| &counters.all);
 
-        let mut evidence = Evidence::new(&case.namespaces[index], &totals);
+        let mut evidence = Evidence::new(&case.plan.namespaces[index], &totals);
         for counters in &trial_counters {
             let time_to_visibility = counters.time_to_visibility.later.max().unwrap_or(0);
             evidence.ended = evidence.ended.max(time_to_visibility);
@@ -55,7 +55,7 @@ impl MaxStaleness {
     pub(crate) fn at_location(
         self,
         case: &Case,
-        namespace: &Namespace,
+        namespace: &NamespacePlan,
         trial_counters: &[&LocationCounters],
     ) -> MaxStaleness {
         // One location's smaller sample can look censored by chance, so treat it as censored only
@@ -72,7 +72,7 @@ impl MaxStaleness {
     /// Recomputes the maximum staleness from one phase's counters.
     pub(crate) fn in_phase(
         self,
-        namespace: &Namespace,
+        namespace: &NamespacePlan,
         trial_counters: &[&LocationCounters],
     ) -> MaxStaleness {
         MaxStaleness {
@@ -109,7 +109,7 @@ struct Evidence {
 }
 
 impl Evidence {
-    fn new(namespace: &Namespace, trial_counters: &[&LocationCounters]) -> Evidence {
+    fn new(namespace: &NamespacePlan, trial_counters: &[&LocationCounters]) -> Evidence {
         let mut evidence = Evidence::default();
         for counters in trial_counters {
             let times = &counters.stale_times;
@@ -137,7 +137,7 @@ impl Evidence {
 
         // For an untracked write, the end of the stale period is never observed.
         let has_long_untracked_staleness = is_clearly_longer(self.read, self.ended)
-            && self.read as f64 / 1e9 > case.duration.as_secs_f64() / 2.0;
+            && self.read as f64 / 1e9 > case.plan.duration.as_secs_f64() / 2.0;
 
         outlasts_all_others || would_last_longer || has_long_untracked_staleness
     }
@@ -157,13 +157,13 @@ fn is_clearly_longer(nanos: u64, other: u64) -> bool {
 }
 
 /// Returns the maximum staleness seen by any read, read-modify-write, or probe, in nanoseconds.
-fn max_read_staleness(namespace: &Namespace, counters: &LocationCounters) -> u64 {
+fn max_read_staleness(namespace: &NamespacePlan, counters: &LocationCounters) -> u64 {
     let mut oldest = 0;
     for op in [OpKind::Read, OpKind::Update] {
         oldest = oldest.max(counters.op(op).checked.max_stale_by);
     }
 
-    for (delay, probes) in namespace.visibility.delays.iter().zip(&counters.probes) {
+    for (delay, probes) in namespace.observation.delays.iter().zip(&counters.probes) {
         if probes.iter().any(|fresh| fresh.hits < fresh.of) {
             oldest = oldest.max(delay.as_nanos());
         }

@@ -25,7 +25,7 @@ impl ExperimentPlan<'_> {
     /// Yields the first round's trials, ordered by case.
     pub fn first_round(&self) -> impl Iterator<Item = TrialId> {
         self.cases.iter().enumerate().flat_map(|(position, case)| {
-            (0..case.rounds.first()).map(move |trial| TrialId {
+            (0..case.plan.rounds.first()).map(move |trial| TrialId {
                 case: position,
                 trial,
             })

@@ -200,7 +200,7 @@ fn select_time(text: &str, case: &Case, selector: &mut ReadSelector) -> Result<(
     let traces = selected_traces(case, selector);
     for trace in &traces {
         if let Some((time, resolution)) = trace.time_in_trial(text)
-            && time < case.duration
+            && time < case.plan.duration
         {
             selector.at = Some(time);
             selector.resolution = resolution;
@@ -212,7 +212,7 @@ fn select_time(text: &str, case: &Case, selector: &mut ReadSelector) -> Result<(
     let problem = match (trace_with_time, duration_error.help) {
         (Some(trace), _) => format!(
             "the trial covers only {} s of {}, from {}",
-            case.duration.as_secs_f64(),
+            case.plan.duration.as_secs_f64(),
             escape(&trace.file),
             trace.describe_start().as_deref().unwrap_or("0 s")
         ),

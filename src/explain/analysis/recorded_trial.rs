@@ -112,7 +112,7 @@ impl<'a> RecordedTrial<'a> {
             && !criteria.is_empty()
         {
             let trial = query.trial;
-            if recorded.case.sample.is_some() && query.key.is_some() {
+            if recorded.case.plan.sample.is_some() && query.key.is_some() {
                 return Err(WhyError::NotInSample { criteria, trial });
             }
             return Err(WhyError::NoMatchingRead { criteria, trial });
@@ -227,10 +227,10 @@ impl<'a> RecordedTrial<'a> {
 /// Fails if `trial` is out of range, a namespace's versions aren't totally ordered, or the history
 /// would exceed the scenario's memory limit.
 pub fn check_recordable(scenario: &Scenario, case: &Case, trial: u32) -> Result<(), WhyError> {
-    if trial >= case.rounds.last() {
+    if trial >= case.plan.rounds.last() {
         return Err(WhyError::UnknownTrial {
             trial,
-            trials: case.rounds.last(),
+            trials: case.plan.rounds.last(),
         });
     }
 

@@ -73,7 +73,7 @@ impl FailingTrial {
             .iter()
             .position(|case| case.label == self.case_label)?;
         let case = &scenario.cases[position];
-        if case.sample.is_some() && case.simulated_operations() > MAX_SAMPLED_OPERATIONS {
+        if case.plan.sample.is_some() && case.simulated_operations() > MAX_SAMPLED_OPERATIONS {
             return None;
         }
 
@@ -81,7 +81,7 @@ impl FailingTrial {
             (run_operations * BUDGET_FRACTION).max(MIN_BUDGET) / (REPLAYS * case.operations());
 
         // Don't truncate a sampled trial, since that could cut off every measured flow.
-        let mut until = if replay_fraction < 1.0 && case.sample.is_none() {
+        let mut until = if replay_fraction < 1.0 && case.plan.sample.is_none() {
             let nanos = case.simulated_span().as_nanos() as f64 * replay_fraction;
             case.starts_at() + Duration::from_nanos_f64(nanos)
         } else {

@@ -94,7 +94,7 @@ impl StaleKey {
         let most_missed = writes
             .iter()
             .max_by(|a, b| a.stale_reads.total_cmp(&b.stale_reads));
-        let write = match case.sample {
+        let write = match case.plan.sample {
             Some(_) => weighted_median_write(&writes)?,
             None => first_with_enough.or(most_missed)?,
         };
@@ -131,7 +131,7 @@ impl StaleKey {
             _ => self.explain_until(scenario, index, Time::NEVER, run_operations),
         };
 
-        let is_sampled = scenario.cases[index].sample.is_some();
+        let is_sampled = scenario.cases[index].plan.sample.is_some();
         if is_sampled
             && !explanation
                 .as_ref()
@@ -196,7 +196,7 @@ impl StaleKey {
 
         // In a sampled trial, skip reads of other keys. Reproducing their server and cache load
         // would take a full replay.
-        let traced = if case.sample.is_some() {
+        let traced = if case.plan.sample.is_some() {
             trace_key_alone(case, self.trial, self.namespace, self.key, until)
         } else {
             trace_key_until(case, self.trial, self.namespace, self.key, until)
@@ -272,7 +272,7 @@ fn is_complete(facts: &ReadHistory) -> bool {
 /// Returns true if replaying `case` up to `until` fits the budget for a run of `run_operations`
 /// operations.
 fn is_affordable(case: &Case, until: Time, run_operations: f64) -> bool {
-    if let Some(sample) = &case.sample {
+    if let Some(sample) = &case.plan.sample {
         return sample.operations <= MAX_SAMPLED_OPERATIONS;
     }
 
@@ -318,13 +318,13 @@ fn history_bytes_per_second(case: &Case, recorded_rate: fn(&ClientGroup) -> f64)
 /// Returns when a recording that grows at `bytes_per_second` reaches [`MAX_TRACE_BYTES`]. Returns
 /// [`Time::NEVER`] if the trial ends first or is sampled, since sampled trials are already short.
 fn size_limit(case: &Case, bytes_per_second: f64) -> Time {
-    if case.sample.is_some() {
+    if case.plan.sample.is_some() {
         return Time::NEVER;
     }
 
     let span = Duration::from_secs_f64(MAX_TRACE_BYTES / bytes_per_second);
-    if span >= case.duration.since(case.warmup) {
+    if span >= case.plan.duration.since(case.plan.warmup) {
         return Time::NEVER;
     }
-    case.warmup + span
+    case.plan.warmup + span
 }

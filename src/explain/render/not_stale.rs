@@ -41,7 +41,7 @@ pub(super) fn describe_failed_read(trial: &RecordedTrial) -> String {
     let location = location_name(case, read);
 
     let reason = failure_reason(read.failure().unwrap_or(Failure::TimedOut));
-    let quantity = match case.sample {
+    let quantity = match case.plan.sample {
         Some(_) => format!(
             "About {} of the",
             percent(failed.failed_reads as f64 / failed.total_reads as f64)
@@ -108,7 +108,9 @@ pub(crate) fn no_failed_flows_message(query: &WhyQuery, trial: &RecordedTrial) -
         .map(|counters| counters.outcomes().count());
     match flows.sum::<u64>() {
         0 => format!("No flow began in the measurement period of {trial_label}.\n\n"),
-        _ if case.sample.is_some() => format!("No flow failed in the sample of {trial_label}.\n\n"),
+        _ if case.plan.sample.is_some() => {
+            format!("No flow failed in the sample of {trial_label}.\n\n")
+        }
         count => format!("No flow failed in {trial_label}: {count} of {count} succeeded.\n\n"),
     }
 }
@@ -139,7 +141,7 @@ fn describe_fresh_read(case: &Case, read: &Record, newer_read: Option<&Record>) 
 
 fn describe_none_stale(scenario: &Scenario, query: &WhyQuery, case: &Case, reads: usize) -> String {
     let mut trial = trial_name(case, query.trial);
-    if case.sample.is_some() {
+    if case.plan.sample.is_some() {
         trial = format!("the sample of {trial}");
     }
     let cases = scenario.cases.len();

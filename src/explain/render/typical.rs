@@ -73,7 +73,7 @@ impl TypicalNarrative {
         if let Some((case_index, example)) = replay {
             let case = &scenario.cases[case_index];
             let mut narrative = Narrative::new(case, &example);
-            if case.sample.is_some() && matches!(example, Example::StaleRead(_)) {
+            if case.plan.sample.is_some() && matches!(example, Example::StaleRead(_)) {
                 narrative.caption += ", without load from other keys";
             }
             visuals

@@ -21,14 +21,16 @@ pub struct ChangeStream {
     pub overwrites: bool,
 }
 
-impl Case {
+impl<P> Case<P> {
     /// Walks the chain of change streams that feed a namespace, nearest first.
     pub fn streams_into(&self, index: NamespaceIx) -> impl Iterator<Item = &ChangeStream> {
         let stream_into = move |index: NamespaceIx| self.namespaces[index].change_stream.as_ref();
         std::iter::successors(stream_into(index), move |stream| stream_into(stream.source))
             .take(self.namespaces.len())
     }
+}
 
+impl Case {
     /// Yields `index` followed by its upstream namespaces, nearest first.
     pub fn with_sources(&self, index: NamespaceIx) -> impl Iterator<Item = NamespaceIx> {
         std::iter::once(index).chain(self.streams_into(index).map(|stream| stream.source))
@@ -47,17 +49,21 @@ impl Case {
 }
 
 impl ClientGroup {
+    /// Returns the traffic that this group's writes cause in a change stream.
+    pub fn change_traffic(&self) -> Vec<TrafficStream> {
+        self.streams
+            .iter()
+            .map(change_traffic)
+            .filter(|stream| stream.per_second > 0.0)
+            .collect()
+    }
+
     /// Returns a synthetic client group that represents this group's writes arriving in `namespace`
     /// over a change stream, or `None` if this group never writes.
     ///
     /// The synthetic group issues no operations. Its rates are only used for predictions.
     pub fn as_changes_in(&self, namespace: NamespaceIx) -> Option<ClientGroup> {
-        let streams: Vec<TrafficStream> = self
-            .streams
-            .iter()
-            .map(change_traffic)
-            .filter(|stream| stream.per_second > 0.0)
-            .collect();
+        let streams = self.change_traffic();
         if streams.is_empty() {
             return None;
         }

@@ -236,4 +236,7 @@ pub struct FlashCrowd {
     pub name: String,
     /// The hot key.
     pub key: KeyId,
+    /// The crowd's rate as a multiple of its location's mean read rate, or `None` if it has a rate
+    /// of its own.
+    pub relative_rate: Option<f64>,
 }

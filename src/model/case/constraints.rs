@@ -21,14 +21,14 @@
 
 use std::ops::BitOrAssign;
 
-use edgelag_base::{Probability, Time};
+use edgelag_base::{NamespaceIx, Probability, Time};
 
 use self::ExecutionConstraint::{KeysTogether, KeysTogetherInCaches, TimeOrder, TimeOrderPerKey};
 use self::NonPoissonCause::{Bursts, Feedback, Irregularity};
 use super::sampling_blockers::{SamplingBlocker, SamplingDimension};
 use super::{
-    Case, ChangeStream, ClientGroup, ClientGroupKeys, Namespace, Token, TokenScope, Trace,
-    TrafficStream, UpperTier, UserSessions,
+    Case, ChangeStream, ClientGroup, ClientGroupKeys, Namespace, NamespacePlan, Plan, Token,
+    TokenScope, Trace, TrafficStream, UpperTier, UserSessions,
 };
 use crate::cache::{Capacity, EvictionSpec, PurgeBy, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, Retries, UpdatesSpec};
@@ -152,8 +152,8 @@ impl BitOrAssign for ExecutionConstraints {
 impl ExecutionConstraints {
     pub(super) fn for_case(case: &Case) -> ExecutionConstraints {
         let mut constraints = ExecutionConstraints::for_environment(case);
-        for namespace in &case.namespaces {
-            constraints |= ExecutionConstraints::for_namespace(case, namespace);
+        for index in case.namespace_indices() {
+            constraints |= ExecutionConstraints::for_namespace(case, index);
         }
         for client_group in &case.client_groups {
             constraints |= ExecutionConstraints::for_client_group(client_group);
@@ -173,22 +173,15 @@ impl ExecutionConstraints {
             client_groups: _,
             // Most flow constraints come from each step's client group.
             flows,
-            // Sampling controls which operations arrive; see below.
-            sample,
+            plan,
             // Peaks only add arrival streams to client groups.
             peaks: _,
             // Each message draws its delay and loss from its own RNG stream.
             locations: _,
             network: _,
-            // Limits can end a trial, but never alter an operation.
-            limits: _,
-            // These fields only control which trials run, how they start, and how long they last.
+            // These fields only control which trials run and how they start.
             seed: _,
-            rounds: _,
-            queues_start_at: _,
             starts_cold: _,
-            warmup: _,
-            duration: _,
             // These fields are derived from `namespaces` and `faults`.
             namespace_by_name: _,
             may_lose_writes: _,
@@ -198,6 +191,19 @@ impl ExecutionConstraints {
             objective: _,
             featured_metrics: _,
         } = case;
+        let Plan {
+            // Sampling controls which operations arrive; see below.
+            sample,
+            // `for_namespace` handles each namespace's plan.
+            namespaces: _,
+            // Limits can end a trial, but never alter an operation.
+            limits: _,
+            // These fields only control how many trials run, how they start, and how long they last.
+            rounds: _,
+            queues_start_at: _,
+            warmup: _,
+            duration: _,
+        } = plan;
 
         let mut constraints = ExecutionConstraints::default();
         // Reads and writes share queues across all keys.
@@ -274,7 +280,8 @@ impl ExecutionConstraints {
 
 // Namespaces and replicas.
 impl ExecutionConstraints {
-    pub(super) fn for_namespace(case: &Case, namespace: &Namespace) -> ExecutionConstraints {
+    pub(super) fn for_namespace(case: &Case, index: NamespaceIx) -> ExecutionConstraints {
+        let namespace = &case.namespaces[index];
         let Namespace {
             policy,
             local,
@@ -283,12 +290,12 @@ impl ExecutionConstraints {
             change_stream,
             conflicts,
             quota,
-            exhausted: _,
+
             has_faults,
             may_fail,
             catalog,
             updates,
-            starts_at: begins,
+
             // Timeouts cause failures, which `may_fail` covers.
             timeout: _,
             write_timeout: _,
@@ -314,8 +321,15 @@ impl ExecutionConstraints {
             has_assumed_capacity: _,
             price: _,
             list_ttl: _,
-            cooldown: _,
         } = namespace;
+        let NamespacePlan {
+            starts_at,
+            // `for_quota` covers the limits, whatever their initial state.
+            exhausted: _,
+            // Neither extra traffic at the end nor observing writes couples operations.
+            cooldown: _,
+            observation: _,
+        } = &case.plan.namespaces[index];
 
         let mut constraints = ExecutionConstraints::for_policy(policy, *has_faults);
         constraints |= ExecutionConstraints::for_replica_messages(policy, *has_faults);
@@ -345,7 +359,7 @@ impl ExecutionConstraints {
         if matches!(updates, UpdatesSpec::CompareAndSet(_)) && has_updates(case) {
             constraints.mark_non_poisson(Feedback, "compare-and-set");
         }
-        if *begins == Time::ZERO && namespace.has_caches() {
+        if *starts_at == Time::ZERO && namespace.has_caches() {
             constraints.mark_non_poisson(NonPoissonCause::Surges, "caches that start empty");
         }
 

@@ -115,10 +115,6 @@ impl DelayEstimator<'_> {
             catch_up: _,
             quota: _,
             limited_tiers: _,
-            // Set by the planner.
-            starts_at: _,
-            cooldown: _,
-            exhausted: _,
             // These fields don't delay any simulated operation.
             name: _,
             catalog: _,
@@ -156,8 +152,8 @@ impl DelayEstimator<'_> {
         }
         if let ConflictsSpec::Clock(clocks) | ConflictsSpec::HybridClock(clocks) = conflicts {
             delays.clock_skew = clocks.divergence_bound(Duration::ZERO);
-            delays.clock_drift =
-                clocks.divergence_bound(self.case.duration.since(Time::ZERO)) - delays.clock_skew;
+            delays.clock_drift = clocks.divergence_bound(self.case.plan.duration.since(Time::ZERO))
+                - delays.clock_skew;
         }
         for purge in namespace.tiers().filter_map(|tier| tier.purge.as_ref()) {
             self.add_purge(&mut delays, purge);
@@ -369,7 +365,7 @@ impl DelayEstimator<'_> {
     /// Caps a network delay at the trial duration. A trial that ends before one message arrives has
     /// no steady state to wait for.
     fn cap_at_trial_duration(&self, delay: Duration) -> Duration {
-        delay.min(self.case.duration.since(Time::ZERO))
+        delay.min(self.case.plan.duration.since(Time::ZERO))
     }
 
     /// Sums the worst-case service times for both request kinds that `role` handles (read and

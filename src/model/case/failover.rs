@@ -5,7 +5,7 @@ use edgelag_base::{LocationIx, NamespaceIx};
 use crate::case::Case;
 use crate::faults::{FaultEffect, SiteClients};
 
-impl Case {
+impl<P> Case<P> {
     /// Iterates over a namespace's client and standby locations. May yield duplicates.
     pub fn entry_locations(&self, index: NamespaceIx) -> impl Iterator<Item = LocationIx> + Clone {
         let homes = self.clients(index).flat_map(|clients| &clients.at);

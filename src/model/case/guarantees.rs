@@ -330,7 +330,7 @@ impl Case {
         let mut time = Duration::ZERO;
         for (_, fault) in self.faults_affecting(index) {
             let (from, until) = match fault.schedule {
-                FaultSchedule::At { from, until } if recovers && until < self.duration => {
+                FaultSchedule::At { from, until } if recovers && until < self.plan.duration => {
                     (from, until)
                 }
                 _ => return Duration::MAX,

@@ -158,8 +158,8 @@ impl Case {
 
         for peak in &self.peaks {
             let mut periods = Vec::new();
-            if peak.from < self.duration {
-                periods.push(peak.from..peak.until.min(self.duration));
+            if peak.from < self.plan.duration {
+                periods.push(peak.from..peak.until.min(self.plan.duration));
             }
             incidents.push(Incident {
                 name: peak.name.clone(),
@@ -180,7 +180,7 @@ impl Case {
 
         // With a warm-up, the cold start falls outside the measurement window.
         if self.starts_cold
-            && self.warmup == Time::ZERO
+            && self.plan.warmup == Time::ZERO
             && self.namespaces.iter().any(Namespace::has_caches)
         {
             let instant = Time::ZERO..Time::ZERO;
@@ -200,11 +200,12 @@ impl Case {
     /// Constant and random faults count as steady state and are excluded. So are incidents that
     /// span the whole window, except for a fault that starts exactly when the window does.
     pub fn timed_incidents(&self) -> Vec<Incident> {
-        let is_inside = |time: Time| self.warmup < time && time < self.duration;
+        let is_inside = |time: Time| self.plan.warmup < time && time < self.plan.duration;
         let mut incidents = self.incidents();
         incidents.retain(|incident| {
             incident.periods().iter().any(|period| {
-                let starts_immediately = period.start == self.warmup && !incident.kind.is_peak();
+                let starts_immediately =
+                    period.start == self.plan.warmup && !incident.kind.is_peak();
                 starts_immediately || is_inside(period.start) || is_inside(period.end)
             })
         });
@@ -257,11 +258,11 @@ impl Case {
         let fault = &parts[0];
         let timing = match fault.schedule {
             FaultSchedule::Always => IncidentTiming::Constant,
-            FaultSchedule::At { from, .. } if from >= self.duration => {
+            FaultSchedule::At { from, .. } if from >= self.plan.duration => {
                 IncidentTiming::Fixed(Vec::new())
             }
             FaultSchedule::At { from, until } => {
-                let period = from..until.min(self.duration);
+                let period = from..until.min(self.plan.duration);
                 IncidentTiming::Fixed(vec![period])
             }
             FaultSchedule::Random { .. } => IncidentTiming::Random,
@@ -326,7 +327,7 @@ impl Case {
                     name: name.clone(),
                     kind,
                     locations: vec![stream.location],
-                    timing: IncidentTiming::Fixed(pulses.periods(self.duration)),
+                    timing: IncidentTiming::Fixed(pulses.periods(self.plan.duration)),
                     is_permanent: false,
                 }),
             }

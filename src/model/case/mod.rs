@@ -18,6 +18,7 @@ mod location_groups;
 mod metrics;
 mod namespace;
 mod peaks;
+mod plan;
 mod rounds;
 mod routing;
 mod sample;
@@ -61,8 +62,9 @@ pub use metrics::{
     MetricName, OpLabel, Polarity, Prerequisite, Stat, TestedBy, TimeCoverage, Unit, WRITE_KINDS,
 };
 pub use namespace::{
-    AdjustableSetting, CacheGroup, Namespace, SystemLimits, UpperTier, VisibilityPlan,
+    AdjustableSetting, CacheGroup, Namespace, SystemLimits, UpperTier, Visibility,
 };
+pub use plan::{NamespacePlan, ObservationPlan, Plan};
 pub use rounds::Rounds;
 pub use sample::{
     Band, ItemStrata, KeyChooser, Load, LossyPurge, QueueBias, QueueImpact, QueueModel, QueueRules,
@@ -79,24 +81,20 @@ pub use trace::{LocationFraction, Trace, TraceCounts};
 pub use trial_limits::TrialLimits;
 
 /// One configuration to simulate: a sweep point, a variant, or the whole scenario.
+///
+/// The simulator needs a [`Plan`]. Until the planner has made one, `P` holds the scenario's options
+/// for it.
 #[derive(Clone, Debug)]
-pub struct Case {
+pub struct Case<P = Plan> {
     /// The variant name, sweep values (such as `r=1 w=2`), search value, and fault target, joined
     /// by spaces. Empty if none apply.
     pub label: String,
     /// The root seed for all RNG streams.
     pub seed: u64,
-    /// How many independent trials to run.
-    pub rounds: Rounds,
-    /// When queueing starts, at or before time zero. Earlier requests warm the caches without
-    /// waiting for servers or links.
-    pub queues_start_at: Time,
+    /// How to simulate the case.
+    pub plan: P,
     /// Whether trials start with empty caches rather than in steady state.
     pub starts_cold: bool,
-    /// When the warm-up ends. Operations that start earlier aren't measured.
-    pub warmup: Time,
-    /// When the measurement window ends. Traffic continues through each [`Namespace::cooldown`].
-    pub duration: Time,
     /// All locations that the scenario uses, indexed by [`LocationIx`].
     pub locations: Vec<Location>,
     /// The latency model for messages between locations.
@@ -115,12 +113,8 @@ pub struct Case {
     /// Whether a disk failure or a failover to a backup could lose committed writes.
     pub may_lose_writes: bool,
     /// Traffic peaks in chronological order. They never overlap, and each starts before the trial
-    /// ends. The client groups already include streams for the extra traffic.
+    /// ends. The planner adds streams for their extra traffic to the client groups.
     pub peaks: Vec<Peak>,
-    /// The subset of traffic to simulate, or `None` to simulate everything.
-    pub sample: Option<Arc<SamplingPlan>>,
-    /// The limits at which a trial is stopped.
-    pub limits: TrialLimits,
     /// The stations (queues with servers), indexed by [`StationIx`](edgelag_base::StationIx).
     pub stations: Vec<StationSpec>,
     /// Link bandwidth per location, where `None` means unlimited. Empty if all links are unlimited.
@@ -138,12 +132,63 @@ pub struct Case {
     pub featured_metrics: Vec<MetricSelector>,
 }
 
-impl Case {
+impl<P> Case<P> {
+    /// Replaces the case's plan.
+    pub fn with_plan<Q>(self, plan: Q) -> Case<Q> {
+        Case {
+            label: self.label,
+            seed: self.seed,
+            plan,
+            starts_cold: self.starts_cold,
+            locations: self.locations,
+            network: self.network,
+            namespaces: self.namespaces,
+            namespace_by_name: self.namespace_by_name,
+            client_groups: self.client_groups,
+            flows: self.flows,
+            faults: self.faults,
+            may_lose_writes: self.may_lose_writes,
+            peaks: self.peaks,
+            stations: self.stations,
+            bandwidths: self.bandwidths,
+            capacities: self.capacities,
+            thresholds: self.thresholds,
+            objective: self.objective,
+            featured_metrics: self.featured_metrics,
+        }
+    }
+
     /// Returns a sort key that orders locations by distance from `from`, breaking ties by name.
     pub fn distance_key(&self, from: LocationIx, to: LocationIx) -> (Option<Duration>, &str) {
         (self.network.distance(from, to), &self.locations[to].name)
     }
 
+    /// Iterates over all namespace indices.
+    pub fn namespace_indices(&self) -> impl Iterator<Item = NamespaceIx> + use<P> {
+        (0..self.namespaces.len()).map(NamespaceIx::from_position)
+    }
+
+    /// Iterates over the client groups that use `namespace`.
+    pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &ClientGroup> + Clone {
+        self.namespaces[namespace]
+            .client_groups
+            .iter()
+            .map(|&index| &self.client_groups[index])
+    }
+
+    /// Populates [`Case::may_lose_writes`] from the faults and the replication policies.
+    pub fn detect_write_loss(&mut self) {
+        let loses_disks = self.faults.iter().any(|fault| fault.effect.loses_disk());
+        let has_lossy_failover = self
+            .namespaces
+            .iter()
+            .any(|namespace| namespace.has_faults && namespace.policy.failover_loses_writes());
+
+        self.may_lose_writes = loses_disks || has_lossy_failover;
+    }
+}
+
+impl Case {
     /// Iterates over the faults that affect a namespace, along with their indices in
     /// [`Case::faults`].
     pub fn faults_affecting(&self, index: NamespaceIx) -> impl Iterator<Item = (usize, &Fault)> {
@@ -165,7 +210,7 @@ impl Case {
     /// Returns whether an operation's start time falls within the measurement window.
     #[inline]
     pub fn measures(&self, started_at: Time) -> bool {
-        (self.warmup..self.duration).contains(&started_at)
+        (self.plan.warmup..self.plan.duration).contains(&started_at)
     }
 
     /// Returns whether a write committed at time `at` is measured. Without a cooldown, commits
@@ -173,12 +218,13 @@ impl Case {
     #[inline]
     pub fn measures_commit(&self, index: NamespaceIx, at: Time) -> bool {
         self.measures(at)
-            || (at >= self.duration && self.namespaces[index].cooldown == Duration::ZERO)
+            || (at >= self.plan.duration && self.plan.namespaces[index].cooldown == Duration::ZERO)
     }
 
     /// Returns when the first clients start.
     pub fn starts_at(&self) -> Time {
-        self.namespaces
+        self.plan
+            .namespaces
             .iter()
             .map(|namespace| namespace.starts_at)
             .min()
@@ -188,19 +234,18 @@ impl Case {
     /// Returns the time range in which a namespace's clients send requests, including warm-up and
     /// cooldown.
     pub fn traffic_times(&self, index: NamespaceIx) -> Range<Time> {
-        let namespace = &self.namespaces[index];
-        namespace.starts_at..self.duration + namespace.cooldown
+        let namespace = &self.plan.namespaces[index];
+        namespace.starts_at..self.plan.duration + namespace.cooldown
     }
 
     /// Returns when the last clients stop.
     pub fn traffic_end(&self) -> Time {
-        let cooldowns = self.namespaces.iter().map(|namespace| namespace.cooldown);
-        self.duration + cooldowns.max().unwrap_or_default()
-    }
-
-    /// Iterates over all namespace indices.
-    pub fn namespace_indices(&self) -> impl Iterator<Item = NamespaceIx> + use<> {
-        (0..self.namespaces.len()).map(NamespaceIx::from_position)
+        let cooldowns = self
+            .plan
+            .namespaces
+            .iter()
+            .map(|namespace| namespace.cooldown);
+        self.plan.duration + cooldowns.max().unwrap_or_default()
     }
 
     /// Looks up a namespace by name in constant time.
@@ -213,18 +258,10 @@ impl Case {
         self.traffic_end().since(self.starts_at())
     }
 
-    /// Iterates over the client groups that use `namespace`.
-    pub fn clients(&self, namespace: NamespaceIx) -> impl Iterator<Item = &ClientGroup> + Clone {
-        self.namespaces[namespace]
-            .client_groups
-            .iter()
-            .map(|&index| &self.client_groups[index])
-    }
-
     /// Yields every location that a namespace's messages can reach, possibly with repeats.
     pub fn locations_used_by(&self, index: NamespaceIx) -> impl Iterator<Item = LocationIx> {
         let namespace = &self.namespaces[index];
-        let VisibilityPlan { from, readers, .. } = &namespace.visibility;
+        let Visibility { from, readers, .. } = &namespace.visibility;
         let observers = from.iter().chain(readers).copied();
         namespace
             .hosts()
@@ -272,7 +309,7 @@ impl Case {
         let mut peak_operations = 0.0;
         for stream in &client_group.streams {
             if stream.peak.is_some() {
-                peak_operations += stream.per_second * self.duration.as_secs_f64();
+                peak_operations += stream.per_second * self.plan.duration.as_secs_f64();
             } else if !stream.is_closed_loop() {
                 baseline_rate += stream.per_second;
             }
@@ -287,17 +324,6 @@ impl Case {
             .filter(|stream| stream.location == location)
             .map(TrafficStream::reads_per_second)
             .sum()
-    }
-
-    /// Populates [`Case::may_lose_writes`] from the faults and the replication policies.
-    pub fn detect_write_loss(&mut self) {
-        let loses_disks = self.faults.iter().any(|fault| fault.effect.loses_disk());
-        let has_lossy_failover = self
-            .namespaces
-            .iter()
-            .any(|namespace| namespace.has_faults && namespace.policy.failover_loses_writes());
-
-        self.may_lose_writes = loses_disks || has_lossy_failover;
     }
 
     /// Returns whether this case exposes `namespace` to anything that could lose acknowledged

@@ -3,15 +3,13 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use edgelag_base::{
-    Bytes, ClientGroupIx, Duration, LocationIx, NamespaceIx, Probability, Rate, Time,
-};
+use edgelag_base::{Bytes, ClientGroupIx, Duration, LocationIx, NamespaceIx, Probability, Rate};
 
 use super::{ChangeStream, LimitedTiers, StationTable};
 use crate::cache::{Lifetimes, PurgeBy, PurgeSpec, Tier, TierSpec};
 use crate::conflicts::{ConflictsSpec, UpdatesSpec};
 use crate::price::{CostItem, Price};
-use crate::quota::{ExhaustedLimits, QuotaSpec};
+use crate::quota::QuotaSpec;
 use crate::replication::{CatchUp, Placement, Policy};
 use crate::workload::Keys;
 
@@ -20,13 +18,6 @@ use crate::workload::Keys;
 pub struct Namespace {
     /// The `NAME` in `[namespace.NAME]`.
     pub name: String,
-    /// The client start time. It can precede time zero to let the caches reach steady state.
-    pub starts_at: Time,
-    /// The quota limits whose burst allowance is already spent when the clients start.
-    pub exhausted: ExhaustedLimits,
-    /// How long clients keep running after the measurement window, so that the last measured
-    /// operations see the same load as the rest.
-    pub cooldown: Duration,
     /// The keyspace, including key popularity and value sizes.
     pub catalog: Keys,
     /// The replica locations.
@@ -56,7 +47,7 @@ pub struct Namespace {
     /// The client groups that use this namespace, in ascending order.
     pub client_groups: Vec<ClientGroupIx>,
     /// How trials measure write visibility.
-    pub visibility: VisibilityPlan,
+    pub visibility: Visibility,
     /// The resolution strategy for conflicting writes to a key.
     pub conflicts: ConflictsSpec,
     /// How replicas catch up after an outage.
@@ -279,28 +270,24 @@ impl CacheGroup {
 /// - *Isolated writes* are extra writes, each paired with a single read.
 /// - *Tracked writes* are monitored until no reader location can return an older value.
 #[derive(Clone, Debug)]
-pub struct VisibilityPlan {
-    /// The probe delays, measured from the commit.
-    pub delays: Vec<Duration>,
+pub struct Visibility {
+    /// The probe delays, measured from the commit, if the scenario lists them.
+    pub delays: Option<Vec<Duration>>,
+    /// Whether the scenario asks for probes by setting their delays or locations.
+    pub wants_probes: bool,
+    /// The fraction of writes to probe and to track, if the scenario sets it.
+    pub observed_fraction: Option<Probability>,
     /// The locations that send probes.
     pub from: Vec<LocationIx>,
-    /// The fraction of writes to probe.
-    pub probed_fraction: Probability,
     /// The number of isolated writes per trial. If nonzero, the `t_visibility` estimate uses only
     /// these writes.
     pub isolated_writes: u64,
     /// Every location that issues reads or read-backs. Tracked writes are monitored at these
     /// locations.
     pub readers: Vec<LocationIx>,
-    /// The fraction of writes to track until they have fully propagated.
-    pub tracked_fraction: Probability,
-    /// The start time cutoff for writes that reports use as propagation examples. Later writes
-    /// would be a biased sample, because only the fast ones finish propagating before the trial
-    /// ends (right-censoring).
-    pub examples_until: Time,
 }
 
-impl VisibilityPlan {
+impl Visibility {
     /// Returns true if clients or probes read at `location`.
     pub(crate) fn reads_at(&self, location: LocationIx) -> bool {
         self.readers.contains(&location) || self.from.contains(&location)

@@ -11,6 +11,16 @@ use crate::workload::Peak;
 const HOUR: Duration = Duration::from_secs(3_600);
 const DAY: Duration = Duration::from_nanos(24 * HOUR.as_nanos());
 
+impl<P> Case<P> {
+    pub fn has_daily_curve(&self) -> bool {
+        let mut streams = self
+            .client_groups
+            .iter()
+            .flat_map(|clients| &clients.streams);
+        streams.any(|stream| stream.process.has_daily_cycle())
+    }
+}
+
 impl Case {
     /// Returns the baseline traffic at `time` in operations per second, including daily cycles but
     /// excluding peaks.
@@ -28,14 +38,6 @@ impl Case {
             .sum()
     }
 
-    pub fn has_daily_curve(&self) -> bool {
-        let mut streams = self
-            .client_groups
-            .iter()
-            .flat_map(|clients| &clients.streams);
-        streams.any(|stream| stream.process.has_daily_cycle())
-    }
-
     /// Returns the busiest hour of each measured day.
     ///
     /// Time zones peak at different hours, so if any replica can come under heavy load, hours are
@@ -45,7 +47,7 @@ impl Case {
         const STEPS_PER_HOUR: usize = 4;
         const STEP: Duration = Duration::from_nanos(HOUR.as_nanos() / STEPS_PER_HOUR as u64);
 
-        if !self.has_daily_curve() || self.duration.since(self.warmup) <= HOUR {
+        if !self.has_daily_curve() || self.plan.duration.since(self.plan.warmup) <= HOUR {
             return Vec::new();
         }
 
@@ -71,15 +73,15 @@ impl Case {
                 .map(load_at)
                 .sum()
         };
-        let fits = |&start: &Time| start + HOUR <= self.duration;
+        let fits = |&start: &Time| start + HOUR <= self.plan.duration;
 
-        let starts = times_from(self.warmup, STEP)
+        let starts = times_from(self.plan.warmup, STEP)
             .take(24 * STEPS_PER_HOUR)
             .take_while(fits);
         let busiest = starts
             .map(|start| (start, hourly_load(start)))
             .max_by(|(_, a), (_, b)| a.total_cmp(b));
-        let first = busiest.map_or(self.warmup, |(start, _)| start);
+        let first = busiest.map_or(self.plan.warmup, |(start, _)| start);
         times_from(first, DAY)
             .take_while(fits)
             .map(|start| start..start + HOUR)
@@ -153,7 +155,9 @@ impl Case {
     /// Returns the operations per second that `stream` contributes while `peak` is at full height.
     pub fn rate_at_peak(&self, stream: &TrafficStream, peak: &Peak) -> f64 {
         match &stream.peak {
-            Some(name) if *name == peak.name => stream.per_second / peak.mean_height(self.duration),
+            Some(name) if *name == peak.name => {
+                stream.per_second / peak.mean_height(self.plan.duration)
+            }
             Some(_) => 0.0,
             None => stream.per_second,
         }

@@ -8,7 +8,7 @@ use crate::workload::{OpKind, Popularity, PopularitySpec};
 
 impl Sharding {
     /// Shards each replica of a namespace across `machines` machines. The count must be nonzero.
-    pub fn new(case: &Case, index: NamespaceIx, machines: u32) -> Sharding {
+    pub fn new<P>(case: &Case<P>, index: NamespaceIx, machines: u32) -> Sharding {
         if machines == 1 {
             return Sharding::ONE_MACHINE;
         }
@@ -35,7 +35,7 @@ impl Sharding {
 }
 
 impl Balance {
-    fn new(case: &Case, index: NamespaceIx, machines: u32) -> Balance {
+    fn new<P>(case: &Case<P>, index: NamespaceIx, machines: u32) -> Balance {
         /// With at least this many keys per machine, one extra key adds negligible load skew.
         const MANY_KEYS: usize = 100;
         /// The equivalent of `MANY_KEYS` when a replica serves an arbitrary subset of the keys.
@@ -78,20 +78,20 @@ impl Balance {
     }
 }
 
-fn key_overrides(case: &Case, index: NamespaceIx) -> impl Iterator<Item = &ClientGroupKeys> {
+fn key_overrides<P>(case: &Case<P>, index: NamespaceIx) -> impl Iterator<Item = &ClientGroupKeys> {
     case.clients(index)
         .flat_map(|clients| clients.read_keys.iter().chain(&clients.write_keys))
         .map(AsRef::as_ref)
 }
 
-fn popularities(case: &Case, index: NamespaceIx) -> impl Iterator<Item = &Popularity> {
+fn popularities<P>(case: &Case<P>, index: NamespaceIx) -> impl Iterator<Item = &Popularity> {
     key_overrides(case, index)
         .map(|keys| &keys.popularity)
         .chain([case.namespaces[index].catalog.popularity()])
 }
 
 /// Returns the key popularity of the namespace's busiest source of reads or writes.
-fn dominant_popularity(case: &Case, index: NamespaceIx) -> Option<&Popularity> {
+fn dominant_popularity<P>(case: &Case<P>, index: NamespaceIx) -> Option<&Popularity> {
     let sources = case.clients(index).flat_map(|clients| {
         [
             (clients.reads_per_second(), clients.keys_for(OpKind::Read)),

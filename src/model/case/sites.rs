@@ -207,6 +207,19 @@ impl Case {
         stations
     }
 
+    /// Returns true if any edge or upper cache is bounded.
+    pub fn has_limited_caches(&self) -> bool {
+        let mut namespaces = self.namespaces.iter();
+        namespaces.any(|namespace| !namespace.limited_tiers.is_empty())
+    }
+
+    /// Returns true if any location has a cache capacity that its namespaces share.
+    pub fn has_shared_caches(&self) -> bool {
+        !self.capacities.is_empty()
+    }
+}
+
+impl<P> Case<P> {
     /// Returns the sorted locations where a namespace has `role` servers. Edge caches, if
     /// configured, run wherever the namespace has clients or probes.
     pub fn hosts(&self, index: NamespaceIx, role: ServerRole) -> Vec<LocationIx> {
@@ -236,17 +249,6 @@ impl Case {
             }
         }
         by_host
-    }
-
-    /// Returns true if any edge or upper cache is bounded.
-    pub fn has_limited_caches(&self) -> bool {
-        let mut namespaces = self.namespaces.iter();
-        namespaces.any(|namespace| !namespace.limited_tiers.is_empty())
-    }
-
-    /// Returns true if any location has a cache capacity that its namespaces share.
-    pub fn has_shared_caches(&self) -> bool {
-        !self.capacities.is_empty()
     }
 
     /// Populates [`Namespace::limited_tiers`]. A location's shared capacity overrides the per-tier

@@ -145,7 +145,7 @@ impl TimeGrid {
         for bin in 0..grid.bin_count() {
             let start = grid.edges[bin];
             let segment = grid.classify(start, named_incidents, &busiest_hour);
-            let index = (start >= case.warmup).then(|| grid.segments.insert_full(segment).0);
+            let index = (start >= case.plan.warmup).then(|| grid.segments.insert_full(segment).0);
             grid.segment_by_bin.push(index);
         }
         grid
@@ -298,8 +298,8 @@ fn find_occurrences<'a>(case: &Case, incidents: &'a [Incident]) -> Vec<Occurrenc
     let mut occurrences = Vec::new();
     for incident in incidents {
         for period in incident.periods() {
-            if period.end > case.warmup || period.start == case.warmup {
-                let start = period.start.max(case.warmup);
+            if period.end > case.plan.warmup || period.start == case.plan.warmup {
+                let start = period.start.max(case.plan.warmup);
                 let end = if incident.is_permanent {
                     start
                 } else {
@@ -354,7 +354,7 @@ fn find_episodes(case: &Case, occurrences: &[Occurrence]) -> Vec<Episode> {
         };
         let episode = Episode {
             active: start..end,
-            calm_until: case.duration,
+            calm_until: case.plan.duration,
             ended: names(true),
             ongoing: names(false),
             is_step_change,
@@ -415,15 +415,15 @@ fn bin_edges(
         .flat_map(Incident::periods)
         .flat_map(endpoints)
         .collect();
-    changes.push(case.duration);
+    changes.push(case.plan.duration);
     changes.sort_unstable();
     changes.dedup();
 
-    let slice = slice_width(case.duration).as_nanos();
+    let slice = slice_width(case.plan.duration).as_nanos();
     let mut edges: Vec<Time> = (0..SLICES as u64)
         .map(|index| Time::ZERO + Duration::from_nanos(index * slice))
         .collect();
-    edges.push(case.warmup);
+    edges.push(case.plan.warmup);
     edges.extend(&changes);
     edges.extend(busiest_hour.iter().flat_map(endpoints));
 
@@ -438,7 +438,7 @@ fn bin_edges(
         edges.extend(times.take_while(|&time| time < episode.calm_until));
     }
 
-    edges.retain(|&edge| edge <= case.duration);
+    edges.retain(|&edge| edge <= case.plan.duration);
     edges.sort_unstable();
     edges.dedup();
     edges

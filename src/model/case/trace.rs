@@ -166,6 +166,11 @@ pub struct TraceCounts {
 }
 
 impl TraceCounts {
+    /// Returns the end of the shortest trial, in whole seconds, that replays every row.
+    pub fn replay_end(&self) -> Time {
+        Time::ZERO + Duration::from_secs_f64(self.last_replayed_at.as_secs_f64().floor() + 1.0)
+    }
+
     #[inline]
     pub fn record_replayed_row(
         &mut self,

@@ -26,7 +26,7 @@ pub struct TrialLimits {
 impl Case {
     /// Returns the maximum number of repeating timer firings per trial.
     pub fn max_timers(&self) -> u64 {
-        if let Some(timers) = self.limits.timers {
+        if let Some(timers) = self.plan.limits.timers {
             return timers;
         }
 

@@ -57,7 +57,7 @@ impl Case {
     ///
     /// Returns `None` unless the namespace has both reads and randomly timed writes.
     pub fn effective_write_rate(&self, index: NamespaceIx) -> Option<f64> {
-        self.effective_write_rate_with(index, self.sample.as_deref())
+        self.effective_write_rate_with(index, self.plan.sample.as_deref())
     }
 
     /// Returns the factor by which importance sampling raises the effective write rate. The factor

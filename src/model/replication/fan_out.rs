@@ -47,7 +47,9 @@ pub trait WriteRates: Debug + Send + Sync {
 pub(super) struct Propagator {
     fan_out: FanOut,
     pub(super) lags: ReplicaLags,
-    /// The client write rates that drive extra pulls, if `pull_on_write` is enabled.
+    /// Whether a follower also pulls whenever one of its own clients writes.
+    pulls_on_write: bool,
+    /// The client write rates that drive those pulls, once the planner has supplied them.
     pull_triggers: Option<Arc<dyn WriteRates>>,
 }
 
@@ -87,12 +89,13 @@ impl Propagator {
         Ok(Propagator {
             fan_out,
             lags,
+            pulls_on_write: false,
             pull_triggers: None,
         })
     }
 
     /// Makes each follower also pull whenever one of its own clients writes.
-    pub(super) fn pull_on_write(&mut self, rates: Arc<dyn WriteRates>) -> Result<(), ConfigError> {
+    pub(super) fn pull_on_write(&mut self) -> Result<(), ConfigError> {
         if self.poll_timer().is_none() {
             return Err(ConfigError::new(
                 "pull_on_write",
@@ -100,8 +103,13 @@ impl Propagator {
             ));
         }
 
-        self.pull_triggers = Some(rates);
+        self.pulls_on_write = true;
         Ok(())
+    }
+
+    /// Calls `rates` and keeps the result, if followers pull on write.
+    pub(super) fn set_write_rates(&mut self, rates: impl FnOnce() -> Arc<dyn WriteRates>) {
+        self.pull_triggers = self.pulls_on_write.then(rates);
     }
 
     /// Returns the delay until a local client write triggers `follower` to pull `write`, or `None`
@@ -134,6 +142,7 @@ impl Propagator {
         Propagator {
             fan_out: FanOut::Log,
             lags,
+            pulls_on_write: false,
             pull_triggers: None,
         }
     }

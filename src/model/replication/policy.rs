@@ -97,8 +97,6 @@ pub struct PolicyNames<'a> {
     pub policies: &'a CustomPolicies,
     /// Computes which locations create the namespace's keys.
     pub key_origins: &'a dyn Fn() -> KeyOrigins,
-    /// Computes the namespace's per-location write rates.
-    pub write_rates: &'a dyn Fn() -> Arc<dyn WriteRates>,
 }
 
 impl ReplicationSpec {
@@ -121,8 +119,7 @@ impl ReplicationSpec {
                 Quorum::new(spec, placement, names.location).map(PolicyKind::Quorum)
             }
             Self::PrimaryBackup(spec) => {
-                PrimaryBackup::new(spec, placement, names.location, names.write_rates)
-                    .map(PolicyKind::PrimaryBackup)
+                PrimaryBackup::new(spec, placement, names.location).map(PolicyKind::PrimaryBackup)
             }
             Self::MultiPrimary(spec) => {
                 MultiPrimary::new(spec, placement, names.location).map(PolicyKind::MultiPrimary)
@@ -210,6 +207,14 @@ impl Policy {
     fn new(kind: PolicyKind) -> Policy {
         let capabilities = dispatch!(&kind, protocol => protocol.capabilities());
         Policy { kind, capabilities }
+    }
+
+    /// Supplies the namespace's write rates, which depend on when its peaks occur. Calls `rates`
+    /// only if the policy uses them.
+    pub fn set_write_rates(&mut self, rates: impl FnOnce() -> Arc<dyn WriteRates>) {
+        if let PolicyKind::PrimaryBackup(policy) = &mut self.kind {
+            policy.propagator.set_write_rates(rates);
+        }
     }
 
     /// Returns the concrete policy, for use in labels and policy-specific formulas. Elsewhere,

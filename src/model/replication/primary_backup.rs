@@ -3,11 +3,9 @@
 //! A single primary orders all writes in the namespace and replicates them to the backups. A write
 //! commits once the primary has applied it and the synchronous backups have acknowledged it.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use schemars::JsonSchema;
 use serde::Deserialize;
+use std::collections::BTreeMap;
 
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, KeyId, LocationIx, ReplicaIx, Time};
@@ -19,7 +17,7 @@ use super::capabilities::{
 use super::config::{ConfigError, FindLocation, replicas_named};
 use super::context::PolicyContext;
 use super::effect::{Message, Participant, Timer};
-use super::fan_out::{FanOut, Propagator, WriteRates};
+use super::fan_out::{FanOut, Propagator};
 use super::isolated::{IsolatedWrite, ReplicaRoundTrip};
 use super::lags::{LagParameters, LagStep, ReplicaLagSpec, ReplicaLags};
 use super::placement::Placement;
@@ -254,7 +252,7 @@ pub struct PrimaryBackup {
     backup_count: u16,
     read_from: ReadFrom,
     acknowledge: AckPoint,
-    propagator: Propagator,
+    pub(super) propagator: Propagator,
     promotable: ReplicaSet,
     promote_after: Option<Duration>,
     fence_after: Option<Duration>,
@@ -267,13 +265,12 @@ impl PrimaryBackup {
         spec: &PrimaryBackupSpec,
         placement: &Placement,
         find_location: FindLocation,
-        write_rates: &dyn Fn() -> Arc<dyn WriteRates>,
     ) -> Result<PrimaryBackup, ConfigError> {
         let initial_primary = spec.resolve_primary(placement, find_location)?;
         let required_acks = RequiredAcks::new(spec.mode, placement.count() - 1)?;
         let mut propagator = spec.propagator(placement, find_location)?;
         if spec.pull_on_write {
-            propagator.pull_on_write(write_rates())?;
+            propagator.pull_on_write()?;
         }
 
         spec.check_failover(placement.count())?;

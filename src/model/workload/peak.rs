@@ -56,6 +56,18 @@ impl Peak {
         })
     }
 
+    /// Returns the same peak, starting at offset `start` into the trial.
+    #[must_use]
+    pub fn starting_at(&self, start: Duration) -> Peak {
+        let from = Time::ZERO + start;
+        Peak {
+            from,
+            until: from + self.until.since(self.from),
+            shape: self.shape.starting_at(start),
+            ..self.clone()
+        }
+    }
+
     /// Returns the peak's height, from 0 (baseline) to 1 (plateau). `now` must fall within the
     /// peak.
     pub(crate) fn height(&self, now: Time) -> f64 {

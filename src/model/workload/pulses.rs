@@ -60,6 +60,15 @@ impl Pulses {
         })
     }
 
+    /// Returns a single pulse of the same shape that starts at offset `start` into the trial.
+    #[must_use]
+    pub fn starting_at(&self, start: Duration) -> Pulses {
+        Pulses {
+            starts: Arc::new([start]),
+            ..*self
+        }
+    }
+
     /// Returns the start time of pulse `index`, or `None` if the index is out of range.
     fn start(&self, index: u64) -> Option<Time> {
         let start = self.starts.get(usize::try_from(index).ok()?)?;

@@ -88,7 +88,9 @@ pub(super) fn writes_in_flight(case: &Case) -> Vec<Range<Time>> {
         for (_, fault) in case.faults_affecting(index) {
             if let FaultSchedule::At { from, .. } = fault.schedule {
                 let end = from + fault.detection_time + election;
-                windows.push(from.earlier_by(flight_time).max(Time::ZERO)..end.min(case.duration));
+                windows.push(
+                    from.earlier_by(flight_time).max(Time::ZERO)..end.min(case.plan.duration),
+                );
             }
         }
     }
@@ -129,7 +131,7 @@ fn write_propagation_time(case: &Case, index: NamespaceIx) -> Duration {
     let delays = Delays::planned(case, index);
     let replication = match delays.replication {
         // A custom policy's lag can't be predicted, so trust the configured warm-up to cover it.
-        _ if case.namespaces[index].policy.has_opaque_lags() => case.warmup.since(Time::ZERO),
+        _ if case.namespaces[index].policy.has_opaque_lags() => case.plan.warmup.since(Time::ZERO),
         // Unbounded lag, as with gossip, needs no margin: either replica timers keep running
         // between sampling windows, or the trial skips no time at all.
         None => Duration::ZERO,

@@ -95,7 +95,7 @@ fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
         // oversampled flows at full weight.
         let has_one_item = flow.steps.iter().all(|step| step.item_draw == 0);
         if is_rare && is_poisson && has_one_item && !is_thinned && sampled_fraction < 1.0 {
-            let flows = rate * case.duration.as_secs_f64();
+            let flows = rate * case.plan.duration.as_secs_f64();
             sample.operations += base_operations * (flows / sampled_items).min(1.0);
             sample.rare_flows.push(index);
         }
@@ -223,11 +223,11 @@ impl Planner<'_> {
             .groups
             .iter()
             .map(NamespaceGroup::highest_write_rate);
-        let writes = rates.fold(0.0, f64::max) * self.case.duration.as_secs_f64();
+        let writes = rates.fold(0.0, f64::max) * self.case.plan.duration.as_secs_f64();
 
         let mut schedules = self
             .calendar
-            .paired_schedules(self.case.duration)
+            .paired_schedules(self.case.plan.duration)
             .into_iter();
         let mut best = schedules.next()?;
         let budget = self.schedule_budget(&best);

@@ -43,7 +43,7 @@ impl Calendar {
     pub(super) fn new(case: &Case, has_busy_queues: bool) -> Calendar {
         let margin = margin(case);
         let transients = transient_ranges(case, margin);
-        let start_time = |slice| slice_start(case.duration, slice);
+        let start_time = |slice| slice_start(case.plan.duration, slice);
 
         let follows_day = case
             .client_groups
@@ -58,7 +58,7 @@ impl Calendar {
             Vec::new()
         };
         let is_busiest = |slice: usize| {
-            let middle = start_time(slice) + slice_width(case.duration).half();
+            let middle = start_time(slice) + slice_width(case.plan.duration).half();
             busiest_hours.iter().any(|hour| hour.contains(&middle))
         };
 
@@ -87,7 +87,7 @@ impl Calendar {
         Calendar {
             margin,
             starts_at: case.starts_at(),
-            cooldown: case.traffic_end().since(case.duration),
+            cooldown: case.traffic_end().since(case.plan.duration),
             periods,
         }
     }
@@ -216,14 +216,14 @@ fn slice_start(duration: Time, slice: usize) -> Time {
 ///
 /// Returns the whole trial if the case rules out time sampling or an incident has no fixed timing.
 fn transient_ranges(case: &Case, margin: Duration) -> Vec<Range<Time>> {
-    let whole_trial = Time::ZERO..case.duration;
+    let whole_trial = Time::ZERO..case.plan.duration;
     if !case.may_sample_time() {
         return vec![whole_trial];
     }
 
     let recovery = Duration::from_nanos(margin.as_nanos().saturating_mul(RECOVERY_MARGINS));
     let mut transients = writes_in_flight(case);
-    transients.push(Time::ZERO..case.warmup);
+    transients.push(Time::ZERO..case.plan.warmup);
     if case.starts_cold {
         transients.push(Time::ZERO..Time::ZERO + recovery);
     }

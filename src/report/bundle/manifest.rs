@@ -119,16 +119,16 @@ fn case_json(run: &CaseRun, case: &Case) -> Value {
     let mut entry = json!({
         "case": case.label,
         "execution": run.execution.name(),
-        "warmup_s": case.warmup.since(Time::ZERO).as_secs_f64(),
-        "duration_s": case.duration.since(Time::ZERO).as_secs_f64(),
+        "warmup_s": case.plan.warmup.since(Time::ZERO).as_secs_f64(),
+        "duration_s": case.plan.duration.since(Time::ZERO).as_secs_f64(),
         "trials": run.trials,
-        "rounds": case.rounds.totals().collect::<Vec<_>>(),
+        "rounds": case.plan.rounds.totals().collect::<Vec<_>>(),
         "fingerprint": format!("{:016x}", run.fingerprint),
         "locations": case.locations.len(),
         "namespaces": namespaces,
     });
 
-    if let Some(sample) = &case.sample {
+    if let Some(sample) = &case.plan.sample {
         entry["sample"] = json!({
             "keys": case.simulated_keys(),
             "measured_s": sample.measured_span().as_secs_f64(),

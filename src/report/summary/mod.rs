@@ -153,7 +153,7 @@ impl<'a> DecidedRun<'a> {
         let finished: u64 = runs.map(|run| u64::from(run.trials)).sum();
         let cases = self.scenario.cases.iter();
         let planned_trials: Option<u64> = cases
-            .map(|case| case.rounds.fixed_trials().map(u64::from))
+            .map(|case| case.plan.rounds.fixed_trials().map(u64::from))
             .sum();
 
         Some(match planned_trials {

@@ -8,7 +8,8 @@ use crate::text::numbers::{amount, number, range};
 
 /// Returns true if `case` samples time windows instead of measuring its full duration.
 pub(super) fn omits_time(case: &Case) -> bool {
-    case.sample
+    case.plan
+        .sample
         .iter()
         .flat_map(|sample| &sample.periods)
         .any(|period| period.weight > 1)
@@ -21,7 +22,9 @@ pub fn describe_sample(cases: &[&Case]) -> Option<String> {
     let mut seconds = Vec::new();
     let mut omits_keys = false;
     for case in cases {
-        let Some(sample) = &case.sample else { continue };
+        let Some(sample) = &case.plan.sample else {
+            continue;
+        };
         keys.push(case.simulated_keys() as f64);
         seconds.push(sample.measured_span().as_secs_f64());
         omits_keys |= case.simulated_keys() < case.declared_keys();

@@ -711,7 +711,7 @@ fn overlap_suffix(case: &Case, name: &str, period: &Range<Time>) -> String {
 /// Describes how long a period lasts. Omits the start time, because edgelag may pick a different
 /// one per case.
 fn describe_period(case: &Case, Range { start, end }: &Range<Time>) -> String {
-    match (*start > Time::ZERO, *end < case.duration) {
+    match (*start > Time::ZERO, *end < case.plan.duration) {
         (false, false) => "throughout".to_owned(),
         (true, false) => "until the end".to_owned(),
         (_, true) => format!("for {}", exact_time(end.since(*start).as_secs_f64())),
@@ -833,7 +833,7 @@ fn trials(run: &DecidedRun) -> Vec<String> {
     let count = pluralize(range(&min.to_string(), &max.to_string()), "trial");
 
     let cases = run.cases();
-    let durations = cases.iter().map(|case| case.duration.as_secs_f64());
+    let durations = cases.iter().map(|case| case.plan.duration.as_secs_f64());
     let (shortest, longest) = durations.minmax().into_option().unwrap_or_default();
     let length = range(&exact_time(shortest), &exact_time(longest));
 

@@ -523,7 +523,7 @@ pub(super) fn describe_check(run: &DecidedRun, case: usize, check: &Check) -> St
         // Don't suggest a higher `--effort`, because a case stops running trials once any threshold
         // fails.
         _ if run.candidate(case).assessment.status() == Status::Fail => None,
-        (_, Some(_)) => Some(match run.candidate(case).case().rounds.effort() {
+        (_, Some(_)) => Some(match run.candidate(case).case().plan.rounds.effort() {
             Some(effort) => match check.effort_to_decide() {
                 Some(factor) => format!("; try --effort {}", factor * effort),
                 None => "; more effort is unlikely to decide it".to_owned(),

@@ -31,7 +31,7 @@ pub fn seed_and_trial_flags(scenario: &Scenario) -> Vec<String> {
     }
     if let Ok(Some(trials)) = cases
         .iter()
-        .map(|case| case.rounds.fixed_trials())
+        .map(|case| case.plan.rounds.fixed_trials())
         .all_equal_value()
     {
         flags.push(format!("--trials {trials}"));

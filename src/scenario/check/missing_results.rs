@@ -250,7 +250,7 @@ fn why_no_feature(case: &Case, selector: &MetricSelector, index: NamespaceIx) ->
 
     if selector.metric.name == MetricName::Staleness
         && selector.metric.stat != Stat::Max
-        && namespace.visibility.tracked_fraction == Probability::ZERO
+        && case.plan.namespaces[index].observation.tracked_fraction == Probability::ZERO
     {
         return Some(format!(
             "`{name}` has no tracked writes, so `staleness` has only a maximum"
@@ -380,7 +380,7 @@ fn why_no_clients(case: &Case, selector: &MetricSelector, index: NamespaceIx) ->
         selector.metric.name,
         MetricName::MonotonicWritesViolations | MetricName::WritesFollowReadsViolations
     );
-    if spans_keys && case.sample.is_some() && !operations.contains(&OpLabel::WRITE) {
+    if spans_keys && case.plan.sample.is_some() && !operations.contains(&OpLabel::WRITE) {
         return Some("reads violate it across keys, which a sample cannot check".to_owned());
     }
 

@@ -14,4 +14,5 @@ pub(crate) mod sample_advice;
 pub(crate) mod size_limits;
 pub(crate) mod steps;
 pub(crate) mod system_limits;
+pub(crate) mod times;
 pub(crate) mod warnings;

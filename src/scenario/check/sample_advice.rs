@@ -108,7 +108,7 @@ pub(crate) fn size_warning(
     file: &ScenarioFile,
     document: &Document,
 ) -> Option<Notice> {
-    let limit = match (&file.sample, &case.sample) {
+    let limit = match (&file.sample, &case.plan.sample) {
         (Some(target_size), _) => OVERSIZE_FACTOR * *target_size.get_ref() as f64,
         (None, Some(_)) => OVERSIZE_FACTOR * DEFAULT_OPERATIONS,
         (None, None) => LONG_TRIAL_OPERATIONS,

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use itertools::Itertools;
 
+use edgelag_base::Spanned;
 use edgelag_base::limits::STEPS;
-use edgelag_base::{Duration, Spanned};
 use edgelag_model::case::{Case, Flow, FlowStep};
 use edgelag_model::conflicts::Retries;
 use edgelag_model::workload::OpKind;
@@ -46,8 +46,8 @@ pub(crate) fn check_step_count(file: &ScenarioFile) -> Result<(), Diagnostic> {
     Ok(())
 }
 
-/// Runs the flow checks that need only the `[client.NAME]` table and the trial duration.
-pub(crate) fn check_steps(spec: &ClientSpec, duration: Duration, errors: &mut Vec<Diagnostic>) {
+/// Runs the flow checks that need only the `[client.NAME]` table.
+pub(crate) fn check_steps(spec: &ClientSpec, errors: &mut Vec<Diagnostic>) {
     let Some(list) = &spec.steps else {
         return;
     };
@@ -76,7 +76,6 @@ pub(crate) fn check_steps(spec: &ClientSpec, duration: Duration, errors: &mut Ve
     }
     // Skip the flow-wide totals if a step is invalid, to avoid cascading errors.
     if errors.len() == earlier_errors {
-        check_total_wait(steps, duration, errors);
         check_operations(spec, steps, errors);
     }
     check_primary_after_write(spec, errors);
@@ -225,33 +224,6 @@ fn check_requirement(step: &StepSpec, kind: OpKind, errors: &mut Vec<Diagnostic>
             span,
             "remove it, or move it to the read that needs the version",
         ));
-    }
-}
-
-/// Rejects a flow whose median delays and mean retry backoffs add up to `duration` or more. Such a
-/// flow would finish after all other traffic has stopped.
-fn check_total_wait(steps: &[Spanned<StepSpec>], duration: Duration, errors: &mut Vec<Diagnostic>) {
-    let mut total_wait = Duration::ZERO;
-    for step in steps {
-        if let Some(after) = step.get_ref().after.value() {
-            total_wait += after.median();
-        }
-        if let Some(retries) = step.get_ref().retries.value() {
-            for earlier_retries in 0..retries.retries {
-                total_wait += Duration::from_nanos_f64(retries.mean_backoff_nanos(earlier_retries));
-            }
-        }
-
-        if total_wait >= duration {
-            errors.push(Diagnostic::new_with_help(
-                format!(
-                    "the flow waits for {total_wait} up to this step, but `duration` is {duration}"
-                ),
-                step.span(),
-                "set a duration that is several times as long as the flow",
-            ));
-            return;
-        }
     }
 }
 

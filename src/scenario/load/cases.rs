@@ -605,7 +605,7 @@ fn finish_cases(cases: &mut [Case]) {
 fn split_operation_limit(cases: &mut [Case]) {
     let count = cases.len() as u64;
     for case in cases {
-        case.limits.operations /= count;
+        case.plan.limits.operations /= count;
     }
 }
 
@@ -624,7 +624,7 @@ fn check_operations(cases: &[Case], limit: u64, document: &Document) -> Result<(
     let limit = limit as f64;
     let operations: f64 = cases
         .iter()
-        .map(|case| case.simulated_operations() * f64::from(case.rounds.first()))
+        .map(|case| case.simulated_operations() * f64::from(case.plan.rounds.first()))
         .sum();
     if operations <= limit {
         for case in cases {
@@ -670,7 +670,7 @@ fn check_counter_overflow(case: &Case, document: &Document) -> Result<(), Diagno
         );
     }
 
-    let case_operations = trial_operations * f64::from(case.rounds.first());
+    let case_operations = trial_operations * f64::from(case.plan.rounds.first());
     if case_operations > OPERATIONS_PER_CASE {
         let help = "run fewer trials, or shorten the duration";
         return reject(

@@ -124,16 +124,17 @@ pub(super) fn duplicate_variant_warnings(variants: &[Variant]) -> Vec<Notice> {
 /// Returns a note listing each case's measurement window, unless all the windows match.
 pub(super) fn window_mismatch_note(cases: &[Case]) -> Option<String> {
     let first = cases.first()?;
-    let has_same_window =
-        |case: &Case| case.warmup == first.warmup && case.duration == first.duration;
+    let has_same_window = |case: &Case| {
+        case.plan.warmup == first.plan.warmup && case.plan.duration == first.plan.duration
+    };
     if cases.iter().all(has_same_window) {
         return None;
     }
 
     let mut intervals = Vec::new();
     for case in cases {
-        let start = case.warmup.since(Time::ZERO).as_secs_f64();
-        let end = case.duration.since(Time::ZERO).as_secs_f64();
+        let start = case.plan.warmup.since(Time::ZERO).as_secs_f64();
+        let end = case.plan.duration.since(Time::ZERO).as_secs_f64();
         intervals.push(format!("`{}` from {start} s to {end} s", case.label));
     }
     Some(format!(

@@ -132,14 +132,14 @@ fn case_warnings(scenario: &Scenario, case: &Case, mode: WarningMode) -> Vec<War
     warnings.extend(unshared_fetches(case));
     warnings.extend(sample_warnings(case));
 
-    if case.rounds.last() == 1 {
+    if case.plan.rounds.last() == 1 {
         let text = "one trial gives no confidence intervals; set `trials` to 2 or more";
         warnings.push(Warning::new("trials", text.to_owned()));
     }
     for group in &case.client_groups {
         if let Some(trace) = &group.trace {
             let key = key_in("client", &group.name, "trace");
-            let texts = trace_warnings(&group.name, trace, case.duration);
+            let texts = trace_warnings(&group.name, trace, case.plan.duration);
             warnings.extend(texts.into_iter().map(|text| Warning::new(&key, text)));
         }
     }
@@ -158,14 +158,14 @@ fn fault_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for fault in &case.faults {
         if let FaultSchedule::At { from, .. } = fault.schedule
-            && from < case.warmup
+            && from < case.plan.warmup
         {
             let text = format!(
                 "fault `{}` starts at {} s, but the warm-up ends at {} s; its start is not \
                  measured, and there is no baseline before it",
                 fault.name,
                 from.as_secs_f64(),
-                case.warmup.as_secs_f64()
+                case.plan.warmup.as_secs_f64()
             );
             let subject = format!("begin of {}", fault.name);
             let key = key_in("fault", &fault.name, "start");

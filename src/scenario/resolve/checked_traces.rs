@@ -62,7 +62,8 @@ impl CheckedTrace {
 #[derive(Clone, PartialEq)]
 pub(super) struct TraceRequest {
     pub(super) reader: TraceReader,
-    pub(super) duration: Time,
+    /// When the trial ends, or `None` if it lasts as long as the trace.
+    pub(super) duration: Option<Time>,
     pub(super) skip_bad_rows: bool,
 }
 
@@ -178,7 +179,7 @@ fn read_trace(
     let mut collector = RowCollector::default();
     while let Some(row) = rows.read().map_err(|error| cannot_read(file, error))? {
         match row {
-            Ok(row) => collector.add_row(&row, *duration, keys),
+            Ok(row) => collector.add_row(&row, duration.unwrap_or(Time::NEVER), keys),
             Err(bad_row) => collector.add_bad_row(bad_row),
         }
     }
@@ -187,16 +188,18 @@ fn read_trace(
 
     check_rows(&rows, &collector, request)?;
 
+    let end = duration.unwrap_or(collector.counts.replay_end());
     let coarse_seconds = if rows.has_decimals() {
         None
     } else {
-        spread_rounded_times(&mut collector.replayed, request)
+        spread_rounded_times(&mut collector.replayed, request, end)
     };
     let kept_rows = finish_rows(
         collector.replayed,
         collector.counts.rows,
         rows.sha256(),
         request,
+        end,
     )?;
     let trace = Trace {
         file: file.to_owned(),
@@ -396,7 +399,7 @@ fn list_bad_rows(collector: &RowCollector, file: &str) -> Vec<String> {
 }
 
 /// Finalizes the `count` rows to replay, spreading tied timestamps over the trace's `resolution` if
-/// one is set. `sha256` is the file's hash.
+/// one is set. `sha256` is the file's hash, and `end` is when the trial ends.
 ///
 /// Returns `None` if the rows exceed the in-memory limit, in which case every trial rereads the
 /// file. With a nonzero `resolution`, exceeding the limit is an error.
@@ -405,13 +408,14 @@ fn finish_rows(
     count: u64,
     sha256: [u8; 32],
     request: &TraceRequest,
+    end: Time,
 ) -> Result<Option<Arc<CompactRows>>, InputError> {
     let resolution = request.reader.resolution().unwrap_or(Duration::ZERO);
     if resolution == Duration::ZERO {
         return Ok(replayed.finish(count, sha256));
     }
 
-    replayed.spread(resolution, request.duration);
+    replayed.spread(resolution, end);
     let Some(rows) = replayed.finish(count, sha256) else {
         let millions = COMPACT_TRACE_ROWS as f64 / 1e6;
         let message = format!(
@@ -428,7 +432,7 @@ fn finish_rows(
 ///
 /// Rounding makes reads start at the same instant as writes. That overstates staleness when writes
 /// commit instantly and understates it when they don't.
-fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest) -> Option<u64> {
+fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest, end: Time) -> Option<u64> {
     if request.reader.resolution().is_some() {
         return None;
     }
@@ -436,7 +440,7 @@ fn spread_rounded_times(rows: &mut CompactRows, request: &TraceRequest) -> Optio
     for seconds in COMMON_RESOLUTIONS {
         let period = Duration::from_secs(seconds);
         if rows.looks_rounded_to(period) {
-            rows.spread(period, request.duration);
+            rows.spread(period, end);
             return Some(seconds);
         }
     }

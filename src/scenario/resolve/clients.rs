@@ -7,7 +7,7 @@ use std::iter::zip;
 use std::sync::Arc;
 
 use edgelag_base::limits::CLIENT_LOCATIONS;
-use edgelag_base::{InputError, LocationIx, Probability, Spanned, Time};
+use edgelag_base::{InputError, LocationIx, Probability, Spanned};
 use edgelag_model::case::{ClientGroup, ClientGroupKeys, Flow, Namespace, UserSessions};
 use edgelag_model::workload::{HomeKeys, OpKind, Popularity, PopularitySpec};
 
@@ -44,7 +44,7 @@ pub(super) fn resolve_clients<'f>(
     let mut location_count = 0;
     for (name, table) in &file.client {
         let prior_error_count = errors.len();
-        check_steps(table, file.end_time().since(Time::ZERO), errors);
+        check_steps(table, errors);
         let spec = match table.steps {
             None => Cow::Borrowed(table),
             Some(_) if errors.len() == prior_error_count => Cow::Owned(table.for_step(0)),

@@ -12,7 +12,6 @@ use edgelag_model::topology::Location;
 
 use crate::check::names::{check_table_names, find_namespace};
 use crate::resolve::locations::LocationTable;
-use crate::resolve::timing::resolve_start;
 use crate::spec::OptionalValue;
 use crate::spec::faults::{
     ClockFaultSpec, FaultKindSpec, FaultSpec, PausedChangesSpec, ReplicaDownSpec, SiteDownSpec,
@@ -114,7 +113,7 @@ impl UnresolvedFaults {
                     effect = effect.only_at(first, locations.used());
                 }
             }
-            let schedule = resolve_schedule(spec, file).map_err(|error| errors.push(error));
+            let schedule = resolve_schedule(spec).map_err(|error| errors.push(error));
             check_unused_options(spec, errors);
             check_missing_times(spec, errors);
             check_failover_time(spec, errors);
@@ -544,7 +543,7 @@ fn check_clock(clock: &ClockFaultSpec) -> Result<(), InputError> {
 }
 
 /// Resolves a fault's schedule: always active, one-shot, or randomly recurring.
-fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedule, Diagnostic> {
+fn resolve_schedule(spec: &FaultSpec) -> Result<FaultSchedule, Diagnostic> {
     if let Some(lasting) = &spec.lasting
         && lasting.get_ref().as_constant() == Some(Duration::ZERO)
     {
@@ -552,20 +551,13 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedu
         return Err(Diagnostic::unlabeled(message, lasting.span()));
     }
     if let Some(rate) = &spec.rate {
-        // If the scenario omits the trial duration, it is unknown during the preliminary resolution
-        // pass. Use zero so that this pass can't hit the limit on fault occurrences.
-        let end = file
-            .duration
-            .as_ref()
-            .map_or(Time::ZERO, |_| file.end_time());
-        return resolve_random_schedule(rate, spec, end);
+        return resolve_random_schedule(rate, spec);
     }
 
-    let span = match (&spec.start, &spec.lasting) {
-        (Some(start), _) => start.span(),
-        (None, Some(lasting)) => lasting.span(),
-        (None, None) => return Ok(FaultSchedule::Always),
-    };
+    if spec.is_steady_state() {
+        return Ok(FaultSchedule::Always);
+    }
+
     let length = match &spec.lasting {
         Some(lasting) => lasting.get_ref().as_constant().ok_or_else(|| {
             Diagnostic::new_with_help(
@@ -577,9 +569,7 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedu
         None => Duration::MAX,
     };
 
-    let start = resolve_start(spec.start.value().copied(), length, file)
-        .map_err(|error| Diagnostic::from_input_error(error, span))?;
-    let from = Time::ZERO + start;
+    let from = Time::ZERO + spec.start.value().copied().unwrap_or_default();
     Ok(FaultSchedule::At {
         from,
         until: if length == Duration::MAX {
@@ -593,7 +583,6 @@ fn resolve_schedule(spec: &FaultSpec, file: &ScenarioFile) -> Result<FaultSchedu
 fn resolve_random_schedule(
     rate: &Spanned<Rate>,
     spec: &FaultSpec,
-    duration: Time,
 ) -> Result<FaultSchedule, Diagnostic> {
     if let Some(start) = &spec.start {
         return Err(Diagnostic::new_with_help(
@@ -610,29 +599,14 @@ fn resolve_random_schedule(
         ));
     };
 
-    check_rate(rate, duration)?;
+    if rate.get_ref().as_per_second() == 0.0 {
+        let message = "`rate` must be greater than 0";
+        return Err(Diagnostic::unlabeled(message, rate.span()));
+    }
     Ok(FaultSchedule::Random {
         rate: *rate.get_ref(),
         duration: lasting.clone(),
     })
-}
-
-fn check_rate(rate: &Spanned<Rate>, duration: Time) -> Result<(), Diagnostic> {
-    let per_second = rate.get_ref().as_per_second();
-    let expected_count = per_second * duration.as_nanos() as f64 / 1e9;
-    let limit = Fault::MAX_OCCURRENCES;
-
-    if per_second == 0.0 {
-        let message = "`rate` must be greater than 0";
-        return Err(Diagnostic::unlabeled(message, rate.span()));
-    }
-    if expected_count > limit {
-        let message = format!(
-            "the fault is expected {expected_count:.0} times in a trial; the limit is {limit}"
-        );
-        return Err(Diagnostic::unlabeled(message, rate.span()));
-    }
-    Ok(())
 }
 
 /// Returns the delay before other locations notice the fault.

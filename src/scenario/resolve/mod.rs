@@ -1,12 +1,14 @@
 //! Turns a parsed scenario file into a runnable case by resolving names and validating values.
 //!
-//! Resolution runs in four stages. Each stage reports as many errors as it can. Any error skips the
+//! Resolution runs in five stages. Each stage reports as many errors as it can. Any error skips the
 //! later stages, so they can assume valid input.
 //!
 //! 1. Resolve all location references. This fixes the case's set of locations.
-//! 2. Resolve namespaces. Their policies and caches depend on the network from stage 1.
-//! 3. Validate the case as a whole.
-//! 4. Resolve the thresholds and the objective, which refer to parts of the case.
+//! 2. Resolve namespaces. Their policies and caches depend on the network from stage 1. The result
+//!    is an `UnplannedCase`.
+//! 3. Have the planner schedule it, and check that everything fits into the trial.
+//! 4. Validate the case as a whole, and have the planner fit it into the budget.
+//! 5. Resolve the thresholds and the objective, which refer to parts of the case.
 
 mod capacity;
 mod change_streams;
@@ -27,24 +29,21 @@ mod sites;
 mod split;
 mod stations;
 pub(crate) mod thresholds;
-mod timing;
 pub(crate) mod traces;
 mod traffic;
 pub(crate) mod unknown_names;
 mod visibility;
 mod weights;
-mod write_rates;
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
 use edgelag_base::limits::TRIALS;
 use edgelag_base::{ClientGroupIx, Duration, NamespaceIx, Spanned, Time};
-use edgelag_model::case::{Case, ClientGroup, Namespace, Rounds};
+use edgelag_model::case::{Case, ClientGroup, Namespace};
 use edgelag_model::network::Network;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_model::workload::{Peak, TraceKeys};
-use edgelag_plan::{StartPlan, TrialTimes, choose_duration, required_warmup};
+use edgelag_plan::{Schedule, TrialTimes, UnplannedCase, required_warmup};
 
 use crate::check::async_fallback::check_async_fallback;
 use crate::check::caches::check_ttls;
@@ -52,6 +51,7 @@ use crate::check::faults::check_faults;
 use crate::check::names::check_required_tables;
 use crate::check::size_limits::check_location_pairs;
 use crate::check::steps::{check_flows, check_step_count};
+use crate::check::times::{check_times, check_window};
 use crate::resolve::capacity::check_capacities;
 use crate::resolve::change_streams::{
     check_change_group_count, check_change_streams, check_receiver_count,
@@ -110,15 +110,18 @@ pub(crate) fn resolve(
     check_step_count(file)?;
     check_receiver_count(file)?;
 
-    let has_auto_duration = file.duration.is_none();
-    let file = &*with_default_times(file, document, common)?;
     let partial = PartialCase::resolve(file, document, common)?;
     let client_specs = partial.clients.specs.clone();
     let site_locations = partial.sites.locations_by_table.clone();
+    let unplanned = partial.into_case(label, common.policies)?;
 
-    let mut case = partial.into_case(label, common.policies)?;
-    StartPlan::new(&case).apply(&mut case);
+    let schedule = Schedule::new(&unplanned, common.shared_times);
+    let mut errors = Vec::new();
+    errors.extend(check_window(schedule.times, document.span_at("client")).err());
+    check_times(file, &schedule, &mut errors);
+    Diagnostics::check(errors)?;
 
+    let mut case = schedule.apply(&unplanned);
     let mut errors = Vec::new();
     check_stations(&case, file, &site_locations, &mut errors);
     stations::check_machines(&case, file, &mut errors);
@@ -130,8 +133,7 @@ pub(crate) fn resolve(
     errors.extend(check_warmup(&case, file, document).err());
     Diagnostics::check(errors)?;
 
-    plan::plan_run(&case, file, document, has_auto_duration)?.apply(&mut case);
-    case.limits = file.limits.per_trial(case.rounds.first());
+    plan::plan_run(&case, &unplanned.plan, file, document)?.apply(&mut case);
     set_thresholds(&mut case, file, document)?;
     Ok(case)
 }
@@ -153,46 +155,10 @@ pub(crate) fn any_of_locations(
     Ok(partial.faults.any_of.iter().map(name).collect())
 }
 
-/// Returns `file` with defaults for any omitted warm-up, duration, and incident start times. The
-/// defaults depend on the case, so computing them takes a preliminary resolution pass.
-fn with_default_times<'f>(
-    file: &'f ScenarioFile,
-    document: &Document,
-    common: &mut CommonInputs,
-) -> Result<Cow<'f, ScenarioFile>, Diagnostics> {
-    let has_trace = file.client.values().any(|clients| clients.trace.is_some());
-    let has_daily_curve = file.client.values().any(|clients| clients.day.is_some());
-    if file.duration.is_some() && !has_daily_curve && (file.warmup.is_some() || !has_trace) {
-        return Ok(Cow::Borrowed(file));
-    }
-
-    let mut case = PartialCase::resolve(file, document, common)?.into_case("", common.policies)?;
-    StartPlan::new(&case).apply(&mut case);
-    let min_times = common.shared_times;
-    let mut file = file.clone();
-    timing::schedule_at_worst_time(&mut file, &case);
-
-    let min_warmup = required_warmup(&case).max(min_times.warmup);
-    let duration = file.duration.take().unwrap_or_else(|| {
-        let incidents = plan::incident_times(&file);
-        let default_duration = choose_duration(&case, &incidents, file.warmup.unwrap_or_default());
-        Spanned::new(
-            document.span_at("client"),
-            default_duration.max(min_times.duration),
-        )
-    });
-    // Cap the default warm-up at half the duration, so that at least half of a trace is measured.
-    // `check_warmup` fails if the capped warm-up is too short.
-    file.warmup
-        .get_or_insert(min_warmup.min(duration.get_ref().half()));
-    file.duration = Some(duration);
-    Ok(Cow::Owned(file))
-}
-
 /// Checks that a trace's warm-up is long enough to fill the caches before measurement starts.
 fn check_warmup(case: &Case, file: &ScenarioFile, document: &Document) -> Result<(), Diagnostic> {
     let needed = required_warmup(case);
-    let warmup = case.warmup.since(Time::ZERO);
+    let warmup = case.plan.warmup.since(Time::ZERO);
     if warmup >= needed {
         return Ok(());
     }
@@ -258,7 +224,7 @@ impl<'f> PartialCase<'f> {
         let mut traces = CaseTraces::new(file, common.files, &mut common.traces, &mut errors);
         let mut clients = resolve_clients(file, &mut locations, &mut traces, &mut errors);
         let trace_keys = traces.finish(&mut clients.client_groups, &mut errors);
-        let peaks = resolve_peaks(file, &mut clients.client_groups, &mut errors);
+        let peaks = resolve_peaks(file, &clients.client_groups, &mut errors);
         check_change_group_count(file, &clients.client_groups)?;
         rebuild_change_client_groups(file, clients.specs.len(), &mut clients.client_groups);
 
@@ -297,7 +263,11 @@ impl<'f> PartialCase<'f> {
 
     /// Resolves namespaces and client key distributions (stage 2). The caller adds thresholds
     /// later.
-    fn into_case(self, label: &str, policies: &CustomPolicies) -> Result<Case, Diagnostics> {
+    fn into_case(
+        self,
+        label: &str,
+        policies: &CustomPolicies,
+    ) -> Result<UnplannedCase, Diagnostics> {
         let file = self.file;
         let mut errors = Vec::new();
 
@@ -354,11 +324,9 @@ impl<'f> PartialCase<'f> {
         let mut case = Case {
             label: label.to_owned(),
             seed: file.seed,
-            rounds: Rounds::fixed(1),
-            queues_start_at: Time::MIN,
+            plan: plan::options(file, self.document)?,
             starts_cold: file.start == StartSpec::Cold,
-            warmup: file.warmup_time(),
-            duration: file.end_time(),
+
             locations: self.locations.used().to_vec(),
             network: self.network,
             namespaces,
@@ -368,8 +336,7 @@ impl<'f> PartialCase<'f> {
             faults: self.faults.into_faults(self.locations.used()),
             may_lose_writes: false,
             peaks: self.peaks,
-            sample: None,
-            limits: file.limits.per_trial(1),
+
             stations: Vec::new(),
             bandwidths: self.sites.bandwidths,
             capacities: self.sites.capacities,
@@ -410,14 +377,12 @@ fn link_namespaces(namespaces: &mut [Namespace], client_groups: &[ClientGroup]) 
 }
 
 fn check_duration_and_trials(file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
-    if let Some(duration) = &file.duration
-        && file.end_time() <= file.warmup_time()
-    {
-        errors.push(Diagnostic::new_with_help(
-            "nothing is measured: `duration` is not later than `warmup`",
-            duration.span(),
-            "only operations that start between `warmup` and `duration` are measured",
-        ));
+    if let Some(duration) = &file.duration {
+        let times = TrialTimes {
+            warmup: file.warmup.unwrap_or_default(),
+            duration: *duration.get_ref(),
+        };
+        errors.extend(check_window(times, duration.span()).err());
     }
 
     if let Some(trials) = &file.trials

@@ -1,14 +1,12 @@
 //! Resolves a namespace's locations, replication policy, caches, and keys.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
-use edgelag_base::{ClientGroupIx, Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned, Time};
+use edgelag_base::{ClientGroupIx, Duration, LocationIx, NamespaceIx, ReplicaIx, Spanned};
 use edgelag_model::cache::TierSpec;
 use edgelag_model::case::{ClientGroup, Namespace, UpperTier};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::network::Network;
-use edgelag_model::quota::ExhaustedLimits;
 use edgelag_model::replication::{
     ConfigError, CustomPolicies, Placement, Policy, PolicyNames, ReplicationSpec,
 };
@@ -28,7 +26,6 @@ use crate::resolve::replicas::resolve_replicas;
 use crate::resolve::sites::Sites;
 use crate::resolve::stations::check_server_values;
 use crate::resolve::visibility::VisibilityContext;
-use crate::resolve::write_rates::ClientWrites;
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
@@ -152,14 +149,9 @@ impl<'a> NamespaceContext<'a> {
         let may_fail = self.may_fail(&placement, &policy, upper.as_ref());
         let visibility_context = VisibilityContext {
             client_groups: self.namespace_client_groups().collect(),
-            tiers: [local.as_ref(), edge.as_ref(), upper_rules]
-                .into_iter()
-                .flatten()
-                .collect(),
+            has_caches: spec.cache.tiers().next().is_some(),
             policy: &policy,
             may_fail,
-            warmup: self.file.warmup_time(),
-            duration: self.file.end_time(),
         };
         let visibility = visibility_context.resolve(&spec.visibility, locations.probes, errors);
 
@@ -173,10 +165,6 @@ impl<'a> NamespaceContext<'a> {
 
         Some(Namespace {
             name: self.name().to_owned(),
-            // Placeholders until `StartPlan::apply` runs on the finished case.
-            starts_at: Time::ZERO,
-            cooldown: Duration::ZERO,
-            exhausted: ExhaustedLimits::default(),
             catalog,
             placement,
             policy,
@@ -323,7 +311,6 @@ impl<'a> NamespaceContext<'a> {
             location: &|name| find_location(self.locations, name),
             policies: self.policies,
             key_origins: &|| key_origins(&self.clients(), keys),
-            write_rates: &|| Arc::new(ClientWrites::new(self.namespace_client_groups())),
         };
 
         match replication.get_ref().resolve(placement, &names) {

@@ -4,7 +4,7 @@ use edgelag_base::Spanned;
 use edgelag_base::dist::Dist;
 use edgelag_model::case::Case;
 use edgelag_model::workload::ArrivalsSpec;
-use edgelag_plan::{IncidentTimes, PlanError, RunOptions, RunPlan, Sampling};
+use edgelag_plan::{IncidentId, IncidentTimes, PlanError, PlanOptions, RunPlan, Sampling};
 
 use crate::check::sample_advice::{cannot_sample_error, explain_obstacle, is_sampling_off};
 use crate::spec::OptionalValue;
@@ -17,21 +17,26 @@ const MIN_OPERATIONS: u64 = 1_000;
 
 pub(crate) const OVER_BUDGET: &str = "this traffic takes too long to simulate to a steady state";
 
-/// Builds the run plan for a validated case. `is_auto_sized` is true if edgelag, rather than the
-/// user, chose the duration.
-pub(super) fn plan_run(
-    case: &Case,
-    file: &ScenarioFile,
-    document: &Document,
-    is_auto_sized: bool,
-) -> Result<RunPlan, Diagnostic> {
-    let options = RunOptions {
+/// Collects what `file` says about the plan.
+pub(super) fn options(file: &ScenarioFile, document: &Document) -> Result<PlanOptions, Diagnostic> {
+    Ok(PlanOptions {
+        warmup: file.warmup,
+        duration: file.duration.value().copied(),
+        incidents: incident_times(file),
         sampling: sampling(file, document)?,
         trials: file.trials.value().copied(),
         effort: file.effort.value().copied().unwrap_or(1.0),
-        is_auto_sized,
-    };
+        limits: file.limits.for_one_trial(),
+    })
+}
 
+/// Builds the run plan for a validated case.
+pub(super) fn plan_run(
+    case: &Case,
+    options: &PlanOptions,
+    file: &ScenarioFile,
+    document: &Document,
+) -> Result<RunPlan, Diagnostic> {
     let traffic = document.span_at("client");
     RunPlan::new(case, options).map_err(|reason| match reason {
         PlanError::CannotSample(blocker) => cannot_sample_error(
@@ -73,23 +78,35 @@ fn sampling(file: &ScenarioFile, document: &Document) -> Result<Sampling, Diagno
 
 /// Returns the start and length of each peak, flash crowd, and nonrandom fault. A burst series
 /// contributes only its last burst.
-pub(super) fn incident_times(file: &ScenarioFile) -> Vec<IncidentTimes> {
+fn incident_times(file: &ScenarioFile) -> Vec<IncidentTimes> {
     let mut incidents = Vec::new();
-    let mut add = |start, length| incidents.push(IncidentTimes { start, length });
+    let mut add = |id, start, length| incidents.push(IncidentTimes { id, start, length });
 
-    for fault in file.fault.values().filter(|fault| fault.rate.is_none()) {
+    for (name, fault) in file.fault.iter().filter(|(_, fault)| fault.rate.is_none()) {
+        let id = IncidentId::Fault(name.get_ref().clone());
         let length = fault.lasting.value().map(Dist::median);
-        add(fault.start.value().copied(), length);
+        add(id, fault.start.value().copied(), length);
     }
-    for peak in file.peak.values() {
-        add(peak.start, Some(peak.lasting));
+
+    for (name, peak) in &file.peak {
+        let id = IncidentId::Peak(name.get_ref().clone());
+        add(id, peak.start, Some(peak.lasting));
     }
-    for clients in file.client.values() {
-        for crowd in clients.flash.values().map(Spanned::get_ref) {
-            add(crowd.start, Some(crowd.lasting));
+
+    for (client, spec) in &file.client {
+        let client = client.get_ref();
+        for (name, crowd) in &spec.flash {
+            let id = IncidentId::FlashCrowd {
+                client: client.clone(),
+                name: name.get_ref().clone(),
+            };
+            add(id, crowd.get_ref().start, Some(crowd.get_ref().lasting));
         }
-        if let Some(ArrivalsSpec::Bursts(bursts)) = clients.arrivals.value() {
-            add(bursts.at.last().copied(), Some(bursts.lasting));
+        if let Some(ArrivalsSpec::Bursts(bursts)) = spec.arrivals.value() {
+            let id = IncidentId::Bursts {
+                client: client.clone(),
+            };
+            add(id, bursts.at.last().copied(), Some(bursts.lasting));
         }
     }
     incidents

@@ -10,6 +10,7 @@ use edgelag_model::case::{Case, StationTable};
 use edgelag_model::station::{
     ServerRole, ServiceKind, ServiceSpec, ServiceTimes, Sharding, StationOwner, StationSpec,
 };
+use edgelag_plan::UnplannedCase;
 
 use crate::spec::OptionalValue;
 use crate::spec::file::ScenarioFile;
@@ -150,7 +151,11 @@ impl<'a> ServerKeys<'a> {
 }
 
 /// Builds the case's stations, along with the tables that route each namespace's work to them.
-pub(super) fn set_stations(case: &mut Case, file: &ScenarioFile, sites: &[ServerSettings]) {
+pub(super) fn set_stations(
+    case: &mut UnplannedCase,
+    file: &ScenarioFile,
+    sites: &[ServerSettings],
+) {
     let mut builder = StationBuilder {
         sites,
         stations: Vec::new(),

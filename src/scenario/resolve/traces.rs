@@ -64,7 +64,7 @@ impl<'a> CaseTraces<'a> {
             .map_err(|problem| Diagnostic::from_input_error(problem, spec.span()))?;
         let request = TraceRequest {
             reader,
-            duration: self.file.end_time(),
+            duration: self.file.duration.as_ref().map(|_| self.file.end_time()),
             skip_bad_rows: self.file.skip_bad_rows.value() == Some(&true),
         };
 

@@ -16,7 +16,6 @@ use edgelag_model::workload::{
 use crate::resolve::checked_traces::CheckedTrace;
 use crate::resolve::locations::{LocationTable, names_without_coordinates};
 use crate::resolve::split::Split;
-use crate::resolve::timing::resolve_start;
 use crate::resolve::traces::CaseTraces;
 use crate::spec::clients::{ClientSpec, FlashSpec, TotalRate};
 use crate::spec::file::ScenarioFile;
@@ -416,16 +415,6 @@ impl TrafficContext<'_> {
         span: SourceRange,
         errors: &mut Vec<Diagnostic>,
     ) -> Option<Pulses> {
-        if let Some(&first) = spec.at.first()
-            && Time::ZERO + first >= self.duration
-        {
-            errors.push(Diagnostic::new_with_help(
-                format!("the burst at {first} starts after the end of the trial"),
-                span.clone(),
-                "set an earlier `at`, or a longer duration",
-            ));
-        }
-
         match Pulses::new(spec.at.clone(), spec.lasting, Duration::ZERO) {
             Ok(pulses) => Some(pulses),
             Err(problem) => {
@@ -569,10 +558,12 @@ impl TrafficContext<'_> {
         self.check_flash_crowd(flash, &regular.mix, errors);
 
         let spec = flash.get_ref();
-        let pulses = resolve_start(spec.start, spec.lasting, self.file).and_then(|start| {
-            Pulses::new(vec![start], spec.lasting, spec.ramp)
-                .map_err(|problem| problem.help("`for` must be long enough for both ramps"))
-        });
+        let pulses = Pulses::new(
+            vec![spec.start.unwrap_or_default()],
+            spec.lasting,
+            spec.ramp,
+        )
+        .map_err(|problem| problem.help("`for` must be long enough for both ramps"));
         let pulses = match pulses {
             Ok(pulses) => pulses,
             Err(problem) => {
@@ -581,12 +572,13 @@ impl TrafficContext<'_> {
             }
         };
 
+        let relative_rate = spec
+            .extra
+            .is_none()
+            .then(|| spec.factor.unwrap_or(1.0) - 1.0);
         let mut streams = Vec::new();
         for (stream, extra) in zip(&regular.streams, self.rates(spec.extra.unwrap_or_default())) {
-            let rate = match spec.extra {
-                Some(_) => extra,
-                None => (spec.factor.unwrap_or(1.0) - 1.0) * stream.reads_per_second(),
-            };
+            let rate = relative_rate.map_or(extra, |factor| factor * stream.reads_per_second());
             let process = ArrivalProcess::Pulses {
                 pulses: pulses.clone(),
                 rate,
@@ -594,6 +586,7 @@ impl TrafficContext<'_> {
             let crowd = FlashCrowd {
                 name: name.get_ref().clone(),
                 key: KeyId(spec.key),
+                relative_rate,
             };
             streams.push(TrafficStream {
                 crowd: Some(crowd),

@@ -1,32 +1,16 @@
-//! Plans how to measure a namespace's write visibility: how long a write takes to reach readers.
-//!
-//! Observing every write at every location would be too slow, so by default each trial samples
-//! writes to fit a budget. An *observation* is one probe read, or one write tracked at one
-//! location. With 10,000 writes, 20 reader locations, and a budget of 20,000 observations, a trial
-//! tracks at most 10% of its writes.
+//! Resolves a namespace's `visibility` table, which says how to measure the time that a write takes
+//! to reach readers.
 
 use std::collections::BTreeSet;
 
-use edgelag_base::{Duration, LocationIx, Probability, Spanned, Time};
-use edgelag_model::cache::TierSpec;
-use edgelag_model::case::{ClientGroup, VisibilityPlan};
-use edgelag_model::replication::{Policy, ReadPath};
+use edgelag_base::{LocationIx, Spanned};
+use edgelag_model::case::{ClientGroup, Visibility};
+use edgelag_model::replication::Policy;
 use edgelag_model::workload::OpKind;
 
+use crate::spec::OptionalValue;
 use crate::spec::namespaces::VisibilitySpec;
 use crate::text::Diagnostic;
-
-/// Default write-tracking budget, in observations per client operation.
-const TRACKING_BUDGET_PER_OPERATION: f64 = 0.2;
-
-/// Default probe budget per client operation. Each probe is as expensive as a read.
-const PROBES_PER_OPERATION: f64 = 0.05;
-
-/// Floor on the per-trial observation budget. Short trials can afford the higher relative overhead.
-const MIN_OBSERVATIONS: f64 = 4_000.0;
-
-/// Cap on the per-trial observation budget. Precision barely improves beyond it.
-const MAX_OBSERVATIONS: f64 = 20_000.0;
 
 /// Cap on the number of probe locations when the scenario doesn't list any.
 const MAX_PROBE_LOCATIONS: usize = 12;
@@ -34,26 +18,17 @@ const MAX_PROBE_LOCATIONS: usize = 12;
 /// Largest accepted `isolated_writes` count, per trial.
 const MAX_ISOLATED_WRITES: u64 = 10_000_000_000;
 
-/// Shortest nonzero probe delay in the default 1-2-5 series (1 ms).
-const FIRST_DELAY_NANOS: u64 = 1_000_000;
-
-/// Floor on the longest default probe delay (10 s).
-const MIN_LAST_DELAY_NANOS: u64 = 10_000_000_000;
-
-/// The inputs needed to plan one namespace's visibility measurements.
+/// The inputs needed to resolve one namespace's visibility measurements.
 pub(super) struct VisibilityContext<'a> {
     pub(super) client_groups: Vec<&'a ClientGroup>,
-    /// The namespace's cache tiers.
-    pub(super) tiers: Vec<&'a TierSpec>,
+    pub(super) has_caches: bool,
     pub(super) policy: &'a Policy,
     /// Whether an operation can fail for any reason, such as a timeout, fault, or quota.
     pub(super) may_fail: bool,
-    pub(super) warmup: Time,
-    pub(super) duration: Time,
 }
 
 impl VisibilityContext<'_> {
-    /// Builds the visibility plan, filling in defaults for anything that `spec` omits.
+    /// Resolves and validates `spec`.
     ///
     /// `probe_locations` is `spec.from` after name resolution. It defaults to a subset of the
     /// reader locations.
@@ -62,38 +37,9 @@ impl VisibilityContext<'_> {
         spec: &VisibilitySpec,
         probe_locations: Option<Vec<LocationIx>>,
         errors: &mut Vec<Diagnostic>,
-    ) -> VisibilityPlan {
+    ) -> Visibility {
         let readers = self.reader_locations();
         let from = probe_locations.unwrap_or_else(|| pick_evenly(&readers, MAX_PROBE_LOCATIONS));
-
-        let lifetime = self.stale_lifetime();
-        let mut delays = match &spec.delays {
-            Some(delays) => delays.get_ref().clone(),
-            None => default_delays(lifetime),
-        };
-        delays.sort_unstable();
-        delays.dedup();
-
-        // Write tracking already provides the data for every visibility metric and chart, so probes
-        // are opt-in unless the replication policy doesn't support tracking.
-        let probes_requested = spec.delays.is_some() || spec.from.is_some();
-        let probed_fraction = spec.writes.unwrap_or_else(|| {
-            if probes_requested || !self.can_track_writes() {
-                self.affordable_fraction(PROBES_PER_OPERATION, delays.len() * from.len())
-            } else {
-                Probability::ZERO
-            }
-        });
-        let tracked_fraction = if self.can_track_writes() {
-            spec.writes.unwrap_or_else(|| {
-                self.affordable_fraction(
-                    TRACKING_BUDGET_PER_OPERATION,
-                    readers.len() * self.tracking_cost(),
-                )
-            })
-        } else {
-            Probability::ZERO
-        };
 
         let mut isolated_writes = 0;
         if let Some(count) = &spec.isolated_writes
@@ -103,14 +49,13 @@ impl VisibilityContext<'_> {
             isolated_writes = *count.get_ref();
         }
 
-        VisibilityPlan {
-            delays,
+        Visibility {
+            delays: spec.delays.value().cloned(),
+            wants_probes: spec.delays.is_some() || spec.from.is_some(),
+            observed_fraction: spec.writes,
             from,
-            probed_fraction,
             isolated_writes,
             readers,
-            tracked_fraction,
-            examples_until: self.duration.earlier_by(lifetime).max(Time::ZERO),
         }
     }
 
@@ -132,78 +77,6 @@ impl VisibilityContext<'_> {
         locations.into_iter().collect()
     }
 
-    /// Estimates the cost of tracking one write at one location, from 1 to `MAX_COST` observations.
-    ///
-    /// Each refill of the first cache tier triggers a visibility check. With a 20-second TTL in
-    /// front of a 9-hour TTL, that is about 1,600 checks per write.
-    fn tracking_cost(&self) -> usize {
-        const ORDINARY_REFILLS: f64 = 50.0;
-        const MAX_COST: f64 = 20.0;
-
-        let Some(shortest) = self
-            .tiers
-            .iter()
-            .map(|tier| tier.lifetimes().mean_until_renewal())
-            .min()
-        else {
-            return 1;
-        };
-        let refills = self.stale_lifetime().as_nanos() / shortest.as_nanos().max(1);
-        (refills as f64 / ORDINARY_REFILLS).clamp(1.0, MAX_COST) as usize
-    }
-
-    /// Estimates how long the cache tiers, combined, keep serving an overwritten value.
-    fn stale_lifetime(&self) -> Duration {
-        let mut lifetime = Duration::ZERO;
-        for tier in &self.tiers {
-            lifetime += tier_stale_lifetime(tier);
-        }
-
-        // If stale entries never expire, settle for what a trial can observe: half the measurement
-        // window.
-        if lifetime == Duration::MAX {
-            return self.duration.since(self.warmup).half();
-        }
-        lifetime
-    }
-
-    /// Returns whether replica state alone reveals when a write becomes visible.
-    ///
-    /// This requires that every write reach every replica and that each replica serve the version
-    /// it holds. Otherwise, replica state wouldn't predict read results.
-    fn can_track_writes(&self) -> bool {
-        let policy = &self.policy;
-        policy.reaches_all() && policy.read_path() != ReadPath::OtherVersion
-    }
-
-    /// Returns the largest fraction of writes that can be observed within the default budget.
-    fn affordable_fraction(
-        &self,
-        budget_per_operation: f64,
-        observations_per_write: usize,
-    ) -> Probability {
-        let seconds = self.duration.since(self.warmup).as_secs_f64();
-        let operations_per_second: f64 = self
-            .client_groups
-            .iter()
-            .map(|group| group.operations_per_second())
-            .sum();
-        let budget = (budget_per_operation * operations_per_second * seconds)
-            .clamp(MIN_OBSERVATIONS, MAX_OBSERVATIONS);
-
-        let writes = (self.writes_per_second() * seconds).max(1.0);
-        let observations_for_all_writes = writes * observations_per_write.max(1) as f64;
-        Probability::new((budget / observations_for_all_writes).min(1.0))
-            .unwrap_or(Probability::ONE)
-    }
-
-    fn writes_per_second(&self) -> f64 {
-        self.client_groups
-            .iter()
-            .map(|group| group.writes_per_second())
-            .sum()
-    }
-
     /// Validates `isolated_writes`, reporting every unmet precondition.
     fn check_isolated_writes(&self, count: &Spanned<u64>, errors: &mut Vec<Diagnostic>) {
         let mut report = |message: &str, help: &str| {
@@ -218,7 +91,7 @@ impl VisibilityContext<'_> {
             );
         }
 
-        if !self.tiers.is_empty() {
+        if self.has_caches {
             report(
                 "isolated writes need direct reads from replicas, but this namespace has caches",
                 "remove `isolated_writes`; probes and reads measure visibility behind caches",
@@ -245,25 +118,13 @@ impl VisibilityContext<'_> {
             );
         }
 
-        if self.writes_per_second() == 0.0 {
+        let mut groups = self.client_groups.iter();
+        if groups.all(|group| group.writes_per_second() == 0.0) {
             report(
                 "isolated writes need clients that write, but no client writes to this namespace",
                 "add writes to a mix, such as { read = 0.99, write = 0.01 }",
             );
         }
-    }
-}
-
-/// Estimates how long `tier` keeps serving an overwritten value.
-///
-/// A purge can evict the value before it expires, so purging caps the estimate at one batch
-/// interval plus twice the mean purge delay.
-fn tier_stale_lifetime(tier: &TierSpec) -> Duration {
-    let max_lifetime = tier.lifetimes().max_until_renewal();
-    match &tier.purge {
-        Some(purge) if purge.may_arrive() => max_lifetime
-            .min(purge.batch + Duration::from_nanos_f64(2.0 * purge.mean_delay(max_lifetime))),
-        _ => max_lifetime,
     }
 }
 
@@ -273,29 +134,4 @@ fn pick_evenly(locations: &[LocationIx], max_count: usize) -> Vec<LocationIx> {
     (0..count)
         .map(|step| locations[step * locations.len() / count])
         .collect()
-}
-
-/// Returns the default probe delays for caches that stay stale for `lifetime`. The caller must sort
-/// and deduplicate them.
-fn default_delays(lifetime: Duration) -> Vec<Duration> {
-    let mut delays = vec![Duration::ZERO];
-
-    // Start with a 1-2-5 series (1 ms, 2 ms, 5 ms, 10 ms, ...) that extends to at least `last`.
-    let last = Duration::from_nanos((2 * lifetime.as_nanos()).max(MIN_LAST_DELAY_NANOS));
-    'decades: for decade in 0..15 {
-        for step in [1, 2, 5] {
-            let delay = Duration::from_nanos(step * FIRST_DELAY_NANOS * 10u64.pow(decade));
-            delays.push(delay);
-            if delay >= last {
-                break 'decades;
-            }
-        }
-    }
-
-    // The visibility curve is steepest while entries expire, so also probe at 10%, 20%, ..., 110%
-    // of the lifetime.
-    for tenths in 1..=11 {
-        delays.push(Duration::from_nanos(lifetime.as_nanos() / 10 * tenths));
-    }
-    delays
 }

@@ -101,13 +101,8 @@ pub(crate) struct ScenarioFile {
 }
 
 impl ScenarioFile {
-    /// Returns the simulated time at which warmup ends.
-    pub(crate) fn warmup_time(&self) -> Time {
-        Time::ZERO + self.warmup.unwrap_or_default()
-    }
-
-    /// Returns the simulated time at which a trial ends, or a far-future time if `duration` hasn't
-    /// been chosen yet.
+    /// Returns the simulated time at which a trial ends, or a far-future time if the planner is
+    /// to choose it.
     pub(crate) fn end_time(&self) -> Time {
         Time::ZERO
             + self
@@ -198,12 +193,11 @@ pub(crate) struct LimitsSpec {
 }
 
 impl LimitsSpec {
-    /// Returns the per-trial limits for a single-case run, splitting the operation limit evenly
-    /// across `trials`.
-    pub(crate) fn per_trial(self, trials: u32) -> TrialLimits {
+    /// Returns the limits for a run that consists of one trial.
+    pub(crate) fn for_one_trial(self) -> TrialLimits {
         TrialLimits {
             waiting: self.waiting,
-            operations: self.operations / u64::from(trials.max(1)),
+            operations: self.operations,
             timers: self.timers,
         }
     }

@@ -16,7 +16,7 @@ impl CacheHandler<'_, '_> {
     pub(super) fn schedule_timer(&mut self, cache: CacheId, key: KeyId, due: Time) {
         // A lost write can leave an entry stale forever, so cap how long timers run.
         let trial = self.context.trial;
-        if due < trial.case.duration + trial.simulated_span() {
+        if due < trial.case.plan.duration + trial.simulated_span() {
             self.schedule(due, priority::READ_STARTS, CacheEvent::Timer(cache, key));
         }
     }

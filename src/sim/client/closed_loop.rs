@@ -59,7 +59,7 @@ impl ClosedLoops {
         };
         let trial = context.trial;
         let starts_at =
-            trial.case.namespaces[trial.case.client_groups[client_group].namespace].starts_at;
+            trial.case.plan.namespaces[trial.case.client_groups[client_group].namespace].starts_at;
         let parent = trial
             .streams
             .clients(client_group.index(), stream.location)

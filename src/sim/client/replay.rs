@@ -113,7 +113,7 @@ impl Replay {
         let namespace = &trial.case.namespaces[client_group.namespace];
 
         while block.len() < count {
-            let Some(IndexedRow { index, row }) = rows.next(trace, trial.case.duration) else {
+            let Some(IndexedRow { index, row }) = rows.next(trace, trial.case.plan.duration) else {
                 self.rows = None;
                 return;
             };

@@ -330,7 +330,7 @@ impl ClientHandler<'_, '_> {
             .substream(key.0.into());
         let ttl = writers.expires.as_ref()?.sample_once(stream);
         let remaining_fraction: f64 = StreamLabel::InitialExpiry.stream(stream).rng().random();
-        let expires_at = group.spec.starts_at + ttl.mul_f64(remaining_fraction);
+        let expires_at = group.plan.starts_at + ttl.mul_f64(remaining_fraction);
         (now < expires_at).then(|| expires_at.since(now))
     }
 

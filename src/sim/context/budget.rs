@@ -113,7 +113,7 @@ impl Budget {
 
     /// Returns an error if the trial has exceeded its limit on closed-loop operations or timers.
     pub(crate) fn check(&self, trial: &Trial, now: Time) -> Result<(), TrialError> {
-        let max_operations = trial.case.limits.operations;
+        let max_operations = trial.case.plan.limits.operations;
         if self.closed_loop_operations > max_operations {
             return Err(trial.overrun(ExceededLimit::ClosedLoops {
                 at: now,

@@ -26,7 +26,7 @@ impl Segmented<NamespaceCounters> {
         active_locations: impl Iterator<Item = LocationIx>,
     ) -> Self {
         let mut total =
-            NamespaceCounters::new(case.locations.len(), active_locations, case.duration);
+            NamespaceCounters::new(case.locations.len(), active_locations, case.plan.duration);
         if !grid.episodes().is_empty() {
             total.health = Some(Box::new(HealthSeries::new(
                 grid.bin_count(),

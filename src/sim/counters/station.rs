@@ -71,7 +71,7 @@ impl StationCounters {
     pub fn empty(case: &Case, grid: &Arc<TimeGrid>) -> Segmented<StationCounters> {
         let total = StationCounters {
             bins: vec![LoadBin::default(); grid.bin_count()],
-            measured: case.warmup..case.duration,
+            measured: case.plan.warmup..case.plan.duration,
             ..StationCounters::default()
         };
         Segmented::new(total, grid)

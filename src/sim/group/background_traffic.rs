@@ -129,8 +129,8 @@ impl ReplicaGroup<'_> {
             },
         );
         let previous = previous.unwrap_or(Watermark {
-            sent_at: self.spec.starts_at,
-            departs_at: self.spec.starts_at + message.wait,
+            sent_at: self.plan.starts_at,
+            departs_at: self.plan.starts_at + message.wait,
         });
 
         let expected_count =

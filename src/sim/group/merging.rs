@@ -180,8 +180,8 @@ mod tests {
         for index in 0..160 {
             // Disable warmup and cooldown so that every commit is counted.
             let mut scenario = random_scenario(index);
-            scenario.cases[0].namespaces[0].starts_at = edgelag_base::Time::ZERO;
-            scenario.cases[0].namespaces[0].cooldown = edgelag_base::Duration::ZERO;
+            scenario.cases[0].plan.namespaces[0].starts_at = edgelag_base::Time::ZERO;
+            scenario.cases[0].plan.namespaces[0].cooldown = edgelag_base::Duration::ZERO;
 
             let trial = Trial::new(&scenario.cases[0], 0, &|_| true);
             let mut world = World::new(&trial, OpScope::Everything);

@@ -31,7 +31,7 @@ use edgelag_base::{
     InitialVersions, KeyId, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time, Version,
 };
 use edgelag_model::cache::ReadResponse;
-use edgelag_model::case::{ClientGroup, Namespace};
+use edgelag_model::case::{ClientGroup, Namespace, NamespacePlan};
 use edgelag_model::conflicts::{Clocks, UpdatesSpec};
 use edgelag_model::hedge_delay::LatencyQuantiles;
 use edgelag_model::quota::Quota;
@@ -62,6 +62,7 @@ use commits::{Commits, Oracle};
 pub(crate) struct ReplicaGroup<'a> {
     pub(crate) index: NamespaceIx,
     pub(crate) spec: &'a Namespace,
+    pub(crate) plan: &'a NamespacePlan,
     /// Replica locations, plus each location's current replica preference order.
     pub(crate) placement: Cow<'a, Placement>,
     /// The stale placement used by clients that still route to a deposed leader.
@@ -123,6 +124,7 @@ impl<'a> ReplicaGroup<'a> {
         retention: Option<RetentionRules>,
     ) -> ReplicaGroup<'a> {
         let spec = &trial.case.namespaces[index];
+        let plan = &trial.case.plan.namespaces[index];
         let initial_versions = spec.catalog.initial_versions(trial.existence_stream(index));
         let replicas = initial_replicas(trial, index, initial_versions);
         let retention = retention.and_then(|rules| Retention::new(rules, spec, &replicas));
@@ -136,6 +138,7 @@ impl<'a> ReplicaGroup<'a> {
         ReplicaGroup {
             index,
             spec,
+            plan,
             placement: Cow::Borrowed(&spec.placement),
             outdated_placement: None,
             membership: Membership::new(spec.placement.at.len()),
@@ -155,7 +158,7 @@ impl<'a> ReplicaGroup<'a> {
             being_stored: FxHashSet::default(),
             clocks,
             quota: spec.quota.map(|quota| {
-                Quota::new(quota).with_exhausted(spec.exhausted.clone(), spec.starts_at)
+                Quota::new(quota).with_exhausted(plan.exhausted.clone(), plan.starts_at)
             }),
             in_flight_writes: compares_versions.then(InFlightWrites::default),
             contacts: GossipSchedule::default(),

@@ -52,12 +52,12 @@ pub(crate) fn count_follower_polls(trial: &Trial, result: &mut TrialResult) {
 /// Returns the intervals within the measurement window during which `follower` is up.
 fn uptimes(trial: &Trial, namespace: NamespaceIx, follower: ReplicaIx) -> Vec<Range<Time>> {
     let mut uptimes = Vec::new();
-    let mut up_since = trial.case.warmup;
+    let mut up_since = trial.case.plan.warmup;
     for outage in outages(trial, namespace, follower) {
         uptimes.push(up_since..outage.from);
         up_since = up_since.max(outage.until);
     }
-    uptimes.push(up_since..trial.case.duration);
+    uptimes.push(up_since..trial.case.plan.duration);
 
     uptimes.retain(|uptime| !uptime.is_empty());
     uptimes

@@ -63,16 +63,13 @@ pub(crate) fn draw(trial: &Trial, result: &mut TrialResult, on_progress: &OnProg
         }
 
         let mut sampler = PairSampler::new(trial, NamespaceIx::from_position(position));
+        let delays = &trial.case.plan.namespaces[position].observation.delays;
         let visibility_times = &mut result.namespaces[position].total.time_to_visibility;
         for pair_index in 0..visibility.isolated_writes {
             if pair_index.is_multiple_of(PAIRS_PER_PROGRESS_REPORT) && !on_progress(progress_step) {
                 return false;
             }
-            visibility_times.record(
-                sampler.draw_time_to_visibility(pair_index),
-                &visibility.delays,
-                1,
-            );
+            visibility_times.record(sampler.draw_time_to_visibility(pair_index), delays, 1);
         }
     }
     true

@@ -99,8 +99,8 @@ impl Observers {
     /// Creates a trial's observers, or returns `None` if no namespace probes or tracks writes.
     pub(crate) fn new(trial: &Trial, scope: OpScope) -> Option<Box<Observers>> {
         let case = trial.case;
-        let observes_writes = case.namespaces.iter().any(|namespace| {
-            let plan = &namespace.visibility;
+        let observes_writes = case.plan.namespaces.iter().any(|namespace| {
+            let plan = &namespace.observation;
             plan.probed_fraction != Probability::ZERO || plan.tracked_fraction != Probability::ZERO
         });
         if !observes_writes {
@@ -247,7 +247,7 @@ impl Observers {
     pub(crate) fn report(mut self, trial: &Trial, result: &mut TrialResult) {
         for (index, counters) in self.counters.iter_mut().enumerate() {
             for (_, write) in &self.tracked_writes[index].writes {
-                let namespace = &trial.case.namespaces[index];
+                let namespace = NamespaceIx::from_position(index);
                 trial.record_tracked_write(namespace, write, write.served_since(), counters);
             }
 

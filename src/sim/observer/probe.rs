@@ -41,7 +41,10 @@ impl ProbedWrite {
             .iter()
             .any(|&location| is_simulated(view, location));
         let delays = if is_probed_here {
-            visibility.delays.as_slice()
+            case.plan.namespaces[self.namespace]
+                .observation
+                .delays
+                .as_slice()
         } else {
             &[]
         };
@@ -72,7 +75,9 @@ impl Observers {
             trial,
             now,
             sampling_weight,
-            visibility.probed_fraction,
+            trial.case.plan.namespaces[commit.namespace]
+                .observation
+                .probed_fraction,
             random_bits,
         ) else {
             return;

@@ -1,6 +1,6 @@
 //! Turns tracked writes into metrics: per-location staleness windows and time to visibility.
 
-use edgelag_base::{Duration, LocationIx, ReplicaIx, RngStream, Time};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, ReplicaIx, RngStream, Time};
 use edgelag_model::case::Namespace;
 use edgelag_model::network::Leg;
 use edgelag_model::replication::{ReadPath, ReplicaOpKind, ReplicaRoundTrip, Requester};
@@ -17,11 +17,12 @@ impl Trial<'_> {
     /// stopped returning older versions, or [`Time::NEVER`] if it never did.
     pub(crate) fn record_tracked_write(
         &self,
-        namespace: &Namespace,
+        index: NamespaceIx,
         tracked: &TrackedWrite,
         since: Vec<Time>,
         counters: &mut Segmented<NamespaceCounters>,
     ) {
+        let namespace = &self.case.namespaces[index];
         let ObservationWeight { weight, until } = tracked.observed;
         if tracked.committed >= until {
             return;
@@ -52,13 +53,14 @@ impl Trial<'_> {
         }
 
         let has_propagated = write.since.iter().all(|&since| since <= until);
-        if has_propagated && write.began < namespace.visibility.examples_until {
+        let observation = &self.case.plan.namespaces[index].observation;
+        if has_propagated && write.began < observation.examples_until {
             counters.total.spread.insert(write);
         }
 
         if samples_visibility_times(namespace) {
             counters.record(tracked.committed, |counters| {
-                self.draw_visibility_times(namespace, tracked, &mut counters.time_to_visibility);
+                self.draw_visibility_times(index, tracked, &mut counters.time_to_visibility);
             });
         }
     }
@@ -67,10 +69,11 @@ impl Trial<'_> {
     /// contributes to the entire t-visibility curve.
     fn draw_visibility_times(
         &self,
-        namespace: &Namespace,
+        index: NamespaceIx,
         tracked: &TrackedWrite,
         visibility_times: &mut TimeToVisibility,
     ) {
+        let namespace = &self.case.namespaces[index];
         let Namespace {
             policy,
             placement,
@@ -102,7 +105,7 @@ impl Trial<'_> {
             if let Some(time_to_visibility) = time_to_visibility {
                 visibility_times.record(
                     time_to_visibility,
-                    &visibility.delays,
+                    &self.case.plan.namespaces[index].observation.delays,
                     tracked.observed.weight,
                 );
             }

@@ -6,7 +6,7 @@ use rustc_hash::FxHashMap;
 use slab::Slab;
 
 use edgelag_base::{KeyId, LocationIx, ReplicaIx, Time, Version};
-use edgelag_model::case::VisibilityPlan;
+use edgelag_model::case::Visibility;
 
 use super::selection::ObservationWeight;
 use crate::group::ReplicaGroup;
@@ -24,7 +24,7 @@ pub(super) struct TrackedWrites {
     settled: FxHashMap<KeyId, Vec<u32>>,
     /// The value of [`ReplicaGroup::rollbacks`] when the settled writes were last checked.
     rollbacks: u64,
-    /// The watched locations, as indices into [`VisibilityPlan::readers`].
+    /// The watched locations, as indices into [`Visibility::readers`].
     pub(super) watched: Vec<u16>,
     /// Results for writes loaded from the write-only pass.
     served_since: Vec<ServedSince>,
@@ -35,7 +35,7 @@ pub(super) struct TrackedWrites {
 pub(crate) struct ServedSince {
     /// Index into the namespace's tracked writes.
     pub(crate) write: u32,
-    /// The location, as an index into [`VisibilityPlan::readers`].
+    /// The location, as an index into [`Visibility::readers`].
     pub(crate) reader: u16,
     /// When the write became visible, or [`Time::NEVER`] if the trial ended first.
     pub(crate) since: Time,
@@ -159,7 +159,7 @@ impl TrackedWrites {
     /// Replaces the watch list with the reader locations matching `is_watched`.
     pub(super) fn watch(
         &mut self,
-        visibility: &VisibilityPlan,
+        visibility: &Visibility,
         is_watched: impl Fn(LocationIx) -> bool,
     ) {
         self.watched.clear();

@@ -29,7 +29,9 @@ impl Observers {
     ) {
         let now = view.context.now();
         let trial = view.context.trial;
-        let fraction = trial.case.namespaces[namespace].visibility.tracked_fraction;
+        let fraction = trial.case.plan.namespaces[namespace]
+            .observation
+            .tracked_fraction;
 
         let sampling_weight = trial.weight(namespace, write.key, now);
         let random_bits = StreamLabel::Sample.nth(write.stream, 1).bits();
@@ -332,8 +334,7 @@ impl Observers {
         let tracked = tracked_writes.remove(id.write);
 
         let trial = view.context.trial;
-        let spec = &trial.case.namespaces[id.namespace];
         let counters = &mut self.counters[id.namespace];
-        trial.record_tracked_write(spec, &tracked, tracked.served_since(), counters);
+        trial.record_tracked_write(id.namespace, &tracked, tracked.served_since(), counters);
     }
 }

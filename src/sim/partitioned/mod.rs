@@ -62,7 +62,7 @@ fn run_key_groups(
         }
     }
 
-    budget_used.check(trial, trial.case.duration)?;
+    budget_used.check(trial, trial.case.plan.duration)?;
     Ok(total)
 }
 

@@ -93,7 +93,7 @@ impl Stations<'_> {
             }
         }
 
-        if (case.warmup..case.duration).contains(&now) {
+        if (case.plan.warmup..case.plan.duration).contains(&now) {
             let weighted_bytes = weighted(bytes.as_u64(), weight_key.weight(context.trial, now));
             link.egress.record(now, |egress| *egress += weighted_bytes);
         }

@@ -54,7 +54,7 @@ impl<'a> Link<'a> {
                 .admit(now, service, weight_key, None)
                 .unwrap_or_default()
                 .wait
-        } else if now < trial.case.queues_start_at {
+        } else if now < trial.case.plan.queues_start_at {
             now
         } else {
             self.busy_until.max(now)

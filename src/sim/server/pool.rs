@@ -129,7 +129,7 @@ impl<'a> Station<'a> {
         }
 
         let machine = self.machine_for(task.weight_key.key);
-        if self.has_free_server(machine) || now < self.trial.case.queues_start_at {
+        if self.has_free_server(machine) || now < self.trial.case.plan.queues_start_at {
             self.count_wait(now, now, task.weight_key);
             self.start_service(context, task, job(), TaskClass::Foreground, now);
             return Submission::Accepted;

@@ -99,7 +99,7 @@ impl<'a> Stations<'a> {
         let submission = station.submit(context, &mut self.quorum_waits, task, job);
         self.waiting += station.waiting;
 
-        if self.waiting > context.trial.case.limits.waiting && self.overflow.is_none() {
+        if self.waiting > context.trial.case.plan.limits.waiting && self.overflow.is_none() {
             self.overflow = self.describe_overflow(context);
         }
         submission
@@ -169,7 +169,7 @@ impl<'a> Stations<'a> {
         let longest = self.all.iter().max_by_key(|station| station.waiting)?;
         Some(trial.overrun(ExceededLimit::Waiting {
             at: context.now(),
-            limit: trial.case.limits.waiting,
+            limit: trial.case.plan.limits.waiting,
             station: trial.case.station_name(longest.index),
         }))
     }
@@ -191,7 +191,7 @@ impl<'a> Stations<'a> {
                 Some(case.quota_load(
                     index,
                     limit,
-                    reads / case.duration.since(case.warmup).as_secs_f64(),
+                    reads / case.plan.duration.since(case.plan.warmup).as_secs_f64(),
                 ))
             }
         };

@@ -67,7 +67,7 @@ fn is_counted(case: &Case, record: &Record) -> bool {
 fn checked_guarantees(case: &Case, history: &History, record: &Record) -> &'static [Guarantee] {
     // To check a read against *monotonic writes* or *writes follow reads*, we need the session's
     // reads of other keys, which sampling omits.
-    if case.sample.is_some() && !record.is_write() {
+    if case.plan.sample.is_some() && !record.is_write() {
         &[Guarantee::ReadYourWrites, Guarantee::MonotonicReads]
     } else if history.is_ordered(record.namespace) {
         &Guarantee::ALL

@@ -324,7 +324,7 @@ fn draw_faults(case: &Case, root: RngStream) -> Vec<Occurrence> {
     let active_period = case.starts_at()
         ..case
             .traffic_end()
-            .max(case.duration + margin.unwrap_or_default());
+            .max(case.plan.duration + margin.unwrap_or_default());
 
     let mut occurrences = Vec::new();
     for (index, fault) in (0..=u16::MAX).zip(&case.faults) {

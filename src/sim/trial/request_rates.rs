@@ -124,6 +124,7 @@ impl Trial<'_> {
     /// Returns the key's read rates as of its namespace's start time.
     pub(super) fn key_reads(&self, namespace: NamespaceIx, key: KeyId) -> KeyReads<'_> {
         let spec = &self.case.namespaces[namespace];
+        let starts_at = self.case.plan.namespaces[namespace].starts_at;
         let rates = &self.read_rates[namespace];
         let custom_fractions = rates
             .custom
@@ -131,13 +132,13 @@ impl Trial<'_> {
             .map(|group| {
                 self.keys[group.client_group]
                     .for_kind(group.kind)
-                    .fraction(key, spec.starts_at)
+                    .fraction(key, starts_at)
             })
             .collect();
 
         KeyReads {
             rates,
-            common_fraction: spec.catalog.popularity().fraction(key, spec.starts_at),
+            common_fraction: spec.catalog.popularity().fraction(key, starts_at),
             custom_fractions,
         }
     }

@@ -9,7 +9,7 @@ use rand::RngExt;
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{Duration, FlowIx, KeyId, NamespaceIx, Rng, RngStream, Time};
-use edgelag_model::case::{Band, CacheGroup, Case, ClientGroup, Item, Ranking, SamplingPlan};
+use edgelag_model::case::{Band, CacheGroup, Case, ClientGroup, Item, Plan, Ranking, SamplingPlan};
 use edgelag_model::workload::OpKind;
 
 use crate::counters::{Segmented, weighted};
@@ -165,7 +165,7 @@ impl<'a> DrawnSample<'a> {
         keys: &[ClientKeys<'a>],
         trial: RngStream,
     ) -> Option<DrawnSample<'a>> {
-        let plan = case.sample.as_deref()?;
+        let plan = case.plan.sample.as_deref()?;
         let rng_stream = trial.named("sample");
 
         let mut writers = Writers::poisson(case, keys);
@@ -380,9 +380,9 @@ impl Trial<'_> {
     /// Windows are placed at random, so a short segment is overrepresented in some trials and
     /// missed in others.
     pub(crate) fn exposure(&self) -> Segmented<u128> {
-        let Case {
+        let Plan {
             warmup, duration, ..
-        } = *self.case;
+        } = self.case.plan;
         let full_window = [SamplingWindow {
             times: warmup..duration,
             weight: 1,
@@ -431,8 +431,8 @@ impl Trial<'_> {
     /// stretches, the result is in the past.
     pub(crate) fn traffic_until(&self, at: Time) -> Time {
         match &self.sample {
-            Some(sample) => sample.span_at(at).times.end.min(self.case.duration),
-            None => self.case.duration,
+            Some(sample) => sample.span_at(at).times.end.min(self.case.plan.duration),
+            None => self.case.plan.duration,
         }
     }
 
@@ -456,12 +456,12 @@ impl Trial<'_> {
             measured_from,
         } = sample.span_at(now);
         let start = if times.start <= self.starts_at {
-            self.case.queues_start_at.max(self.starts_at)
+            self.case.plan.queues_start_at.max(self.starts_at)
         } else {
             (times.start + sample.plan.cache_fill_time).min(*measured_from)
         };
 
-        let is_open = start <= now && (now < times.end || times.end >= self.case.duration);
+        let is_open = start <= now && (now < times.end || times.end >= self.case.plan.duration);
         is_open.then_some(start..*measured_from)
     }
 
@@ -478,7 +478,7 @@ impl Trial<'_> {
     #[inline]
     pub(super) fn filling_since(&self, namespace: NamespaceIx, now: Time) -> Option<Time> {
         let Some(sample) = &self.sample else {
-            return (now < Time::ZERO).then(|| self.case.namespaces[namespace].starts_at);
+            return (now < Time::ZERO).then(|| self.case.plan.namespaces[namespace].starts_at);
         };
 
         let span = sample.span_at(now);

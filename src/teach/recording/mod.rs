@@ -243,8 +243,8 @@ impl Recording {
 /// operations run longer.
 fn trial_end(case: &Case, steps: &[TraceStep]) -> Time {
     match steps.last() {
-        Some(last) => case.duration.max(last.at + Duration::from_nanos(1)),
-        None => case.duration,
+        Some(last) => case.plan.duration.max(last.at + Duration::from_nanos(1)),
+        None => case.plan.duration,
     }
 }
 

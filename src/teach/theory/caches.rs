@@ -55,8 +55,8 @@ const PURGED_STALE: Formula = Formula {
 /// apply.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Vec<Expected>> {
     let caches = EdgeCaches::new(case, index)?;
-    let starts_warm = caches.namespace.starts_at < Time::ZERO;
-    let is_warm = starts_warm || case.warmup.since(Time::ZERO) >= caches.tier.ttl.mean;
+    let starts_warm = case.plan.namespaces[index].starts_at < Time::ZERO;
+    let is_warm = starts_warm || case.plan.warmup.since(Time::ZERO) >= caches.tier.ttl.mean;
     if case.has_limited_caches() || !is_warm {
         return None;
     }

@@ -35,13 +35,13 @@ const MIN_ENTRIES: f64 = 100.0;
 /// apply.
 pub(super) fn expected(case: &Case, index: NamespaceIx) -> Option<Expected> {
     let caches = EdgeCaches::new(case, index)?;
-    let starts_at = caches.namespace.starts_at;
-    let entries_expire = caches.tier.ttl.mean < case.duration.since(starts_at);
+    let starts_at = case.plan.namespaces[index].starts_at;
+    let entries_expire = caches.tier.ttl.mean < case.plan.duration.since(starts_at);
     if entries_expire || caches.tier.purge.is_some() || !caches.clients.read_backs().is_empty() {
         return None;
     }
 
-    let warmup = case.warmup.since(starts_at).as_secs_f64();
+    let warmup = case.plan.warmup.since(starts_at).as_secs_f64();
     let mut common_eviction = None;
     let mut reads = 0.0;
     let mut hits = 0.0;

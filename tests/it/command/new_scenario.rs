@@ -71,7 +71,7 @@ fn loads_without_warnings_on_every_preset() {
         }
 
         let case = &scenario.cases[0];
-        let operations = case.simulated_operations() * f64::from(case.rounds.first());
+        let operations = case.simulated_operations() * f64::from(case.plan.rounds.first());
         assert!(operations < 4e7, "{options}: {operations}");
         assert!(case.client_groups[0].writes_per_second() > 0.0);
     }

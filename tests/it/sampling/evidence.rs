@@ -52,7 +52,13 @@ const CACHED: &str = r#"
 #[test]
 fn zero_failure_bound_uses_simulated_read_count() {
     let case = lab::load(UNIFORM).cases.remove(0);
-    let seconds = case.sample.as_ref().unwrap().measured_span().as_secs_f64();
+    let seconds = case
+        .plan
+        .sample
+        .as_ref()
+        .unwrap()
+        .measured_span()
+        .as_secs_f64();
     let simulated_reads = 4.0 * case.simulated_keys() as f64 * 0.1 * seconds;
 
     let availability = lab::run(UNIFORM).availability("read");

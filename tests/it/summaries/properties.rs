@@ -95,7 +95,7 @@ fn with_scaled_timeouts(scenario: &GeneratedScenario) -> Option<GeneratedScenari
     for namespace in &case.namespaces {
         if namespace
             .timeout
-            .is_some_and(|timeout| timeout.as_nanos() > 1_000 * case.duration.as_nanos())
+            .is_some_and(|timeout| timeout.as_nanos() > 1_000 * case.plan.duration.as_nanos())
         {
             let setting = format!("namespace.{}.timeout = '1us'", namespace.name);
             scaled = Some(scaled.as_ref().unwrap_or(scenario).with(&setting));

@@ -136,19 +136,21 @@ fn settles_slowly(case: &Case) -> bool {
     const MAX_DURATIONS: u64 = 5;
 
     let mut settling_times = case
+        .plan
         .namespaces
         .iter()
         .map(|namespace| Time::ZERO.since(namespace.starts_at));
-    settling_times
-        .any(|settling_time| settling_time.as_nanos() > MAX_DURATIONS * case.duration.as_nanos())
+    settling_times.any(|settling_time| {
+        settling_time.as_nanos() > MAX_DURATIONS * case.plan.duration.as_nanos()
+    })
 }
 
 /// Caps each cooldown (the time clients keep running after measurement ends) at half the trial
 /// duration. Generated delays can be hours long, and no property depends on the cooldown length.
 fn with_short_cooldown(mut scenario: Scenario) -> Scenario {
     for case in &mut scenario.cases {
-        let limit = case.duration.since(Time::ZERO).half();
-        for namespace in &mut case.namespaces {
+        let limit = case.plan.duration.since(Time::ZERO).half();
+        for namespace in &mut case.plan.namespaces {
             namespace.cooldown = namespace.cooldown.min(limit);
         }
     }
@@ -253,7 +255,7 @@ impl GeneratedScenario {
     /// loader rejects it or sampling would save little work.
     pub fn sampled(&self) -> Option<GeneratedScenario> {
         let sampled = self.with("sample = 1000");
-        (sampled.is_valid() && sampled.case().sample.is_some()).then_some(sampled)
+        (sampled.is_valid() && sampled.case().plan.sample.is_some()).then_some(sampled)
     }
 
     /// Returns a copy with `fields` merged in, overwriting existing keys.

@@ -133,7 +133,7 @@ impl PlannedCase {
     fn for_scenario(scenario: &Scenario) -> Vec<PlannedCase> {
         let mut planned_cases = Vec::new();
         for (id, case) in CaseId::all(scenario).into_iter().zip(&scenario.cases) {
-            let max_trials = case.rounds.last();
+            let max_trials = case.plan.rounds.last();
             planned_cases.push(PlannedCase { id, max_trials });
         }
         planned_cases

@@ -90,7 +90,7 @@ pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Afte
 
     let peaks = names_where(&incidents, IncidentKind::is_peak);
 
-    let mut steady_bins: Vec<usize> = grid.bins_in(case.warmup..first.active.start).collect();
+    let mut steady_bins: Vec<usize> = grid.bins_in(case.plan.warmup..first.active.start).collect();
     let mut aftermaths: Vec<Aftermath> = Vec::new();
     for overlapping in grid
         .episodes()
@@ -150,7 +150,7 @@ fn extend_recoveries(
     signals: &[Vec<Signal>],
     trials: &CaseTrials,
 ) {
-    if overlap.times.start < trials.case.warmup {
+    if overlap.times.start < trials.case.plan.warmup {
         return;
     }
 

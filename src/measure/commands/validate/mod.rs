@@ -59,7 +59,7 @@ pub(crate) fn validate(args: &ValidateArgs) -> Result<ExitCode, CliError> {
     }
 
     let signals = Signals::listen()?.with_max_memory(scenario.max_memory);
-    let progress = Progress::new(u64::from(case.rounds.first()), ProgressDisplay::Bar);
+    let progress = Progress::new(u64::from(case.plan.rounds.first()), ProgressDisplay::Bar);
     let mut replay = Replay {
         scenario,
         source: &mut subject.sources[0],

@@ -124,7 +124,7 @@ impl Replay<'_, '_> {
     /// Returns a duration long enough to include the last operation's start. It is never shorter
     /// than the scenario's own duration, so scheduled faults stay within the run.
     fn duration_in_seconds(&self, history: &MeasuredHistory) -> u64 {
-        let mut end = self.scenario.cases[0].duration.as_nanos();
+        let mut end = self.scenario.cases[0].plan.duration.as_nanos();
         for operation in &history.operations {
             end = end.max(operation.start.try_into().unwrap_or(0));
         }

@@ -314,7 +314,7 @@ impl Case {
         dimension: SamplingDimension,
     ) -> Option<SamplingObstacle> {
         let namespace = &self.namespaces[index];
-        let blocker = ExecutionConstraints::for_namespace(self, namespace)
+        let blocker = ExecutionConstraints::for_namespace(self, index)
             .blockers_for(dimension)
             .find(|&blocker| self.blocker_applies(blocker, index, dimension))?;
         let name = &namespace.name;
@@ -581,7 +581,7 @@ impl Case {
             return true;
         }
 
-        let difference = clocks.divergence_bound(self.duration.since(Time::ZERO));
+        let difference = clocks.divergence_bound(self.plan.duration.since(Time::ZERO));
         self.inter_replica_delays(namespace)
             .any(|trip| trip < difference)
     }

@@ -211,7 +211,8 @@ impl SampledPeriod {
 impl Case {
     /// Returns true if `flow` is listed in [`SamplingPlan::rare_flows`].
     pub fn oversamples(&self, flow: FlowIx) -> bool {
-        self.sample
+        self.plan
+            .sample
             .as_ref()
             .is_some_and(|sample| sample.rare_flows.contains(&flow))
     }
@@ -219,14 +220,14 @@ impl Case {
     /// Returns true if evictions can be measured, which is the case unless sampling underfills the
     /// bounded caches.
     pub fn measures_evictions(&self) -> bool {
-        let sample = self.sample.as_ref();
+        let sample = self.plan.sample.as_ref();
         sample.is_none_or(|sample| sample.fills_caches)
     }
 
     /// Estimates the work per trial, in operations. Without sampling, this equals
     /// [`Case::operations`].
     pub fn simulated_operations(&self) -> f64 {
-        match &self.sample {
+        match &self.plan.sample {
             Some(sample) => sample.operations,
             None => self.operations(),
         }
@@ -246,7 +247,7 @@ impl Case {
 
     /// Estimates how many of the [`Case::declared_keys`] each trial simulates.
     pub fn simulated_keys(&self) -> u64 {
-        let Some(sample) = &self.sample else {
+        let Some(sample) = &self.plan.sample else {
             return self.declared_keys();
         };
 

@@ -634,7 +634,7 @@ impl Case {
 fn daily_peak_to_mean(case: &Case) -> f64 {
     const STEPS: u64 = 96;
 
-    let step = case.duration.as_nanos() / STEPS;
+    let step = case.plan.duration.as_nanos() / STEPS;
     let streams = case
         .client_groups
         .iter()
@@ -645,7 +645,7 @@ fn daily_peak_to_mean(case: &Case) -> f64 {
         let peak_rate = times
             .map(|at| stream.process.rate_at(at))
             .fold(0.0, f64::max);
-        max_ratio = max_ratio.max(peak_rate / stream.process.mean_rate(case.duration));
+        max_ratio = max_ratio.max(peak_rate / stream.process.mean_rate(case.plan.duration));
     }
     max_ratio
 }

@@ -106,7 +106,7 @@ impl TypicalWeights {
 impl Case {
     /// Returns the sampling weights for `namespace`, or unit weights if the case isn't sampled.
     pub fn typical_weights(&self, namespace: NamespaceIx) -> TypicalWeights {
-        match &self.sample {
+        match &self.plan.sample {
             Some(sample) => sample.weights[namespace],
             None => TypicalWeights::ONE,
         }
@@ -124,7 +124,7 @@ impl Case {
     /// Returns the field-wise maximum weights over all namespaces. Use these for servers, which
     /// namespaces share.
     pub fn max_typical_weights(&self) -> TypicalWeights {
-        let weights = self.sample.iter().flat_map(|sample| &sample.weights);
+        let weights = self.plan.sample.iter().flat_map(|sample| &sample.weights);
         weights
             .copied()
             .fold(TypicalWeights::ONE, TypicalWeights::max)

@@ -29,7 +29,8 @@ pub(crate) fn harmless_faults(case: &Case) -> Vec<Warning> {
 
 /// Warns about random faults that are so rare that the run may never trigger them.
 fn rare_faults(case: &Case) -> Vec<Warning> {
-    let seconds = case.duration.since(case.warmup).as_secs_f64() * f64::from(case.rounds.first());
+    let seconds = case.plan.duration.since(case.plan.warmup).as_secs_f64()
+        * f64::from(case.plan.rounds.first());
 
     // Sum by name, because `each` expands a fault into one copy per location.
     let mut occurrences: IndexMap<&str, f64> = IndexMap::new();

@@ -1,14 +1,14 @@
 //! Warns about effects that sampling captures poorly.
 
 use edgelag_base::{NamespaceIx, Time};
-use edgelag_model::case::{Case, MetricName, Namespace};
+use edgelag_model::case::{Case, MetricName};
 
 use super::{Warning, key_in};
 
 /// Returns the sampling warnings for `case`. An unsampled case has none.
 pub(crate) fn sample_warnings(case: &Case) -> Vec<Warning> {
     let mut warnings = Vec::new();
-    if case.sample.is_none() {
+    if case.plan.sample.is_none() {
         return warnings;
     }
 
@@ -35,16 +35,16 @@ fn lockstep_refresh_warning(case: &Case, index: NamespaceIx) -> Option<Warning> 
             "after {}, the caches of `{name}` refresh hot keys in lockstep for longer than a \
              sample tracks them, so `staleness` may be overestimated; to check, set sample = \
              \"off\" and a short `duration`",
-            refill_cause(namespace)?
+            refill_cause(case, index)?
         ),
     })
 }
 
 /// Names the event, if any, that makes all of a namespace's caches fill simultaneously.
-fn refill_cause(namespace: &Namespace) -> Option<&'static str> {
-    if namespace.has_faults {
+fn refill_cause(case: &Case, index: NamespaceIx) -> Option<&'static str> {
+    if case.namespaces[index].has_faults {
         Some("a fault")
-    } else if namespace.starts_at == Time::ZERO {
+    } else if case.plan.namespaces[index].starts_at == Time::ZERO {
         Some("the cold start")
     } else {
         None

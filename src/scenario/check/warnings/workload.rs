@@ -83,7 +83,7 @@ fn shared_popularity<'c>(case: &'c Case, clients: &'c ClientGroup) -> Option<&'c
 
 /// Warns when monthly costs are extrapolated from a partial day of diurnal traffic.
 pub(crate) fn partial_day_cost_warnings(case: &Case) -> Vec<Warning> {
-    let measurement_period = case.duration.since(case.warmup);
+    let measurement_period = case.plan.duration.since(case.plan.warmup);
     let days = measurement_period.as_secs_f64() / SECONDS_PER_DAY;
     if (days - days.round()).abs() <= WHOLE_DAYS_TOLERANCE * days {
         return Vec::new();
@@ -118,7 +118,7 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
     };
     let mut warnings = Vec::new();
 
-    if first.from < case.warmup {
+    if first.from < case.plan.warmup {
         warnings.push(Warning {
             subject: format!("start of peak {}", first.name),
             key: key_in("peak", &first.name, "start"),
@@ -127,7 +127,7 @@ pub(crate) fn peak_warnings(case: &Case) -> Vec<Warning> {
                  measured, and there is no baseline before it",
                 first.name,
                 first.from.as_secs_f64(),
-                case.warmup.as_secs_f64()
+                case.plan.warmup.as_secs_f64()
             ),
         });
     }

@@ -27,7 +27,7 @@ fn keep_secs_per_case(text: &str) -> Vec<f64> {
 
 /// Returns how many seconds before time zero each namespace's clients start.
 fn lead_times(case: &Case) -> Vec<f64> {
-    let namespaces = case.namespaces.iter();
+    let namespaces = case.plan.namespaces.iter();
     namespaces
         .map(|namespace| Time::ZERO.since(namespace.starts_at).as_secs_f64())
         .collect()

@@ -93,7 +93,7 @@ fn assert_routes_agree(base: &str, key: &str, value: &str, other_files: &Files) 
             case.label.clear();
             // Ignore the operation limit, which is split across cases and so varies with the case
             // count.
-            case.limits.operations = 0;
+            case.plan.limits.operations = 0;
             debug_without_spans(&case)
         });
 

@@ -25,9 +25,9 @@ fn describe_workload(case: &Case) -> String {
         "{:?}",
         (
             case.seed,
-            case.rounds,
-            case.warmup,
-            case.duration,
+            case.plan.rounds,
+            case.plan.warmup,
+            case.plan.duration,
             &case.faults
         )
     );

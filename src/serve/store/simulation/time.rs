@@ -20,7 +20,7 @@ const STEPS_BETWEEN_REQUESTS: u32 = 100;
 
 impl Simulation<'_> {
     pub(super) fn duration(&self) -> Time {
-        self.scenario.case.duration
+        self.scenario.case.plan.duration
     }
 
     pub(super) fn clock_state(&self) -> ClockState {

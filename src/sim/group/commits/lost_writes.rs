@@ -331,7 +331,7 @@ impl ReplicaGroup<'_> {
 
         // Measure staleness only until traffic ends, since no write can repair the key after the
         // last sampling window.
-        let end = trial.traffic_until(trial.case.duration);
+        let end = trial.traffic_until(trial.case.plan.duration);
         for &key in self.commits.lost_writes.by_key.keys() {
             let newest = self.replicas.join_all(key);
             let check = ledger.check(key, newest, end, end);

@@ -65,7 +65,7 @@ pub(crate) fn run(
     for worker in &workers {
         budget_used.merge(&worker.world.context.budget);
     }
-    budget_used.check(trial, trial.case.duration)?;
+    budget_used.check(trial, trial.case.plan.duration)?;
 
     let mut result = writes.result;
     let mut served = vec![Vec::new(); log.namespaces.len()];
@@ -150,7 +150,7 @@ fn count_tracked_writes(
     let counters = &mut result.namespaces[namespace];
     let rows = served_since.chunks_exact(reader_count.max(1));
     for (write, row) in writes.iter().zip(rows) {
-        trial.record_tracked_write(spec, write, row.to_vec(), counters);
+        trial.record_tracked_write(namespace, write, row.to_vec(), counters);
     }
 }
 

@@ -60,7 +60,7 @@ fn daily_traffic_follows_local_solar_time() {
         let case = &scenario.cases[0];
         let process = &stream_at(case, name).process;
         assert!(
-            (process.mean_rate(case.duration) - 3.0).abs() < 1e-9,
+            (process.mean_rate(case.plan.duration) - 3.0).abs() < 1e-9,
             "two whole days have the mean rate"
         );
 
@@ -68,7 +68,7 @@ fn daily_traffic_follows_local_solar_time() {
         for at in arrival_times(
             process,
             RngStream::for_trial(7, 0).named(name),
-            case.duration,
+            case.plan.duration,
         ) {
             let hour = at.as_nanos() as f64 / 3.6e12 + longitude / 15.0;
             hours[hour.rem_euclid(24.0) as usize] += 1.0;
@@ -97,7 +97,7 @@ fn arrivals_follow_hourly_weights() {
     let scenario = load(&three_cities(&clients));
     let case = &scenario.cases[0];
     let process = &stream_at(case, "FRA").process;
-    let arrivals = arrival_times(process, RngStream::for_trial(8, 0), case.duration);
+    let arrivals = arrival_times(process, RngStream::for_trial(8, 0), case.plan.duration);
     let hour = |at: &Time| (at.as_nanos() as f64 / 3.6e12 + 8.5431 / 15.0).rem_euclid(24.0);
 
     assert!(arrivals.iter().all(|at| (9.0..11.0).contains(&hour(at))));

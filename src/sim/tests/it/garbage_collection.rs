@@ -108,7 +108,7 @@ fn assert_gc_preserves_results(scenarios: &Scenarios, cases: usize, min_per_path
         // Skip cases shorter than a microsecond, where hinted handoff can retry every few
         // nanoseconds until a multi-second timeout.
         let case = sample.case();
-        if case.duration.as_nanos() < 1_000 {
+        if case.plan.duration.as_nanos() < 1_000 {
             return;
         }
 

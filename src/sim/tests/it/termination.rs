@@ -131,7 +131,7 @@ fn every_repeating_timer_is_limited() {
 /// Returns whether the first trial finishes with `limits.timers` set to `limit`.
 fn finishes(case: &Case, limit: u64, execution: Execution, threads: usize) -> bool {
     let mut case = case.clone();
-    case.limits.timers = Some(limit);
+    case.plan.limits.timers = Some(limit);
     run_trial(&case, 0, execution, threads, &|_| true).is_ok()
 }
 

@@ -30,7 +30,7 @@ fn estimate_metrics(case: &Case) -> [IntervalEstimate; 3] {
 fn assert_covered(text: &str, sample: u32, true_values: [f64; 3]) {
     let settings = ["trials=5".to_owned(), format!("sample={sample}")];
     let mut case = load_with(text, &settings).cases.remove(0);
-    let plan = case.sample.as_ref().expect("it is sampled");
+    let plan = case.plan.sample.as_ref().expect("it is sampled");
     assert!(plan.periods.iter().any(|period| period.weight > 1));
     println!(
         "{:.0} of {:.0} operations",

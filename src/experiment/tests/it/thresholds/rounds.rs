@@ -21,11 +21,11 @@ fn search(thresholds: &[&str], text: &str) -> Vec<Assessment> {
         .map(|case| CaseTrials::new(case, &plan))
         .collect();
 
-    let mut counts: Vec<u32> = cases.iter().map(|case| case.rounds.pilot()).collect();
+    let mut counts: Vec<u32> = cases.iter().map(|case| case.plan.rounds.pilot()).collect();
     loop {
         for (case_trials, count) in all_trials.iter_mut().zip(counts) {
             case_trials.analyses =
-                InterimAnalyses::new(case_trials.case.rounds.totals().count() as u32);
+                InterimAnalyses::new(case_trials.case.plan.rounds.totals().count() as u32);
             for trial in case_trials.trials.len() as u32..count {
                 let result = run_trial(case_trials.case, trial, execution, 1, &|_| true);
                 case_trials.insert(trial, result.unwrap());
@@ -77,7 +77,7 @@ fn clear_verdicts_stop_after_first_round() {
 #[test]
 fn only_borderline_case_exhausts_budget() {
     let cases = search(&["stale_rate < 15.63%"], &ttl_sweep());
-    let budget = lab::load(&ttl_sweep()).cases[2].rounds.last();
+    let budget = lab::load(&ttl_sweep()).cases[2].plan.rounds.last();
 
     assert_eq!(cases[2].status(), Status::Inconclusive);
     assert!(budget > 100, "{budget}");
@@ -87,7 +87,7 @@ fn only_borderline_case_exhausts_budget() {
 #[test]
 fn undecidable_max_stops_early() {
     let cases = search(&["read.max < 1s"], &ttl_sweep());
-    let budget = lab::load(&ttl_sweep()).cases[0].rounds.last();
+    let budget = lab::load(&ttl_sweep()).cases[0].plan.rounds.last();
 
     assert_eq!(statuses(&cases), [Status::Inconclusive; 5]);
     assert!(

@@ -19,8 +19,8 @@ fn trace_must_cover_cache_warmup() {
     let trace = "time,key\n0,a\n999.5,a\n";
 
     let case = &load_with_file(text, trace).cases[0];
-    assert_eq!(case.warmup.as_secs_f64(), 100.0);
-    assert_eq!(case.duration.as_secs_f64(), 1000.0);
+    assert_eq!(case.plan.warmup.as_secs_f64(), 100.0);
+    assert_eq!(case.plan.duration.as_secs_f64(), 1000.0);
 
     let long_ttl = text.replace("100s", "10h");
     let error = edgelag_test_support::lab::try_load(&long_ttl, trace).unwrap_err();

@@ -137,7 +137,7 @@ fn check(property: impl Fn(&mut Walk)) {
                 cache: Cache::new(Arc::new(TierRules::new(options)), setup),
                 rng: stream.rng(),
                 now: Time::ZERO,
-                max_gap: case.duration.since(Time::ZERO).as_nanos() / 20,
+                max_gap: case.plan.duration.since(Time::ZERO).as_nanos() / 20,
                 fetches: Vec::new(),
                 arrivals: Vec::new(),
             };

@@ -222,7 +222,7 @@ fn settling_time(clients: &str, capacity: &str, extra: &str) -> f64 {
         {clients}
         {extra}
     "};
-    let starts_at = load(&text).cases[0].namespaces[0].starts_at;
+    let starts_at = load(&text).cases[0].plan.namespaces[0].starts_at;
     Time::ZERO.since(starts_at).as_secs_f64()
 }
 

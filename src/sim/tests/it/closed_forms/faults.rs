@@ -42,7 +42,9 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
     let mut changes = Vec::new();
     for (index, fault) in (0u16..).zip(&case.faults) {
         let fault_stream = rng_stream.substream(index.into());
-        for occurrence in fault.occurrences(index, fault_stream, case.starts_at()..case.duration) {
+        for occurrence in
+            fault.occurrences(index, fault_stream, case.starts_at()..case.plan.duration)
+        {
             changes.push((occurrence.from, 1));
             changes.push((occurrence.until, -1));
         }
@@ -56,7 +58,7 @@ fn first_overlap(case: &Case, trial: u32) -> Time {
             return time;
         }
     }
-    case.duration
+    case.plan.duration
 }
 
 /// Three replicas each fail at rate λ = 0.001/s and recover at rate μ = 0.1/s. The birth-death

@@ -121,7 +121,7 @@ fn additions_win_over_concurrent_removals() {
 
     // `(nonempty reads, total reads)`, indexed by location and then by trial.
     let mut counts = [Vec::new(), Vec::new()];
-    for trial in 0..scenario.cases[0].rounds.first() {
+    for trial in 0..scenario.cases[0].plan.rounds.first() {
         let (_, history) = record_trial(&scenario.cases[0], trial).expect("nothing waits");
         let mut nonempty_reads = [0u64; 2];
         let mut reads = [0u64; 2];

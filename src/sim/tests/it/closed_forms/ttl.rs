@@ -161,7 +161,7 @@ fn origin_peak(ttl: &str) -> IntervalEstimate {
         namespace = 'kv'
         arrivals.poisson = '2000/s'
     "};
-    let warmup = load(&text).cases[0].warmup.as_secs_f64();
+    let warmup = load(&text).cases[0].plan.warmup.as_secs_f64();
     let peaks: Vec<(f64, u64)> = run(&text)
         .per_trial(|counters| {
             let measured = counters

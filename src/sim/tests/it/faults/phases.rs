@@ -473,7 +473,7 @@ fn phases_add_up_in_both_execution_modes() {
         let case = sample.case();
         // Skip nanosecond-scale scenarios, which can spend seconds resending hints every few
         // nanoseconds.
-        if case.duration.as_nanos() < 1_000 {
+        if case.plan.duration.as_nanos() < 1_000 {
             return;
         }
 

@@ -132,7 +132,7 @@ fn observers_change_nothing_with_simultaneous_events() {
 /// Runs the scenario's first round of trials with sequential execution.
 fn run_sequential(text: &str) -> Vec<TrialResult> {
     let case = &load(text).cases[0];
-    (0..case.rounds.first())
+    (0..case.plan.rounds.first())
         .map(|trial| {
             run_trial(case, trial, Execution::Sequential, 1, &|_| true).expect("nothing waits")
         })

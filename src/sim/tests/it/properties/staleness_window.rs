@@ -78,8 +78,8 @@ fn check_windows(sample: &GeneratedScenario) -> usize {
                 // at that point is checked only if it missed a lost write, since only data loss can
                 // still reopen a window.
                 let is_loss = read.cause().is_some_and(Cause::is_loss);
-                if read.started_at >= case.duration
-                    || (read.ended_at() >= case.duration && !is_loss)
+                if read.started_at >= case.plan.duration
+                    || (read.ended_at() >= case.plan.duration && !is_loss)
                 {
                     continue;
                 }

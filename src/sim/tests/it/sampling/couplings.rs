@@ -252,7 +252,7 @@ fn assert_blocks_sampling(
     reason: &str,
 ) {
     let allowed = scenario(allowed);
-    assert!(load(&allowed).cases[0].sample.is_some(), "{allowed}");
+    assert!(load(&allowed).cases[0].plan.sample.is_some(), "{allowed}");
     assert_contains_all(
         &load_error(&scenario(rejected)),
         &[reason, "caused by this"],

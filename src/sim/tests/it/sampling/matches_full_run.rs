@@ -203,7 +203,7 @@ impl Findings {
         };
         let sampled = load_case(&text, SAMPLED_TRIALS, &size.to_string());
 
-        let Some(sample) = &sampled.sample else {
+        let Some(sample) = &sampled.plan.sample else {
             self.failures.push(format!("{name} is not sampled"));
             return;
         };

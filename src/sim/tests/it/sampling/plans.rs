@@ -36,7 +36,7 @@ fn planet_with(settings: &[&str]) -> Case {
 
 #[track_caller]
 fn sampling_plan(case: &Case) -> &SamplingPlan {
-    case.sample.as_deref().expect("the case is sampled")
+    case.plan.sample.as_deref().expect("the case is sampled")
 }
 
 /// The expected values (49.5% hits, 28.6% stale reads) come from an independent script that sums
@@ -71,7 +71,7 @@ fn work_is_independent_of_rate_keys_and_duration() {
 
 #[test]
 fn samples_only_long_trials_by_default() {
-    let is_sampled = |settings: &[&str]| planet_with(settings).sample.is_some();
+    let is_sampled = |settings: &[&str]| planet_with(settings).plan.sample.is_some();
     let uncached = "namespace.kv.cache=off";
 
     assert!(!is_sampled(&[uncached, "duration=8s"]));
@@ -104,7 +104,7 @@ fn unsampled_sweep_point_does_not_warn() {
     let text = PLANET.replace("24h", "10min");
     let scenario = load(&format!("{text}[sweep]\nsample = [1_000_000, \"off\"]\n"));
 
-    assert!(scenario.cases[1].sample.is_none());
+    assert!(scenario.cases[1].plan.sample.is_none());
     let warnings = scenario.warnings().join("\n");
     assert!(!warnings.contains("each trial simulates"), "{warnings}");
 }
@@ -154,7 +154,7 @@ fn strata_and_periods_have_no_gaps_or_overlaps() {
             assert_eq!(period.times.start, next, "{setting}");
             next = period.times.end;
         }
-        assert_eq!(next, case.duration, "{setting}");
+        assert_eq!(next, case.plan.duration, "{setting}");
     }
 }
 

@@ -181,7 +181,7 @@ fn unmodeled_queue(settings: &[&str]) -> Option<UnmodeledQueue> {
     let settings: Vec<String> = settings.iter().map(|&setting| setting.to_owned()).collect();
 
     let case = &load_with(text, &settings).cases[0];
-    assert!(case.sample.is_some());
+    assert!(case.plan.sample.is_some());
     let trial = run_trial(case, 0, Execution::Partitioned, 1, &|_| true).unwrap();
     trial.unknown_queue
 }
@@ -339,7 +339,7 @@ fn unmodeled_queue_disables_sampling() {
         namespace.kv = { keys.count = 100_000, replicas = ['IAD'] }
         client.users = { at = 'IAD', reads = '320000/s', retries.retries = 3 }
         site.store = { at = 'IAD', concurrency = 1, queue = 9, service.read.exponential.mean = '2.5us' }"};
-    assert!(load(text).cases[0].sample.is_none());
+    assert!(load(text).cases[0].plan.sample.is_none());
 
     let rejected = 0.2 * 0.8_f64.powi(10) / (1.0 - 0.8_f64.powi(11));
     assert_agrees(

@@ -376,7 +376,11 @@ fn assert_evenly_spread(label: &str, slices: &[u64], total: u64) {
 #[test]
 fn window_spreads_evenly_over_period() {
     let scenario = load(STEADY);
-    let sample = scenario.cases[0].sample.as_ref().expect("it is sampled");
+    let sample = scenario.cases[0]
+        .plan
+        .sample
+        .as_ref()
+        .expect("it is sampled");
     let periods = &sample.periods;
     assert!(periods.len() == 1 && periods[0].weight > 60, "{periods:?}");
 

@@ -115,7 +115,7 @@ fn stored_writes_count_toward_busy_time() {
     with_slow_disk().check(200, |sample| {
         let case = sample.case();
         let is_counted = |arrival: &&Arrival| {
-            arrival.replica == case.stations[0].at && arrival.at <= case.duration
+            arrival.replica == case.stations[0].at && arrival.at <= case.plan.duration
         };
         let stored = arrivals(sample).iter().filter(is_counted).count() as u128;
 

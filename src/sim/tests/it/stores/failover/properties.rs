@@ -209,7 +209,7 @@ fn write_missing_from_all_replicas_is_lost() {
         let mut count = 0;
         for step in &traced.trace.steps {
             if let StepKind::Committed { version } = step.kind {
-                count += u64::from(Some(version) > newest && step.at >= sample.case().warmup);
+                count += u64::from(Some(version) > newest && step.at >= sample.case().plan.warmup);
             }
         }
         assert!(traced.result.namespaces[0].lost_writes >= count);

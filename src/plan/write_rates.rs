@@ -10,10 +10,10 @@ use edgelag_model::workload::ArrivalProcess;
 /// Write arrival processes, by location. Excludes traces and closed-loop clients, whose rates
 /// aren't known in advance.
 #[derive(Debug, Default)]
-pub(super) struct ClientWrites(BTreeMap<LocationIx, Vec<ArrivalProcess>>);
+pub(crate) struct ClientWrites(BTreeMap<LocationIx, Vec<ArrivalProcess>>);
 
 impl ClientWrites {
-    pub(super) fn new<'a>(groups: impl Iterator<Item = &'a ClientGroup>) -> ClientWrites {
+    pub(crate) fn new<'a>(groups: impl Iterator<Item = &'a ClientGroup>) -> ClientWrites {
         let mut writes = ClientWrites::default();
         for stream in groups.flat_map(|group| &group.streams) {
             let arrivals = match stream.process.period() {

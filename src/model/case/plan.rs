@@ -1,0 +1,59 @@
+//! Says how to simulate a case: for how long, from which state, and how much of its traffic. The
+//! `plan` crate makes these choices.
+
+use std::sync::Arc;
+
+use edgelag_base::{Duration, Probability, Time};
+
+use super::{Rounds, SamplingPlan, TrialLimits};
+use crate::quota::ExhaustedLimits;
+
+/// The planner's choices for one case.
+#[derive(Clone, Debug)]
+pub struct Plan {
+    /// When the warm-up ends. Operations that start earlier aren't measured.
+    pub warmup: Time,
+    /// When the measurement window ends. Traffic continues through each
+    /// [`NamespacePlan::cooldown`].
+    pub duration: Time,
+    /// When queueing starts, at or before time zero. Earlier requests warm the caches without
+    /// waiting for servers or links.
+    pub queues_start_at: Time,
+    /// The choices for each namespace, indexed by [`NamespaceIx`](edgelag_base::NamespaceIx).
+    pub namespaces: Vec<NamespacePlan>,
+    /// The subset of traffic to simulate, or `None` to simulate everything.
+    pub sample: Option<Arc<SamplingPlan>>,
+    /// How many independent trials to run.
+    pub rounds: Rounds,
+    /// The limits at which a trial is stopped.
+    pub limits: TrialLimits,
+}
+
+/// When a namespace's traffic runs, and which of its writes are observed.
+#[derive(Clone, Debug)]
+pub struct NamespacePlan {
+    /// The client start time. It can precede time zero to let the caches reach steady state.
+    pub starts_at: Time,
+    /// The quota limits whose burst allowance is already spent when the clients start.
+    pub exhausted: ExhaustedLimits,
+    /// How long clients keep running after the measurement window, so that the last measured
+    /// operations see the same load as the rest.
+    pub cooldown: Duration,
+    /// The writes to observe.
+    pub observation: ObservationPlan,
+}
+
+/// Chooses the writes whose [`Visibility`](super::Visibility) a trial measures.
+#[derive(Clone, Debug)]
+pub struct ObservationPlan {
+    /// The probe delays, measured from the commit, in ascending order.
+    pub delays: Vec<Duration>,
+    /// The fraction of writes to probe.
+    pub probed_fraction: Probability,
+    /// The fraction of writes to track until they have fully propagated.
+    pub tracked_fraction: Probability,
+    /// The start time cutoff for writes that reports use as propagation examples. Later writes
+    /// would be a biased sample, because only the fast ones finish propagating before the trial
+    /// ends (right-censoring).
+    pub examples_until: Time,
+}
