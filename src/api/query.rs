@@ -6,6 +6,7 @@ use edgelag_experiment::{CaseMetrics, Summary};
 use edgelag_model::case::{
     Case, EACH_LOCATION, LocationFilter, MetricKey, MetricSelector, OpLabel, Phase, TimeFilter,
 };
+use edgelag_plan::guarantees::lost_writes_key;
 
 use crate::error::Error;
 use crate::estimate::Estimate;
@@ -147,7 +148,7 @@ impl<'r> Query<'r> {
     fn metric_keys(&self, case: &Case) -> Vec<MetricKey> {
         let key = self.selector.metric;
         let default = if key.name == Metric::LostWrites {
-            case.lost_writes_key()
+            lost_writes_key(case)
         } else {
             key
         };

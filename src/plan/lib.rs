@@ -12,6 +12,9 @@
 //! This crate is an analytic model of the simulator, so its bugs show up as plausible but wrong
 //! numbers. `benches/audit/` checks the results against closed-form solutions.
 
+pub mod eligibility;
+pub mod guarantees;
+mod key_mix;
 pub mod load_conditions;
 mod observation;
 pub mod offered_load;
@@ -26,6 +29,7 @@ mod tuning;
 mod work;
 mod worst_time;
 mod write_rates;
+pub mod writes;
 
 pub use options::{
     IncidentId, IncidentTimes, PlanOptions, Sampling, UNLIMITED_DURATION, UnplannedCase,

@@ -3,8 +3,9 @@
 
 use std::sync::Arc;
 
-use edgelag_model::case::{Case, Rounds, SamplingObstacle, SamplingPlan};
+use edgelag_model::case::{Case, Rounds, SamplingPlan};
 
+use crate::eligibility::{SamplingObstacle, sampling_obstacle};
 use crate::load_conditions::{has_predictable_load, peak_utilization};
 use crate::options::{PlanOptions, Sampling};
 use crate::sampling::queues::QueueForecast;
@@ -17,6 +18,7 @@ use crate::tuning::{
     STALL_BUDGET_FACTOR,
 };
 use crate::work::{estimate_events, measured_work};
+use crate::writes::effective_write_rate;
 
 /// The reason a case can't run with the given options.
 #[derive(Debug)]
@@ -84,7 +86,7 @@ impl RunPlan {
 fn sample_size(case: &Case, options: &PlanOptions) -> Result<Option<f64>, PlanError> {
     match options.sampling {
         Sampling::Off => Ok(None),
-        Sampling::Operations(operations) => match case.sampling_obstacle() {
+        Sampling::Operations(operations) => match sampling_obstacle(case) {
             Some(obstacle) => Err(PlanError::CannotSample(obstacle)),
             None => Ok(Some(operations as f64)),
         },
@@ -104,7 +106,7 @@ fn sample_size(case: &Case, options: &PlanOptions) -> Result<Option<f64>, PlanEr
                 )
             };
             let is_large = case.operations() > cutoff;
-            Ok((is_large && case.sampling_obstacle().is_none()).then_some(operations))
+            Ok((is_large && sampling_obstacle(case).is_none()).then_some(operations))
         }
     }
 }
@@ -157,13 +159,13 @@ fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: &PlanOp
 }
 
 /// Returns true if the case has incidents and some namespace gets almost no effective writes per
-/// trial (see `Case::effective_write_rate`).
+/// trial (see `effective_write_rate`).
 fn has_scarce_writes(case: &Case) -> bool {
     const FEW_WRITES: f64 = 5.0;
 
     let mut rates = case
         .namespace_indices()
-        .filter_map(|index| case.effective_write_rate(index));
+        .filter_map(|index| effective_write_rate(case, index));
     case.has_incidents() && rates.any(|rate| rate * case.plan.duration.as_secs_f64() < FEW_WRITES)
 }
 
@@ -198,6 +200,5 @@ fn max_overdraft(case: &Case) -> f64 {
 fn needs_full_incidents(case: &Case) -> bool {
     has_timeline(case)
         && !case.resources().is_empty()
-        && (case.sampling_obstacle().is_some()
-            || QueueForecast::new(case) == QueueForecast::Unknown)
+        && (sampling_obstacle(case).is_some() || QueueForecast::new(case) == QueueForecast::Unknown)
 }

@@ -9,6 +9,8 @@ use edgelag_model::case::{Case, ClientGroup};
 use edgelag_model::faults::{Fault, FaultSchedule};
 use edgelag_model::station::StationSpec;
 
+use crate::eligibility::{may_sample_time, sampling_obstacle};
+use crate::guarantees::is_never_stale;
 use crate::options::{IncidentTimes, UNLIMITED_DURATION};
 use crate::sampling::min_operations;
 use crate::sampling::queues::QueueForecast;
@@ -17,6 +19,7 @@ use crate::tuning::{
     MAX_OPERATIONS, MAX_SETTLING_TIME, MIN_CYCLES, MIN_OPERATIONS, SAMPLED_OPERATIONS,
     TARGET_FAULTS, TARGET_OPERATIONS_PER_KIND,
 };
+use crate::writes::{effective_write_rate, lag_spike_rate};
 
 const MINUTE: f64 = 60.0;
 const HOUR: f64 = 3_600.0;
@@ -164,7 +167,7 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
     let mut seconds = time_for_rare_events(case).min(max_trial_seconds(case));
     if !prefers_sampling(case) {
         seconds = seconds.min(MAX_OPERATIONS / rate);
-    } else if !case.may_sample_time() {
+    } else if !may_sample_time(case) {
         // Without time sampling, even a sampled trial gets more expensive as it gets longer.
         while seconds > min_seconds.max(MAX_OPERATIONS / rate)
             && min_operations(case, seconds) > MAX_OPERATIONS
@@ -186,8 +189,8 @@ fn steady_duration(case: &Case, scale: f64) -> f64 {
 fn time_for_lag_spikes(case: &Case) -> f64 {
     let min_rate = case
         .namespace_indices()
-        .filter(|&index| case.write_rate(index) > 0.0 && !case.is_never_stale(index))
-        .map(|index| case.lag_spike_rate(index))
+        .filter(|&index| case.write_rate(index) > 0.0 && !is_never_stale(case, index))
+        .map(|index| lag_spike_rate(case, index))
         .fold(f64::INFINITY, f64::min);
     if min_rate.is_infinite() || !prefers_sampling(case) {
         return 0.0;
@@ -206,10 +209,7 @@ fn time_for_rare_events(case: &Case) -> f64 {
     let mut rates = Vec::new();
     for index in case.namespace_indices() {
         rates.push(case.clients(index).map(ClientGroup::reads_per_second).sum());
-        rates.push(
-            case.effective_write_rate(index)
-                .unwrap_or(case.write_rate(index)),
-        );
+        rates.push(effective_write_rate(case, index).unwrap_or(case.write_rate(index)));
     }
     for flow in case.flows.iter().filter(|flow| flow.has_reads()) {
         rates.push(case.client_groups[flow.steps[0].client_group].operations_per_second());
@@ -254,7 +254,7 @@ pub(crate) fn prefers_sampling(case: &Case) -> bool {
     let has_rare_writes = || {
         let mut writes = case
             .namespace_indices()
-            .filter_map(|index| case.effective_write_rate(index));
+            .filter_map(|index| effective_write_rate(case, index));
         writes.any(|writes| writes * MAX_OPERATIONS < rate)
     };
 
@@ -263,7 +263,7 @@ pub(crate) fn prefers_sampling(case: &Case) -> bool {
         QueueForecast::Busy => !has_timeline(case),
         QueueForecast::Unknown => false,
     };
-    case.sampling_obstacle().is_none()
+    sampling_obstacle(case).is_none()
         && (case.resources().is_empty() || (has_rare_writes() && small_sample_suffices()))
 }
 

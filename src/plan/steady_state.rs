@@ -15,13 +15,15 @@ use std::collections::BTreeMap;
 use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, LocationIx, NamespaceIx, RateLimit, Time};
 use edgelag_model::cache::{EvictionSpec, PurgeSpec, Tier, TierSpec};
-use edgelag_model::case::{Case, ClientGroup, Delays, KeyMix, Namespace, TrafficStream};
+use edgelag_model::case::{Case, ClientGroup, Delays, Namespace, TrafficStream};
 use edgelag_model::conflicts::UpdatesSpec;
 use edgelag_model::faults::{FaultEffect, FaultSchedule, LinkImpairment};
 use edgelag_model::quota::{ExhaustedLimits, PartitionLimit, QuotaSpec};
 use edgelag_model::station::{StationOwner, StationSpec};
 use edgelag_model::workload::{ArrivalProcess, OpKind};
 
+use crate::guarantees::is_never_stale;
+use crate::key_mix::KeyMix;
 use crate::offered_load::{FULL_LOAD, estimate_loads};
 use crate::tuning::{
     LAG_SETTLING_TIME, MAX_COMPULSORY_MISS_RATE, MAX_SETTLING_TIME, MAX_STALL_SERVICES,
@@ -325,7 +327,7 @@ fn data_settling_time(case: &Case, index: NamespaceIx) -> Duration {
 
     // A random fault may already be in progress at time zero. Start early enough for the system to
     // settle before that fault begins.
-    if !case.is_never_stale(index) {
+    if !is_never_stale(case, index) {
         time += zero_if_negligible(case, random_fault);
     }
     if time == Duration::ZERO {
@@ -367,7 +369,7 @@ fn store_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     } else {
         namespace.policy.time_to_repair()
     };
-    if !case.is_never_stale(index) {
+    if !is_never_stale(case, index) {
         time = time.max(repair_time.min(time_to_rewrite(case, index)));
     }
 

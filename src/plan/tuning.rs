@@ -147,7 +147,7 @@ pub(crate) const SAMPLED_OPERATIONS: f64 = 100_000.0;
 /// operations.
 pub(crate) const MIN_SPEEDUP: f64 = 1.25;
 
-/// Below this many effective writes per trial (see `Case::effective_write_rate`), it pays to give
+/// Below this many effective writes per trial (see `effective_write_rate`), it pays to give
 /// rare writes dedicated sampling windows.
 pub(crate) const FEW_WRITES: f64 = 10.0;
 

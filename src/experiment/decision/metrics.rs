@@ -12,6 +12,7 @@ use edgelag_model::case::{
     WRITE_KINDS,
 };
 use edgelag_model::workload::OpKind;
+use edgelag_plan::guarantees::rules_out;
 use edgelag_stats::{InterimAnalyses, IntervalEstimate, TrialEstimate, TrialVariation};
 
 use crate::scope::Scope;
@@ -573,7 +574,7 @@ impl<'a> CaseMetrics<'a> {
             .filter_map(|key| self.error_rate(scope, key))
             .reduce(|pool, next| pool.pooled_with(&next))
             .ok_or_else(|| self.missing_ops_reason(scope, &metric.row_keys()))?;
-        let is_exact = rate.estimate.value == 0.0 && self.case.rules_out(index, metric);
+        let is_exact = rate.estimate.value == 0.0 && rules_out(self.case, index, metric);
         Ok(MetricValue::new(
             if is_exact { rate.into_exact() } else { rate },
             scope,

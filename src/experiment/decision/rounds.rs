@@ -4,9 +4,8 @@
 //! case. A case that only needs tighter confidence intervals gets a fraction of its trial budget.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{
-    MetricKey, MetricSelector, Stage, TailAssumption, Threshold, TimeCoverage, Unit,
-};
+use edgelag_model::case::{MetricKey, MetricSelector, Stage, Threshold, TimeCoverage, Unit};
+use edgelag_plan::guarantees::{TailAssumption, staleness_bound};
 use edgelag_scenario::Scenario;
 
 use super::assessment::Assessment;
@@ -282,5 +281,5 @@ fn is_violation_reachable(
         draws: (case.write_rate(index) * seconds).min(MAX_SIMULATED_WRITES),
         queue_wait: Duration::ZERO,
     };
-    !threshold.allows(case.staleness_bound(index, tail).as_secs_f64())
+    !threshold.allows(staleness_bound(case, index, tail).as_secs_f64())
 }

@@ -3,6 +3,8 @@
 use edgelag_base::NamespaceIx;
 use edgelag_model::case::{MetricName, Namespace};
 use edgelag_model::workload::OpKind;
+use edgelag_plan::guarantees::tests_for_lost_writes;
+use edgelag_plan::writes::resets_counters;
 use edgelag_sim::counters::{LocationCounters, NamespaceCounters};
 use edgelag_stats::Resolution;
 
@@ -149,12 +151,12 @@ impl<'a> NamespaceTrials<'a> {
         }
         conflicts::add_siblings(&mut table, counters);
         caches::add_purges(&mut table, counters);
-        if !case.resets_counters(NamespaceIx::from_position(self.index)) {
+        if !resets_counters(case, NamespaceIx::from_position(self.index)) {
             conflicts::add_increments_kept(&mut table, counters);
         }
         conflicts::add_superseded_writes(&mut table, counters);
         time_stale::add_visibility(&mut table, counters, self.longest_stale);
-        if case.tests_for_lost_writes(self.namespace) {
+        if tests_for_lost_writes(case, self.namespace) {
             failures::add_lost_writes(&mut table, counters);
         }
 

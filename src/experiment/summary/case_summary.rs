@@ -5,6 +5,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use edgelag_base::{Duration, StationIx};
 use edgelag_model::case::{ClientGroup, MetricKey, MetricName, Phase, UnmodeledQueue};
 use edgelag_model::station::ServiceKind;
+use edgelag_plan::guarantees::{rules_out, rules_out_failures};
 use edgelag_stats::TrialEstimate;
 
 use super::case_rows::{RowDetail, RowLayout, case_rows};
@@ -232,10 +233,10 @@ fn finalize_intervals(rows: &mut [SummaryRow], trials: &CaseTrials) {
                 .flows
                 .iter()
                 .find(|flow| row.scope().flow() == Some(&flow.name));
-            return flow.is_some_and(|flow| case.rules_out_failures(flow, row.stat()));
+            return flow.is_some_and(|flow| rules_out_failures(case, flow, row.stat()));
         }
         let index = row.namespace().and_then(|name| case.find_namespace(name));
-        index.is_some_and(|index| case.rules_out(index, row.metric_key()))
+        index.is_some_and(|index| rules_out(case, index, row.metric_key()))
     };
 
     for row in rows {

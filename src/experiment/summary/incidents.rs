@@ -9,6 +9,7 @@ use indexmap::IndexMap;
 use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{IncidentTiming, MetricKey, MetricName, OpLabel, Phase, Stage};
 use edgelag_model::workload::OpKind;
+use edgelag_plan::guarantees::tests_for_lost_writes;
 use edgelag_sim::counters::HealthSeries;
 use edgelag_stats::{TrialEstimate, estimate_ratio};
 
@@ -163,7 +164,7 @@ impl<'a> NamespaceIncidents<'a> {
             rows.extend(failed.map(|count| row(MetricKey::FAILED_REQUESTS.with_op(op), count)));
         }
 
-        if case.tests_for_lost_writes(namespace) && case.write_rate(self.index) > 0.0 {
+        if tests_for_lost_writes(case, namespace) && case.write_rate(self.index) > 0.0 {
             rows.extend(
                 self.lost_writes(position)
                     .map(|count| row(MetricKey::LOST_WRITES, count)),

@@ -9,9 +9,14 @@
 use edgelag_base::dist::LagCycles;
 use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{
-    Case, Flow, IndependenceUnit, MetricName, OpLabel, Stage, TailAssumption, TypicalWeights,
+    Case, Flow, IndependenceUnit, MetricName, OpLabel, Stage, TypicalWeights,
 };
 use edgelag_model::faults::{FaultEffect, FaultSchedule, LinkImpairment};
+use edgelag_plan::guarantees::{TailAssumption, staleness_bound, writes_fail_only_in_queues};
+use edgelag_plan::writes::{
+    effective_write_rate, has_independent_writes, lag_spike_rate, ordered_lags,
+    recently_written_fraction, write_enrichment,
+};
 use edgelag_sim::counters::{LocationCounters, StationCounters, WeightSums};
 use edgelag_stats::{IntervalEstimate, TrialEstimate, estimate_fraction, estimate_ratio};
 
@@ -26,9 +31,9 @@ pub(crate) struct EffectiveSample {
     /// writes don't limit the sample size, as in a read-only namespace.
     commits: f64,
     /// Expected write count, discounted when a few writes cause most stale reads. See
-    /// [`Case::effective_write_rate`].
+    /// `effective_write_rate`.
     effective_writes: Option<f64>,
-    /// The oversampling factor for writes. See [`Case::write_enrichment`].
+    /// The oversampling factor for writes. See `write_enrichment`.
     enrichment: f64,
     /// A cap on the stale-read rate, or `None` if a single write can cause any number of stale
     /// reads.
@@ -79,11 +84,12 @@ struct StaleLimit {
 impl StaleLimit {
     fn new(trials: &CaseTrials, index: NamespaceIx) -> Option<StaleLimit> {
         let case = trials.case;
-        let bound = case.staleness_bound(
+        let bound = staleness_bound(
+            case,
             index,
             TailAssumption::for_month(case, index, trials.longest_queue_wait()),
         );
-        let rate = case.recently_written_fraction(index, bound);
+        let rate = recently_written_fraction(case, index, bound);
         let seconds =
             simulated_seconds(case, &case.typical_weights(index)) * trials.trials.len() as f64;
         (rate > 0.0 && rate < 1.0).then(|| StaleLimit {
@@ -115,12 +121,12 @@ impl EffectiveSample {
         EffectiveSample {
             trials: trial_count,
             commits,
-            effective_writes: case.effective_write_rate(index).map(|rate| {
-                rate.min(case.lag_spike_rate(index))
+            effective_writes: effective_write_rate(case, index).map(|rate| {
+                rate.min(lag_spike_rate(case, index))
                     * simulated_seconds(case, &weights)
                     * trial_count
             }),
-            enrichment: case.write_enrichment(index),
+            enrichment: write_enrichment(case, index),
             stale_limit: StaleLimit::new(trials, index),
             fetches: count_fetches(&per_trial(&trial_counters, |counters| &counters.all)),
             fault_windows: fault_windows(case, index).map(|windows| windows * trial_count),
@@ -305,7 +311,7 @@ impl EffectiveSample {
             queue_wait: trials.longest_queue_wait(),
         };
 
-        if !case.has_independent_writes(index) || !case.writes_fail_only_in_queues(index, tail) {
+        if !has_independent_writes(case, index) || !writes_fail_only_in_queues(case, index, tail) {
             return self;
         }
 
@@ -582,7 +588,7 @@ fn lag_windows(case: &Case, flow: &Flow) -> f64 {
 
     let lags = namespaces
         .into_iter()
-        .flat_map(|index| case.ordered_lags(index));
+        .flat_map(|index| ordered_lags(case, index));
     match lags.map(LagCycles::episode_duration).max() {
         None | Some(Duration::ZERO) => f64::INFINITY,
         Some(episode) => {

@@ -4,8 +4,9 @@
 //! whether to trust their projected lifetimes.
 
 use edgelag_base::{Duration, NamespaceIx};
-use edgelag_model::case::{Case, NamespacePlan, TailAssumption};
+use edgelag_model::case::{Case, NamespacePlan};
 use edgelag_model::workload::OpKind;
+use edgelag_plan::guarantees::{TailAssumption, staleness_bound};
 use edgelag_sim::counters::{LocationCounters, StaleTimes, WeightSums};
 use edgelag_stats::KaplanMeier;
 
@@ -41,7 +42,7 @@ impl MaxStaleness {
         let is_censored = evidence.is_censored(case);
         MaxStaleness {
             nanos: evidence.longest(is_censored),
-            bound: case.staleness_bound(index, tail),
+            bound: staleness_bound(case, index, tail),
             is_censored,
             weight: WeightSums::typical(
                 trial_counters

@@ -2,6 +2,7 @@
 
 use edgelag_base::FlowIx;
 use edgelag_model::case::{Case, MetricKey, MetricSelector, Threshold};
+use edgelag_plan::guarantees::lost_writes_key;
 
 use crate::analysis::{Example, measures_lost_updates, measures_staleness};
 
@@ -15,7 +16,7 @@ impl FixTarget {
         let selector = MetricSelector::new(match example {
             Example::FailedFlow(failed) => return FixTarget::for_flow(case, failed.flow().flow),
             Example::LostUpdate(_) => MetricKey::LOST_UPDATES,
-            Example::StaleRead(read) if read.facts.cause.is_loss() => case.lost_writes_key(),
+            Example::StaleRead(read) if read.facts.cause.is_loss() => lost_writes_key(case),
             Example::StaleRead(_) => MetricKey::STALE_RATE,
         });
         if case.namespaces.len() == 1 {

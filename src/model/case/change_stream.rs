@@ -31,6 +31,28 @@ impl<P> Case<P> {
 }
 
 impl Case {
+    /// Iterates over the client groups that write to a namespace, directly or through change
+    /// streams.
+    pub fn writers(&self, index: NamespaceIx) -> impl Iterator<Item = &ClientGroup> + Clone {
+        self.clients(self.ultimate_source(index))
+            .filter(|clients| clients.writes_per_second() > 0.0)
+    }
+
+    /// Follows change streams upstream to the namespace that clients write to, which may be `index`
+    /// itself.
+    pub fn ultimate_source(&self, index: NamespaceIx) -> NamespaceIx {
+        self.streams_into(index)
+            .last()
+            .map_or(index, |stream| stream.source)
+    }
+
+    /// Returns a namespace's incoming writes per second, including those from change streams.
+    pub fn write_rate(&self, index: NamespaceIx) -> f64 {
+        self.writers(index)
+            .map(ClientGroup::writes_per_second)
+            .sum()
+    }
+
     /// Yields `index` followed by its upstream namespaces, nearest first.
     pub fn with_sources(&self, index: NamespaceIx) -> impl Iterator<Item = NamespaceIx> {
         std::iter::once(index).chain(self.streams_into(index).map(|stream| stream.source))

@@ -77,7 +77,7 @@ const REACTS_TO_LATENCY: &[ExecutionConstraint] = &[TimeOrder, KeysTogether];
 /// The constraints, sampling blockers, and non-Poisson causes for all or part of a case. Use `|=`
 /// to merge two sets.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct ExecutionConstraints {
+pub struct ExecutionConstraints {
     /// A bitset indexed by [`ExecutionConstraint`].
     bits: u32,
     /// A bitset indexed by [`SamplingBlocker`].
@@ -93,7 +93,7 @@ impl ExecutionConstraints {
     }
 
     /// Iterates over the recorded blockers that can prevent sampling along `dimension`.
-    pub(super) fn blockers_for(
+    pub fn blockers_for(
         self,
         dimension: SamplingDimension,
     ) -> impl Iterator<Item = SamplingBlocker> {
@@ -162,7 +162,7 @@ impl ExecutionConstraints {
     }
 
     /// Collects the case-wide constraints, excluding those specific to a namespace or client group.
-    pub(super) fn for_environment(case: &Case) -> ExecutionConstraints {
+    pub fn for_environment(case: &Case) -> ExecutionConstraints {
         let Case {
             stations,
             bandwidths,
@@ -280,7 +280,7 @@ impl ExecutionConstraints {
 
 // Namespaces and replicas.
 impl ExecutionConstraints {
-    pub(super) fn for_namespace(case: &Case, index: NamespaceIx) -> ExecutionConstraints {
+    pub fn for_namespace(case: &Case, index: NamespaceIx) -> ExecutionConstraints {
         let namespace = &case.namespaces[index];
         let Namespace {
             policy,
@@ -638,7 +638,7 @@ impl ExecutionConstraints {
 
 // Clients.
 impl ExecutionConstraints {
-    pub(super) fn for_client_group(client_group: &ClientGroup) -> ExecutionConstraints {
+    pub fn for_client_group(client_group: &ClientGroup) -> ExecutionConstraints {
         let ClientGroup {
             streams,
             trace,

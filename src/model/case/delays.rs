@@ -74,7 +74,7 @@ impl Delays {
 
     /// Computes upper bounds, evaluating each distribution at a value exceeded at most once in
     /// `draws` draws.
-    pub(super) fn upper_bounds(case: &Case, index: NamespaceIx, draws: f64) -> Delays {
+    pub fn upper_bounds(case: &Case, index: NamespaceIx, draws: f64) -> Delays {
         DelayEstimator {
             case,
             draws,

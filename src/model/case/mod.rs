@@ -11,9 +11,7 @@ mod constraints;
 mod delays;
 mod failover;
 mod flow;
-mod guarantees;
 mod incidents;
-mod key_mix;
 mod location_groups;
 mod metrics;
 mod namespace;
@@ -33,7 +31,6 @@ mod thresholds;
 mod time_grid;
 mod trace;
 mod trial_limits;
-mod writes;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -52,11 +49,10 @@ use crate::workload::{OpKind, Peak};
 pub use change_stream::ChangeStream;
 pub use client_group::{ClientGroup, ClientGroupKeys, FlashCrowd, TrafficStream};
 pub use closed_loops::ClosedLoops;
+pub use constraints::ExecutionConstraints;
 pub use delays::Delays;
 pub use flow::{Flow, FlowFailure, FlowSession, FlowStep, Item, ItemKey, Requirement, StepRef};
-pub use guarantees::TailAssumption;
 pub use incidents::{Incident, IncidentKind, IncidentTiming, Phase, Stage, UnknownPhase};
-pub use key_mix::KeyMix;
 pub use metrics::{
     Aggregation, AlertLevel, EACH_LOCATION, IndependenceUnit, METRICS, MetricDefinition, MetricKey,
     MetricName, OpLabel, Polarity, Prerequisite, Stat, TestedBy, TimeCoverage, Unit, WRITE_KINDS,
@@ -68,9 +64,10 @@ pub use plan::{NamespacePlan, ObservationPlan, Plan};
 pub use rounds::Rounds;
 pub use sample::{
     Band, ItemStrata, KeyChooser, Load, LossyPurge, QueueBias, QueueImpact, QueueModel, QueueRules,
-    QueueSize, Ranking, RareWrites, Resource, SampledNamespace, SampledPeriod, SamplingObstacle,
-    SamplingPlan, TypicalWeights, UnmodeledQueue, WeightMeans, occurrence_probability,
+    QueueSize, Ranking, RareWrites, Resource, SampledNamespace, SampledPeriod, SamplingPlan,
+    TypicalWeights, UnmodeledQueue, WeightMeans, occurrence_probability,
 };
+pub use sampling_blockers::{BlockerDescription, SamplingBlocker, SamplingDimension};
 pub use sessions::{Token, TokenScope, UserSessions, WhenBehind};
 pub use sites::{LimitedCaches, LimitedTiers, StationTable};
 pub use slices::{SLICES, slice_width};
@@ -324,32 +321,6 @@ impl Case {
             .filter(|stream| stream.location == location)
             .map(TrafficStream::reads_per_second)
             .sum()
-    }
-
-    /// Returns whether this case exposes `namespace` to anything that could lose acknowledged
-    /// writes: disk loss, a leader change, or clock-based conflict resolution. Otherwise, reporting
-    /// zero lost writes would be vacuous.
-    ///
-    /// Namespaces that merge conflicting writes count surviving updates instead.
-    pub fn tests_for_lost_writes(&self, namespace: &Namespace) -> bool {
-        let may_change_leader = namespace.has_faults && namespace.policy.election().is_some();
-        let is_tested = self.may_lose_writes || may_change_leader;
-
-        (is_tested && !namespace.conflicts.merges()) || namespace.conflicts.uses_clocks()
-    }
-
-    /// Resolves the `lost_writes` metric: a rate if this case tests for lost writes and has no
-    /// incidents, or a per-incident count otherwise.
-    pub fn lost_writes_key(&self) -> MetricKey {
-        let can_lose_writes = self
-            .namespaces
-            .iter()
-            .any(|namespace| self.tests_for_lost_writes(namespace));
-        if can_lose_writes && !self.has_incidents() {
-            MetricKey::LOST_WRITE_RATE
-        } else {
-            MetricKey::LOST_WRITES
-        }
     }
 
     /// Returns the cache groups that writes to `namespace` purge, in tier order.

@@ -82,7 +82,7 @@ impl Namespace {
     }
 
     /// Iterates over the replica and upper cache locations. May yield duplicates.
-    pub(super) fn hosts(&self) -> impl Iterator<Item = LocationIx> {
+    pub fn hosts(&self) -> impl Iterator<Item = LocationIx> {
         let uppers = self.upper.iter().flat_map(|upper| &upper.at);
         self.placement.at.iter().chain(uppers).copied()
     }

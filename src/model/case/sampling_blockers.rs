@@ -1,12 +1,12 @@
 //! Sampling skips operations, which breaks any feature that depends on them. This module lists
 //! those features and a workaround for each.
 //!
-//! `constraints.rs` detects the blockers in a case, and `sample/eligibility.rs` decides whether
+//! `constraints.rs` detects the blockers in a case, and `plan/eligibility.rs` decides whether
 //! they actually prevent sampling.
 
 /// A dimension along which sampling skips work.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum SamplingDimension {
+pub enum SamplingDimension {
     /// Skips most keys, as every sampled run does.
     Keys,
     /// Skips most hot-key reads that don't trigger a fetch.
@@ -23,7 +23,7 @@ edgelag_base::named! {
     /// If several blockers apply, only the first is reported. Each name is the feature's TOML key,
     /// relative to its client table, its namespace table, or the scenario root. `*` is a wildcard.
     #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-    pub(super) enum SamplingBlocker {
+    pub enum SamplingBlocker {
         Trace = "trace",
         ClosedLoop = "arrivals.closed",
         SeveralKeys = "steps",
@@ -61,17 +61,17 @@ edgelag_base::named! {
 }
 
 /// The user-facing explanation of a [`SamplingBlocker`].
-pub(super) struct BlockerDescription {
+pub struct BlockerDescription {
     /// A verb phrase, such as "replays a trace", whose subject is the client group, namespace, or
     /// scenario.
-    pub(super) predicate: &'static str,
+    pub predicate: &'static str,
     /// A workaround and its effect on the results.
-    pub(super) fix: &'static str,
+    pub fix: &'static str,
 }
 
 impl SamplingBlocker {
     /// Returns true if this feature can prevent sampling along `dimension`.
-    pub(super) fn blocks(self, dimension: SamplingDimension) -> bool {
+    pub fn blocks(self, dimension: SamplingDimension) -> bool {
         use SamplingBlocker as D;
         use SamplingDimension::{HotReads, Keys, QuietTime, Time};
 
@@ -109,7 +109,7 @@ impl SamplingBlocker {
     }
 
     #[expect(clippy::too_many_lines, reason = "a table of texts")]
-    pub(super) fn explain(self) -> BlockerDescription {
+    pub fn explain(self) -> BlockerDescription {
         let (predicate, fix) = match self {
             SamplingBlocker::Trace => (
                 "replays a trace, whose keys have no known rates",

@@ -17,7 +17,7 @@ use super::replica_op::ReplicaOp;
 #[serde(deny_unknown_fields)]
 pub struct StalenessBounds {
     /// Maximum lag in log entries, counted from the first missing write; 1 or more.
-    pub(crate) versions: Option<u32>,
+    pub versions: Option<u32>,
     /// Maximum age of both the follower's oldest missing write and its last contact with the
     /// leader; above 0s.
     pub age: Option<Duration>,

@@ -194,7 +194,7 @@ impl Policy {
 
     /// Returns how many replicas can crash, even with their disks, without losing an acknowledged
     /// write. Returns 0 for leaderless policies, whose durability isn't derived.
-    pub(crate) fn tolerated_crashes(&self) -> u16 {
+    pub fn tolerated_crashes(&self) -> u16 {
         self.leadership()
             .map_or(0, |leader| leader.tolerated_crashes)
     }
@@ -587,12 +587,12 @@ impl Policy {
     }
 
     /// Returns true if a follower catches up to the leader's commit index before serving a read.
-    pub(crate) fn reads_sync_with_leader(&self) -> bool {
+    pub fn reads_sync_with_leader(&self) -> bool {
         self.capabilities.reads.steps() == Some(ReadSteps::SyncWithLeader)
     }
 
     /// Returns the staleness bounds for follower reads, if any.
-    pub(crate) fn bounds(&self) -> Option<StalenessBounds> {
+    pub fn bounds(&self) -> Option<StalenessBounds> {
         match self.capabilities.reads.steps()? {
             ReadSteps::CheckBounds(bounds) => Some(bounds),
             ReadSteps::ConfirmLeader

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::eligibility::may_thin_reads;
 use edgelag_base::{ClientGroupIx, KeyId, NamespaceIx, Time};
 use edgelag_model::case::{Case, ClientGroup, KeyChooser};
 use edgelag_model::workload::{HomeKeys, OpKind, Popularity};
@@ -85,7 +86,7 @@ impl<'a> NamespaceGroup<'a> {
     fn add(&mut self, case: &'a Case, client_group: ClientGroupIx, clients: &'a ClientGroup) {
         let catalog = &case.namespaces[clients.namespace].catalog;
         let keys_per_item = catalog.count() as u32 / self.item_count;
-        let may_thin = case.may_thin_reads(clients);
+        let may_thin = may_thin_reads(case, clients);
         // A flow's later steps are thinned along with its first step.
         let mut arrivals = case.arrival_source(clients).streams.iter();
         let follows_poisson =

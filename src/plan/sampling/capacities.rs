@@ -9,8 +9,9 @@
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx};
 use edgelag_model::cache::{Capacity, CapacityLimit, EvictionSpec, Tier};
-use edgelag_model::case::{CacheGroup, Case, KeyMix};
+use edgelag_model::case::{CacheGroup, Case};
 
+use crate::key_mix::KeyMix;
 use crate::steady_state::requests_to_fill;
 use crate::tuning::{MIN_ENTRIES_PER_QUEUE, TURNOVERS};
 

@@ -23,16 +23,18 @@ use capacities::CacheCapacities;
 use periods::{Calendar, Schedule};
 use strata::Allocation;
 
+use crate::eligibility::{may_split_rare_writes, may_thin_reads};
 use crate::load_conditions::has_capacity_for_hedges;
 use crate::sampling::queues::QueueForecast;
 use crate::steady_state::cache_settling_time;
 use crate::tuning::{FEW_WRITES, MIN_SPEEDUP, OPERATIONS_PER_HEDGER, SAMPLED_OPERATIONS};
+use crate::writes::effective_write_rate;
 
 /// Plans a sample that costs about `operations` per trial, or more if the smallest valid sample
 /// requires it. Returns `None` if the whole case fits the budget or sampling would save less than
 /// half the work.
 ///
-/// The case must have no sampling obstacle (see `Case::sampling_obstacle`).
+/// The case must have no sampling obstacle (see `sampling_obstacle`).
 pub(crate) fn plan(case: &Case, operations: f64) -> Option<SamplingPlan> {
     let operations = operations.max(work_for_hedges(case));
     if case.operations() <= operations {
@@ -51,7 +53,7 @@ pub(crate) fn plan(case: &Case, operations: f64) -> Option<SamplingPlan> {
 
     let mut base_plan = planner.build_plan(planner.longest_affordable_windows())?;
     if has_few_writes(case, &base_plan)
-        && case.may_split_rare_writes()
+        && may_split_rare_writes(case)
         && let Some(paired_plan) = planner
             .pairs_for_rare_writes()
             .and_then(|schedule| planner.build_plan(schedule))
@@ -86,7 +88,7 @@ fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
         // Oversampling replaces a key's regular arrivals, so it can't apply to thinned reads, which
         // are generated separately.
         let is_thinned = rate >= sample.namespaces[clients.namespace].thinned_read_rate
-            && case.may_thin_reads(clients);
+            && may_thin_reads(case, clients);
         let is_poisson = clients
             .streams
             .iter()
@@ -271,6 +273,12 @@ impl Planner<'_> {
             rare_writes: schedule.rare_writes,
             writes_in_flight: margin::writes_in_flight(self.case),
             rare_flows: Vec::new(),
+            may_thin_reads: self
+                .case
+                .client_groups
+                .iter()
+                .map(|clients| may_thin_reads(self.case, clients))
+                .collect(),
             margin,
             cache_fill_time: fill_times.max().unwrap_or_default(),
             unsampled_until: Time::MIN,
@@ -288,7 +296,7 @@ fn has_few_writes(case: &Case, sample: &SamplingPlan) -> bool {
     let seconds = sample.measured_span().as_secs_f64();
     let mut rates = case
         .namespace_indices()
-        .filter_map(|index| case.effective_write_rate(index));
+        .filter_map(|index| effective_write_rate(case, index));
     rates.any(|rate| rate * seconds < FEW_WRITES)
 }
 

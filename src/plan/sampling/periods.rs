@@ -7,6 +7,7 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, IncidentTiming, RareWrites, SLICES, SampledPeriod, slice_width};
 
 use super::margin::{margin, recovery_delay, writes_in_flight};
+use crate::eligibility::may_sample_time;
 use crate::load_conditions::peak_utilization;
 use crate::steady_state::backlog_factor;
 use crate::tuning::{MAX_DAILY_PERIOD, RECOVERY_MARGINS};
@@ -217,7 +218,7 @@ fn slice_start(duration: Time, slice: usize) -> Time {
 /// Returns the whole trial if the case rules out time sampling or an incident has no fixed timing.
 fn transient_ranges(case: &Case, margin: Duration) -> Vec<Range<Time>> {
     let whole_trial = Time::ZERO..case.plan.duration;
-    if !case.may_sample_time() {
+    if !may_sample_time(case) {
         return vec![whole_trial];
     }
 

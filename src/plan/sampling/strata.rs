@@ -20,6 +20,7 @@ use edgelag_model::station::ServiceKind;
 use super::access_rates::{ItemTraffic, NamespaceGroup, RankedTraffic, Rates};
 use super::capacities::CacheCapacities;
 use super::periods::Schedule;
+use crate::eligibility::needs_every_key;
 use crate::tuning::{
     ALL_KEYS_FRACTION, FETCH_COST, HOT_KEY_FRACTION, MIN_READS_PER_ENTRY, MIN_STRATA,
     READS_TO_STAY_CACHED, SHARED_VARIANCE, WRITE_ERROR_WEIGHT,
@@ -100,7 +101,7 @@ impl Allocation {
             max_widths[items] =
                 max_widths[items].min(max_stratum_width(capacities, index, item_count));
 
-            if case.needs_every_key(index) {
+            if needs_every_key(case, index) {
                 max_widths[items] = 1;
             }
 

@@ -10,6 +10,8 @@ use edgelag_model::case::{
 };
 use edgelag_model::station::StationSpec;
 use edgelag_model::workload::{Mix, OpKind};
+use edgelag_plan::guarantees::tests_for_lost_writes;
+use edgelag_plan::writes::resets_counters;
 
 use super::warnings::{Warning, WarningMode};
 
@@ -257,7 +259,7 @@ fn why_no_feature(case: &Case, selector: &MetricSelector, index: NamespaceIx) ->
         ));
     }
 
-    if selector.metric.name == MetricName::IncrementsKept && case.resets_counters(index) {
+    if selector.metric.name == MetricName::IncrementsKept && resets_counters(case, index) {
         return Some(format!(
             "writes, deletes, or expiry reset the values of `{name}`"
         ));
@@ -324,7 +326,7 @@ fn missing_feature(
         ),
         Prerequisite::WriteLoss if namespace.conflicts.merges() => (false, "replicas that merge"),
         Prerequisite::WriteLoss => (
-            case.tests_for_lost_writes(namespace),
+            tests_for_lost_writes(case, namespace),
             "no faults that destroy disks or replace a leader",
         ),
 

@@ -8,7 +8,10 @@ use std::cmp::Reverse;
 
 use edgelag_base::words::quoted;
 use edgelag_model::cache::Tier;
-use edgelag_model::case::{Case, ClientGroup, SamplingObstacle};
+use edgelag_model::case::{Case, ClientGroup};
+use edgelag_plan::eligibility::{
+    SamplingObstacle, sampling_obstacle, thinning_obstacle, time_sampling_obstacle,
+};
 use edgelag_plan::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, widest_strata, work_for_hedges};
 
 use crate::spec::file::ScenarioFile;
@@ -77,7 +80,7 @@ pub(crate) fn explain_size(error: Diagnostic, case: &Case, document: &Document) 
     if case.simulated_operations() <= SAMPLED_ABOVE {
         return error;
     }
-    if is_sampling_off(document) && case.sampling_obstacle().is_none() {
+    if is_sampling_off(document) && sampling_obstacle(case).is_none() {
         return error.with_help("remove `sample = \"off\"`, so that trials simulate a sample");
     }
 
@@ -150,7 +153,7 @@ fn diagnose_size(case: &Case) -> Option<SizeDiagnosis> {
         return None;
     }
 
-    if let Some(obstacle) = case.sampling_obstacle() {
+    if let Some(obstacle) = sampling_obstacle(case) {
         return Some(SizeDiagnosis::cannot_sample(obstacle));
     }
     if let Some(obstacle) = small_cache_obstacle(case) {
@@ -164,10 +167,10 @@ fn diagnose_size(case: &Case) -> Option<SizeDiagnosis> {
         };
         return diagnosis("a sample needs many reads", obstacle);
     }
-    if let Some(obstacle) = case.time_sampling_obstacle() {
+    if let Some(obstacle) = time_sampling_obstacle(case) {
         return diagnosis("a sample needs the whole duration", obstacle);
     }
-    if let Some(obstacle) = case.thinning_obstacle(busiest_group) {
+    if let Some(obstacle) = thinning_obstacle(case, busiest_group) {
         return diagnosis("a sample needs all reads of the hottest keys", obstacle);
     }
 

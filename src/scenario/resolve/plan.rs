@@ -4,6 +4,7 @@ use edgelag_base::Spanned;
 use edgelag_base::dist::Dist;
 use edgelag_model::case::Case;
 use edgelag_model::workload::ArrivalsSpec;
+use edgelag_plan::eligibility::sampling_obstacle;
 use edgelag_plan::{IncidentId, IncidentTimes, PlanError, PlanOptions, RunPlan, Sampling};
 
 use crate::check::sample_advice::{cannot_sample_error, explain_obstacle, is_sampling_off};
@@ -47,7 +48,7 @@ pub(super) fn plan_run(
         PlanError::OverBudget { needed_effort } => {
             let error = Diagnostic::unlabeled(OVER_BUDGET, traffic);
             let help = format!("allow more time with --effort {needed_effort}");
-            match case.sampling_obstacle() {
+            match sampling_obstacle(case) {
                 Some(obstacle) => {
                     explain_obstacle(error, obstacle, document).with_help(format!("or {help}"))
                 }

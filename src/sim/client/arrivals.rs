@@ -546,8 +546,8 @@ impl SampledTraffic {
         if stream.key().is_some() {
             // A flash crowd reads a single key. If that key's reads are thinned, `HotReads`
             // generates all of them.
-            let clients = &trial.case.client_groups[client_group];
-            let is_thinned = trial.case.may_thin_reads(clients);
+            let plan = trial.case.plan.sample.as_ref();
+            let is_thinned = plan.is_some_and(|plan| plan.may_thin_reads[client_group]);
             return scaled_by(if is_thinned { 0.0 } else { 1.0 }, None);
         }
 

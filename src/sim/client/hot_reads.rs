@@ -87,7 +87,7 @@ impl HotReads {
             });
             hot_reads.access_delays.push(margin);
 
-            if trial.case.may_thin_reads(clients) {
+            if sample.plan.may_thin_reads[index] {
                 let client_group = ClientGroupIx::from_position(index);
                 let plan = &sample.plan.namespaces[clients.namespace];
                 hot_reads.add_client_group(trial, client_group, plan, filter);

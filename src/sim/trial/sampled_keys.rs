@@ -8,8 +8,8 @@ use rand::RngExt;
 use rand_distr::Distribution;
 use rand_distr::weighted::WeightedAliasIndex;
 
-use edgelag_base::{KeyId, LocationIx, NamespaceIx, Rng, Time};
-use edgelag_model::case::{Case, ClientGroup};
+use edgelag_base::{ClientGroupIx, KeyId, LocationIx, NamespaceIx, Rng, Time};
+use edgelag_model::case::Case;
 use edgelag_model::workload::{KeyFraction, OpKind};
 
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
@@ -78,19 +78,27 @@ impl SampledKeys {
     ) -> Vec<Self> {
         let mut shared = BTreeMap::new();
         let mut per_group = Vec::new();
-        for (clients, keys) in case.client_groups.iter().zip(keys) {
-            per_group.push(SampledKeys::new(case, clients, keys, sample, &mut shared));
+        for (position, keys) in keys.iter().enumerate() {
+            let client_group = ClientGroupIx::from_position(position);
+            per_group.push(SampledKeys::new(
+                case,
+                client_group,
+                keys,
+                sample,
+                &mut shared,
+            ));
         }
         per_group
     }
 
     fn new(
         case: &Case,
-        clients: &ClientGroup,
+        client_group: ClientGroupIx,
         keys: &ClientKeys,
         sample: &DrawnSample,
         shared: &mut BTreeMap<NamespaceIx, Candidates>,
     ) -> SampledKeys {
+        let clients = &case.client_groups[client_group];
         let mut sampled = SampledKeys::default();
         if case.draws_own_item(clients) {
             // This step generates no arrivals, so mark every key hot to route all background reads
@@ -131,7 +139,7 @@ impl SampledKeys {
         }
         let total_reads: f64 = reads_at.iter().sum();
 
-        let may_thin = case.may_thin_reads(clients);
+        let may_thin = sample.plan.may_thin_reads[client_group];
         let hot_rate = HOT_FACTOR * sample.plan.namespaces[clients.namespace].thinned_read_rate;
         let is_hot = |fraction: KeyFraction| {
             let mut rate = total_reads * fraction.everywhere;

@@ -18,7 +18,6 @@
 //! Thompson, A generalization of sampling without replacement from a finite universe, JASA 47,
 //! 1952).
 
-mod eligibility;
 mod hedge_storm;
 mod queues;
 mod rare_writes;
@@ -31,7 +30,6 @@ use edgelag_base::{ClientGroupIx, Duration, FlowIx, KeyId, Time};
 use super::{Case, Item};
 use crate::workload::OpKind;
 
-pub use eligibility::SamplingObstacle;
 pub use queues::{
     Load, QueueBias, QueueImpact, QueueModel, QueueRules, QueueSize, Resource, UnmodeledQueue,
 };
@@ -65,6 +63,8 @@ pub struct SamplingPlan {
     /// Flows too rare to show up on randomly drawn keys. Each stratum may add a key on which one of
     /// these flows starts inside a measured window. Empty if `rare_writes` is set.
     pub rare_flows: Vec<FlowIx>,
+    /// Whether hot-key reads may be thinned, indexed by [`ClientGroupIx`].
+    pub may_thin_reads: Vec<bool>,
     /// Whether bounded caches fill as much as they would without time sampling. If false, hit
     /// ratios are still valid, but evictions and cache contents are unknown.
     pub fills_caches: bool,

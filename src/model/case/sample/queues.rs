@@ -16,6 +16,7 @@ use edgelag_base::{Duration, KeyId, LocationIx, NamespaceIx, RateLimit, StationI
 use crate::cache::TtlFrom;
 use crate::case::constraints::{ExecutionConstraints, NonPoissonCause};
 use crate::case::{Case, ClientGroup, MetricKey, Namespace, Stat};
+use crate::network::Leg;
 use crate::quota::{PartitionLimit, QuotaRequest};
 use crate::replication::LagStep;
 use crate::station::{
@@ -465,6 +466,16 @@ impl<'a> QueueRules<'a> {
 }
 
 impl Case {
+    /// Returns the median one-way write delay for each ordered pair of replicas in different
+    /// locations.
+    pub fn inter_replica_delays(&self, namespace: &Namespace) -> impl Iterator<Item = Duration> {
+        let replicas = &namespace.placement.at;
+        replicas.iter().flat_map(move |&from| {
+            let others = replicas.iter().filter(move |&&to| to != from);
+            others.map(move |&to| self.network.median_delay(Leg::WriteRequest, from, to))
+        })
+    }
+
     /// Lists every station, link, and quota limit with finite capacity.
     pub fn resources(&self) -> Vec<Resource> {
         let stations = self.limited_stations();

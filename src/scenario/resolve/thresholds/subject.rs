@@ -9,6 +9,7 @@ use edgelag_model::case::{
     MetricDefinition, MetricKey, MetricName, MetricSelector, OpLabel, Stat, Unit, WRITE_KINDS,
 };
 use edgelag_model::workload::OpKind;
+use edgelag_plan::guarantees::lost_writes_key;
 
 use crate::resolve::thresholds::labels::{ThresholdContext, ThresholdLabels};
 use crate::resolve::thresholds::names::{
@@ -182,7 +183,7 @@ impl RawSubject<'_> {
                 }
                 MetricName::LostWrites => Ok(context
                     .case
-                    .map_or(available[0], |case| case.lost_writes_key().stat)),
+                    .map_or(available[0], |case| lost_writes_key(case).stat)),
                 _ => Ok(available[0]),
             };
         };

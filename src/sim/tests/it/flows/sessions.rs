@@ -1,6 +1,7 @@
 //! Tests session boundaries and lost updates between the steps of a flow.
 
 use edgelag_model::case::Stat;
+use edgelag_plan::guarantees::rules_out_failures;
 use edgelag_test_support::lab;
 
 use super::counts::{started_count, total_failures};
@@ -34,7 +35,7 @@ fn classify_failures(steps: &str, settings: &str) -> Failures {
 
     match (
         total_failures(&trial),
-        case.rules_out_failures(&case.flows[0], Stat::Rate),
+        rules_out_failures(case, &case.flows[0], Stat::Rate),
     ) {
         (0, true) => Failures::RuledOut,
         (0, false) => Failures::NoneSeen,

@@ -5,8 +5,9 @@
 
 use edgelag_base::{Duration, NamespaceIx};
 use edgelag_experiment::{self as experiment, CaseTrials, Scope, SummaryRow};
-use edgelag_model::case::{Case, MetricKey, MetricName, Stat, TailAssumption};
+use edgelag_model::case::{Case, MetricKey, MetricName, Stat};
 use edgelag_model::workload::OpKind;
+use edgelag_plan::guarantees::{TailAssumption, rules_out, rules_out_failures, staleness_bound};
 use edgelag_test_support::generator::{Feature, GeneratedScenario, Scenarios};
 use edgelag_test_support::lab;
 
@@ -53,12 +54,12 @@ fn is_ruled_out(case: &Case, row: &SummaryRow) -> bool {
     if row.metric() == MetricName::FlowFailures {
         let mut flows = case.flows.iter();
         let flow = flows.find(|flow| *row.scope() == Scope::for_flow(&flow.name));
-        return flow.is_some_and(|flow| case.rules_out_failures(flow, row.stat()));
+        return flow.is_some_and(|flow| rules_out_failures(case, flow, row.stat()));
     }
 
     let mut namespaces = case.namespace_indices();
     let namespace = namespaces.find(|&index| row.namespace() == Some(&case.namespaces[index].name));
-    namespace.is_some_and(|index| case.rules_out(index, row.metric_key()))
+    namespace.is_some_and(|index| rules_out(case, index, row.metric_key()))
 }
 
 /// Returns the longest time from a commit to the start of a read that missed it, in nanoseconds,
@@ -87,7 +88,7 @@ fn finite_staleness_bound(trials: &CaseTrials, row: &SummaryRow) -> Option<Durat
 
     let tail = TailAssumption::for_month(case, index, trials.longest_queue_wait());
     let is_max_staleness = row.metric() == MetricName::Staleness && row.stat() == Stat::Max;
-    Some(case.staleness_bound(index, tail))
+    Some(staleness_bound(case, index, tail))
         .filter(|&bound| is_max_staleness && bound < Duration::MAX)
 }
 
@@ -163,7 +164,7 @@ fn writes_survive_fewer_crashes_than_copies() {
                 );
 
                 let case = &lab::load(&scenario).cases[0];
-                let is_ruled_out = case.rules_out(NamespaceIx(0), MetricKey::LOST_WRITES);
+                let is_ruled_out = rules_out(case, NamespaceIx(0), MetricKey::LOST_WRITES);
                 assert_eq!(is_ruled_out, crashes < copies, "{scenario}");
                 if is_ruled_out {
                     let rows = lab::rows(&scenario);

@@ -13,6 +13,7 @@ use edgelag_model::case::{
     TimeFilter,
 };
 use edgelag_model::workload::OpKind;
+use edgelag_plan::eligibility::may_thin_reads;
 use edgelag_sim::Execution;
 use edgelag_test_support::lab::{RESOLUTION, load_with};
 use edgelag_test_support::repository;
@@ -149,7 +150,7 @@ fn unsampled_dimensions(plan: &SamplingPlan, case: &Case) -> Vec<&'static str> {
         let popularity = case.namespaces[clients.namespace].catalog.popularity();
         let hottest = clients.reads_per_second() * popularity.fraction(KeyId(0), Time::ZERO);
         let thinned = plan.namespaces[clients.namespace.index()].thinned_read_rate;
-        case.may_thin_reads(clients) && hottest >= 2.0 * thinned
+        may_thin_reads(case, clients) && hottest >= 2.0 * thinned
     });
 
     let mut dimensions = Vec::new();

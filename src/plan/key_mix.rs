@@ -1,9 +1,8 @@
 //! Models a namespace's overall key popularity when its client groups use different distributions.
 
 use edgelag_base::{Duration, NamespaceIx};
-
-use super::Case;
-use crate::workload::{OpKind, Popularity};
+use edgelag_model::case::Case;
+use edgelag_model::workload::{OpKind, Popularity};
 
 /// Weights up to this value are treated as rounding error.
 const MIN_WEIGHT: f64 = 1e-9;
@@ -11,7 +10,7 @@ const MIN_WEIGHT: f64 = 1e-9;
 /// A mixture of key popularity distributions, each weighted by its fraction of the namespace's
 /// operations.
 #[derive(Clone, Debug)]
-pub struct KeyMix<'a> {
+pub(crate) struct KeyMix<'a> {
     /// Never empty.
     components: Vec<WeightedPopularity<'a>>,
 }
@@ -24,7 +23,7 @@ struct WeightedPopularity<'a> {
 
 impl<'a> KeyMix<'a> {
     /// Builds the key popularity mix for a namespace's reads, including those in updates.
-    pub fn for_reads(case: &'a Case, namespace: NamespaceIx) -> KeyMix<'a> {
+    pub(crate) fn for_reads(case: &'a Case, namespace: NamespaceIx) -> KeyMix<'a> {
         // Accumulate weights in operations per second, then normalize them.
         let mut components = Vec::new();
         let mut total_rate = 0.0;
@@ -64,7 +63,7 @@ impl<'a> KeyMix<'a> {
     /// Returns the expected number of distinct keys accessed when the given number of `operations`
     /// start within `window`. With multiple distributions, the result is an upper bound because it
     /// ignores keys they have in common.
-    pub fn expected_distinct(&self, operations: f64, window: Duration) -> f64 {
+    pub(crate) fn expected_distinct(&self, operations: f64, window: Duration) -> f64 {
         if let [component] = self.components[..] {
             return component.popularity.expected_distinct(operations, window);
         }
