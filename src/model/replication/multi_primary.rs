@@ -125,15 +125,15 @@ impl Protocol for MultiPrimary {
         replica_op: &mut ReplicaOp,
         context: &mut PolicyContext,
     ) {
-        let Participant::Replica(replica) = at else {
-            return;
-        };
-
         // Skip the ack: the write has already committed.
-        match message {
-            Message::Store => self.store(replica, replica_op, context),
-            Message::Timer(Timer::Replayed) => context.apply(replica, replica_op),
-            _ => {}
+        match (at, message) {
+            (Participant::Replica(replica), Message::Store) => {
+                self.store(replica, replica_op, context)
+            }
+            (Participant::Replica(replica), Message::Timer(Timer::Replayed)) => {
+                context.apply(replica, replica_op)
+            }
+            _ => unreachable!("multi-primary never sends {message:?} to {at:?}"),
         }
     }
 }

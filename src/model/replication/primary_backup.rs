@@ -587,14 +587,15 @@ impl Protocol for PrimaryBackup {
         match (at, message) {
             // The read was blocked on the staleness bounds. Restart it to recheck them.
             (Participant::Replica(_), Message::CaughtUp) => self.read(replica_op, context),
-            (Participant::Replica(backup), Message::Timer(_)) => {
+            (Participant::Replica(backup), Message::Timer(Timer::Replayed)) => {
                 self.apply_replayed(backup, replica_op, context);
             }
             (Participant::Replica(_), Message::ConfirmLeader) => {
                 context.send(at, Participant::Coordinator, Message::LeaderConfirmed);
             }
-            // This must be `Message::Store`, the only other message that backups receive.
-            (Participant::Replica(backup), _) => self.receive_write(backup, replica_op, context),
+            (Participant::Replica(backup), Message::Store) => {
+                self.receive_write(backup, replica_op, context);
+            }
             (Participant::Coordinator, Message::Stored { by }) => {
                 // Deduplicate acks. A backup can receive a write twice if a fault reshapes the
                 // fan-out tree while the write is in flight.
@@ -612,8 +613,10 @@ impl Protocol for PrimaryBackup {
                 replica_op.responses += 1;
                 self.try_commit(replica_op, context);
             }
-            // This must be `Message::Timer`, the only other message that the coordinator receives.
-            (Participant::Coordinator, _) => self.try_commit(replica_op, context),
+            (Participant::Coordinator, Message::Timer(Timer::WaitOver)) => {
+                self.try_commit(replica_op, context);
+            }
+            _ => unreachable!("primary-backup never sends {message:?} to {at:?}"),
         }
     }
 }
