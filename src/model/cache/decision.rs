@@ -130,8 +130,8 @@ pub enum CacheInput<F> {
         /// entry for this key.
         keep_running: bool,
     },
-    /// A purge arrives.
-    Purged,
+    /// A purge arrives. While the cache is warming up, this describes the key's initial entry.
+    Purged(Option<WarmStart>),
     /// The entry is evicted to free capacity.
     Evicted,
 }

@@ -177,6 +177,13 @@ impl TierRules {
             && shortest_ttl >= MIN_TTL_TO_SHARE
     }
 
+    /// Returns true if a fill at `now` could inherit an [initial expiry](Self::initial_expiry).
+    pub(super) fn may_have_initial_entry(&self, start: WarmStart, now: Time) -> bool {
+        [Version::present(0), Version::absent(0)]
+            .into_iter()
+            .any(|version| self.initial_expiry(start, version, now).is_some())
+    }
+
     /// Samples an entry's initial expiry time, as if the cache had started in steady state. Returns
     /// `None` if the tier keeps entries forever, or if the sampled entry is absent or due for
     /// renewal by `now`.

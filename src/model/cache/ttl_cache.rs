@@ -11,7 +11,7 @@ use edgelag_base::{Duration, GarbageCollection, KeyId, RngStream, Time, Version}
 
 use super::decision::{
     CacheAction, CacheChange, CacheDecision, CacheInput, EntryChange, ExpiryState, Fill, Hit,
-    LookupMode, VersionName,
+    LookupMode, VersionName, WarmStart,
 };
 use super::entries::EntryTable;
 use super::fetches::Fetches;
@@ -46,6 +46,8 @@ pub struct Cache<F> {
     idle_at: FxHashMap<KeyId, Time>,
     /// When each key's refresh timer fires next.
     timers: FxHashMap<KeyId, Time>,
+    /// The keys whose initial entry was purged, each with the start of that warm-up.
+    purged_initial: FxHashMap<KeyId, Time>,
 }
 
 /// Per-cache settings, as opposed to the rules shared across a tier.
@@ -302,6 +304,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             fill_cutoffs: FxHashMap::default(),
             idle_at: FxHashMap::default(),
             timers: FxHashMap::default(),
+            purged_initial: FxHashMap::default(),
         };
         cache.restart(setup);
         cache
@@ -318,6 +321,7 @@ impl<F: Copy + PartialEq> Cache<F> {
             fill_cutoffs: outdated_before,
             idle_at,
             timers,
+            purged_initial,
         } = self;
 
         *setup = new_setup;
@@ -325,6 +329,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         outdated_before.clear();
         idle_at.clear();
         timers.clear();
+        purged_initial.clear();
 
         if setup.one_key_at_a_time {
             entries.keep_last_only();
@@ -354,8 +359,8 @@ impl<F: Copy + PartialEq> Cache<F> {
             CacheInput::Fetched(fill) => self.fill(key, &fill, now),
             CacheInput::Written { response, ttl } => self.write_through(key, response, ttl, now),
             CacheInput::Timer { keep_running } => self.fire_timer(key, keep_running, now),
-            CacheInput::Purged => CacheChange {
-                entry: self.purge(key, now),
+            CacheInput::Purged(warm_start) => CacheChange {
+                entry: self.purge(key, warm_start, now),
                 ..CacheChange::default()
             },
             CacheInput::Evicted => {
@@ -415,6 +420,7 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
 
         if let Some(start) = fill.warm_start
+            && self.purged_initial.get(&key) != Some(&start.since)
             && let Some(entry) = self.entries.get(key)
             && let Some(initial_expiry) =
                 self.rules
@@ -601,7 +607,19 @@ impl<F: Copy + PartialEq> Cache<F> {
         }
     }
 
-    fn purge(&mut self, key: KeyId, now: Time) -> Option<EntryChange> {
+    fn purge(
+        &mut self,
+        key: KeyId,
+        warm_start: Option<WarmStart>,
+        now: Time,
+    ) -> Option<EntryChange> {
+        // The purge also removes the initial entry, so the next fill gets a full lifetime.
+        if let Some(start) = warm_start
+            && self.rules.may_have_initial_entry(start, now)
+        {
+            self.purged_initial.insert(key, start.since);
+        }
+
         if self.rules.purge.lease && self.is_fetching(key) {
             self.fill_cutoffs.insert(key, Time::NEVER);
         }

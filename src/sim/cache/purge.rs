@@ -298,7 +298,13 @@ impl CacheHandler<'_, '_> {
                 .find_purged(written_key, spec.catalog.count(), &mut keys);
 
             for key in keys.drain(..) {
-                if self.apply(cache, key, CacheInput::Purged).entry == Some(EntryChange::Removed) {
+                let warm_start = self
+                    .context
+                    .trial
+                    .warm_start(cache, key, self.context.now());
+                if self.apply(cache, key, CacheInput::Purged(warm_start)).entry
+                    == Some(EntryChange::Removed)
+                {
                     self.context
                         .record_step(cache.namespace, key, || StepKind::Purged {
                             tier: cache.tier,

@@ -56,7 +56,7 @@ impl Walk<'_> {
     fn step(&mut self) {
         self.now = self.now + Duration::from_nanos(self.rng.random_range(0..=self.max_gap));
         let input = match self.rng.random_range(0..12) {
-            0 => CacheInput::Purged,
+            0 => CacheInput::Purged(None),
             1 => CacheInput::Evicted,
             2 => CacheInput::Written {
                 response: self.new_version(self.now),

@@ -259,3 +259,22 @@ fn only_simple_lru_workloads_shorten_settling_time() {
         );
     }
 }
+
+/// One key is read 200 times per second, and a purge arrives every 5 s, long before the TTL ends.
+/// Each purge causes one fetch. The entry that the trial starts with is gone after the first purge,
+/// so its expiry must not cause another.
+#[test]
+fn purge_cancels_the_initial_expiry() {
+    let text = scenario()
+        .times("0s", "20s")
+        .network("rtt.constant = '1ms'")
+        .keys("count = 1")
+        .replicas("IAD", "single = {}")
+        .with("cache.edge = { ttl = '60s', purge.delay = '1ms' }")
+        .visibility("writes = 0")
+        .clients("w", "IAD", "arrivals.every = '5s', mix.write = 1")
+        .clients("r", "FRA", "arrivals.poisson = '200/s'");
+
+    let fetches = mean_fetches(&run(&text));
+    assert!((fetches - 4.0).abs() < 0.05, "{fetches} fetches per trial");
+}
