@@ -266,6 +266,15 @@ impl Policy {
         self.propagator().is_some_and(Propagator::relays)
     }
 
+    /// Returns the replica order that determines the shape of the fan-out tree, or an empty slice if
+    /// followers don't relay writes.
+    pub fn tree_order<'p>(&self, placement: &'p Placement) -> &'p [ReplicaIx] {
+        match self.leader(placement) {
+            Some(root) if self.relays() => &placement.nearest[placement.at[root]],
+            _ => &[],
+        }
+    }
+
     /// Returns `relay`'s children in the fan-out tree rooted at `source`.
     pub fn relay_targets(
         &self,

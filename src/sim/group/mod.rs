@@ -70,6 +70,8 @@ pub(crate) struct ReplicaGroup<'a> {
     /// Tracks which replicas are up and the backlog for those that are down.
     pub(crate) membership: Membership,
     pub(crate) terms: Terms,
+    /// The replica order that the fan-out tree was last built from. Empty if the policy has no tree.
+    pub(crate) tree_order: Vec<ReplicaIx>,
 
     /// The RNG stream for draws that aren't tied to an operation.
     pub(crate) stream: RngStream,
@@ -143,6 +145,7 @@ impl<'a> ReplicaGroup<'a> {
             outdated_placement: None,
             membership: Membership::new(spec.placement.at.len()),
             terms: Terms::default(),
+            tree_order: spec.policy.tree_order(&spec.placement).to_vec(),
             stream: trial.stream(spec),
             initial_versions,
             replicas,

@@ -113,6 +113,7 @@ impl World<'_> {
     /// Refreshes derived state after a fault or replica state change.
     fn adapt_to_faults(&mut self) {
         for namespace in self.context.trial.case.namespace_indices() {
+            self.groups[namespace].repair_reshaped_tree(&mut self.context);
             self.replicas(namespace).update_log();
         }
         self.clients().redraw_all_hot_reads();

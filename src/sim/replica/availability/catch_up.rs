@@ -113,6 +113,22 @@ impl ReplicaGroup<'_> {
         }
     }
 
+    /// Makes every follower catch up if the fan-out tree has changed shape.
+    ///
+    /// A follower can get a new parent that has already relayed a write, while its old parent has
+    /// yet to receive that write. Neither of them would then send it.
+    pub(crate) fn repair_reshaped_tree(&mut self, context: &mut Context) {
+        let order = self.spec.policy.tree_order(&self.placement);
+        if order == self.tree_order {
+            return;
+        }
+
+        self.tree_order = order.to_vec();
+        for replica in self.placement.replicas() {
+            self.request_missed(context, replica, Connection::Open);
+        }
+    }
+
     /// Sends a catch-up request from `replica` to its source. Does nothing if `replica` is down, is
     /// its own source, or can't reach a source.
     fn request_missed(

@@ -506,3 +506,33 @@ fn catch_up_skips_writes_awaiting_replay() {
         assert!(availability >= 1.0 - 0.15 / 20.0, "{availability}");
     }
 }
+
+/// A fault moves `b` to the end of the chain and back, while writes are on their way down. Wherever
+/// those writes are, every backup must get them. Each key is written about once, so a missed write
+/// would stay stale until the trial ends.
+#[test]
+fn reshaped_tree_delivers_every_write() {
+    for fault in [
+        "replica-down.at = 'b'",
+        "link-down = { from = 'a', to = 'b' }",
+    ] {
+        let text = scenario()
+            .times("0s", "30s")
+            .network("rtt.constant = '200ms'")
+            .keys("count = 2000")
+            .replicas(
+                "a b c d",
+                "primary-backup = { primary = 'a', fan_out.tree = 1, lag = '300ms' }",
+            )
+            .table(
+                "fault.f",
+                &format!("what.{fault}, start = '5s', for = '5s'"),
+            )
+            .writers("a", "50/s")
+            .readers("b c d", "300/s");
+
+        let result = run(&text.text());
+        let stalest = result.read("staleness", "max").value;
+        assert!(stalest < 10.0, "{fault}: stale for {stalest} s");
+    }
+}
