@@ -1,6 +1,8 @@
 //! Decides which fast paths are safe for a case, based on the [`ExecutionConstraints`] that its
 //! features impose.
 
+use edgelag_base::NamespaceIx;
+
 use super::Case;
 use super::constraints::{ExecutionConstraint, ExecutionConstraints};
 
@@ -45,6 +47,14 @@ impl Case {
         let constraints = ExecutionConstraints::for_case(self);
         !constraints.has(ExecutionConstraint::TimeOrder)
             && !constraints.has(ExecutionConstraint::KeysTogetherInCaches)
+    }
+
+    /// Returns true if a write to the namespace can be simulated on its own, with nothing but the
+    /// network and the replication policy.
+    pub fn can_isolate_writes(&self, index: NamespaceIx) -> bool {
+        let mut constraints = ExecutionConstraints::for_environment(self);
+        constraints |= ExecutionConstraints::for_namespace(self, index);
+        !constraints.has(ExecutionConstraint::TimeOrder)
     }
 
     /// Returns the number of key groups that can be simulated independently, up to `threads`.

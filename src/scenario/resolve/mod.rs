@@ -130,6 +130,7 @@ pub(crate) fn resolve(
     check_async_fallback(&case, file, &mut errors);
     check_change_streams(&case, file, &client_specs, &mut errors);
     check_flows(&case, file, &mut errors);
+    visibility::check_isolation(&case, file, &mut errors);
     errors.extend(check_warmup(&case, file, document).err());
     Diagnostics::check(errors)?;
 

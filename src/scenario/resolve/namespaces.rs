@@ -151,7 +151,6 @@ impl<'a> NamespaceContext<'a> {
             client_groups: self.namespace_client_groups().collect(),
             has_caches: spec.cache.tiers().next().is_some(),
             policy: &policy,
-            may_fail,
         };
         let visibility = visibility_context.resolve(&spec.visibility, locations.probes, errors);
 

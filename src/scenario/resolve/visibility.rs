@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::spec::file::ScenarioFile;
 use edgelag_base::{LocationIx, Spanned};
-use edgelag_model::case::{ClientGroup, Visibility};
+use edgelag_model::case::{Case, ClientGroup, Visibility};
 use edgelag_model::replication::Policy;
 use edgelag_model::workload::OpKind;
 
@@ -23,8 +24,6 @@ pub(super) struct VisibilityContext<'a> {
     pub(super) client_groups: Vec<&'a ClientGroup>,
     pub(super) has_caches: bool,
     pub(super) policy: &'a Policy,
-    /// Whether an operation can fail for any reason, such as a timeout, fault, or quota.
-    pub(super) may_fail: bool,
 }
 
 impl VisibilityContext<'_> {
@@ -111,19 +110,30 @@ impl VisibilityContext<'_> {
             );
         }
 
-        if self.may_fail {
-            report(
-                "isolated writes cannot fail, but requests to this namespace can",
-                "remove `isolated_writes`; they ignore faults, timeouts and quotas",
-            );
-        }
-
         let mut groups = self.client_groups.iter();
         if groups.all(|group| group.writes_per_second() == 0.0) {
             report(
                 "isolated writes need clients that write, but no client writes to this namespace",
                 "add writes to a mix, such as { read = 0.99, write = 0.01 }",
             );
+        }
+    }
+}
+
+/// Rejects `isolated_writes` in each namespace where a write's path depends on other operations.
+pub(super) fn check_isolation(case: &Case, file: &ScenarioFile, errors: &mut Vec<Diagnostic>) {
+    for (name, spec) in &file.namespace {
+        if let Some(count) = &spec.visibility.isolated_writes
+            && *count.get_ref() > 0
+            && let Some(index) = case.find_namespace(name.get_ref())
+            && !case.can_isolate_writes(index)
+        {
+            errors.push(Diagnostic::new_with_help(
+                "isolated writes only see network delays and lag, but writes to this namespace \
+                 depend on more, such as servers, faults, timeouts, or quotas",
+                count.span(),
+                "remove `isolated_writes`; edgelag then measures the clients' own writes",
+            ));
         }
     }
 }
