@@ -12,15 +12,21 @@
 //! | writes follow reads | a read of any key | a read of the key |
 //!
 //! A read that returned the initial value doesn't qualify, because no later result can be older.
+//!
+//! A fixed population of users was active long before the trial, so each of them has already made
+//! every request that they can make. Going by the trial's history instead would count few reads
+//! besides the risky ones right after a write, and the rate would depend on the trial's length.
 
 use std::hash::Hash;
 
 use rustc_hash::FxHashMap;
 
 use edgelag_base::{KeyId, NamespaceIx, Time};
+use edgelag_model::workload::OpKind;
 
 use crate::oracle::{ClientId, Guarantee};
 use crate::session::history::{History, OpStatus, Record};
+use crate::trial::Trial;
 
 /// When each session first completed a read or write that session guarantees depend on.
 #[derive(Default)]
@@ -58,28 +64,89 @@ impl Preconditions {
     }
 
     /// Returns `true` if `record`, at `index` in the history, could have violated `guarantee`.
-    pub(super) fn are_met(&self, guarantee: Guarantee, record: &Record, index: usize) -> bool {
+    pub(super) fn are_met(
+        &self,
+        trial: &Trial,
+        guarantee: Guarantee,
+        record: &Record,
+        index: usize,
+    ) -> bool {
+        let Some(precondition) = Precondition::new(guarantee, record) else {
+            return false;
+        };
+
         let session = Session::from_record(record);
         let session_key = (session, record.key);
         let start = Moment {
             time: record.started_at,
             index,
         };
+        let is_in_history = match precondition {
+            Precondition::KeyWritten => self.writes_by_key.precedes(&session_key, start),
+            Precondition::KeyRead => self.reads_by_key.precedes(&session_key, start),
+            Precondition::AnyRead => self.reads.precedes(&session, start),
+        };
+        is_in_history || precondition.predates_trial(trial, record)
+    }
+}
 
+/// What a session must have done before an operation tests a guarantee.
+#[derive(Clone, Copy)]
+enum Precondition {
+    KeyWritten,
+    KeyRead,
+    AnyRead,
+}
+
+impl Precondition {
+    /// Returns `None` if `record` can't violate `guarantee`.
+    fn new(guarantee: Guarantee, record: &Record) -> Option<Precondition> {
         if record.is_write() {
-            match guarantee {
-                Guarantee::ReadYourWrites | Guarantee::MonotonicReads => false,
-                Guarantee::MonotonicWrites => self.writes_by_key.precedes(&session_key, start),
-                Guarantee::WritesFollowReads => self.reads_by_key.precedes(&session_key, start),
+            return match guarantee {
+                Guarantee::ReadYourWrites | Guarantee::MonotonicReads => None,
+                Guarantee::MonotonicWrites => Some(Precondition::KeyWritten),
+                Guarantee::WritesFollowReads => Some(Precondition::KeyRead),
+            };
+        }
+        Some(match guarantee {
+            Guarantee::ReadYourWrites => Precondition::KeyWritten,
+            Guarantee::MonotonicReads => Precondition::KeyRead,
+            Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => Precondition::AnyRead,
+        })
+    }
+
+    /// Returns `true` if the user who made `record` met the precondition before the trial began.
+    fn predates_trial(self, trial: &Trial, record: &Record) -> bool {
+        let group = record.client.client_group;
+        let clients = &trial.case.client_groups[group];
+        let has_regular_users = clients.step.is_none()
+            && clients.trace.is_none()
+            && !clients.has_shifting_keys()
+            && clients
+                .sessions
+                .as_ref()
+                .is_some_and(|sessions| sessions.users.is_some());
+        if !has_regular_users {
+            return false;
+        }
+
+        let uses_key = |kind| {
+            let fraction = || {
+                trial.keys[group]
+                    .for_kind(kind)
+                    .fraction(record.key, record.started_at)
+            };
+            clients.mix.fraction(kind) > 0.0 && fraction().at(record.location) > 0.0
+        };
+        let has_writes = || trial.case.write_rate(record.namespace) > 0.0;
+        match self {
+            Precondition::KeyWritten => [OpKind::Write, OpKind::Update, OpKind::Delete]
+                .into_iter()
+                .any(uses_key),
+            Precondition::KeyRead => {
+                [OpKind::Read, OpKind::Update].into_iter().any(uses_key) && has_writes()
             }
-        } else {
-            match guarantee {
-                Guarantee::ReadYourWrites => self.writes_by_key.precedes(&session_key, start),
-                Guarantee::MonotonicReads => self.reads_by_key.precedes(&session_key, start),
-                Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => {
-                    self.reads.precedes(&session, start)
-                }
-            }
+            Precondition::AnyRead => has_writes(),
         }
     }
 }

@@ -44,7 +44,9 @@ pub(crate) fn count_session_violations(
         for &guarantee in checked_guarantees(case, history, record) {
             // Always count a violation, even if the precondition check orders simultaneous
             // operations differently.
-            if violated.contains(guarantee) || preconditions.are_met(guarantee, record, index) {
+            if violated.contains(guarantee)
+                || preconditions.are_met(trial, guarantee, record, index)
+            {
                 counters.record(record.started_at, |counters| {
                     let sessions = &mut counters.location(record.location).sessions;
                     let counts = if record.is_write() {
