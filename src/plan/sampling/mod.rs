@@ -74,6 +74,8 @@ fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
     /// Flows with fewer expected samples per trial than this count as rare. With this many, ten
     /// trials estimate a failure rate to within about three percentage points.
     const TARGET_FLOWS: f64 = 100.0;
+    /// The most periodic flows that one key may expect per trial.
+    const MAX_PERIODIC_FLOWS: f64 = 0.5;
 
     let base_operations = sample.operations;
     for (index, flow) in case.indexed_flows() {
@@ -89,15 +91,18 @@ fn oversample_rare_flows(case: &Case, sample: &mut SamplingPlan) {
         // are generated separately.
         let is_thinned = rate >= sample.namespaces[clients.namespace].thinned_read_rate
             && may_thin_reads(case, clients);
-        let is_poisson = clients
-            .streams
-            .iter()
-            .all(|stream| stream.process.is_poisson());
+        // A periodic stream is predrawn as at most one flow per key and window.
+        let seconds = case.plan.duration.as_secs_f64();
+        let hottest_key = case.hottest_key_fraction(clients.namespace, flow.steps[0].kind);
+        let is_sparse = rate * seconds * hottest_key < MAX_PERIODIC_FLOWS;
+        let can_predraw = clients.streams.iter().all(|stream| {
+            stream.process.is_poisson() || (stream.process.period().is_some() && is_sparse)
+        });
         // All steps must use the same item. A step that drew its own key would count the
         // oversampled flows at full weight.
         let has_one_item = flow.steps.iter().all(|step| step.item_draw == 0);
-        if is_rare && is_poisson && has_one_item && !is_thinned && sampled_fraction < 1.0 {
-            let flows = rate * case.plan.duration.as_secs_f64();
+        if is_rare && can_predraw && has_one_item && !is_thinned && sampled_fraction < 1.0 {
+            let flows = rate * seconds;
             sample.operations += base_operations * (flows / sampled_items).min(1.0);
             sample.rare_flows.push(index);
         }

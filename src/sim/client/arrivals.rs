@@ -21,7 +21,6 @@ use crate::trial::arrival::{Arrival, NextArrival, draw_sub_cache};
 use crate::trial::key_choice::ClientKeys;
 use crate::trial::sample::DrawnSample;
 use crate::trial::streams::StreamLabel;
-use crate::trial::writers::may_predraw_arrival;
 use crate::trial::{CANCEL_CHECK_INTERVAL, OpScope, Trial};
 
 /// Approximate number of operations to buffer across all streams. Kept small so that each operation
@@ -402,10 +401,9 @@ impl ArrivalStream {
     /// replaces with pregenerated ones.
     fn retain_sampled(&mut self, trial: &Trial, sample: &DrawnSample) {
         let clients = &trial.case.client_groups[self.client_group];
-        self.block.retain(|&Arrival { key, kind, .. }| {
-            let is_pregenerated = may_predraw_arrival(trial.case, clients, kind)
-                && sample.replaces_periodic_writes(clients.namespace, key);
-            trial.key_weight(clients.namespace, key) > 0 && !is_pregenerated
+        self.block.retain(|arrival| {
+            trial.key_weight(clients.namespace, arrival.key) > 0
+                && !sample.replaces_periodic_arrival(trial.case, clients, arrival)
         });
     }
 

@@ -14,7 +14,7 @@ use edgelag_model::workload::OpKind;
 
 use crate::counters::{Segmented, weighted};
 use crate::trial::Trial;
-use crate::trial::arrival::NextArrival;
+use crate::trial::arrival::{Arrival, NextArrival};
 use crate::trial::item_writes::{GroupItem, ItemWrites, WriteWindows, round_randomly};
 use crate::trial::key_choice::{ClientKeys, KeyChoice};
 use crate::trial::rare_writes::{RareItems, Splitter};
@@ -169,6 +169,11 @@ impl<'a> DrawnSample<'a> {
         let rng_stream = trial.named("sample");
 
         let mut writers = Writers::poisson(case, keys);
+        let (periodic_flows, periodic_writers): (Vec<_>, Vec<_>) = Writers::periodic(case, keys)
+            .into_iter()
+            .partition(|writers| rare_flow_for(case, writers.clients).is_some());
+        writers.extend(periodic_flows);
+
         let windows = draw_windows(plan, rng_stream.named("time"));
         let rare_events = RareEvent::list(case, plan, &writers, &windows);
         let draw_items = |group| DrawnItems::draw(plan, group, keys, &rare_events, rng_stream);
@@ -189,7 +194,7 @@ impl<'a> DrawnSample<'a> {
                 .iter()
                 .map(|span| span.times.clone())
                 .collect();
-            writers.extend(Writers::periodic(case, keys));
+            writers.extend(periodic_writers);
             let windows = WriteWindows::new(plan, &writers, &times);
             let mut splitter =
                 Splitter::new(case, plan, rule, &times, windows, rng_stream.named("rare"));
@@ -212,9 +217,19 @@ impl<'a> DrawnSample<'a> {
         self.rare.writes.iter().chain(forced)
     }
 
-    /// Returns true if [`DrawnSample::drawn_writes`] replaces the key's periodic writes.
-    pub(crate) fn replaces_periodic_writes(&self, namespace: NamespaceIx, key: KeyId) -> bool {
-        self.rare.contains(self.item_for(namespace, key))
+    /// Returns true if [`DrawnSample::drawn_writes`] replaces this periodic arrival.
+    pub(crate) fn replaces_periodic_arrival(
+        &self,
+        case: &Case,
+        clients: &ClientGroup,
+        arrival: &Arrival,
+    ) -> bool {
+        let Arrival { key, kind, at, .. } = *arrival;
+        if rare_flow_for(case, clients).is_some() {
+            return self.replaces_arrival(case, clients, kind, key, at);
+        }
+        may_predraw_arrival(case, clients, kind)
+            && self.rare.contains(self.item_for(clients.namespace, key))
     }
 
     /// Returns true if [`DrawnSample::drawn_writes`] replaces this Poisson arrival.
