@@ -22,13 +22,54 @@ pub struct HealthSeries {
     pub reads: Vec<RequestSeries>,
     /// Indexed by location. Includes updates and deletes.
     pub writes: Vec<RequestSeries>,
+    /// When a running replica was rebuilding its disk or catching up on missed writes.
+    pub catching_up: Periods,
+    /// When the leader was not the one that the trial started with.
+    pub failed_over: Periods,
 }
 
 merge_fields!(HealthSeries {
     bins,
     reads,
-    writes
+    writes,
+    catching_up,
+    failed_over
 });
+
+/// The periods during which a condition held, as a map from start to end. A period that never ended
+/// lasts until [`Time::NEVER`].
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Periods(BTreeMap<Time, Time>);
+
+impl Periods {
+    /// Records whether the condition holds from `now` on.
+    pub(crate) fn update(&mut self, now: Time, holds: bool) {
+        match self.0.last_entry() {
+            Some(mut last) if *last.get() >= now => {
+                last.insert(if holds { Time::NEVER } else { now });
+            }
+            _ if holds => {
+                self.0.insert(now, Time::NEVER);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns the end of the last period that overlaps `times`, if any does.
+    pub fn last_end_in(&self, times: Range<Time>) -> Option<Time> {
+        let ends = self.0.range(..times.end).map(|(_, &end)| end);
+        ends.max().filter(|&end| end > times.start)
+    }
+}
+
+impl Merge for Periods {
+    fn merge(&mut self, other: &Periods) {
+        for (&start, &end) in &other.0 {
+            let latest = self.0.entry(start).or_insert(end);
+            *latest = end.max(*latest);
+        }
+    }
+}
 
 /// Health counters for one time bin, summed over all locations.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -85,6 +126,8 @@ impl HealthSeries {
             bins: vec![HealthBin::default(); bins],
             reads: vec![RequestSeries::default(); locations],
             writes: vec![RequestSeries::default(); locations],
+            catching_up: Periods::default(),
+            failed_over: Periods::default(),
         }
     }
 

@@ -57,6 +57,12 @@ impl Membership {
         }
     }
 
+    /// Returns whether a running replica is rebuilding its disk or waiting for missed writes.
+    pub(crate) fn is_any_recovering(&self) -> bool {
+        let mut running = self.replicas.iter().filter(|status| status.outages == 0);
+        running.any(|status| !status.has_disk || status.is_catching_up || status.awaits_missed)
+    }
+
     /// Returns whether `location` has detected that `replica` is down or unreachable.
     pub(crate) fn is_known_down(&self, location: LocationIx, replica: ReplicaIx) -> bool {
         let is_unreachable = !self.unreachable.is_empty() && self.unreachable[location][replica];
@@ -157,6 +163,9 @@ pub(crate) struct ReplicaStatus {
     disk_generation: u16,
     /// Whether the replica has come back from an outage but is still missing writes.
     is_catching_up: bool,
+    /// Whether the replica has asked for the writes that a fault made it miss, and is waiting for
+    /// them. After a link failure, it does so without leaving service.
+    awaits_missed: bool,
     /// The end of the most recent fault that made the replica miss writes.
     reconnected_at: Time,
     /// The number of outstanding catch-up requests. A request is outstanding until it fails or
@@ -227,6 +236,7 @@ impl ReplicaStatus {
         has_disk: true,
         disk_generation: 0,
         is_catching_up: false,
+        awaits_missed: false,
         reconnected_at: Time::MIN,
         open_requests: 0,
         responses: Vec::new(),
@@ -346,6 +356,12 @@ impl ReplicaStatus {
         self.reconnected_at = now;
     }
 
+    /// Records that the replica is asking for every write that it missed up to `now`.
+    pub(crate) fn await_missed(&mut self, now: Time) {
+        self.missed_until = now;
+        self.awaits_missed = true;
+    }
+
     /// Records an outgoing catch-up request.
     pub(crate) fn open_request(&mut self) {
         self.open_requests += 1;
@@ -354,6 +370,7 @@ impl ReplicaStatus {
     /// Records that a catch-up request has failed or taken effect.
     pub(crate) fn close_request(&mut self) {
         self.open_requests -= 1;
+        self.awaits_missed &= self.open_requests > 0;
     }
 
     /// Registers an in-flight catch-up response.

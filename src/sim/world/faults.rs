@@ -115,7 +115,24 @@ impl World<'_> {
         for namespace in self.context.trial.case.namespace_indices() {
             self.groups[namespace].repair_reshaped_tree(&mut self.context);
             self.replicas(namespace).update_log();
+            self.record_health(namespace);
         }
         self.clients().redraw_all_hot_reads();
+    }
+
+    /// Records the replica state that determines when a namespace has recovered.
+    fn record_health(&mut self, namespace: NamespaceIx) {
+        let group = &self.groups[namespace];
+        let Some(health) = &mut self.meters[namespace].counters.total.health else {
+            return;
+        };
+
+        let now = self.context.now();
+        health
+            .catching_up
+            .update(now, group.membership.is_any_recovering());
+        health
+            .failed_over
+            .update(now, group.leader() != group.spec.policy.initial_leader());
     }
 }

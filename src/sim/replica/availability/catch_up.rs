@@ -152,7 +152,7 @@ impl ReplicaGroup<'_> {
             let round_trip = self.base_round_trip(context, replica, source);
             delay += Duration::from_nanos(HANDSHAKE_ROUND_TRIPS * round_trip.as_nanos());
         }
-        self.membership[replica].missed_until = context.now();
+        self.membership[replica].await_missed(context.now());
         self.schedule_request(context, replica, delay);
     }
 
