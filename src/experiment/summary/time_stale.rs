@@ -183,6 +183,19 @@ fn add_visibility_from_windows(
         }
         windows
     });
+
+    let fresh_at_commit = per_trial(&pooled, |trial| {
+        let windows = &trial.sample;
+        let immediate = windows.ended.buckets().find(|bucket| bucket.value == 0);
+        (
+            immediate.map_or(0, |bucket| bucket.count),
+            windows.ended.count() + windows.censored.count(),
+        )
+    });
+    table.add_fraction(
+        MetricKey::rate(OpKind::Read, MetricName::FreshAtCommit),
+        &fresh_at_commit,
+    );
     add_windows(
         table,
         MetricName::TVisibility,
