@@ -43,7 +43,7 @@ pub use paired::{Difference, Outcomes, difference};
 pub(crate) use quantile_interval::QuantileInterval;
 pub use quantiles::weighted_quantiles;
 pub use sparse::SparseHistogram;
-pub use variation::{TrialVariation, jackknife_margin};
+pub use variation::{TrialVariation, UNSEEN_EVENTS, jackknife_margin};
 
 /// The confidence level for reported intervals, before any correction for repeated testing.
 const CONFIDENCE: f64 = 0.95;

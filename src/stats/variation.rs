@@ -11,6 +11,10 @@ use edgelag_base::math::pow;
 use super::sampling_distributions::{normal_quantile, student_t};
 use super::{CONFIDENCE, CensoredQuantile, InterimAnalyses, QuantileInterval};
 
+/// The 95% upper confidence limit on the expected count of an event that was never observed (the
+/// rule of three).
+pub const UNSEEN_EVENTS: f64 = 3.0;
+
 /// Minimum event count for the normal approximation to hold.
 const MIN_NORMAL_EVENTS: f64 = 10.0;
 

@@ -105,8 +105,11 @@ fn is_measured(incident: &str, metrics: &CaseMetrics) -> bool {
 
 fn depends_on_unseen_stall(metric: MetricKey, value: &MetricValue, metrics: &CaseMetrics) -> bool {
     let is_time = matches!(metric.name, MetricName::Latency | MetricName::FlowTime);
-    let depends_on_queue =
-        is_time || metric.is_server_metric() || metric.name == MetricName::ErrorRate;
+    let counts_errors = matches!(
+        metric.name,
+        MetricName::ErrorRate | MetricName::FailedRequests | MetricName::LongestOutage
+    );
+    let depends_on_queue = is_time || metric.is_server_metric() || counts_errors;
 
     metrics.summary().unseen_stalls.iter().any(|&station| {
         let station = &metrics.case().stations[station];

@@ -6,7 +6,7 @@
 
 use indexmap::IndexMap;
 
-use edgelag_base::{Duration, NamespaceIx};
+use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{IncidentTiming, MetricKey, MetricName, OpLabel, Phase, Stage};
 use edgelag_model::workload::OpKind;
 use edgelag_plan::guarantees::tests_for_lost_writes;
@@ -14,6 +14,7 @@ use edgelag_sim::counters::HealthSeries;
 use edgelag_stats::{TrialEstimate, estimate_ratio};
 
 use super::row::{RowKey, SummaryRow};
+use super::unseen_tails::unseen_lag_seconds;
 use crate::incidents::downtime::{Outage, outages};
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
@@ -278,6 +279,10 @@ impl<'a> NamespaceIncidents<'a> {
             self.sample.for_op(OpLabel::WRITE).writes_per_burst(),
             is_censored,
         )?;
+        if !lost.estimate.is_lower_bound() {
+            let lag = unseen_lag_seconds(case, self.index, self.health.len());
+            lost = lost.with_unseen_tail(lag * self.writes_per_second_before(position));
+        }
         lost.estimate.n = self
             .trials
             .namespace_counters(self.index.index())
@@ -286,17 +291,34 @@ impl<'a> NamespaceIncidents<'a> {
             .sum();
         Some(lost)
     }
+
+    /// Returns the measured write rate as the episode at `position` begins.
+    fn writes_per_second_before(&self, position: usize) -> f64 {
+        const WINDOW: Duration = Duration::from_secs(60);
+
+        let grid = &self.phases.grid;
+        let start = grid.episodes()[position].active.start;
+        let bins = grid.bin_at(start.earlier_by(WINDOW).max(Time::ZERO))..grid.bin_at(start);
+        if bins.is_empty() {
+            return self.trials.case.write_rate(self.index);
+        }
+
+        let series = self.health.iter().flat_map(|health| &health.writes);
+        let writes: u64 = series
+            .filter_map(|series| series.started.get(bins.clone()))
+            .flatten()
+            .sum();
+        let seconds: f64 = bins.map(|bin| grid.bin_width(bin).as_secs_f64()).sum();
+        writes as f64 / (seconds * self.health.len() as f64)
+    }
 }
 
-/// Estimates the mean per-incident count across trials. If every count is zero, the upper
-/// confidence bound still allows for unobserved events of size `event_size`.
+/// Estimates the mean per-incident count across trials. The upper confidence bound allows for
+/// unobserved events of size `event_size`.
 fn mean_count(counts: &[u64], event_size: f64, is_lower_bound: bool) -> Option<TrialEstimate> {
-    let mut mean = estimate_ratio(&per_trial(counts, |&count| (count as f64, 1)))?;
-    if mean.estimate.value == 0.0 {
-        return Some(mean.with_event_weight(event_size / counts.len() as f64));
-    }
-
-    if is_lower_bound {
+    let mean = estimate_ratio(&per_trial(counts, |&count| (count as f64, 1)))?;
+    let mut mean = mean.with_event_weight(event_size / counts.len() as f64);
+    if is_lower_bound && mean.estimate.value > 0.0 {
         mean.estimate = mean.estimate.into_lower_bound();
     }
     Some(mean)

@@ -4,14 +4,13 @@
 //! run usually misses that request, so its trials agree closely on a mean that's too low. This
 //! module raises the upper confidence bound to compensate.
 
-use edgelag_base::Duration;
 use edgelag_base::dist::{Dist, PointMass};
+use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, Delays, MetricName, Stat, TypicalWeights};
+use edgelag_plan::writes::ordered_lags;
+use edgelag_stats::UNSEEN_EVENTS;
 
 use super::SummaryRow;
-
-/// The 95% upper confidence bound on the expected count of an event that was never observed.
-const RULE_OF_THREE: f64 = 3.0;
 
 /// Maximum probability assigned to the unobserved tail. Delays more common than this already show
 /// up in the between-trial variance.
@@ -50,7 +49,7 @@ impl Tail {
     /// Estimates how much unobserved tail delays could add to the mean, given the number of
     /// simulated `operations`.
     fn unseen_seconds(&self, operations: f64) -> f64 {
-        let mut remaining = (RULE_OF_THREE / (self.draws * operations)).min(MAX_PROBABILITY);
+        let mut remaining = (UNSEEN_EVENTS / (self.draws * operations)).min(MAX_PROBABILITY);
         let mut nanos = 0.0;
         for point in &self.points {
             let probability = point.probability.min(remaining);
@@ -107,6 +106,28 @@ pub(super) fn cover_unseen_tails(rows: &mut [SummaryRow], case: &Case) {
         });
         widen_means(flow_time_rows, &tails, case.typical_flow_weights(flow));
     }
+}
+
+/// Returns how much longer than in `trials` trials a log's mean lag may be when a fault strikes.
+///
+/// All writes in a log share its current lag, so each trial draws only one. The trials may miss its
+/// highest 3 / `trials` entirely, and then see nothing above the lag at which that tail begins.
+pub(super) fn unseen_lag_seconds(case: &Case, index: NamespaceIx, trials: usize) -> f64 {
+    let unseen_nanos = |lag: &Dist<Duration>| {
+        let unseen = (UNSEEN_EVENTS / trials as f64).min(0.5);
+        let (mut remaining, mut nanos) = (unseen, 0.0);
+        for point in lag.discretized() {
+            let probability = point.probability.min(remaining);
+            nanos += probability * point.value;
+            remaining -= probability;
+            if remaining <= 0.0 {
+                return nanos - unseen * point.value;
+            }
+        }
+        nanos
+    };
+    let lags = ordered_lags(case, index).into_iter();
+    lags.map(unseen_nanos).fold(0.0, f64::max) / 1e9
 }
 
 fn widen_means<'a>(

@@ -138,6 +138,16 @@ fn describe_cold_start(run: &DecidedRun, case: usize) -> Option<String> {
     ))
 }
 
+/// Returns the highest count in any trial, if the mean would mislead about it.
+fn much_worse_trial(mean: &MetricValue) -> Option<f64> {
+    const MIN_RATIO: f64 = 3.0;
+    const MIN_EXCESS: f64 = 10.0;
+
+    let excess = mean.variation.deviations.iter().copied().reduce(f64::max)?;
+    let highest = (mean.value() + excess).round();
+    (excess >= MIN_EXCESS && highest >= MIN_RATIO * mean.value()).then_some(highest)
+}
+
 /// Describes the worst data loss among `cases`. Returns `None` if no incident puts acknowledged
 /// writes at risk.
 fn describe_data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
@@ -175,13 +185,13 @@ fn describe_data_loss(run: &DecidedRun, cases: &[usize]) -> Option<String> {
     }
 
     let sentence = format!(
-        "{} acknowledged writes{} are lost",
+        "{} acknowledged writes{} are lost on average",
         run.number_text(metric, worst),
         run.qualifiers(&metric.into(), Some(worst))
     );
     let mut line = prefix_with_cases(run, &cases_near(worst.value()), &sentence);
-    if worst.value() < 10.0 {
-        line += " on average";
+    if let Some(count) = much_worse_trial(worst) {
+        line += &format!(", and {} in the worst trial", amount(metric, count));
     }
     if !lossless.is_empty() {
         let loss = if is_guaranteed {

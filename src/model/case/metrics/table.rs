@@ -581,8 +581,8 @@ metrics! {
     LostWrites = global_only("lost_writes", Count, &[PerIncident, Rate], WRITE)
         .labeled("lost writes")
         .means(
-            "Number of acknowledged writes that an incident loses (the RPO) through a lost disk, a \
-             failover, or clock skew. Without incidents, `rate` is the fraction that is lost"
+            "Mean number of acknowledged writes that an incident loses (the RPO) through a lost disk, \
+             a failover, or clock skew. Without incidents, `rate` is the fraction that is lost"
         )
         .requires(WriteLoss)
         .tested_by(Hazards)
@@ -675,7 +675,7 @@ metrics! {
 
     FailedRequests = global_only("failed_requests", Count, PER_INCIDENT, READ_OR_WRITE)
         .labeled("failed requests")
-        .means("Number of requests that fail for good during an incident and its recovery")
+        .means("Mean number of requests that fail for good during an incident and its recovery")
         .requires(Incidents)
         .tested_by(AnyTraffic)
         .combine(Aggregation::Sum)
