@@ -35,7 +35,8 @@ pub enum Outcomes {
 /// for the difference between independent proportions, Statistics in Medicine 17, 1998, method 10).
 /// The bound is omitted if both the `outcomes` and the estimates are identical.
 ///
-/// Falls back to interval arithmetic if either estimate has no per-trial deviations.
+/// Falls back to interval arithmetic if either estimate has no per-trial deviations or no upper
+/// limit.
 pub fn difference(a: &TrialEstimate, b: &TrialEstimate, outcomes: Outcomes) -> Difference {
     // Treat two infinite quantiles as equal. Subtracting them would give NaN.
     let value = if a.estimate.value == b.estimate.value {
@@ -55,7 +56,14 @@ fn difference_interval(
     outcomes: Outcomes,
     confidence: f64,
 ) -> Option<(f64, f64)> {
-    if a.variation.deviations.is_empty() || b.variation.deviations.is_empty() {
+    let can_pair = |side: &TrialEstimate| {
+        let is_unbounded = side
+            .estimate
+            .interval
+            .is_some_and(|(_, high)| high.is_infinite());
+        !side.variation.deviations.is_empty() && !is_unbounded
+    };
+    if !can_pair(a) || !can_pair(b) {
         let interval = unpaired_interval(a, b)?;
         let is_same = outcomes == Outcomes::Identical && a.estimate == b.estimate;
         return Some(if is_same { (0.0, 0.0) } else { interval });
@@ -107,7 +115,10 @@ fn paired_half_width(a: &TrialVariation, b: &TrialVariation, confidence: f64) ->
 fn unpaired_interval(a: &TrialEstimate, b: &TrialEstimate) -> Option<(f64, f64)> {
     let (a_low, a_high) = a.estimate.interval?;
     let (b_low, b_high) = b.estimate.interval?;
-    Some((b_low - a_high, b_high - a_low))
+    let (low, high) = (b_low - a_high, b_high - a_low);
+
+    // Two values that are certainly infinite have no difference.
+    (!low.is_nan() && !high.is_nan()).then_some((low, high))
 }
 
 #[cfg(test)]

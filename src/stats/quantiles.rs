@@ -1,9 +1,10 @@
 //! Estimates pooled quantiles, with confidence intervals based on between-trial variation.
 
+use std::cmp::Reverse;
 use std::iter::zip;
 
 use super::pooled::{PooledDistribution, QuantilePosition, WeightedTrial};
-use super::sampling_distributions::student_t;
+use super::sampling_distributions::{beta_cdf, student_t};
 use super::{
     CONFIDENCE, Histogram, IntervalEstimate, QuantileInterval, TrialEstimate, TrialVariation,
 };
@@ -61,8 +62,12 @@ pub fn weighted_quantiles(
         let mut variation = variation(&distribution, weight, q, &residuals);
         if let Some(interval) = &variation.quantile {
             estimate.interval = interval.limits_at(CONFIDENCE);
-        } else if q > 0.5 {
-            variation.lower_bound = lower_bound(&distribution, weight, q);
+        } else {
+            let bounds = [
+                lower_bound(&distribution, weight, q),
+                bound_from_minima(trials, q),
+            ];
+            variation.lower_bound = bounds.into_iter().flatten().reduce(f64::max);
         }
         estimates.push(TrialEstimate {
             estimate,
@@ -93,6 +98,25 @@ fn lower_bound(distribution: &PooledDistribution, weight: f64, q: f64) -> Option
         let interval = variation(distribution, weight, level, &residuals).quantile?;
         interval.limits_at(CONFIDENCE).map(|(low, _)| low)
     })
+}
+
+/// Returns a lower bound for the `q`-quantile from each trial's smallest value, which takes only a
+/// few trials.
+///
+/// However a trial's values are correlated, they all exceed the quantile with a probability of at
+/// most 1 − `q`. If three trials out of three have nothing below 200 ms, the p95 is above that, or
+/// an event with probability 0.05³ has occurred.
+fn bound_from_minima(trials: &[&Histogram], q: f64) -> Option<f64> {
+    /// Low enough to need no correction for interim analyses.
+    const SIGNIFICANCE: f64 = 1e-3;
+
+    let mut minima: Vec<u64> = trials.iter().filter_map(|trial| trial.min()).collect();
+    minima.sort_unstable_by_key(|&minimum| Reverse(minimum));
+
+    // The binomial probability that more than `rank` trials lie above the quantile.
+    let chance = |rank: usize| beta_cdf((rank + 1) as f64, (minima.len() - rank) as f64, 1.0 - q);
+    let rank = (0..minima.len()).find(|&rank| chance(rank) <= SIGNIFICANCE)?;
+    Some(minima[rank] as f64)
 }
 
 /// Computes the `q`-quantile's interval and per-trial deviations. Returns an empty `TrialVariation`
@@ -367,5 +391,26 @@ mod tests {
                 "{trials} trials: {coverage}"
             );
         }
+    }
+
+    /// Three trials with one value each bound the p95 (0.05³ < 0.001), but two don't (0.05² > 0.001),
+    /// and neither do three bound the median.
+    #[test]
+    fn few_values_give_a_lower_bound() {
+        let histograms = [300, 200, 400].map(|value| {
+            let mut histogram = Histogram::new(crate::Resolution::Fine);
+            histogram.record(value);
+            histogram
+        });
+        let bound = |count: usize, q| {
+            let trials = Vec::from_iter(&histograms[..count]);
+            weighted_quantiles(&trials, 1.0, &[q])[0]
+                .variation
+                .lower_bound
+        };
+
+        assert_eq!(bound(3, 0.95), Some(200.0));
+        assert_eq!(bound(2, 0.95), None);
+        assert_eq!(bound(3, 0.5), None);
     }
 }

@@ -10,15 +10,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, ClientGroup, Episode, Incident, Namespace, OpLabel, TimeGrid};
+use edgelag_model::case::{Case, ClientGroup, Episode, Namespace, OpLabel, TimeGrid};
+use edgelag_model::faults::{FaultEffect, LinkEnds};
 use edgelag_model::replication::ReplicaOpKind;
 use edgelag_model::workload::OpKind;
 use edgelag_plan::offered_load::replicas_on_route;
 use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
-use edgelag_stats::{Counts, InterimAnalyses, IntervalEstimate, constant_runs, jackknife_margin};
+use edgelag_stats::{
+    Counts, InterimAnalyses, IntervalEstimate, UNSEEN_EVENTS, constant_runs, jackknife_margin,
+};
 
 use super::MAX_BATCHES;
 use super::phases::Phases;
+use super::recovery::is_isolated;
 use crate::trials::CaseTrials;
 
 /// Service is down while the fraction of failed or stalled requests exceeds its baseline by more
@@ -27,10 +31,6 @@ const MAX_DISRUPTED_FRACTION: f64 = 0.05;
 
 /// The log-likelihood ratio needed to confidently classify a time span as up or down.
 const MIN_EVIDENCE: f64 = 4.0;
-
-/// The 95% upper bound on an undetected outage's length, in mean interarrival times (rule of
-/// three).
-const UNSEEN_GAPS: f64 = 3.0;
 
 /// The downtime that an episode (one incident, or several that overlap) caused for a namespace's
 /// reads or writes.
@@ -91,7 +91,7 @@ pub(crate) fn outages(
 ) -> Vec<Outage> {
     let case = trials.case;
     let by_location = series_by_location(trials, namespace, op);
-    if by_location.is_empty() {
+    if by_location.iter().all(|(_, series)| is_silent(series)) {
         return Vec::new();
     }
 
@@ -107,9 +107,9 @@ pub(crate) fn outages(
     let combined = pool((0..by_location.len()).collect());
     let combined = Vec::from_iter(&combined);
 
-    let incidents = case.timed_incidents();
+    let targets = Targets::new(case, namespace);
     let clients = by_location.iter().map(|&(at, _)| at);
-    let dependents: Vec<_> = dependent_groups(&case.namespaces[namespace], op, clients, &incidents)
+    let dependents: Vec<_> = dependent_groups(&case.namespaces[namespace], op, clients, &targets)
         .into_iter()
         .filter(|group| group.len() < by_location.len())
         .map(pool)
@@ -131,11 +131,13 @@ pub(crate) fn outages(
                 .typical_weights(namespace)
                 .without_gaps()
                 .weight_for(OpLabel::Op(op)),
+            is_isolated: is_isolated(case, namespace),
             analyses: trials.analyses,
             election_timeout: election_timeout(case, namespace, &episode),
         };
         let locations: Vec<_> = by_location
             .iter()
+            .filter(|(_, series)| !is_silent(series))
             .map(|(at, series)| (*at, timer.estimate(series)))
             .collect();
         let combined = timer.estimate(&combined);
@@ -146,7 +148,7 @@ pub(crate) fn outages(
             namespace,
             op,
             incidents: episode.names().cloned().collect(),
-            worst: worst_downtime(combined, &locations, dependents, &incidents),
+            worst: worst_downtime(combined, &locations, dependents),
             locations,
             combined,
             is_permanent: episode.has_permanent_fault,
@@ -182,7 +184,8 @@ fn election_timeout(case: &Case, namespace: NamespaceIx, episode: &Episode) -> O
     (can_remove_leader && !election.is_promotion()).then(|| election.timeout.as_secs_f64())
 }
 
-/// Returns the per-trial request series for each location that sent `op` requests.
+/// Returns the per-trial request series for each location that sends `op` requests, even if they are
+/// too rare for any trial to have simulated one.
 fn series_by_location<'a>(
     trials: &'a CaseTrials,
     namespace: NamespaceIx,
@@ -203,37 +206,110 @@ fn series_by_location<'a>(
                 }
             })
             .collect();
-        if series.iter().any(|series| !series.started.is_empty()) {
+        if !is_silent(&series) || sends_requests(trials.case, namespace, op, at) {
             by_location.push((at, series));
         }
     }
     by_location
 }
 
-/// Returns, for each replica or upper cache that an incident targets, the positions in `clients` of
-/// the locations that send `op` requests there.
+fn is_silent(trials: &[&RequestSeries]) -> bool {
+    trials.iter().all(|series| series.started.is_empty())
+}
+
+fn sends_requests(case: &Case, namespace: NamespaceIx, op: OpKind, at: LocationIx) -> bool {
+    let streams = case.clients(namespace).flat_map(|clients| &clients.streams);
+    streams
+        .filter(|stream| stream.location == at)
+        .any(|stream| {
+            let rate = if op == OpKind::Read {
+                stream.per_second * stream.mix.fraction(OpKind::Read)
+            } else {
+                stream.writes_per_second()
+            };
+            rate > 0.0
+        })
+}
+
+/// The locations and links that a case's scheduled incidents hit.
+struct Targets<'a> {
+    locations: BTreeSet<LocationIx>,
+    links: Vec<&'a LinkEnds>,
+}
+
+impl<'a> Targets<'a> {
+    fn new(case: &'a Case, namespace: NamespaceIx) -> Targets<'a> {
+        let mut incidents = case.timed_incidents();
+
+        let mut links = Vec::new();
+        for (_, fault) in case.faults_affecting(namespace) {
+            if let FaultEffect::Link { ends, .. } = &fault.effect
+                && let Some(position) = incidents
+                    .iter()
+                    .position(|incident| incident.name == fault.name)
+            {
+                incidents.swap_remove(position);
+                links.push(ends);
+            }
+        }
+
+        let locations = incidents
+            .into_iter()
+            .flat_map(|incident| incident.locations);
+        Targets {
+            locations: locations.collect(),
+            links,
+        }
+    }
+
+    /// Returns true if a fault can disturb a request from `a` to `b`, or its response.
+    fn separates(&self, a: LocationIx, b: LocationIx) -> bool {
+        self.links
+            .iter()
+            .any(|ends| ends.affects(a, b) || ends.affects(b, a))
+    }
+}
+
+/// How an incident can reach the requests from a location.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Exposure {
+    /// It hits this location, which sends or handles the requests, or its links to the replicas.
+    Location(LocationIx),
+    /// It hits the link between the requests' location and this host.
+    LinkTo(LocationIx),
+}
+
+/// Groups the positions in `clients` by how an incident can reach their `op` requests.
 ///
-/// Only those requests are evidence about the incident. If Sydney reads from a failed replica in
+/// Only a group's own requests are evidence about it. If Sydney reads from a failed replica in
 /// Singapore, a million successful reads in Virginia don't rule out an outage.
 fn dependent_groups(
     namespace: &Namespace,
     op: OpKind,
     clients: impl Iterator<Item = LocationIx>,
-    incidents: &[Incident],
+    targets: &Targets,
 ) -> BTreeSet<Vec<usize>> {
-    let mut groups: BTreeMap<LocationIx, Vec<usize>> = BTreeMap::new();
+    let is_hit = |host: LocationIx| {
+        let mut replicas = namespace.placement.at.iter();
+        targets.locations.contains(&host) || replicas.any(|&at| targets.separates(host, at))
+    };
+
+    let mut groups: BTreeMap<Exposure, Vec<usize>> = BTreeMap::new();
+    let mut singles = BTreeSet::new();
     for (position, client) in clients.enumerate() {
+        if targets.locations.contains(&client) {
+            singles.insert(vec![position]);
+        }
         for host in hosts_on_path(namespace, op, client) {
-            groups.entry(host).or_default().push(position);
+            let mut add = |exposure| groups.entry(exposure).or_default().push(position);
+            if targets.separates(client, host) {
+                add(Exposure::LinkTo(host));
+            } else if is_hit(host) {
+                add(Exposure::Location(host));
+            }
         }
     }
-
-    groups.retain(|host, _| {
-        incidents
-            .iter()
-            .any(|incident| incident.locations.contains(host))
-    });
-    groups.into_values().collect()
+    groups.into_values().chain(singles).collect()
 }
 
 /// Returns the upper cache, coordinators, and queried replicas that normally handle `op` requests
@@ -270,14 +346,12 @@ fn hosts_on_path(namespace: &Namespace, op: OpKind, client: LocationIx) -> BTree
 /// Estimates the downtime at the worst location.
 ///
 /// Ranks locations by lower confidence bound, because the highest point estimate is usually noise
-/// from a low-traffic location. The result's upper bound covers every location's point estimate.
-/// For locations that an incident targets, it covers their upper bounds too, and likewise for each
-/// pooled group of `dependents` (see [`dependent_groups`]).
+/// from a low-traffic location. The result's upper bound covers every location's point estimate,
+/// and the upper bound for each group of `dependents` (see [`dependent_groups`]).
 fn worst_downtime(
     combined: Downtime,
     locations: &[(LocationIx, Downtime)],
     dependents: impl Iterator<Item = Downtime>,
-    incidents: &[Incident],
 ) -> Downtime {
     // Pooling locations helps with sparse traffic, but overstates downtime when they fail one after
     // another.
@@ -292,19 +366,12 @@ fn worst_downtime(
     let mut ceiling = dependents
         .map(|group| group.range().1)
         .fold(worst.range().1, f64::max);
-    for (at, local) in locations {
+    for (_, local) in locations {
         if local.range().0 > worst.range().0 {
             worst = *local;
         }
 
-        let is_targeted = incidents
-            .iter()
-            .any(|incident| incident.locations.contains(at));
-        ceiling = ceiling.max(if is_targeted {
-            local.range().1
-        } else {
-            local.seconds.value
-        });
+        ceiling = ceiling.max(local.seconds.value);
     }
 
     if let Some((_, high)) = &mut worst.seconds.interval {
@@ -322,6 +389,8 @@ struct OutageTimer<'a> {
     has_closed_loop: bool,
     /// The typical sampling weight: real requests per simulated request.
     weight: f64,
+    /// Whether the incidents can't reach the namespace, so that no outage can go unnoticed.
+    is_isolated: bool,
     analyses: InterimAnalyses,
     /// The election timeout in seconds, if these incidents can trigger an election. An election
     /// takes a random time between one and two timeouts.
@@ -492,12 +561,12 @@ impl OutageTimer<'_> {
         let is_calm = run.times.start >= self.episode.active.end
             && !self.episode.is_step_change
             && !self.episode.is_nested();
-        if is_calm && run.counts.events == 0.0 {
+        if (is_calm || self.is_isolated) && run.counts.events == 0.0 {
             return 0.0;
         }
 
         let fraction = if is_certain {
-            (UNSEEN_GAPS / run.counts.exposure).min(1.0)
+            (UNSEEN_EVENTS / run.counts.exposure).min(1.0)
         } else {
             1.0
         };
@@ -594,7 +663,7 @@ impl OutageTimer<'_> {
                     .iter()
                     .map(Disruption::seconds)
                     .fold(envelope, f64::min);
-                shortest += UNSEEN_GAPS * envelope / errors_per_trial;
+                shortest += UNSEEN_EVENTS * envelope / errors_per_trial;
             }
             *outage.election_margin.get_or_insert(0.0) += (shortest + timeout - envelope).max(0.0);
         } else if errors_per_trial >= MIN_ERRORS_PER_TRIAL {
@@ -609,7 +678,7 @@ impl OutageTimer<'_> {
         } else {
             0.0
         };
-        outage.max_seconds += seconds + UNSEEN_GAPS * gap;
+        outage.max_seconds += seconds + UNSEEN_EVENTS * gap;
         outage.requests +=
             (run.counts.exposure * self.weight * (seconds / run.seconds().max(envelope)))
                 .max(pooled.requests() as f64);

@@ -55,9 +55,10 @@ pub(super) fn add_hits(
     );
 
     let bytes = per_trial(counters, |trial| trial.origin_bytes);
-    table.add_per_second(
+    table.add_sized_per_second(
         MetricKey::rate(OpKind::Read, MetricName::OriginBytes),
         &bytes,
+        namespace.catalog.mean_size(),
     );
 }
 

@@ -108,6 +108,16 @@ impl<'a> ScopeTable<'a> {
 
     /// Adds a per-second rate from per-trial event counts. The estimate's `n` is the total count.
     pub(super) fn add_per_second<N: Copy + Into<u128>>(&mut self, key: MetricKey, counts: &[N]) {
+        self.add_sized_per_second(key, counts, 1.0);
+    }
+
+    /// Like [`ScopeTable::add_per_second`], for totals to which each event adds about `size`.
+    pub(super) fn add_sized_per_second<N: Copy + Into<u128>>(
+        &mut self,
+        key: MetricKey,
+        counts: &[N],
+        size: f64,
+    ) {
         let ratios: Vec<(f64, u64)> = counts
             .iter()
             .zip(&self.measured_seconds)
@@ -124,12 +134,16 @@ impl<'a> ScopeTable<'a> {
         let total: u128 = counts.iter().map(|&count| count.into()).sum();
         rate.estimate.n = u64::try_from(total).unwrap_or(u64::MAX);
 
-        // Use the operation's sampling weight only for throughput. Other events, such as fetches,
-        // aren't thinned by sampling and so have lower weights.
-        if self.case.plan.sample.is_some() && key.name == MetricName::Throughput {
-            rate = rate.with_event_weight(
-                self.op_weight(key.op) / self.measured_seconds.iter().sum::<f64>(),
-            );
+        // Fetches and other events aren't thinned by sampling, so they have a write's weight.
+        let is_throughput = key.name == MetricName::Throughput;
+        if total == 0 || (is_throughput && self.case.plan.sample.is_some()) {
+            let weight = self.op_weight(if is_throughput {
+                key.op
+            } else {
+                OpLabel::WRITE
+            });
+            rate =
+                rate.with_event_weight(size * weight / self.measured_seconds.iter().sum::<f64>());
         }
         self.add(key, Some(rate));
     }

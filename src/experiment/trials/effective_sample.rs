@@ -462,8 +462,8 @@ impl EffectiveSample {
     }
 
     /// Returns the effective sample size for `operations` that are correlated within each `unit`.
-    /// Trials are independent, so the size is at least the trial count, except for a flow whose
-    /// keys never changed.
+    /// Trials are independent, so each one that simulated an operation counts at least once, except
+    /// for a flow whose keys never changed.
     fn sample_size(&self, unit: IndependenceUnit, operations: f64) -> f64 {
         let fault_windows = self.fault_windows.unwrap_or(f64::INFINITY);
         let simulated_ops = operations / self.weight();
@@ -496,7 +496,7 @@ impl EffectiveSample {
                 writes.min(self.sample_size(IndependenceUnit::Operations, operations))
             }
         };
-        count.min(simulated_ops).max(self.trials)
+        count.max(self.trials).min(simulated_ops.max(1.0))
     }
 }
 

@@ -316,7 +316,7 @@ fn allowed_excess(baseline: Baseline, exposure: f64) -> f64 {
 
 /// Returns true if no incident can affect the namespace, either directly or through a shared
 /// resource.
-fn is_isolated(case: &Case, index: NamespaceIx) -> bool {
+pub(super) fn is_isolated(case: &Case, index: NamespaceIx) -> bool {
     let namespace = &case.namespaces[index];
     if case.faults.is_empty() || is_hit_by_fault(case, index) {
         return false;
