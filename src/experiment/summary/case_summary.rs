@@ -17,6 +17,7 @@ use super::row::SummaryRow;
 use super::servers::{ServerTimeline, server_timelines};
 use super::unseen_tails::cover_unseen_tails;
 use crate::incidents::downtime::Outage;
+use crate::incidents::recovery::never;
 use crate::scope::Scope;
 use crate::summary::assumed_capacity::busy_assumed_servers;
 use crate::summary::sampled_queues::{cover_model_error, remove_unmodeled};
@@ -119,6 +120,14 @@ impl CaseSummary {
         cover_unseen_tails(&mut rows, trials.case);
         finalize_intervals(&mut rows, trials);
 
+        let overload = find_overload(trials, phases);
+        if overload
+            .as_ref()
+            .is_some_and(|overload| overload.follows_incident)
+        {
+            mark_no_recovery(&mut rows);
+        }
+
         let mut position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>> =
             FxHashMap::default();
         let mut positions_by_metric: FxHashMap<MetricName, Vec<usize>> = FxHashMap::default();
@@ -133,7 +142,6 @@ impl CaseSummary {
                 .push(position);
         }
 
-        let overload = find_overload(trials, phases);
         let mut summary = CaseSummary {
             label: trials.case.label.clone(),
             unmodeled_queue: trials.unmodeled_queue().cloned(),
@@ -244,6 +252,15 @@ fn finalize_intervals(rows: &mut [SummaryRow], trials: &CaseTrials) {
             row.update_estimate(TrialEstimate::into_exact);
         } else {
             row.update_estimate(|estimate| estimate.with_interim_interval(trials.analyses));
+        }
+    }
+}
+
+/// Marks each unfinished recovery as final. An overload that outlasts its cause sustains itself.
+fn mark_no_recovery(rows: &mut [SummaryRow]) {
+    for row in rows {
+        if row.metric_key() == MetricKey::RECOVERY && row.estimate.value.is_infinite() {
+            row.estimate = never(row.estimate);
         }
     }
 }

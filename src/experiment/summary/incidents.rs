@@ -154,7 +154,7 @@ impl<'a> NamespaceIncidents<'a> {
             // If the outage never ends, the system never recovered. Override the recovery time,
             // because with no steady state before the episode, recovery detection can mistake the
             // outage for the baseline.
-            if outage.worst.seconds.is_lower_bound() {
+            if outage.worst.seconds.is_lower_bound() && recovery_time.value.is_finite() {
                 recovery_time.value = f64::INFINITY;
                 recovery_time.interval = Some((
                     episode.calm_until.since(episode.active.end).as_secs_f64(),

@@ -58,6 +58,7 @@ pub fn format_estimate(estimate: &IntervalEstimate, unit: Unit) -> String {
     let text = precise(unit, estimate.value);
     let interval = match estimate.interval {
         None => return text,
+        Some((f64::INFINITY, _)) => return text,
         Some(_) if estimate.is_lower_bound() => return format!("at least {text}"),
         Some((low, f64::INFINITY)) => format!("> {}", precise(unit, low)),
         Some((low, high)) => range(&precise(unit, low), &precise(unit, high)),
@@ -73,12 +74,19 @@ pub fn format_estimate(estimate: &IntervalEstimate, unit: Unit) -> String {
 /// Formats a metric value, prefixed with `≥` if it's a finite lower bound with no known upper
 /// bound.
 pub fn format_metric_value(metric: MetricKey, value: &MetricValue, extra_digits: u8) -> String {
+    if metric == MetricKey::RECOVERY && value.range().0.is_infinite() {
+        return NO_RECOVERY.to_owned();
+    }
+
     let text = amount_with_digits(metric, value.value(), extra_digits);
     if value.is_lower_bound && value.is_unbounded() && value.value().is_finite() {
         return format!("{AT_LEAST}{text}");
     }
     text
 }
+
+/// The recovery time of a system that has reached a bad state that it can't leave.
+const NO_RECOVERY: &str = "does not recover";
 
 /// Placeholder for a value that exists but can't be computed, such as a cost with no price.
 pub(crate) const UNKNOWN: &str = "unknown";

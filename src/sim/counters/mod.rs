@@ -45,7 +45,7 @@ pub use bins::{AgeBins, Fraction, LogHistogram};
 pub(crate) use caches::TierOutcome;
 pub use caches::{BoundedCacheCounters, TierCounters};
 pub use flows::{FlowCounters, FlowOutcomes, StepCounters};
-pub use health::{Disruption, HealthBin, HealthSeries, RequestSeries, STALL_TIME};
+pub use health::{Disruption, HealthBin, HealthSeries, Periods, RequestSeries, STALL_TIME};
 pub use location::{LocationCounters, OpCounters, ProbeOrigin, ReadCheckCounters, UpdateCounters};
 pub use merge::Merge;
 use merge::merge_fields;

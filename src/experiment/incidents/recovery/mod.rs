@@ -4,8 +4,11 @@
 //! The sum rises while the signal is elevated and falls afterward, so its peak marks the end of
 //! recovery. For example, if a fault ends at 60 s and the sum peaks at 75 s, recovery took 15 s.
 //!
+//! `evidence` then corrects that time with the simulator's state, and bounds what the sum can miss.
+//!
 //! Latency isn't a signal, because a system that fails over to a slower leader has still recovered.
 
+mod evidence;
 mod overlap;
 
 use std::collections::BTreeSet;
@@ -16,15 +19,19 @@ use edgelag_model::cache::Tier;
 use edgelag_model::case::{Case, Episode, Incident, IncidentKind, TimeGrid};
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::replication::ReplicaOpKind;
-use edgelag_sim::counters::HealthBin;
+use edgelag_sim::counters::{HealthBin, Merge, Periods};
 use edgelag_stats::{Baseline, Counts, IntervalEstimate, jackknife_margin};
 
 use super::{into_batches, leave_out};
 use crate::trials::CaseTrials;
+use evidence::{Evidence, health, reaction_time};
 use overlap::Overlap;
 
 /// A signal within this fraction of its baseline is back to normal.
 const RELATIVE_TOLERANCE: f64 = 0.1;
+
+/// The smallest rate that summaries print.
+const ANOMALY_FLOOR: f64 = 1e-4;
 
 /// How far a signal may exceed its baseline due to sampling noise, in standard errors.
 const STANDARD_ERRORS: f64 = 4.0;
@@ -58,7 +65,8 @@ pub(crate) struct Aftermath {
 /// One namespace's recovery from an episode.
 pub(crate) struct Recovery {
     /// The recovery time in seconds. If the calm period ends first, the estimate is right-censored:
-    /// the value is infinite, and the lower bound is the period's length.
+    /// the value is infinite, and the lower bound is at least the period's length. If the system
+    /// [`never`] recovers, the lower bound is infinite, too.
     pub(crate) time: IntervalEstimate,
     /// When the error rate returned to baseline, or `None` if no recovery was observed.
     pub(crate) errors_end: Option<Time>,
@@ -74,13 +82,22 @@ impl Recovery {
     }
 }
 
+/// Turns an unfinished recovery into one that is known never to finish.
+pub(crate) fn never(time: IntervalEstimate) -> IntervalEstimate {
+    IntervalEstimate {
+        value: f64::INFINITY,
+        ..time
+    }
+    .into_lower_bound()
+}
+
 /// Analyzes recovery from each episode in `grid`, in order.
 pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Aftermath> {
     let case = trials.case;
     let Some(first) = grid.episodes().first() else {
         return Vec::new();
     };
-    let signals: Vec<Vec<Signal>> = case
+    let signals: Vec<Signals> = case
         .namespace_indices()
         .map(|index| signals(trials, grid, index))
         .collect();
@@ -110,7 +127,7 @@ pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Afte
                     &steady_bins
                 },
                 end_state: &end_state_bins(case, grid, episode),
-                may_fail_over: !episode.ended.is_disjoint(&faults),
+                ends_fault: !episode.ended.is_disjoint(&faults),
                 is_two_sided: false,
                 max_rise: if is_recovery_deferred(episode, &peaks) {
                     f64::INFINITY
@@ -123,6 +140,9 @@ pub(super) fn analyze_episodes(trials: &CaseTrials, grid: &TimeGrid) -> Vec<Afte
                 && !is_recovery_deferred(episode, &peaks)
             {
                 scan.continue_through(next, &mut aftermath, &signals, trials);
+            }
+            if !is_recovery_deferred(episode, &peaks) {
+                scan.weigh_evidence(&mut aftermath, &signals, trials);
             }
             aftermaths.push(aftermath);
         }
@@ -147,7 +167,7 @@ fn extend_recoveries(
     aftermaths: &mut [Aftermath],
     overlap: &Overlap,
     grid: &TimeGrid,
-    signals: &[Vec<Signal>],
+    signals: &[Signals],
     trials: &CaseTrials,
 ) {
     if overlap.times.start < trials.case.plan.warmup {
@@ -169,7 +189,7 @@ fn extend_recoveries(
             &aftermath.baseline
         },
         end_state,
-        may_fail_over: true,
+        ends_fault: true,
         is_two_sided: false,
         max_rise: trials.case.max_peak_factor(),
     };
@@ -277,6 +297,29 @@ fn trim_baseline(bins: &mut Vec<usize>, case: &Case, grid: &TimeGrid) {
     }
 }
 
+/// A namespace's health indicators.
+struct Signals {
+    errors: Signal,
+    stale: Signal,
+    origin_load: Signal,
+    /// A store that acts as a look-aside cache reports its misses as not found.
+    not_found: Signal,
+    backlog: Signal,
+}
+
+impl Signals {
+    fn iter(&self) -> impl Iterator<Item = &Signal> {
+        let Signals {
+            errors,
+            stale,
+            origin_load,
+            not_found,
+            backlog,
+        } = self;
+        [errors, stale, origin_load, not_found, backlog].into_iter()
+    }
+}
+
 /// A time series for one health indicator, such as the error rate.
 struct Signal {
     /// Event counts, indexed by trial batch and then by bin.
@@ -285,8 +328,8 @@ struct Signal {
     floor: f64,
     /// The sampling weight of a typical simulated event.
     weight: f64,
-    /// Whether a failover can permanently raise the signal's normal level.
-    follows_leader: bool,
+    /// When the leader had moved in any trial, if that can raise the signal's normal level.
+    failed_over: Periods,
     /// Whether the signal is a queue length, which can grow much faster than traffic.
     is_backlog: bool,
 }
@@ -372,19 +415,13 @@ fn is_hit_by_fault(case: &Case, index: NamespaceIx) -> bool {
         })
 }
 
-/// Builds a namespace's recovery signals. The error signal is always first.
-fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Signal> {
-    /// The smallest rate that summaries print.
-    const ANOMALY_FLOOR: f64 = 1e-4;
+/// Builds a namespace's recovery signals.
+fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Signals {
     const MISS_FLOOR: f64 = 1e-3;
 
     let case = trials.case;
-    let trial_counters = trials.namespace_counters(index.index());
-    let health = into_batches(
-        trial_counters
-            .iter()
-            .filter_map(|counters| Some(&counters.health.as_ref()?.bins)),
-    );
+    let series = health(trials, index);
+    let health = into_batches(series.iter().map(|series| &series.bins));
 
     // If no incident can affect this namespace, ignore its events so that noise can't shift the
     // phase boundaries.
@@ -401,25 +438,25 @@ fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Vec<Sign
                 .collect(),
             floor,
             weight: case.typical_weights(index).without_gaps().read_weight(),
-            follows_leader: false,
+            failed_over: Periods::default(),
             is_backlog: false,
         }
     };
 
-    let policy = &case.namespaces[index].policy;
-    vec![
-        request_signal(ANOMALY_FLOOR, |bin| (bin.disrupted, bin.requests)),
-        // A failover can permanently raise the stale read rate, because clients near the old leader
-        // then read from a follower.
-        Signal {
-            follows_leader: policy.promotes() || policy.election().is_some(),
-            ..request_signal(ANOMALY_FLOOR, |bin| (bin.stale, bin.reads))
-        },
-        request_signal(MISS_FLOOR, |bin| (bin.origin_requests, bin.reads)),
-        // A store that acts as a look-aside cache reports its misses as not found.
-        request_signal(MISS_FLOOR, |bin| (bin.not_found, bin.reads)),
-        backlog_signal(trials, grid, index, health.len()),
-    ]
+    // A failover can permanently raise the stale read rate, because clients near the old leader then
+    // read from a follower.
+    let mut stale = request_signal(ANOMALY_FLOOR, |bin| (bin.stale, bin.reads));
+    for series in &series {
+        stale.failed_over.merge(&series.failed_over);
+    }
+
+    Signals {
+        errors: request_signal(ANOMALY_FLOOR, |bin| (bin.disrupted, bin.requests)),
+        stale,
+        origin_load: request_signal(MISS_FLOOR, |bin| (bin.origin_requests, bin.reads)),
+        not_found: request_signal(MISS_FLOOR, |bin| (bin.not_found, bin.reads)),
+        backlog: backlog_signal(trials, grid, index, health.len()),
+    }
 }
 
 /// Builds a namespace's backlog signal. Sums queue lengths across its stations, because a failover
@@ -462,7 +499,7 @@ fn backlog_signal(
         batches,
         floor: 1.0,
         weight: 0.0,
-        follows_leader: false,
+        failed_over: Periods::default(),
         is_backlog: true,
     }
 }
@@ -474,20 +511,20 @@ struct Scan<'a> {
     episode: &'a Episode,
     baseline: &'a [usize],
     end_state: &'a [usize],
-    /// Whether a fault just ended, so the leader may have changed.
-    may_fail_over: bool,
+    /// Whether the recovery is from a fault, which can leave replicas behind or move the leader.
+    ends_fault: bool,
     /// Whether a drop below the baseline also counts as abnormal.
     is_two_sided: bool,
     /// The largest factor by which ongoing incidents alone can raise a per-request signal.
     max_rise: f64,
 }
 
-impl Scan<'_> {
+impl<'a> Scan<'a> {
     /// Measures settling and recovery times from every namespace's `signals`. `steady_bins` is the
     /// baseline before the episode.
     fn aftermath(
         self,
-        signals: &[Vec<Signal>],
+        signals: &[Signals],
         trials: &CaseTrials,
         steady_bins: Vec<usize>,
     ) -> Aftermath {
@@ -500,18 +537,18 @@ impl Scan<'_> {
 
         Aftermath {
             baseline: steady_bins,
-            settling_time: settling.max_time_to_baseline(signals.iter().flatten(), None),
+            settling_time: settling
+                .max_time_to_baseline(signals.iter().flat_map(Signals::iter), None),
             first_settling_time: signals
                 .iter()
-                .flatten()
+                .flat_map(Signals::iter)
                 .map(|signal| settling.time_to_baseline(signal, None))
                 .filter(|&time| time > Duration::ZERO)
                 .min(),
             error_time: settling.max_time_to_baseline(
                 signals
                     .iter()
-                    .map(|signals| &signals[0])
-                    .chain(signals.iter().flatten().filter(|signal| signal.is_backlog)),
+                    .flat_map(|signals| [&signals.errors, &signals.backlog]),
                 None,
             ),
             recoveries: signals
@@ -521,13 +558,40 @@ impl Scan<'_> {
         }
     }
 
+    /// Corrects each namespace's recovery time with the simulator's state.
+    fn weigh_evidence(self, aftermath: &mut Aftermath, signals: &[Signals], trials: &CaseTrials) {
+        let calm = self.episode.calm_until.since(self.episode.active.end);
+        for (index, signals) in trials.case.namespace_indices().zip(signals) {
+            let recovery = &mut aftermath.recoveries[index];
+            let evidence = Evidence {
+                scan: self,
+                signals,
+                trials,
+                index,
+            };
+            recovery.time = evidence.correct(recovery.time);
+
+            // The errors are final once nothing is left that could end them.
+            let is_final = recovery.has_permanent_errors(self.episode)
+                && calm > reaction_time(trials.case, index) * 2
+                && self.time_to_baseline(&signals.backlog, None) < Duration::MAX
+                && health(trials, index).iter().all(|health| {
+                    let end = self.episode.calm_until;
+                    health.catching_up.last_end_in(end..Time::NEVER).is_none()
+                });
+            if is_final {
+                recovery.time = never(recovery.time);
+            }
+        }
+    }
+
     /// Extends the scan for unfinished recoveries past the `next` episode and the calm period after
     /// it, since a system can keep recovering during a mild incident.
     fn continue_through(
         self,
         next: &Episode,
         aftermath: &mut Aftermath,
-        signals: &[Vec<Signal>],
+        signals: &[Signals],
         trials: &CaseTrials,
     ) {
         let extended = Scan {
@@ -546,35 +610,43 @@ impl Scan<'_> {
         }
     }
 
-    /// Returns the level at which `signal` counts as recovered. An ongoing incident or a new leader
-    /// can legitimately hold this above the baseline.
-    fn normal_level(self, signal: &Signal, omitted: Option<usize>) -> Baseline {
+    /// Returns the bins in which `signal` has the level that counts as recovered. An ongoing
+    /// incident or a new leader can legitimately hold this above the baseline.
+    fn normal_bins(self, signal: &Signal, omitted: Option<usize>) -> &'a [usize] {
         let baseline = signal.level_in(self.baseline, omitted);
         let latest = signal.level_in(self.end_state, omitted);
 
         let is_explained = signal.is_backlog
             || latest.rate()
                 <= self.max_rise * ((1.0 + RELATIVE_TOLERANCE) * baseline.rate() + signal.floor);
-        let may_stay_elevated = (self.episode.is_nested() && is_explained)
-            || (signal.follows_leader && self.may_fail_over);
+        let Episode {
+            active, calm_until, ..
+        } = self.episode;
+        let has_failed_over = self.ends_fault
+            && signal
+                .failed_over
+                .last_end_in(active.start..*calm_until)
+                .is_some();
+
+        let may_stay_elevated = (self.episode.is_nested() && is_explained) || has_failed_over;
         if may_stay_elevated && latest.rate() > baseline.rate() {
-            latest
+            self.end_state
         } else {
-            baseline
+            self.baseline
         }
     }
 
-    fn recovery(self, signals: &[Signal], trials: &CaseTrials) -> Recovery {
-        let errors_end = self.errors_end(&signals[0]);
+    fn recovery(self, signals: &Signals, trials: &CaseTrials) -> Recovery {
+        let errors_end = self.errors_end(&signals.errors);
         let time = match errors_end {
-            Some(_) => self.recovery_time(signals, trials),
+            Some(_) => self.recovery_time(&Vec::from_iter(signals.iter()), trials),
             None => self.censored_recovery_time(trials),
         };
         Recovery { time, errors_end }
     }
 
-    fn recovery_time(self, signals: &[Signal], trials: &CaseTrials) -> IntervalEstimate {
-        let elapsed = self.max_time_to_baseline(signals.iter(), None);
+    fn recovery_time(self, signals: &[&Signal], trials: &CaseTrials) -> IntervalEstimate {
+        let elapsed = self.max_time_to_baseline(signals.iter().copied(), None);
         if elapsed == Duration::MAX {
             return self.censored_recovery_time(trials);
         }
@@ -583,7 +655,7 @@ impl Scan<'_> {
         let calm = self.episode.calm_until.since(start);
         let replicates: Vec<f64> = (0..signals[0].batches.len())
             .map(|omitted| {
-                self.max_time_to_baseline(signals.iter(), Some(omitted))
+                self.max_time_to_baseline(signals.iter().copied(), Some(omitted))
                     .min(calm)
                     .as_secs_f64()
             })
@@ -644,7 +716,7 @@ impl Scan<'_> {
         /// rising.
         const LATEST_PEAK: f64 = 0.9;
 
-        let baseline = self.normal_level(signal, omitted);
+        let baseline = signal.level_in(self.normal_bins(signal, omitted), omitted);
         let calm = self.episode.active.end..self.episode.calm_until;
         let (mut observed, mut negligible) = (Counts::default(), 0.0);
         let (mut peak, mut peak_time) = (0.0, Duration::ZERO);

@@ -14,7 +14,7 @@ use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Episode, Incident};
 use edgelag_stats::{Counts, IntervalEstimate};
 
-use super::{Scan, Signal, allowed_excess};
+use super::{Scan, Signal, Signals, allowed_excess};
 use crate::trials::CaseTrials;
 
 /// Degradation that stops within this time of a fault's end is attributed to that fault.
@@ -67,7 +67,7 @@ impl Overlap {
         &self,
         time: &mut IntervalEstimate,
         last_scan: Scan,
-        signals: &[Signal],
+        signals: &Signals,
         trials: &CaseTrials,
     ) {
         let calm_until = |end: Time| Episode {
@@ -85,10 +85,10 @@ impl Overlap {
         let is_worsening = signals
             .iter()
             .any(|signal| self.trend(signal, last_scan, self.times.end) == Trend::Rising);
-        for signal in signals {
+        for signal in signals.iter() {
             let is_undisturbed = undisturbed.time_to_baseline(signal, None) < Duration::MAX;
             let scan = if is_undisturbed { undisturbed } else { whole };
-            let signal_recovery = scan.recovery_time(std::slice::from_ref(signal), trials);
+            let signal_recovery = scan.recovery_time(&[signal], trials);
             let recovered_at = self.times.start + scan.time_to_baseline(signal, None);
 
             let is_leftover = (is_undisturbed && !self.has_new_fault)
