@@ -1,9 +1,11 @@
 //! Scenario overrides, shared by the library and the CLI so that both apply them the same way.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use edgelag_model::case::Extension;
 use edgelag_report::{seed_and_trial_flags, shell_quote};
 use edgelag_scenario::text::escape;
 use edgelag_scenario::{Scenario, SearchValue, Setting, Shortlist};
@@ -43,6 +45,9 @@ pub struct Edits {
     /// The finalists from the replica placement search, to be run as cases. This field has no CLI
     /// flag.
     pub shortlist: Shortlist,
+    /// The time to add to the trials that proved too short, by case label. This field has no CLI
+    /// flag.
+    pub extensions: BTreeMap<String, Extension>,
 }
 
 impl Edits {
@@ -89,6 +94,20 @@ impl Edits {
             settings.push(Setting::from_shortlist(&self.shortlist));
         }
         settings
+    }
+
+    /// Plans again each case in `scenario` that has an extension. Call this on every scenario that
+    /// was loaded with these edits.
+    pub fn extend_cases(&self, mut scenario: Scenario) -> Scenario {
+        for (case, inputs) in scenario.cases.iter_mut().zip(&scenario.inputs) {
+            if let Some(&extension) = self.extensions.get(&case.label)
+                && let Some(replanner) = &inputs.replanner
+                && let Some(extended) = replanner.extend(case, extension)
+            {
+                *case = extended;
+            }
+        }
+        scenario
     }
 
     /// Returns a copy with `search_values` replaced, for loading one search step.

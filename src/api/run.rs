@@ -104,13 +104,8 @@ fn load_scenario(
 ) -> Result<Scenario, Error> {
     let name = options.file_name();
     let settings = edits.settings();
-    Ok(load_with_policies(
-        &name,
-        text.as_bytes(),
-        &settings,
-        files,
-        &options.policies,
-    )?)
+    let scenario = load_with_policies(&name, text.as_bytes(), &settings, files, &options.policies)?;
+    Ok(edits.extend_cases(scenario))
 }
 
 /// Aggregates progress across worker threads and forwards it to the user's callback.

@@ -7,6 +7,9 @@
 //!    zero, and which writes to observe.
 //! 3. [`RunPlan`] decides which traffic to simulate and how many trials fit the budget.
 //!
+//! These are predictions. If the trials show that they were too short, a [`Replanner`] makes a
+//! longer plan.
+//!
 //! The tuning constants are in `tuning.rs`.
 //!
 //! This crate is an analytic model of the simulator, so its bugs show up as plausible but wrong
@@ -19,6 +22,7 @@ pub mod load_conditions;
 mod observation;
 pub mod offered_load;
 mod options;
+mod replan;
 mod run;
 mod sampling;
 mod schedule;
@@ -34,6 +38,7 @@ pub mod writes;
 pub use options::{
     IncidentId, IncidentTimes, PlanOptions, Sampling, UNLIMITED_DURATION, UnplannedCase,
 };
+pub use replan::Replanner;
 pub use run::{PlanError, RunPlan, affordable_trials};
 pub use sampling::{widest_strata, work_for_hedges};
 pub use schedule::Schedule;

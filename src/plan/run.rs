@@ -174,6 +174,11 @@ pub fn affordable_trials(case: &Case, events_per_trial: f64) -> f64 {
     budget(case) / measured_work(case, events_per_trial)
 }
 
+/// Returns how many trials fit in the default budget, according to the planner's estimate.
+pub(crate) fn predicted_trials(case: &Case) -> f64 {
+    budget(case) / estimate_events(case, case.plan.sample.as_deref())
+}
+
 fn budget(case: &Case) -> f64 {
     let has_stalls = case
         .limited_stations()

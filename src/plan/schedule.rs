@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use edgelag_base::{Duration, Time};
-use edgelag_model::case::{Case, ClientGroup, NamespacePlan, Plan, Rounds};
+use edgelag_model::case::{Case, ClientGroup, Extension, NamespacePlan, Plan, Rounds};
 use edgelag_model::quota::ExhaustedLimits;
 
 use crate::observation::ObservationPlanner;
@@ -15,12 +15,14 @@ use crate::worst_time::worst_midpoint;
 use crate::write_rates::ClientWrites;
 
 /// A trial's length, and the position of the incidents that have no `start`.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Schedule {
     pub times: TrialTimes,
     /// The time on which those incidents are centered, or `None` for the middle of the measurement
     /// window. That leaves equal time for the baseline and the recovery.
     midpoint: Option<Time>,
+    /// Time to add to `times`.
+    pub(crate) extension: Extension,
 }
 
 impl Schedule {
@@ -33,6 +35,7 @@ impl Schedule {
                 duration: options.horizon().since(Time::ZERO),
             },
             midpoint: None,
+            extension: Extension::default(),
         };
         let has_trace = case.client_groups.iter().any(|group| group.trace.is_some());
         let needs_warmup = has_trace && options.warmup.is_none();
@@ -73,9 +76,14 @@ impl Schedule {
             None => {
                 let earliest_end = Time::ZERO + self.times.warmup + length;
                 let slack = (Time::ZERO + self.times.duration).since(earliest_end);
-                self.times.warmup + slack.half()
+                self.times.warmup + slack.half() + self.extension.baseline
             }
         }
+    }
+
+    /// Returns true if the incidents without a `start` are in the middle of the measurement window.
+    pub(crate) fn centers_incidents(&self) -> bool {
+        self.midpoint.is_none()
     }
 
     /// Fills in the start times that don't depend on the trial's length.
@@ -93,7 +101,11 @@ impl Schedule {
     /// Builds a case that follows this schedule from a steady state. Its plan is to simulate all
     /// traffic once, until a [`RunPlan`](crate::RunPlan) fits it into the budget.
     pub fn apply(&self, unplanned: &UnplannedCase) -> Case {
-        let duration = Time::ZERO + self.times.duration;
+        let times = TrialTimes {
+            duration: self.times.duration + self.extension.baseline + self.extension.calm,
+            ..self.times
+        };
+        let duration = Time::ZERO + times.duration;
         let mut case = unplanned.clone();
         for (id, length) in unplanned.plan.unscheduled() {
             traffic::move_incident(&mut case, id, self.start_for(length));
@@ -107,7 +119,7 @@ impl Schedule {
             let observer = ObservationPlanner {
                 namespace: &case.namespaces[index],
                 client_groups,
-                times: self.times,
+                times,
             };
             namespaces.push(NamespacePlan {
                 starts_at: Time::ZERO,
@@ -128,6 +140,8 @@ impl Schedule {
             sample: None,
             rounds: Rounds::fixed(1),
             limits: unplanned.plan.limits,
+            is_auto_sized: unplanned.plan.is_auto_sized(),
+            extension: self.extension,
         });
         StartPlan::new(&case).apply(&mut case);
         case

@@ -1,8 +1,7 @@
 //! Chooses a warm-up and duration when the scenario doesn't specify them.
 //!
 //! Trials are kept as short as the scenario's time scales allow, and precision comes from running
-//! more of them. That way, the planner can fix the trial length up front, and extending a run never
-//! discards work.
+//! more of them. A trial that proves too short is extended (see `replan.rs`).
 
 use edgelag_base::{Duration, Time};
 use edgelag_model::case::{Case, ClientGroup};
@@ -233,7 +232,7 @@ fn time_for_rare_events(case: &Case) -> f64 {
 
 /// Returns the maximum trial length that keeps every random fault under its occurrence limit, with
 /// headroom for rounding up.
-fn max_trial_seconds(case: &Case) -> f64 {
+pub(crate) fn max_trial_seconds(case: &Case) -> f64 {
     let mut seconds = MAX_SETTLING_TIME.as_secs_f64();
     for fault in &case.faults {
         if let FaultSchedule::Random { rate, .. } = &fault.schedule {

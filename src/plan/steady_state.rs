@@ -262,7 +262,9 @@ fn traffic_settling_time(case: &Case, index: NamespaceIx) -> Duration {
     // An update can conflict with one that started a full think time earlier.
     let has_think_time = case.clients(index).any(|clients| clients.think.is_some());
     let generations = if has_think_time { 2 } else { 1 };
-    Delays::planned(case, index).operation * generations + queue_settling_time(case)
+    Delays::planned(case, index).operation * generations
+        + queue_settling_time(case)
+        + case.plan.extension.lead
 }
 
 /// Returns how long a namespace's clients keep running after measurement ends.

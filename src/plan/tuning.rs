@@ -31,6 +31,10 @@ pub(crate) const MAX_UNDERESTIMATE: f64 = 3.0;
 /// The number of pilot trials. Two is the minimum for a confidence interval.
 pub(crate) const PILOT_TRIALS: u32 = 2;
 
+/// How often a case can be extended. Each time at least quadruples what was too short. A sampled
+/// trial costs about the same at any length, so the budget alone wouldn't stop it.
+pub(crate) const MAX_EXTENSIONS: u8 = 4;
+
 // Trial length
 //
 // `benches/audit/audit.py` checks verdicts and interval coverage against closed-form results.

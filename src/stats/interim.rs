@@ -15,7 +15,7 @@ impl InterimAnalyses {
     pub const ONE: InterimAnalyses = InterimAnalyses { extra: 0 };
 
     /// Creates a plan with `count` analyses. Treats 0 as 1.
-    pub fn new(count: u32) -> InterimAnalyses {
+    pub const fn new(count: u32) -> InterimAnalyses {
         InterimAnalyses {
             extra: count.saturating_sub(1),
         }

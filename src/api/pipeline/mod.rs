@@ -1,7 +1,7 @@
 //! Turns a loaded scenario into results. The library and the CLI share this code path.
 //!
 //! ```text
-//! Scenario ──► Pipeline::run_rounds ──► CompletedTrials ──► RunOutput ──► Bundle
+//! Scenario ──► Pipeline::search ──► Pipeline::run_rounds ──► CompletedTrials ──► RunOutput ──► Bundle
 //! ```
 //!
 //! The pipeline decides which trials to include, asks a [`TrialStore`] to run them, and reads them
@@ -16,10 +16,11 @@ mod rounds;
 mod search;
 mod store;
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
 
 use edgelag_base::parallel::Pool;
-use edgelag_experiment::{ExperimentPlan, RunError};
+use edgelag_experiment::{CaseId, ExperimentPlan, InterimResult, RunError};
 use edgelag_model::case::{LocationFilter, MetricSelector};
 use edgelag_scenario::{Scenario, why_no_value};
 use edgelag_sim::Execution;
@@ -39,6 +40,11 @@ pub struct Pipeline<'a> {
     pool: Arc<Pool>,
     /// Set for search steps, which need verdicts but not precise estimates.
     verdicts_only: bool,
+    /// Set if the caller can reload the scenario, so that the rounds should stop as soon as a case
+    /// gets an extension.
+    stops_for_extensions: bool,
+    /// The analyses so far, by case and trial count. The steps of a search share them.
+    analyses: Arc<Mutex<BTreeMap<(CaseId, usize), InterimResult>>>,
 }
 
 impl<'a> Pipeline<'a> {
@@ -73,6 +79,8 @@ impl<'a> Pipeline<'a> {
             },
             pool: Arc::new(Pool::new(threads).map_err(RunError::from)?),
             verdicts_only: scenario.search.is_some(),
+            stops_for_extensions: false,
+            analyses: Arc::default(),
         })
     }
 
@@ -87,6 +95,8 @@ impl<'a> Pipeline<'a> {
             },
             pool: Arc::clone(&self.pool),
             verdicts_only: self.verdicts_only,
+            stops_for_extensions: false,
+            analyses: Arc::clone(&self.analyses),
         }
     }
 

@@ -1,8 +1,10 @@
 //! The main run loop. The required trial count isn't known up front, so we use sequential sampling:
 //! run a round, analyze it, and repeat until every case has enough trials or the budget runs out.
 
+use std::sync::PoisonError;
+
 use edgelag_base::parallel;
-use edgelag_experiment::{Assessment, CaseTrials, InterimResult, TrialId, next_round};
+use edgelag_experiment::{Assessment, CaseId, CaseTrials, InterimResult, TrialId, next_round};
 use edgelag_sim::counters::TrialResult;
 use edgelag_stats::InterimAnalyses;
 
@@ -13,9 +15,6 @@ use super::{Pipeline, TrialStore};
 pub struct CompletedTrials {
     /// Sorted trial IDs, grouped by case. Cases with no trials are omitted.
     pub(super) trials: Vec<Vec<TrialId>>,
-    /// Per-case results from the most recent analysis between rounds. They may not include the
-    /// final round.
-    interim_results: Vec<InterimResult>,
     /// True if some requested trials didn't complete.
     pub is_partial: bool,
 }
@@ -41,7 +40,6 @@ impl<'a> Pipeline<'a> {
     pub fn run_rounds<S: TrialStore>(&self, store: &mut S) -> Result<CompletedTrials, S::Error> {
         let cases = self.plan.cases;
         let mut counts: Vec<u32> = cases.iter().map(|case| case.plan.rounds.pilot()).collect();
-        let mut interim_results: Vec<InterimResult> = Vec::new();
 
         loop {
             let indexed_counts = counts.iter().enumerate();
@@ -58,13 +56,17 @@ impl<'a> Pipeline<'a> {
                 .zip(&counts)
                 .any(|(case, &count)| count < case.plan.rounds.last())
             {
-                interim_results = self.analyze(&trials, &interim_results, store)?;
-                next = next_round(self.scenario, &interim_results);
+                let results = self.analyze(&trials, store)?;
+                let is_extended = results
+                    .iter()
+                    .any(|result| result.assessment.extension.is_some());
+                if !(is_extended && self.stops_for_extensions) {
+                    next = next_round(self.scenario, &results);
+                }
             }
             let Some(next) = next else {
                 return Ok(CompletedTrials {
                     trials,
-                    interim_results,
                     is_partial: false,
                 });
             };
@@ -86,11 +88,7 @@ impl<'a> Pipeline<'a> {
             return Ok(None);
         }
 
-        let interim_results = self.analyze(
-            &completed_trials.trials,
-            &completed_trials.interim_results,
-            store,
-        )?;
+        let interim_results = self.analyze(&completed_trials.trials, store)?;
         Ok(Some(
             interim_results
                 .into_iter()
@@ -99,23 +97,32 @@ impl<'a> Pipeline<'a> {
         ))
     }
 
-    /// Computes each case's interim result in parallel. Cases with no new trials reuse their entry
-    /// in `previous`.
+    /// Computes each case's interim result in parallel, unless it's already known.
     fn analyze<S: TrialStore>(
         &self,
         trials: &[Vec<TrialId>],
-        previous: &[InterimResult],
         store: &S,
     ) -> Result<Vec<InterimResult>, S::Error> {
-        let analyze_case = |trials: &Vec<TrialId>| match previous.get(trials[0].case) {
-            Some(cached) if cached.assessment.trials as usize == trials.len() => Ok(cached.clone()),
-            _ => {
-                let result = InterimResult::new(&self.read_case(trials, store)?);
-                if self.verdicts_only {
-                    return Ok(result.for_verdict_only());
-                }
-                Ok(result)
+        let case_ids = CaseId::all(self.scenario);
+        let analyses = || self.analyses.lock().unwrap_or_else(PoisonError::into_inner);
+
+        let analyze_case = |trials: &Vec<TrialId>| {
+            let position = trials[0].case;
+            let key = (case_ids[position], trials.len());
+            if let Some(known) = analyses().get(&key) {
+                return Ok(known.clone());
             }
+
+            let case_trials = self.read_case(trials, store)?;
+            let mut result = InterimResult::new(&case_trials);
+            if self.verdicts_only {
+                result = result.for_verdict_only();
+            }
+            if let Some(replanner) = &self.scenario.inputs[position].replanner {
+                result.plan_extension(&case_trials, replanner);
+            }
+            analyses().insert(key, result.clone());
+            Ok(result)
         };
         let interim_results = self.in_pool(|| parallel::map(trials, analyze_case));
         interim_results.into_iter().collect()
@@ -137,7 +144,7 @@ impl<'a> Pipeline<'a> {
         trials.retain(|ids| !ids.is_empty());
         CompletedTrials {
             trials,
-            interim_results: Vec::new(),
+
             is_partial: true,
         }
     }

@@ -110,7 +110,13 @@ fn replay_search(start: &Pipeline, journals: &mut [Journal]) -> Result<Option<Sc
         }
 
         let assessments = step.assess(&mut SavedTrials::new(journals, step.plan().cases)?)?;
-        if assessments.is_none() && step.scenario().placements.is_some() {
+        let is_screening = step.scenario().placements.is_some()
+            && step
+                .scenario()
+                .inputs
+                .iter()
+                .all(|inputs| inputs.replanner.is_none());
+        if assessments.is_none() && is_screening {
             let error = CliError::user("the search for a placement has no results yet");
             return Err(error.with_help(format!("resume the run: {}", escape(&header.command))));
         }

@@ -159,8 +159,13 @@ fn journal_header(
         texts: texts.collect::<Result<_, _>>()?,
         edits: request.edits.clone(),
         shard: args.shard.map(|arg| arg.shard),
-        is_search: loaded.scenario.search.is_some()
-            || loaded.scenario.pending_placements().is_some(),
+        has_steps: loaded.scenario.search.is_some()
+            || loaded.scenario.pending_placements().is_some()
+            || loaded
+                .scenario
+                .inputs
+                .iter()
+                .any(|inputs| inputs.replanner.is_some()),
         cases: Vec::new(),
     };
     header.set_cases(&loaded.scenario, &request.edits);

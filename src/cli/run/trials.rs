@@ -73,7 +73,7 @@ impl TrialRunner<'_> {
     pub(super) fn format_saved_count(&self) -> String {
         let saved = self.journal.trial_count();
         let is_fixed = |case: &Case| case.plan.rounds.fixed_trials().is_some();
-        if self.journal.header().is_search || !self.plan.cases.iter().all(is_fixed) {
+        if self.journal.header().has_steps || !self.plan.cases.iter().all(is_fixed) {
             return pluralize(saved, "trial");
         }
         let planned = self.journal.index().trials().count();

@@ -190,6 +190,7 @@ fn load_one(source: &ScenarioSource, edits: &Edits) -> Result<LoadedScenario, Cl
 fn load_one_quietly(source: &ScenarioSource, edits: &Edits) -> Result<Scenario, CliError> {
     let open = |name: &str| source.open_file(name);
     load(&source.origin, &source.bytes, &edits.settings(), &open)
+        .map(|scenario| edits.extend_cases(scenario))
         .map_err(|errors| load_error(&errors, std::slice::from_ref(source)))
 }
 
@@ -214,6 +215,7 @@ fn load_many_quietly(
         });
     }
     load_side_by_side(&texts, &edits.settings(), workloads)
+        .map(|scenario| edits.extend_cases(scenario))
         .map_err(|errors| load_error(&errors, sources))
 }
 

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use edgelag_base::NamespaceIx;
-use edgelag_model::case::{Case, MetricName, Objective, Rounds};
+use edgelag_model::case::{Case, Extension, MetricName, Objective, Rounds};
 use edgelag_scenario::{ExceededLimit, exceeded_limits};
 
 use super::checks::{Check, InconclusiveReason, Status};
@@ -33,6 +33,8 @@ pub struct Assessment {
     pub exceeded_limits: Vec<ExceededLimit>,
     /// The servers or link that can't sustain the offered load, if any.
     pub overloaded: Option<Overload>,
+    /// The extension that the case needs and can afford, if its trials were too short.
+    pub extension: Option<Extension>,
     /// Whether the case has busy servers whose capacity the preset only guesses at. If so, the
     /// verdict is inconclusive at best.
     pub(super) depends_on_assumed_capacity: bool,
@@ -85,6 +87,7 @@ impl Assessment {
                 Some(_) => None,
                 None => summary.overload.clone(),
             },
+            extension: None,
             depends_on_assumed_capacity: summary.assumed_servers.is_some(),
             waiting_fraction: 1.0 - min_idle_fraction(trials),
             utilization: summary

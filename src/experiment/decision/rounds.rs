@@ -4,7 +4,10 @@
 //! case. A case that only needs tighter confidence intervals gets a fraction of its trial budget.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{MetricKey, MetricSelector, Stage, Threshold, TimeCoverage, Unit};
+use edgelag_model::case::{
+    MetricKey, MetricName, MetricSelector, Stage, Threshold, TimeCoverage, Unit,
+};
+use edgelag_plan::Replanner;
 use edgelag_plan::guarantees::{TailAssumption, staleness_bound};
 use edgelag_scenario::Scenario;
 
@@ -13,7 +16,7 @@ use super::checks::{Check, InconclusiveReason, Status};
 use super::difference::{are_different, may_differ};
 use super::metrics::{CaseMetrics, MetricValue, MissingReason, UntestedReason};
 use super::untested::namespace_index;
-use crate::summary::CaseSummary;
+use crate::summary::{CaseSummary, Shortfall};
 use crate::trials::CaseTrials;
 
 /// The headline metrics in every summary.
@@ -45,6 +48,10 @@ pub struct InterimResult {
     threshold_need: TrialNeed,
     /// Whether the main metrics are noisy enough to justify more trials.
     is_imprecise: bool,
+    /// Whether values matter even if the verdict doesn't depend on them.
+    needs_values: bool,
+    /// The time that the trials lacked, on top of their own extension.
+    shortfall: Shortfall,
 }
 
 /// How much of its trial budget a case should be allowed to spend.
@@ -78,6 +85,8 @@ impl InterimResult {
         let is_precise = main.all(|selector| is_precise(&selector, &metrics));
         InterimResult {
             is_imprecise: !is_precise && !assessment.is_ruled_out(),
+            needs_values: true,
+            shortfall: shortfall(&summary, &assessment),
             assessment,
             threshold_need: need,
         }
@@ -88,8 +97,35 @@ impl InterimResult {
     pub fn for_verdict_only(self) -> InterimResult {
         InterimResult {
             is_imprecise: false,
+            needs_values: false,
             ..self
         }
+    }
+
+    /// Sets [`Assessment::extension`] if `trials` were too short and longer ones are worth their
+    /// cost. They get the same part of the budget as more trials would.
+    pub fn plan_extension(&mut self, trials: &CaseTrials, replanner: &Replanner) {
+        let assessment = &mut self.assessment;
+        let lacks_objective = assessment
+            .objective_value()
+            .is_some_and(MetricValue::is_unbounded);
+        let fraction = match assessment.status() {
+            _ if assessment.is_ruled_out() => return,
+            Status::Inconclusive => 1.0,
+            Status::Pass if lacks_objective => 1.0,
+            Status::Pass | Status::Fail if self.needs_values => PRECISION_BUDGET_FRACTION,
+            Status::Pass | Status::Fail => return,
+        };
+
+        let plan = &trials.case.plan;
+        let budgets =
+            fraction * plan.rounds.effort().unwrap_or(0.0) / f64::from(plan.rounds.sharers());
+        let wanted = self.shortfall.added_to(plan.extension);
+        assessment.extension = replanner.grant(
+            trials.case,
+            wanted,
+            budgets * trials.affordable_trial_count(),
+        );
     }
 
     fn need(&self) -> TrialNeed {
@@ -196,6 +232,30 @@ fn focus_on_objective(results: &[InterimResult], needs: &mut [TrialNeed]) {
             }
         }
     }
+}
+
+/// Returns the time that the trials lacked, including the time to outlast each threshold on a
+/// duration that they cut short.
+fn shortfall(summary: &CaseSummary, assessment: &Assessment) -> Shortfall {
+    let mut shortfall = summary.shortfall;
+    for check in &assessment.checks {
+        let metric = check.threshold.selector.metric;
+        let can_outlast_trial = matches!(
+            metric.name,
+            MetricName::Recovery
+                | MetricName::LongestOutage
+                | MetricName::Staleness
+                | MetricName::TVisibility
+        );
+        if let Ok(value) = &check.value
+            && check.status == Status::Inconclusive
+            && can_outlast_trial
+            && value.is_unbounded()
+        {
+            shortfall.outlast(value.value(), check.threshold.limit);
+        }
+    }
+    shortfall
 }
 
 fn is_precise(selection: &MetricSelector, metrics: &CaseMetrics) -> bool {

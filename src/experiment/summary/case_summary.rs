@@ -15,6 +15,7 @@ use super::overload::{Overload, find_overload};
 use super::retry_storm::storm_prone_stations;
 use super::row::SummaryRow;
 use super::servers::{ServerTimeline, server_timelines};
+use super::shortfall::Shortfall;
 use super::unseen_tails::cover_unseen_tails;
 use crate::incidents::downtime::Outage;
 use crate::incidents::recovery::never;
@@ -40,6 +41,8 @@ pub struct CaseSummary {
     /// never clear, or the case has other episodes.
     pub cold_start_time: Option<Duration>,
     pub(crate) overload: Option<Overload>,
+    /// The time that the trials lacked.
+    pub(crate) shortfall: Shortfall,
     /// The name of a busy station whose capacity is a preset's guess. If set, the case is
     /// inconclusive.
     pub(crate) assumed_servers: Option<String>,
@@ -127,6 +130,7 @@ impl CaseSummary {
         {
             mark_no_recovery(&mut rows);
         }
+        let shortfall = Shortfall::find(&mut rows, trials, phases);
 
         let mut position_by_key: FxHashMap<Scope, FxHashMap<MetricKey, usize>> =
             FxHashMap::default();
@@ -151,6 +155,7 @@ impl CaseSummary {
             cold_start_time: phases.cold_start_time(),
             assumed_servers: busy_assumed_servers(trials.case, &rows, overload.as_ref()),
             overload,
+            shortfall,
             storm_prone_stations: Vec::new(),
             checked_phases: phases.threshold_phases(),
             normal_phase: phases.has_incidents().then(|| phases.normal()),

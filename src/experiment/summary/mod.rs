@@ -22,6 +22,7 @@ mod sampled_queues;
 mod scope_table;
 mod servers;
 mod sessions;
+mod shortfall;
 mod staleness;
 mod time_stale;
 mod unseen_tails;
@@ -39,6 +40,7 @@ pub use failures::FailureMetrics;
 pub use overload::Overload;
 pub use row::{RowKey, SummaryRow};
 pub use servers::ServerTimeline;
+pub(crate) use shortfall::Shortfall;
 
 /// A run's estimates, grouped by case.
 #[derive(Clone, Debug, Default)]

@@ -1,7 +1,6 @@
 //! Serializes completed trials so that an interrupted run can resume.
 
 use std::io::Read;
-use std::ops::Range;
 use std::sync::Arc;
 
 use flate2::Compression;
@@ -9,11 +8,11 @@ use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use edgelag_model::case::{Case, TimeGrid};
+use edgelag_model::case::{Case, Extension, TimeGrid};
 use edgelag_scenario::{ContentHash, Scenario};
 use edgelag_sim::counters::{FlowCounters, Segmented, StationCounters, TrialResult};
 
-/// A hash of the scenario, case index, and edgelag version. Cases with the same ID produce
+/// A hash of the scenario, case index, extension, and edgelag version. Cases with the same ID produce
 /// identical trials.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct CaseId([u8; 32]);
@@ -21,24 +20,31 @@ pub struct CaseId([u8; 32]);
 impl CaseId {
     /// Returns the ID of every case in `scenario`. IDs are stable across search steps.
     pub fn all(scenario: &Scenario) -> Vec<CaseId> {
+        let id =
+            |content, position, case: &Case| CaseId::new(content, position, case.plan.extension);
         let Some(search) = &scenario.search else {
-            let positions = 0..scenario.cases.len();
-            return positions
-                .map(|position| CaseId::new(scenario.content, position))
+            let cases = scenario.cases.iter().enumerate();
+            return cases
+                .map(|(position, case)| id(scenario.content, position, case))
                 .collect();
         };
 
         let mut ids = Vec::new();
         for point in search.series.iter().flat_map(|series| &series.points) {
-            let count = point.cases.as_ref().map_or(0, Range::len);
-            ids.extend((0..count).map(|position| CaseId::new(point.content, position)));
+            let cases = scenario.cases[point.cases.clone().unwrap_or_default()]
+                .iter()
+                .enumerate();
+            ids.extend(cases.map(|(position, case)| id(point.content, position, case)));
         }
         ids
     }
 
-    fn new(content: ContentHash, position: usize) -> CaseId {
+    fn new(content: ContentHash, position: usize, extension: Extension) -> CaseId {
         let mut hash = Sha256::new_with_prefix(content.0);
         hash.update(format!("{} {position}", env!("CARGO_PKG_VERSION")));
+        for time in [extension.lead, extension.baseline, extension.calm] {
+            hash.update(time.as_nanos().to_le_bytes());
+        }
         CaseId(hash.finalize().into())
     }
 }

@@ -203,6 +203,8 @@ impl ExecutionConstraints {
             queues_start_at: _,
             warmup: _,
             duration: _,
+            is_auto_sized: _,
+            extension: _,
         } = plan;
 
         let mut constraints = ExecutionConstraints::default();

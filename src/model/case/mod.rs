@@ -60,7 +60,7 @@ pub use metrics::{
 pub use namespace::{
     AdjustableSetting, CacheGroup, Namespace, SystemLimits, UpperTier, Visibility,
 };
-pub use plan::{NamespacePlan, ObservationPlan, Plan};
+pub use plan::{Extension, NamespacePlan, ObservationPlan, Plan};
 pub use rounds::Rounds;
 pub use sample::{
     Band, ItemStrata, KeyChooser, Load, LossyPurge, QueueBias, QueueImpact, QueueModel, QueueRules,

@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
-use edgelag_base::{Duration, Probability, Time};
+use serde::{Deserialize, Serialize};
+
+use edgelag_base::{Duration, Probability, Time, nanos};
 
 use super::{Rounds, SamplingPlan, TrialLimits};
 use crate::quota::ExhaustedLimits;
@@ -27,6 +29,27 @@ pub struct Plan {
     pub rounds: Rounds,
     /// The limits at which a trial is stopped.
     pub limits: TrialLimits,
+    /// Whether the planner chose `duration`, as opposed to the scenario.
+    pub is_auto_sized: bool,
+    /// The time that was added after a shorter trial had proved too short. The other fields include
+    /// it.
+    pub extension: Extension,
+}
+
+/// Time added to a trial beyond the planner's first choice.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Extension {
+    /// Unmeasured traffic before time zero.
+    #[serde(with = "nanos")]
+    pub lead: Duration,
+    /// Measured time before the incidents.
+    #[serde(with = "nanos")]
+    pub baseline: Duration,
+    /// Measured time at the end.
+    #[serde(with = "nanos")]
+    pub calm: Duration,
+    /// How many times the trial has been extended.
+    pub count: u8,
 }
 
 /// When a namespace's traffic runs, and which of its writes are observed.

@@ -18,6 +18,8 @@ pub struct Rounds {
     /// The multiplier applied to the default compute budget, or `None` if the scenario fixes the
     /// trial count.
     effort: Option<f64>,
+    /// The number of cases that share the budget.
+    sharers: u32,
 }
 
 impl Rounds {
@@ -28,6 +30,7 @@ impl Rounds {
             first: trials,
             last: trials,
             effort: None,
+            sharers: 1,
         }
     }
 
@@ -48,6 +51,7 @@ impl Rounds {
             first,
             last,
             effort: Some(effort),
+            sharers: 1,
         }
     }
 
@@ -69,6 +73,22 @@ impl Rounds {
         self.effort
     }
 
+    /// Splits the budget evenly among `cases` cases, at least 1. Each still runs its first round.
+    #[must_use]
+    pub fn shared_by(self, cases: u32) -> Rounds {
+        let share = f64::from(self.last) / f64::from(cases);
+        Rounds {
+            last: Rounds::growing(self.first, share, 1.0).last,
+            sharers: cases,
+            ..self
+        }
+    }
+
+    /// Returns the number of cases that share the budget.
+    pub fn sharers(self) -> u32 {
+        self.sharers
+    }
+
     /// Shrinks the schedule to fit the budget once the actual cost per trial is known.
     ///
     /// The schedule never grows, because the confidence intervals are only corrected for the
@@ -81,11 +101,10 @@ impl Rounds {
 
         // An effort below 1 drops later rounds without shortening the first.
         let first = ((effort.max(1.0) * affordable).round() as u32).clamp(self.pilot, self.first);
+        let share = affordable / f64::from(self.sharers);
         Rounds {
             first,
-            last: self
-                .last
-                .min(Rounds::growing(first, affordable, effort).last),
+            last: self.last.min(Rounds::growing(first, share, effort).last),
             ..self
         }
     }

@@ -240,7 +240,14 @@ fn transient_ranges(case: &Case, margin: Duration) -> Vec<Range<Time>> {
             let drain_time = Duration::from_nanos_f64(
                 1e9 * drain_factor * period.end.since(period.start).as_secs_f64(),
             );
-            transients.push(period.start..period.end + recovery.max(drain_time));
+            // An extension means that these predictions fell short.
+            let is_extended = case.plan.extension.calm > Duration::ZERO;
+            let end = if is_extended {
+                case.plan.duration
+            } else {
+                period.end + recovery.max(drain_time)
+            };
+            transients.push(period.start..end);
         }
     }
 

@@ -11,7 +11,7 @@ use itertools::Itertools;
 use edgelag_base::limits::{OPERATIONS_PER_CASE, OPERATIONS_PER_TRIAL};
 use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
-use edgelag_plan::{TrialTimes, has_timeline};
+use edgelag_plan::{Replanner, TrialTimes, has_timeline};
 
 use super::any_of::{AnyOf, location_losses};
 use super::comparison::{
@@ -36,7 +36,7 @@ use crate::check::warnings::flows::flow_warnings;
 use crate::check::warnings::percentiles::percentile_warnings;
 use crate::resolve::plan::OVER_BUDGET;
 use crate::resolve::unknown_names::with_unknown_names;
-use crate::resolve::{CommonInputs, resolve, traces};
+use crate::resolve::{CommonInputs, ResolvedCase, resolve, traces};
 use crate::spec::file::{LimitsSpec, ScenarioFile};
 use crate::text::{Diagnostic, Diagnostics, Document, LoadError, Notice, dotted};
 
@@ -337,7 +337,8 @@ impl ScenarioBuilder {
             point,
         } = origin;
         let label = &point.label;
-        self.add_case(&mut document, label, common)
+        let replanner = self
+            .add_case(&mut document, label, common)
             .map_err(|errors| origin.load_error(errors, &document))?;
 
         let mut settings = point_settings(point);
@@ -352,6 +353,7 @@ impl ScenarioBuilder {
             unmodified_systems: scenario.systems.unmodified_namespaces(&document),
             settings,
             document: Arc::clone(source),
+            replanner,
         });
 
         if self.is_comparison {
@@ -372,7 +374,7 @@ impl ScenarioBuilder {
         document: &mut Document,
         label: &str,
         common: &mut CommonInputs,
-    ) -> Result<(), Diagnostics> {
+    ) -> Result<Option<Replanner>, Diagnostics> {
         let mut file: ScenarioFile = document.deserialize()?;
         check_systems_are_merged(&file)?;
         self.seeds.push(file.seed);
@@ -381,7 +383,7 @@ impl ScenarioBuilder {
             file = document.deserialize()?;
         }
 
-        let case = resolve(&file, document, label, common)?;
+        let ResolvedCase { case, replanner } = resolve(&file, document, label, common)?;
         if let Some(first) = self.cases.first() {
             if self.is_comparison {
                 check_comparable(first, &case, document)?;
@@ -410,7 +412,7 @@ impl ScenarioBuilder {
         // memory down.
         let last_two = self.cases.len().saturating_sub(2);
         traces::deduplicate(&mut self.cases[last_two..]);
-        Ok(())
+        Ok(replanner)
     }
 
     fn warn(&mut self, warnings: Vec<Warning>, document: &Document) {
@@ -515,7 +517,7 @@ fn find_rejection(document: &Document, common: &mut CommonInputs) -> Option<Reje
     let mut is_too_large = false;
     let mut resolve_alone = || -> Result<Case, Diagnostics> {
         let file: ScenarioFile = document.deserialize()?;
-        let case = resolve(&file, document, "", common)?;
+        let case = resolve(&file, document, "", common)?.case;
         check_operations(
             std::slice::from_ref(&case),
             file.limits.operations,

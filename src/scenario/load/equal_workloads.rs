@@ -197,7 +197,7 @@ fn case_as_text(document: &Document, files: &Files) -> Option<String> {
     let mut common = CommonInputs::new(files, &policies);
     // Use a fixed label, since the label appears in the `Debug` output.
     let label = "";
-    let case = resolve(&file, document, label, &mut common).ok()?;
+    let case = resolve(&file, document, label, &mut common).ok()?.case;
     Some(format!("{case:.12?}"))
 }
 

@@ -38,6 +38,7 @@ use std::sync::Arc;
 use edgelag_base::Bytes;
 use edgelag_model::case::{Case, SweepAxis};
 use edgelag_model::replication::CustomPolicies;
+use edgelag_plan::Replanner;
 
 use crate::presets::Preset;
 use crate::spec::file::LimitsSpec;
@@ -113,6 +114,8 @@ pub struct CaseInputs {
     settings: Vec<String>,
     /// The merged document that warning spans refer to. All points in a sweep share it.
     document: Arc<Document>,
+    /// Plans the case again, or `None` if its plan is final.
+    pub replanner: Option<Replanner>,
 }
 
 impl Scenario {

@@ -43,7 +43,7 @@ use edgelag_model::case::{Case, ClientGroup, Namespace};
 use edgelag_model::network::Network;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_model::workload::{Peak, TraceKeys};
-use edgelag_plan::{Schedule, TrialTimes, UnplannedCase, required_warmup};
+use edgelag_plan::{Replanner, Schedule, TrialTimes, UnplannedCase, required_warmup};
 
 use crate::check::async_fallback::check_async_fallback;
 use crate::check::caches::check_ttls;
@@ -97,6 +97,12 @@ impl<'a> CommonInputs<'a> {
     }
 }
 
+/// A case with its first plan, and the means to make another.
+pub(crate) struct ResolvedCase {
+    pub(crate) case: Case,
+    pub(crate) replanner: Option<Replanner>,
+}
+
 /// Resolves `file`, the parsed form of `document`, into a case named `label`.
 ///
 /// # Errors
@@ -106,7 +112,7 @@ pub(crate) fn resolve(
     document: &Document,
     label: &str,
     common: &mut CommonInputs,
-) -> Result<Case, Diagnostics> {
+) -> Result<ResolvedCase, Diagnostics> {
     check_step_count(file)?;
     check_receiver_count(file)?;
 
@@ -136,7 +142,10 @@ pub(crate) fn resolve(
 
     plan::plan_run(&case, &unplanned.plan, file, document)?.apply(&mut case);
     set_thresholds(&mut case, file, document)?;
-    Ok(case)
+    Ok(ResolvedCase {
+        case,
+        replanner: Replanner::new(unplanned, schedule),
+    })
 }
 
 /// Expands the scenario's `any_of` fault into the names of its candidate locations and nodes.

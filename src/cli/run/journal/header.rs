@@ -32,8 +32,8 @@ pub struct JournalHeader {
     pub edits: Edits,
     /// The shard this journal covers, or `None` if the run isn't sharded.
     pub shard: Option<Shard>,
-    /// Whether the run searches for a setting's best value. Each search step has different cases.
-    pub is_search: bool,
+    /// Whether the run can move on to other cases, in a search or to lengthen its trials.
+    pub has_steps: bool,
     /// The run's cases, in scenario order.
     pub cases: Vec<PlannedCase>,
 }

@@ -110,7 +110,7 @@ impl Journal {
         let mut end = first.end();
         while let Some(entry) = reader.next_entry()? {
             if let Some(DecodedTrial { case, trial, .. }) = decode(&entry.payload)
-                && (header.is_search || index.find(case, trial).is_some())
+                && (header.has_steps || index.find(case, trial).is_some())
             {
                 offsets.insert((case, trial), entry.start);
                 end = entry.end();

@@ -1,0 +1,355 @@
+//! Checks that the trials were long enough, which the planner could only predict.
+//!
+//! | A trial is too short if | It lacks |
+//! |---|---|
+//! | a recovery is still under way at its end | calm time |
+//! | its steady state is shorter than a timer that drives load | baseline |
+//! | a steady metric is still moving, or a day ends with a backlog that it didn't start with | lead |
+//!
+//! The affected estimates lose the bound that they can't support. The caller may then run longer
+//! trials.
+
+use std::ops::Range;
+
+use edgelag_base::{Duration, NamespaceIx, StationIx, Time};
+use edgelag_model::case::{
+    Extension, MetricKey, MetricName, Namespace, OpLabel, Phase, SLICES, Unit,
+};
+use edgelag_model::price::CostItem;
+use edgelag_plan::has_timeline;
+use edgelag_sim::counters::NamespaceCounters;
+use edgelag_stats::{InterimAnalyses, Outcomes, difference, estimate_ratio};
+
+use super::row::SummaryRow;
+use super::utilization::LoadSeries;
+use crate::incidents::phases::Phases;
+use crate::trials::{CaseTrials, per_trial};
+
+/// A period that was too short becomes at least this many times as long.
+const GROWTH: u32 = 4;
+
+/// A trial lasts this many times as long as a duration that it has to observe.
+const HEADROOM: f64 = 1.25;
+
+/// The time to add to each part of a trial.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Shortfall {
+    lead: Duration,
+    baseline: Duration,
+    calm: Duration,
+    /// The time from the end of the last incident, or of the warm-up, to the end of the trial.
+    observed: Duration,
+}
+
+impl Shortfall {
+    /// Finds what `trials` lacked, and widens the affected `rows`.
+    pub(super) fn find(rows: &mut [SummaryRow], trials: &CaseTrials, phases: &Phases) -> Shortfall {
+        let plan = &trials.case.plan;
+        let last_episode = phases.grid.episodes().last();
+        let calm_from = last_episode.map_or(plan.warmup, |episode| episode.active.end);
+        let mut shortfall = Shortfall {
+            observed: plan.duration.since(calm_from),
+            ..Shortfall::default()
+        };
+
+        shortfall.check_recoveries(rows);
+        shortfall.check_timers(rows, trials, phases);
+        shortfall.check_daily_backlog(rows, trials, phases);
+        shortfall.check_drift(rows, trials);
+        shortfall
+    }
+
+    /// Asks for the time to see a duration pass `limit` seconds, if the end of the trial may have
+    /// cut it short at `seconds`.
+    pub(crate) fn outlast(&mut self, seconds: f64, limit: f64) {
+        let observed = self.observed.as_secs_f64();
+        if seconds * f64::from(GROWTH) >= observed && HEADROOM * limit > observed {
+            self.observe(limit);
+        }
+    }
+
+    pub(crate) fn added_to(self, extension: Extension) -> Extension {
+        Extension {
+            lead: extension.lead + self.lead,
+            baseline: extension.baseline + self.baseline,
+            calm: extension.calm + self.calm,
+            count: extension.count,
+        }
+    }
+
+    /// Asks for more calm time, enough to observe a duration of at least `seconds`.
+    fn observe(&mut self, seconds: f64) {
+        let wanted =
+            Duration::from_secs_f64((HEADROOM * seconds).ceil()).max(self.observed * GROWTH);
+        self.calm = self.calm.max(wanted - self.observed);
+    }
+
+    fn check_recoveries(&mut self, rows: &[SummaryRow]) {
+        for row in rows {
+            if row.metric_key() == MetricKey::RECOVERY
+                && row.estimate.value.is_infinite()
+                && let Some((low, _)) = row.estimate.interval
+                && low.is_finite()
+            {
+                self.observe(low);
+            }
+        }
+    }
+
+    /// Widens the rates and costs that depend on where in a timer's period the trials fall.
+    fn check_timers(&mut self, rows: &mut [SummaryRow], trials: &CaseTrials, phases: &Phases) {
+        /// With this many expected firings, only about 1 run in 3,000 (e^-8) sees none.
+        const MIN_FIRINGS: f64 = 8.0;
+
+        let case = trials.case;
+        let normal = phases.has_incidents().then(|| phases.normal());
+        let seconds_in = |phase: Option<&Phase>| -> f64 {
+            let bins = phases.measured_bins(case, phase).into_iter();
+            bins.map(|bin| phases.grid.bin_width(bin).as_secs_f64())
+                .sum()
+        };
+
+        for row in rows.iter_mut().filter(|row| is_driven_by_timers(row)) {
+            let namespaces = case.namespaces.iter();
+            let periods = namespaces
+                .filter(|namespace| row.namespace().is_none_or(|name| name == namespace.name))
+                .filter_map(slowest_timer);
+            let Some(period) = periods.max().map(Duration::as_secs_f64) else {
+                continue;
+            };
+
+            let phase = match row.metric() {
+                MetricName::Cost if !case.has_daily_curve() => normal.as_ref(),
+                _ => row.scope().phase(),
+            };
+            let seconds = seconds_in(phase);
+            if seconds < period && phase.is_some() && phase == normal.as_ref() {
+                self.baseline = self
+                    .baseline
+                    .max(Duration::from_secs_f64((period - seconds).ceil()));
+            }
+
+            let periods = seconds / period;
+            let firings = periods * trials.trials.len() as f64;
+            if periods < 1.0 && firings < MIN_FIRINGS {
+                row.update_estimate(|estimate| estimate.covering(f64::INFINITY));
+            } else if (periods - periods.round()).abs() > 0.01 * periods {
+                let firing = row.estimate.value / firings;
+                row.update_estimate(|estimate| estimate.with_event_weight(firing));
+            }
+        }
+    }
+
+    /// Checks that a trial of whole days began early enough to build the backlog that it ends with.
+    fn check_daily_backlog(
+        &mut self,
+        rows: &mut [SummaryRow],
+        trials: &CaseTrials,
+        phases: &Phases,
+    ) {
+        const DAY: Duration = Duration::from_secs(86_400);
+
+        let case = trials.case;
+        let length = case.plan.duration.since(Time::ZERO);
+        if !case.has_daily_curve()
+            || case.starts_cold
+            || !length.as_nanos().is_multiple_of(DAY.as_nanos())
+        {
+            return;
+        }
+
+        let lead = Time::ZERO.since(case.starts_at());
+        for (station, _) in case.limited_stations() {
+            let age = backlog_age(trials, phases, station);
+            if age <= lead || age >= DAY {
+                continue;
+            }
+
+            self.lead = self.lead.max(age);
+            let serves = |name: &str| {
+                case.find_namespace(name)
+                    .is_none_or(|index| case.stations[station].serves(index))
+            };
+            for row in rows
+                .iter_mut()
+                .filter(|row| row.namespace().is_none_or(serves))
+            {
+                if row.unit() == Unit::Seconds || row.metric() == MetricName::ErrorRate {
+                    remove_bound(row, Trend::Rising);
+                }
+            }
+        }
+    }
+
+    /// Checks that a stationary case had reached its steady state. With a `duration` of its own, a
+    /// scenario asks about that time span instead.
+    fn check_drift(&mut self, rows: &mut [SummaryRow], trials: &CaseTrials) {
+        let case = trials.case;
+        if has_timeline(case) || !case.plan.is_auto_sized || case.plan.warmup > Time::ZERO {
+            return;
+        }
+
+        for index in case.namespace_indices() {
+            for gauge in Gauge::ALL {
+                let Some(trend) = gauge.trend(trials, index) else {
+                    continue;
+                };
+
+                // Lengthen the window, too, or a slow drift would no longer show within it.
+                self.lead = case.plan.duration.since(case.starts_at()) * (GROWTH - 1);
+                self.observe(0.0);
+                let name = &case.namespaces[index].name;
+                for row in rows.iter_mut().filter(|row| row.namespace() == Some(name)) {
+                    if row.metric() == gauge.metric() {
+                        remove_bound(row, trend);
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Returns the period of the slowest timer that sends the namespace's replicas a burst of requests.
+fn slowest_timer(namespace: &Namespace) -> Option<Duration> {
+    let refreshes = namespace.tiers().filter_map(|tier| tier.refresh_every);
+    let polls = namespace.polls().then(|| namespace.policy.sync_interval());
+    refreshes
+        .chain(polls)
+        .filter(|&period| period > Duration::ZERO)
+        .max()
+}
+
+fn is_driven_by_timers(row: &SummaryRow) -> bool {
+    match (row.metric(), row.op()) {
+        (MetricName::Cost, OpLabel::Cost(item)) => {
+            matches!(
+                item,
+                CostItem::Reads | CostItem::OriginRequests | CostItem::OriginBytes
+            )
+        }
+        (metric, _) => matches!(
+            metric,
+            MetricName::Cost
+                | MetricName::OriginRequests
+                | MetricName::OriginBytes
+                | MetricName::Polls
+        ),
+    }
+}
+
+/// Returns how long before the end of the trial the station's final backlog began to build: the
+/// time over which demand most exceeds capacity (Lindley's recursion). Returns zero if there is none.
+fn backlog_age(trials: &CaseTrials, phases: &Phases, station: StationIx) -> Duration {
+    let case = trials.case;
+    if case.stations[station].queue.is_some() {
+        return Duration::ZERO;
+    }
+
+    let bins = phases.measured_bins(case, None);
+    let series = LoadSeries::new(trials, &phases.grid, station, &bins);
+    let (mut largest, mut age) = (0.0, Duration::ZERO);
+    for (position, &bin) in bins.iter().enumerate() {
+        let window = position..bins.len();
+        let load = series.load(&window);
+        if load.demand - load.length > largest && series.lower_bound(&window) > 1.0 {
+            largest = load.demand - load.length;
+            age = case.plan.duration.since(phases.grid.bin_times(bin).start);
+        }
+    }
+    age
+}
+
+#[derive(Clone, Copy)]
+enum Trend {
+    Rising,
+    Falling,
+}
+
+/// Extends the row's interval as far as the metric could still move.
+fn remove_bound(row: &mut SummaryRow, trend: Trend) {
+    let limit = match (trend, row.unit()) {
+        (Trend::Falling, _) => 0.0,
+        (Trend::Rising, Unit::Fraction) => 1.0,
+        (Trend::Rising, _) => f64::INFINITY,
+    };
+    if !row.variation.is_exact {
+        row.update_estimate(|estimate| estimate.covering(limit));
+    }
+}
+
+/// A metric that the timeline records.
+#[derive(Clone, Copy)]
+enum Gauge {
+    StaleReads,
+    Hits,
+    Errors,
+    Latency,
+}
+
+impl Gauge {
+    const ALL: [Gauge; 4] = [
+        Gauge::StaleReads,
+        Gauge::Hits,
+        Gauge::Errors,
+        Gauge::Latency,
+    ];
+
+    fn metric(self) -> MetricName {
+        match self {
+            Gauge::StaleReads => MetricName::StaleRate,
+            Gauge::Hits => MetricName::HitRatio,
+            Gauge::Errors => MetricName::ErrorRate,
+            Gauge::Latency => MetricName::Latency,
+        }
+    }
+
+    /// Returns the gauge's numerator and denominator over some of a trial's slices.
+    fn ratio(self, counters: &NamespaceCounters, slices: Range<usize>) -> (f64, u64) {
+        let totals = counters.timeline.iter().map(|slice| slice.counts);
+        let (mut sum, mut count) = (0.0, 0);
+        for (reads, totals) in counters
+            .all
+            .timeline
+            .iter()
+            .zip(totals)
+            .take(slices.end)
+            .skip(slices.start)
+        {
+            let (value, operations) = match self {
+                Gauge::StaleReads => (reads.stale.hits as f64, reads.stale.of),
+                Gauge::Hits => (reads.cached.hits as f64, reads.cached.of),
+                Gauge::Errors => (
+                    totals.failed() as f64,
+                    totals.failed() + totals.writes + reads.stale.of,
+                ),
+                Gauge::Latency => (reads.waited as f64, reads.stale.of),
+            };
+            sum += value;
+            count += operations;
+        }
+        (sum, count)
+    }
+
+    /// Compares the two halves of the trials. Returns `None` unless they clearly differ.
+    fn trend(self, trials: &CaseTrials, index: NamespaceIx) -> Option<Trend> {
+        /// A smaller change isn't worth a longer trial.
+        const MIN_CHANGE: f64 = 0.05;
+        /// Makes false alarms rare, although every gauge of every case is tested in every round.
+        const TESTS: InterimAnalyses = InterimAnalyses::new(100);
+
+        let counters = trials.namespace_counters(index.index());
+        let half = |slices: Range<usize>| {
+            let ratios = per_trial(&counters, |trial| self.ratio(trial, slices.clone()));
+            Some(estimate_ratio(&ratios)?.with_interim_interval(TESTS))
+        };
+        let (first, second) = (half(0..SLICES / 2)?, half(SLICES / 2..SLICES)?);
+
+        let (low, high) = difference(&first, &second, Outcomes::MayDiffer).interval?;
+        let tolerance = MIN_CHANGE * first.estimate.value.max(second.estimate.value);
+        if low > tolerance {
+            Some(Trend::Rising)
+        } else {
+            (high < -tolerance).then_some(Trend::Falling)
+        }
+    }
+}

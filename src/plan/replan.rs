@@ -1,0 +1,96 @@
+//! Plans a case again after its trials have proved too short.
+
+use edgelag_base::Duration;
+use edgelag_base::limits::OPERATIONS_PER_TRIAL;
+use edgelag_model::case::{Case, Extension};
+
+use crate::options::{Sampling, UnplannedCase};
+use crate::run::{RunPlan, predicted_trials};
+use crate::schedule::Schedule;
+use crate::sizing::max_trial_seconds;
+use crate::tuning::{MAX_EXTENSIONS, MIN_FIRST_TRIALS};
+
+const DAY: Duration = Duration::from_secs(86_400);
+
+/// The inputs to a case's first plan, kept to make a longer one.
+#[derive(Debug)]
+pub struct Replanner {
+    unplanned: UnplannedCase,
+    schedule: Schedule,
+}
+
+impl Replanner {
+    /// Returns `None` if the case's plan is final. A trace ends where it ends, and a fixed number of
+    /// trials may be split into shards, which can't see each other's results.
+    pub fn new(unplanned: UnplannedCase, schedule: Schedule) -> Option<Replanner> {
+        let has_trace = unplanned
+            .client_groups
+            .iter()
+            .any(|group| group.trace.is_some());
+        (unplanned.plan.trials.is_none() && !has_trace).then_some(Replanner {
+            unplanned,
+            schedule,
+        })
+    }
+
+    /// Returns the part of `wanted` that `case` can take, or `None` if that adds nothing or costs too
+    /// much. `trials` is how many of the case's current trials the available budget pays for.
+    pub fn grant(&self, case: &Case, wanted: Extension, trials: f64) -> Option<Extension> {
+        let current = case.plan.extension;
+        let mut granted = wanted;
+        let has_start = self.unplanned.plan.unscheduled().count() < case.timed_incidents().len();
+        if !case.plan.is_auto_sized || has_start || !self.schedule.centers_incidents() {
+            granted.baseline = current.baseline;
+        }
+        if !case.plan.is_auto_sized {
+            granted.calm = current.calm;
+        }
+        if case.has_daily_curve() {
+            granted.baseline = current.baseline;
+            granted.calm = Duration::from_nanos(
+                granted
+                    .calm
+                    .as_nanos()
+                    .checked_next_multiple_of(DAY.as_nanos())?,
+            );
+        }
+        if granted == current || current.count >= MAX_EXTENSIONS {
+            return None;
+        }
+
+        granted.count = current.count + 1;
+        let extended = self.extend(case, granted)?;
+        let extended_trials = trials * predicted_trials(&extended) / predicted_trials(case);
+        (extended_trials >= f64::from(MIN_FIRST_TRIALS)).then_some(granted)
+    }
+
+    /// Plans `case` again with `extension` in place of its own. Returns `None` if such a trial is too
+    /// large to run.
+    pub fn extend(&self, case: &Case, extension: Extension) -> Option<Case> {
+        let length = self.schedule.times.duration + extension.baseline + extension.calm;
+        if length.max(extension.lead).as_secs_f64() > max_trial_seconds(case) {
+            return None;
+        }
+
+        let mut schedule = self.schedule.clone();
+        schedule.extension = extension;
+        let mut extended = schedule.apply(&self.unplanned);
+
+        // A sample says less about a queue, so don't trade the full traffic for more time.
+        let mut options = self.unplanned.plan.clone();
+        if case.plan.sample.is_none() && !case.resources().is_empty() {
+            options.sampling = Sampling::Off;
+        }
+        RunPlan::new(&extended, &options).ok()?.apply(&mut extended);
+        extended.plan.rounds = extended.plan.rounds.shared_by(case.plan.rounds.sharers());
+        extended.plan.limits = case.plan.limits;
+
+        extended.thresholds.clone_from(&case.thresholds);
+        extended.objective.clone_from(&case.objective);
+        extended.featured_metrics.clone_from(&case.featured_metrics);
+
+        let fits = extended.simulated_operations() <= case.plan.limits.operations as f64
+            && extended.operations() <= OPERATIONS_PER_TRIAL;
+        fits.then_some(extended)
+    }
+}
