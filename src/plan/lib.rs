@@ -27,11 +27,12 @@ mod run;
 mod sampling;
 mod schedule;
 mod sizing;
+mod start_times;
 mod steady_state;
 mod traffic;
 mod tuning;
 mod work;
-mod worst_time;
+
 mod write_rates;
 pub mod writes;
 
@@ -43,4 +44,5 @@ pub use run::{PlanError, RunPlan, affordable_trials};
 pub use sampling::{widest_strata, work_for_hedges};
 pub use schedule::Schedule;
 pub use sizing::{TrialTimes, has_timeline, required_warmup};
+pub use start_times::{StartTimes, start_times};
 pub use tuning::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, TURNOVERS};

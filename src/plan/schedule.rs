@@ -7,53 +7,44 @@ use edgelag_model::case::{Case, ClientGroup, Extension, NamespacePlan, Plan, Rou
 use edgelag_model::quota::ExhaustedLimits;
 
 use crate::observation::ObservationPlanner;
-use crate::options::{IncidentTimes, UnplannedCase};
+use crate::options::{IncidentId, IncidentTimes, UnplannedCase};
 use crate::sizing::{TrialTimes, choose_duration, required_warmup};
+use crate::start_times::start_times;
 use crate::steady_state::StartPlan;
 use crate::traffic;
-use crate::worst_time::worst_midpoint;
 use crate::write_rates::ClientWrites;
 
 /// A trial's length, and the position of the incidents that have no `start`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Schedule {
     pub times: TrialTimes,
-    /// The time on which those incidents are centered, or `None` for the middle of the measurement
-    /// window. That leaves equal time for the baseline and the recovery.
-    midpoint: Option<Time>,
+    /// Their start times. The ones that aren't listed go in the middle of the measurement window,
+    /// which leaves equal time for the baseline and the recovery.
+    starts: Vec<(IncidentId, Duration)>,
     /// Time to add to `times`.
     pub(crate) extension: Extension,
 }
 
 impl Schedule {
     /// Chooses the times that the scenario omits. Each is at least as long as in `min_times`.
+    /// Incidents get the first of their [`start_times`].
     pub fn new(case: &UnplannedCase, min_times: TrialTimes) -> Schedule {
         let options = &case.plan;
-        let mut schedule = Schedule {
-            times: TrialTimes {
-                warmup: options.warmup.unwrap_or_default(),
-                duration: options.horizon().since(Time::ZERO),
-            },
-            midpoint: None,
-            extension: Extension::default(),
-        };
+        let mut schedule = Schedule::open_ended(case);
+        schedule.starts = start_times(case)
+            .into_iter()
+            .next()
+            .unwrap_or_default()
+            .starts;
+
         let has_trace = case.client_groups.iter().any(|group| group.trace.is_some());
         let needs_warmup = has_trace && options.warmup.is_none();
-        if !options.is_auto_sized() && !needs_warmup && !case.has_daily_curve() {
+        if !options.is_auto_sized() && !needs_warmup {
             return schedule;
         }
 
         // Settling times and loads depend on the schedule, so estimate them from an open-ended one.
-        let draft = schedule.apply(case);
-
-        let (names, lengths): (Vec<&str>, Vec<Duration>) = options
-            .unscheduled()
-            .map(|(id, length)| (id.name(), length))
-            .unzip();
-        if let Some(&longest) = lengths.iter().max() {
-            schedule.midpoint = worst_midpoint(&draft, &names, longest);
-        }
-
+        let draft = Schedule::open_ended(case).apply(case);
         if options.is_auto_sized() {
             let incidents = schedule.known_times(&options.incidents);
             let duration = choose_duration(&draft, &incidents, schedule.times.warmup);
@@ -69,31 +60,41 @@ impl Schedule {
         schedule
     }
 
-    /// Returns the start of an incident that lasts for `length` and has no `start` of its own.
-    pub fn start_for(&self, length: Duration) -> Duration {
-        match self.midpoint {
-            Some(midpoint) => midpoint.since(Time::ZERO + length.half()),
-            None => {
-                let earliest_end = Time::ZERO + self.times.warmup + length;
-                let slack = (Time::ZERO + self.times.duration).since(earliest_end);
-                self.times.warmup + slack.half() + self.extension.baseline
-            }
+    /// Creates a schedule that lasts until [`PlanOptions::horizon`](crate::PlanOptions::horizon).
+    pub(crate) fn open_ended(case: &UnplannedCase) -> Schedule {
+        Schedule {
+            times: TrialTimes {
+                warmup: case.plan.warmup.unwrap_or_default(),
+                duration: case.plan.horizon().since(Time::ZERO),
+            },
+            starts: Vec::new(),
+            extension: Extension::default(),
         }
+    }
+
+    /// Returns the start of an incident that lasts for `length` and has no `start` of its own.
+    pub fn start_for(&self, id: &IncidentId, length: Duration) -> Duration {
+        self.listed_start(id).unwrap_or_else(|| {
+            let slack = self.times.measured() - length;
+            self.times.warmup + slack.half() + self.extension.baseline
+        })
+    }
+
+    fn listed_start(&self, id: &IncidentId) -> Option<Duration> {
+        let mut starts = self.starts.iter();
+        starts.find_map(|(listed, start)| (listed == id).then_some(*start))
     }
 
     /// Returns true if the incidents without a `start` are in the middle of the measurement window.
     pub(crate) fn centers_incidents(&self) -> bool {
-        self.midpoint.is_none()
+        self.starts.is_empty()
     }
 
     /// Fills in the start times that don't depend on the trial's length.
     fn known_times(&self, incidents: &[IncidentTimes]) -> Vec<IncidentTimes> {
         let mut incidents = incidents.to_vec();
-        if self.midpoint.is_some() {
-            for incident in &mut incidents {
-                let default = incident.length.map(|length| self.start_for(length));
-                incident.start = incident.start.or(default);
-            }
+        for incident in &mut incidents {
+            incident.start = incident.start.or(self.listed_start(&incident.id));
         }
         incidents
     }
@@ -108,7 +109,7 @@ impl Schedule {
         let duration = Time::ZERO + times.duration;
         let mut case = unplanned.clone();
         for (id, length) in unplanned.plan.unscheduled() {
-            traffic::move_incident(&mut case, id, self.start_for(length));
+            traffic::move_incident(&mut case, id, self.start_for(id, length));
         }
         traffic::update_rates(&mut case, unplanned, duration);
 

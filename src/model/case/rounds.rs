@@ -76,6 +76,9 @@ impl Rounds {
     /// Splits the budget evenly among `cases` cases, at least 1. Each still runs its first round.
     #[must_use]
     pub fn shared_by(self, cases: u32) -> Rounds {
+        if cases == 1 {
+            return self;
+        }
         let share = f64::from(self.last) / f64::from(cases);
         Rounds {
             last: Rounds::growing(self.first, share, 1.0).last,

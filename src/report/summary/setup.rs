@@ -523,9 +523,12 @@ fn describe_step(case: &Case, step: &FlowStep) -> String {
     format!("{text} ({})", details.join(", "))
 }
 
-/// Describes each fault on one line. An `any_of` fault lists all of its alternative locations.
+/// Describes each fault on one line, with all of its alternative locations and start times.
 fn faults(candidate: &Candidate) -> Vec<String> {
-    let mut targets: IndexMap<(String, FaultKind, String), Vec<String>> = IndexMap::new();
+    /// Each case's target and timing for one fault.
+    type Alternatives = Vec<(String, String)>;
+
+    let mut faults: IndexMap<(String, FaultKind), Alternatives> = IndexMap::new();
     for results in candidate
         .cases
         .iter()
@@ -534,27 +537,33 @@ fn faults(candidate: &Candidate) -> Vec<String> {
         let case = results.case;
         for incident in case.incidents() {
             if let IncidentKind::Fault(kind) = incident.kind {
-                let key = (
-                    escape(&incident.name),
-                    kind,
+                let alternative = (
+                    fault_target(case, &incident),
                     describe_timing(case, &incident),
                 );
-                let target = fault_target(case, &incident);
-                targets.entry(key).or_default().push(target);
+                faults
+                    .entry((escape(&incident.name), kind))
+                    .or_default()
+                    .push(alternative);
             }
         }
     }
 
     let mut lines = Vec::new();
-    for ((name, kind, timing), targets) in targets {
-        let targets = targets.into_iter().unique().collect_vec();
-        let rule = if targets.len() > 1 {
+    for ((name, kind), alternatives) in faults {
+        let (targets, timings): (Vec<_>, Vec<_>) = alternatives.into_iter().unzip();
+        let [targets, timings] =
+            [targets, timings].map(|texts| texts.into_iter().unique().collect_vec());
+        let rule = if targets.len() > 1 || timings.len() > 1 {
             "; the worst counts"
         } else {
             ""
         };
         let description = format_fault(kind, &list_with(&targets, "or"));
-        lines.push(format!("{name}: {description} {timing}{rule}"));
+        lines.push(format!(
+            "{name}: {description} {}{rule}",
+            list_with(&timings, "or")
+        ));
     }
     lines
 }

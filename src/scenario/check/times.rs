@@ -5,7 +5,7 @@ use edgelag_base::dist::Dist;
 use edgelag_base::{Duration, InputError, Rate, Spanned};
 use edgelag_model::faults::Fault;
 use edgelag_model::workload::ArrivalsSpec;
-use edgelag_plan::{Schedule, TrialTimes};
+use edgelag_plan::{IncidentId, Schedule, TrialTimes};
 
 use crate::spec::OptionalValue;
 use crate::spec::clients::ClientSpec;
@@ -124,7 +124,8 @@ fn check_start(
 fn check_overlaps(file: &ScenarioFile, schedule: &Schedule, errors: &mut Vec<Diagnostic>) {
     let mut peaks = Vec::new();
     for (name, peak) in &file.peak {
-        let start = peak.start.unwrap_or(schedule.start_for(peak.lasting));
+        let id = IncidentId::Peak(name.get_ref().clone());
+        let start = peak.start.unwrap_or(schedule.start_for(&id, peak.lasting));
         peaks.push((name, start..start + peak.lasting));
     }
     peaks.sort_by_key(|(_, times)| times.start);

@@ -1,17 +1,20 @@
-//! Expands a fault's `any_of` into one case per location that might fail.
+//! Expands what a scenario leaves open about its incidents: one case per location that `any_of` might
+//! fail, and per time at which an incident without a `start` might strike.
 
 use std::ops::Range;
 
 use edgelag_model::topology::locations_named;
+use edgelag_plan::{IncidentId, StartTimes};
 
 use super::patch::{Edit, Patch};
-use crate::resolve::{CommonInputs, any_of_locations};
+use crate::resolve::{CommonInputs, any_of_locations, incident_starts};
+use crate::spec::clients::ClientSpec;
 use crate::spec::file::ScenarioFile;
 use crate::spec::locations::LocationNames;
 use crate::text::{Diagnostic, Diagnostics, Document, Node, Value, parse_quoted_path, quoted};
 
-/// A group of cases that differ only in which location fails. The group is ranked as a single
-/// configuration, using its worst result.
+/// A group of cases that differ only in which location fails, or when. The group is ranked as a
+/// single configuration, using its worst result.
 #[derive(Clone, Debug)]
 pub struct AnyOf {
     /// The label prefix shared by the group's cases.
@@ -20,21 +23,21 @@ pub struct AnyOf {
     pub cases: Range<usize>,
 }
 
-/// One expansion of `any_of`, in which a specific location fails.
-pub(super) struct LocationLoss {
-    /// The fault and location names, such as `outage=FRA`.
+/// One case of an [`AnyOf`] group.
+pub(super) struct Alternative {
+    /// What sets the case apart, such as `outage=FRA` or `start=03:30`.
     pub(super) label: String,
-    /// The patch that replaces `any_of` with `at`.
+    /// The patch that replaces `any_of` with `at`, or adds a `start`.
     pub(super) patch: Patch,
 }
 
-/// Expands `any_of` into one `LocationLoss` per location, or none if no fault uses it. Fails if the
+/// Expands `any_of` into one `Alternative` per location, or none if no fault uses it. Fails if the
 /// new cases plus `earlier_cases` exceed the case limit.
 pub(super) fn location_losses(
     document: &Document,
     earlier_cases: usize,
     common: &mut CommonInputs,
-) -> Result<Vec<LocationLoss>, Diagnostics> {
+) -> Result<Vec<Alternative>, Diagnostics> {
     if document.get("fault").is_none() {
         return Ok(Vec::new());
     }
@@ -82,10 +85,76 @@ pub(super) fn location_losses(
     let mut losses = Vec::new();
     for name in names {
         let edits = vec![edit("any_of", "off")?, edit("at", &name)?];
-        losses.push(LocationLoss {
+        losses.push(Alternative {
             label: format!("{fault}={name}"),
             patch: Patch { edits },
         });
     }
     Ok(losses)
+}
+
+/// Returns one `Alternative` per start time to try, or none if there's no choice. Fails if the new
+/// cases plus `earlier_cases` exceed the case limit.
+pub(super) fn start_alternatives(
+    document: &Document,
+    earlier_cases: usize,
+    common: &mut CommonInputs,
+) -> Result<Vec<Alternative>, Diagnostics> {
+    // Skip the second pass over the many scenarios whose traffic never varies.
+    let file: ScenarioFile = document.deserialize()?;
+    let varies = |client: &ClientSpec| {
+        client.day.is_some() || client.arrivals.is_some() || !client.flash.is_empty()
+    };
+    let has_incidents = !file.fault.is_empty()
+        || !file.peak.is_empty()
+        || file.client.values().any(|client| !client.flash.is_empty());
+    if !has_incidents || (file.peak.is_empty() && !file.client.values().any(varies)) {
+        return Ok(Vec::new());
+    }
+
+    let candidates = incident_starts(&file, document, common)?;
+    if candidates.len() < 2 {
+        return Ok(Vec::new());
+    }
+
+    let span = document.span_at("client");
+    let limit = file.limits.cases;
+    if (earlier_cases + candidates.len()) as u64 > limit {
+        let message = format!(
+            "with a case for each time of peak traffic, the run has more than {limit} cases"
+        );
+        let help = "give each incident a `start`, or raise the limit: [limits] cases = …";
+        return Err(Diagnostic::new_with_help(message, span, help).into());
+    }
+
+    let mut alternatives = Vec::new();
+    for StartTimes { label, starts } in candidates {
+        let mut edits = Vec::new();
+        for (id, start) in starts {
+            edits.push(Edit {
+                path: parse_quoted_path(&format!("{}.start", table_path(&id)), &span)?,
+                value: Node {
+                    span: span.clone(),
+                    value: Value::String(start.to_string()),
+                },
+            });
+        }
+        alternatives.push(Alternative {
+            label: format!("start={label}"),
+            patch: Patch { edits },
+        });
+    }
+    Ok(alternatives)
+}
+
+/// Returns the dotted path of the table that defines an incident.
+fn table_path(id: &IncidentId) -> String {
+    match id {
+        IncidentId::Fault(name) => format!("fault.{}", quoted(name)),
+        IncidentId::Peak(name) => format!("peak.{}", quoted(name)),
+        IncidentId::FlashCrowd { client, name } => {
+            format!("client.{}.flash.{}", quoted(client), quoted(name))
+        }
+        IncidentId::Bursts { client } => format!("client.{}.arrivals.bursts", quoted(client)),
+    }
 }

@@ -13,7 +13,7 @@ use edgelag_model::case::Case;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_plan::{Replanner, TrialTimes, has_timeline};
 
-use super::any_of::{AnyOf, location_losses};
+use super::any_of::{Alternative, AnyOf, location_losses, start_alternatives};
 use super::comparison::{
     check_comparable, check_same_objective, duplicate_variant_warnings, overridden_key_note,
     uncompared_namespaces_note, window_mismatch_note,
@@ -131,6 +131,21 @@ struct CaseOrigin<'d, 'f> {
 }
 
 impl CaseOrigin<'_, '_> {
+    /// Narrows this origin and its `document` down to one alternative.
+    fn with_alternative(
+        &self,
+        alternative: &Alternative,
+        document: &Document,
+    ) -> Result<(Self, Document), LoadError> {
+        let mut origin = self.clone();
+        origin.point.label = join_labels(&origin.point.label, &alternative.label);
+        origin.point.patch.extend(&alternative.patch);
+
+        let mut document = document.clone();
+        let result = alternative.patch.apply(document.root_mut());
+        result.map_err(|error| origin.load_error(error.into(), &document))?;
+        Ok((origin, document))
+    }
     /// Converts a case's diagnostics into a `LoadError`, adding unknown-name errors and hints based
     /// on the full document.
     fn load_error(&self, errors: Diagnostics, document: &Document) -> LoadError {
@@ -289,7 +304,8 @@ impl ScenarioBuilder {
         Ok(())
     }
 
-    /// Adds one case for a sweep point, or one per location if a fault uses `any_of`.
+    /// Adds the cases for a sweep point: one per location if a fault uses `any_of`, and one per
+    /// start time to try.
     fn add_point(
         &mut self,
         origin: &CaseOrigin,
@@ -297,32 +313,58 @@ impl ScenarioBuilder {
         common: &mut CommonInputs,
     ) -> Result<(), LoadError> {
         let first = self.cases.len();
-        let earlier_cases = if self.search_values.is_empty() {
-            first
-        } else {
-            0
-        };
-        let losses = location_losses(&document, earlier_cases, common)
+        let losses = location_losses(&document, self.counted_cases(), common)
             .map_err(|errors| origin.load_error(errors, &document))?;
         if losses.is_empty() {
+            self.add_start_times(origin, document, common)?;
+        } else {
+            for loss in &losses {
+                let (origin, document) = origin.with_alternative(loss, &document)?;
+                self.add_start_times(&origin, document, common)?;
+            }
+        }
+
+        if !losses.is_empty() || self.cases.len() > first + 1 {
+            self.any_of.push(AnyOf {
+                label: origin.point.label.clone(),
+                cases: first..self.cases.len(),
+            });
+        }
+        Ok(())
+    }
+
+    /// Adds one case per start time to try. Together they get the budget of one case.
+    fn add_start_times(
+        &mut self,
+        origin: &CaseOrigin,
+        document: Document,
+        common: &mut CommonInputs,
+    ) -> Result<(), LoadError> {
+        let starts = start_alternatives(&document, self.counted_cases(), common)
+            .map_err(|errors| origin.load_error(errors, &document))?;
+        if starts.is_empty() {
             return self.add_labeled_case(origin, document, common);
         }
 
-        for loss in losses {
-            let mut origin = origin.clone();
-            origin.point.label = join_labels(&origin.point.label, &loss.label);
-            origin.point.patch.extend(&loss.patch);
-
-            let mut document = document.clone();
-            let result = loss.patch.apply(document.root_mut());
-            result.map_err(|error| origin.load_error(error.into(), &document))?;
+        let first = self.cases.len();
+        for start in &starts {
+            let (origin, document) = origin.with_alternative(start, &document)?;
             self.add_labeled_case(&origin, document, common)?;
         }
-        self.any_of.push(AnyOf {
-            label: origin.point.label.clone(),
-            cases: first..self.cases.len(),
-        });
+        for case in &mut self.cases[first..] {
+            case.plan.rounds = case.plan.rounds.shared_by(starts.len() as u32);
+        }
         Ok(())
+    }
+
+    /// Returns the number of cases that count toward the case limit. A search applies the limit to
+    /// each value that it tries.
+    fn counted_cases(&self) -> usize {
+        if self.search_values.is_empty() {
+            self.cases.len()
+        } else {
+            0
+        }
     }
 
     fn add_labeled_case(

@@ -43,7 +43,9 @@ use edgelag_model::case::{Case, ClientGroup, Namespace};
 use edgelag_model::network::Network;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_model::workload::{Peak, TraceKeys};
-use edgelag_plan::{Replanner, Schedule, TrialTimes, UnplannedCase, required_warmup};
+use edgelag_plan::{
+    Replanner, Schedule, StartTimes, TrialTimes, UnplannedCase, required_warmup, start_times,
+};
 
 use crate::check::async_fallback::check_async_fallback;
 use crate::check::caches::check_ttls;
@@ -163,6 +165,22 @@ pub(crate) fn any_of_locations(
     let partial = PartialCase::resolve(file, document, common)?;
     let name = |&location| partial.locations.name(location).to_owned();
     Ok(partial.faults.any_of.iter().map(name).collect())
+}
+
+/// Lists the ways to schedule the incidents that have no `start`.
+///
+/// # Errors
+/// Returns any errors from the stages before planning.
+pub(crate) fn incident_starts(
+    file: &ScenarioFile,
+    document: &Document,
+    common: &mut CommonInputs,
+) -> Result<Vec<StartTimes>, Diagnostics> {
+    check_step_count(file)?;
+    check_receiver_count(file)?;
+
+    let partial = PartialCase::resolve(file, document, common)?;
+    Ok(start_times(&partial.into_case("", common.policies)?))
 }
 
 /// Checks that a trace's warm-up is long enough to fill the caches before measurement starts.
