@@ -8,6 +8,8 @@ use std::ops::{Add, Range, Sub};
 
 use edgelag_base::math::ln;
 
+use super::UNSEEN_EVENTS;
+
 /// An event count and the exposure (requests or seconds) it was measured over.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
 pub struct Counts {
@@ -124,10 +126,6 @@ impl Baseline {
     /// Estimates a baseline from independent batches. The variance is at least that of a Poisson
     /// process in which each event has weight `weight`.
     pub fn new(batches: &[Counts], weight: f64) -> Baseline {
-        /// Pseudocount from the rule of three: observing no events doesn't prove that the rate is
-        /// zero.
-        const UNSEEN_EVENTS: f64 = 3.0;
-
         let total: Counts = batches.iter().copied().sum();
         let squares: f64 = batches
             .iter()

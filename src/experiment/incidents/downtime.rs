@@ -122,6 +122,7 @@ pub(crate) fn outages(
             episode.absorb(later);
         }
 
+        let drops_responses = drops_responses(case, namespace, &episode);
         let timer = OutageTimer {
             grid: &phases.grid,
             episode: &episode,
@@ -132,8 +133,10 @@ pub(crate) fn outages(
                 .without_gaps()
                 .weight_for(OpLabel::Op(op)),
             is_isolated: is_isolated(case, namespace),
+            drops_responses,
             analyses: trials.analyses,
-            election_timeout: election_timeout(case, namespace, &episode),
+            election_timeout: election_timeout(&case.namespaces[namespace])
+                .filter(|_| drops_responses),
         };
         let locations: Vec<_> = by_location
             .iter()
@@ -176,12 +179,15 @@ pub(crate) fn outages(
     outages
 }
 
-fn election_timeout(case: &Case, namespace: NamespaceIx, episode: &Episode) -> Option<f64> {
-    let election = case.namespaces[namespace].policy.election()?;
-    let can_remove_leader = case.faults_affecting(namespace).any(|(_, fault)| {
+fn drops_responses(case: &Case, namespace: NamespaceIx, episode: &Episode) -> bool {
+    case.faults_affecting(namespace).any(|(_, fault)| {
         fault.effect.can_drop_responses() && episode.names().any(|name| *name == fault.name)
-    });
-    (can_remove_leader && !election.is_promotion()).then(|| election.timeout.as_secs_f64())
+    })
+}
+
+fn election_timeout(namespace: &Namespace) -> Option<f64> {
+    let election = namespace.policy.election()?;
+    (!election.is_promotion()).then(|| election.timeout.as_secs_f64())
 }
 
 /// Returns the per-trial request series for each location that sends `op` requests, even if they are
@@ -391,6 +397,8 @@ struct OutageTimer<'a> {
     weight: f64,
     /// Whether the incidents can't reach the namespace, so that no outage can go unnoticed.
     is_isolated: bool,
+    /// Whether a fault can leave the requests that are in flight without a response.
+    drops_responses: bool,
     analyses: InterimAnalyses,
     /// The election timeout in seconds, if these incidents can trigger an election. An election
     /// takes a random time between one and two timeouts.
@@ -535,11 +543,23 @@ impl OutageTimer<'_> {
             if is_down {
                 self.add_down_run(&mut outage, trials, &run, is_certain);
             } else {
-                outage.max_seconds += self.max_undetected_seconds(&run, is_certain);
+                outage.max_seconds += self.max_undetected_seconds(&run, limit, is_certain);
                 outage.max_seconds += self.possible_burst_seconds(trials, &run, limit);
             }
         }
+        if outage.seconds == 0.0 && self.may_hide_onset(trials, limit) {
+            outage.max_seconds += STALL_TIME.as_secs_f64();
+        }
         outage
+    }
+
+    /// Returns true if too few requests were in flight as a fault struck to show that they survived.
+    /// However brief, such a burst is down for as long as its requests take to stall.
+    fn may_hide_onset(&self, trials: &[&RequestSeries], limit: f64) -> bool {
+        let onset = [self.grid.bin_at(self.episode.active.start)];
+        let counts = RequestSeries::pooled_counts(trials, &onset, self.weight)[0];
+        let is_shown_up = counts.rate() < limit && counts.evidence_against(limit) >= MIN_EVIDENCE;
+        self.drops_responses && !self.is_isolated && !is_shown_up
     }
 
     fn runs(&self, trials: &[&RequestSeries], times: Range<Time>) -> Vec<Run> {
@@ -556,7 +576,7 @@ impl OutageTimer<'_> {
     }
 
     /// Returns an upper bound on undetected downtime in a time span that looks healthy.
-    fn max_undetected_seconds(&self, run: &Run, is_certain: bool) -> f64 {
+    fn max_undetected_seconds(&self, run: &Run, limit: f64, is_certain: bool) -> f64 {
         // After an incident ends, an error-free span gives no reason to suspect an outage.
         let is_calm = run.times.start >= self.episode.active.end
             && !self.episode.is_step_change
@@ -566,7 +586,7 @@ impl OutageTimer<'_> {
         }
 
         let fraction = if is_certain {
-            (UNSEEN_EVENTS / run.counts.exposure).min(1.0)
+            (UNSEEN_EVENTS / (limit * run.counts.exposure)).min(1.0)
         } else {
             1.0
         };

@@ -27,6 +27,14 @@ pub(super) struct Evidence<'a> {
     pub(super) index: NamespaceIx,
 }
 
+/// How long the replicas take to catch up after an episode, in seconds.
+struct CatchUp {
+    /// The mean across trials.
+    time: IntervalEstimate,
+    /// The longest in any trial, rounded up to the end of its bin.
+    latest: f64,
+}
+
 impl Evidence<'_> {
     /// Corrects `time`, the recovery time according to the CUSUM.
     pub(super) fn correct(&self, mut time: IntervalEstimate) -> IntervalEstimate {
@@ -35,14 +43,20 @@ impl Evidence<'_> {
             return time;
         }
 
-        let catch_up = self.catch_up_time();
-        if let Some(catch_up) = catch_up {
-            time = later_of(time, catch_up);
+        let catch_up = self.catch_up();
+        if let Some(catch_up) = &catch_up {
+            // The pooled signals follow the slowest trial, and only to the end of a bin.
+            let is_explained = time.value <= catch_up.latest;
+            time = if is_explained {
+                catch_up.time
+            } else {
+                later_of(time, catch_up.time)
+            };
         }
         if let Some((_, high)) = &mut time.interval
             && high.is_finite()
         {
-            let caught_up = catch_up.map_or(0.0, |catch_up| catch_up.value);
+            let caught_up = catch_up.map_or(0.0, |catch_up| catch_up.time.value);
             *high = high.max(self.seconds_without_requests());
             *high = self.end_of_stale_reads(*high, caught_up);
         }
@@ -51,7 +65,7 @@ impl Evidence<'_> {
 
     /// Estimates how long after the episode the replicas have caught up. Returns `None` if they
     /// didn't have to, or if a random fault could be the reason.
-    fn catch_up_time(&self) -> Option<IntervalEstimate> {
+    fn catch_up(&self) -> Option<CatchUp> {
         let case = self.trials.case;
         let Episode {
             active, calm_until, ..
@@ -70,9 +84,7 @@ impl Evidence<'_> {
             let end = health.catching_up.last_end_in(active.end..*calm_until);
             end.unwrap_or(active.end)
         });
-        if ends.iter().all(|&end| end == active.end) {
-            return None;
-        }
+        let last = ends.iter().copied().max().filter(|&end| end > active.end)?;
 
         // A transfer that was under way when the traffic stopped takes at least as long with it.
         let seconds = per_trial(&ends, |&end| {
@@ -85,12 +97,18 @@ impl Evidence<'_> {
         });
         let mean = estimate_ratio(&seconds)?;
         let mut time = mean.with_interim_interval(self.trials.analyses).estimate;
-        if ends.iter().any(|&end| end >= case.plan.duration) {
+        if last >= case.plan.duration {
             let low = time.interval.map_or(time.value, |(low, _)| low);
             time.value = f64::INFINITY;
             time.interval = Some((low, f64::INFINITY));
         }
-        Some(time)
+
+        let grid = self.scan.grid;
+        let bin_end = grid.bin_times(grid.bin_at(last.min(*calm_until))).end;
+        Some(CatchUp {
+            time,
+            latest: bin_end.since(active.end).as_secs_f64(),
+        })
     }
 
     /// Returns how long it takes until the trials have simulated enough requests to notice that all
@@ -198,14 +216,19 @@ fn can_read_stale(case: &Case, index: NamespaceIx) -> bool {
 /// if only new writes are sure to replace it.
 fn stale_horizon(case: &Case, index: NamespaceIx) -> Duration {
     let namespace = &case.namespaces[index];
-    if !namespace.policy.resends_missed() && namespace.placement.count() > 1 {
+    let policy = &namespace.policy;
+    let repair = if policy.resends_missed() || policy.reads_are_fresh() {
+        Duration::ZERO
+    } else if policy.max_hint_delay() > Duration::ZERO {
+        policy.max_hint_delay()
+    } else {
         return Duration::MAX;
-    }
+    };
 
     let lifetimes = namespace
         .tiers()
         .map(|tier| tier.lifetimes().max_until_renewal());
-    lifetimes.fold(Duration::ZERO, |sum, lifetime| sum + lifetime)
+    lifetimes.fold(repair, |sum, lifetime| sum + lifetime)
 }
 
 /// Returns true if `rate` is confidently no more than a little above `normal`.
