@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
-use edgelag_model::case::{Case, ClientGroup, Episode, Namespace, OpLabel, TimeGrid};
+use edgelag_model::case::{Case, ClientGroup, Episode, Namespace, TimeGrid};
 use edgelag_model::faults::{FaultEffect, LinkEnds};
 use edgelag_model::replication::ReplicaOpKind;
 use edgelag_model::workload::OpKind;
@@ -128,10 +128,6 @@ pub(crate) fn outages(
             episode: &episode,
             baseline: &phases.aftermaths[first].baseline,
             has_closed_loop: case.clients(namespace).any(ClientGroup::has_closed_loop),
-            weight: case
-                .typical_weights(namespace)
-                .without_gaps()
-                .weight_for(OpLabel::Op(op)),
             is_isolated: is_isolated(case, namespace),
             drops_responses,
             analyses: trials.analyses,
@@ -393,8 +389,7 @@ struct OutageTimer<'a> {
     episode: &'a Episode,
     baseline: &'a [usize],
     has_closed_loop: bool,
-    /// The typical sampling weight: real requests per simulated request.
-    weight: f64,
+
     /// Whether the incidents can't reach the namespace, so that no outage can go unnoticed.
     is_isolated: bool,
     /// Whether a fault can leave the requests that are in flight without a response.
@@ -516,7 +511,7 @@ impl OutageTimer<'_> {
     }
 
     fn measure_outage(&self, trials: &[&RequestSeries]) -> TimedOutage {
-        let normal: Counts = RequestSeries::pooled_counts(trials, self.baseline, self.weight)
+        let normal: Counts = RequestSeries::pooled_counts(trials, self.baseline)
             .into_iter()
             .sum();
         let limit = (normal.rate() + MAX_DISRUPTED_FRACTION).min(1.0 - MAX_DISRUPTED_FRACTION);
@@ -557,14 +552,14 @@ impl OutageTimer<'_> {
     /// However brief, such a burst is down for as long as its requests take to stall.
     fn may_hide_onset(&self, trials: &[&RequestSeries], limit: f64) -> bool {
         let onset = [self.grid.bin_at(self.episode.active.start)];
-        let counts = RequestSeries::pooled_counts(trials, &onset, self.weight)[0];
+        let counts = RequestSeries::pooled_counts(trials, &onset)[0];
         let is_shown_up = counts.rate() < limit && counts.evidence_against(limit) >= MIN_EVIDENCE;
         self.drops_responses && !self.is_isolated && !is_shown_up
     }
 
     fn runs(&self, trials: &[&RequestSeries], times: Range<Time>) -> Vec<Run> {
         let bins: Vec<usize> = self.grid.bins_in(times).collect();
-        let counts = RequestSeries::pooled_counts(trials, &bins, self.weight);
+        let counts = RequestSeries::pooled_counts(trials, &bins);
         constant_runs(&counts)
             .into_iter()
             .map(|run| Run {
@@ -609,7 +604,7 @@ impl OutageTimer<'_> {
         };
 
         let burst: Vec<usize> = (first..=last).collect();
-        let counts: Counts = RequestSeries::pooled_counts(trials, &burst, self.weight)
+        let counts: Counts = RequestSeries::pooled_counts(trials, &burst)
             .into_iter()
             .sum();
         if counts.rate() <= limit {
@@ -699,9 +694,13 @@ impl OutageTimer<'_> {
             0.0
         };
         outage.max_seconds += seconds + UNSEEN_EVENTS * gap;
-        outage.requests +=
-            (run.counts.exposure * self.weight * (seconds / run.seconds().max(envelope)))
-                .max(pooled.requests() as f64);
+        let bins = self.grid.bins_in(run.times.clone());
+        let started: u64 = trials
+            .iter()
+            .map(|series| series.started_in(bins.clone()))
+            .sum();
+        outage.requests += (started as f64 * (seconds / run.seconds().max(envelope)))
+            .max(pooled.requests() as f64);
         outage.disruption = Some(
             outage
                 .disruption

@@ -304,10 +304,7 @@ impl<'a> NamespaceIncidents<'a> {
         }
 
         let series = self.health.iter().flat_map(|health| &health.writes);
-        let writes: u64 = series
-            .filter_map(|series| series.started.get(bins.clone()))
-            .flatten()
-            .sum();
+        let writes: u64 = series.map(|series| series.started_in(bins.clone())).sum();
         let seconds: f64 = bins.map(|bin| grid.bin_width(bin).as_secs_f64()).sum();
         writes as f64 / (seconds * self.health.len() as f64)
     }

@@ -103,6 +103,8 @@ merge_fields!(HealthBin {
 pub struct RequestSeries {
     /// Requests started per bin. Empty if the location sent none.
     pub started: Vec<u64>,
+    /// The sum of those requests' squared sampling weights, per bin.
+    squared_weights: Vec<u128>,
     pub disruptions: BTreeMap<usize, Disruption>,
 }
 
@@ -143,6 +145,8 @@ impl HealthSeries {
         };
         series.started.resize(self.bins.len(), 0);
         series.started[bin] += request.weight;
+        series.squared_weights.resize(self.bins.len(), 0);
+        series.squared_weights[bin] += u128::from(request.weight).pow(2);
 
         let counts = &mut self.bins[bin];
         counts.requests += request.weight;
@@ -158,6 +162,7 @@ impl HealthSeries {
     pub(super) fn is_compatible_with(&self, other: &HealthSeries) -> bool {
         let is_valid = |series: &RequestSeries| {
             [0, self.bins.len()].contains(&series.started.len())
+                && series.squared_weights.len() == series.started.len()
                 && series
                     .disruptions
                     .keys()
@@ -171,18 +176,37 @@ impl HealthSeries {
 }
 
 impl RequestSeries {
-    /// Sums the disrupted and total request counts across `pool` and divides them by `weight`.
-    /// Returns one entry per index in `bins`.
-    pub fn pooled_counts(pool: &[&RequestSeries], bins: &[usize], weight: f64) -> Vec<Counts> {
-        let mut counts = vec![Counts::default(); bins.len()];
+    /// Sums the disrupted and total request counts across `pool`. Returns one entry per index in
+    /// `bins`.
+    ///
+    /// The counts are evidence, so a sampled request counts at most once, whatever its weight. Each
+    /// bin's total is its effective sample size (Kish, Survey Sampling, 1965).
+    pub fn pooled_counts(pool: &[&RequestSeries], bins: &[usize]) -> Vec<Counts> {
+        let mut sums = vec![(Counts::default(), 0.0); bins.len()];
         for series in pool.iter().filter(|series| !series.started.is_empty()) {
-            for (sum, &bin) in counts.iter_mut().zip(bins) {
-                sum.events +=
-                    series.disruptions.get(&bin).map_or(0, Disruption::requests) as f64 / weight;
-                sum.exposure += series.started[bin] as f64 / weight;
+            for ((counts, squares), &bin) in sums.iter_mut().zip(bins) {
+                counts.events +=
+                    series.disruptions.get(&bin).map_or(0, Disruption::requests) as f64;
+                counts.exposure += series.started[bin] as f64;
+                *squares += series.squared_weights[bin] as f64;
             }
         }
-        counts
+
+        let unweighted = |(counts, squares): (Counts, f64)| {
+            let weight = (squares / counts.exposure).max(1.0);
+            Counts {
+                events: counts.events / weight,
+                exposure: counts.exposure / weight,
+            }
+        };
+        sums.into_iter().map(unweighted).collect()
+    }
+
+    /// Returns the weighted number of requests that started in `bins`.
+    pub fn started_in(&self, bins: Range<usize>) -> u64 {
+        self.started
+            .get(bins)
+            .map_or(0, |counts| counts.iter().sum())
     }
 
     /// Merges the disruptions in `bins`. Returns `None` if there are none.
@@ -204,6 +228,7 @@ impl RequestSeries {
 impl Merge for RequestSeries {
     fn merge(&mut self, other: &RequestSeries) {
         self.started.merge(&other.started);
+        self.squared_weights.merge(&other.squared_weights);
         for (&bin, disruption) in &other.disruptions {
             self.add_disruption(bin, disruption);
         }
