@@ -98,4 +98,5 @@ mod trials;
 /// Validating predictions against measurements.
 mod validate;
 /// The `why` command, which explains stale reads.
+mod verdicts;
 mod why;

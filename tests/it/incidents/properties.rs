@@ -31,13 +31,12 @@ const INCIDENTS: [&str; 7] = [
 ];
 
 /// Generates a random scenario that runs for `duration` seconds and has one incident. A fault or
-/// peak starts at `starts_at` seconds.
-fn random_scenario(seed: u64, starts_at: u32, duration: u32) -> String {
+/// peak starts at 40 s.
+fn random_scenario(seed: u64, duration: u32) -> String {
     let mut rng = RngStream::for_trial(90, seed as u32).rng();
     let mut pick = |options: &[&'static str]| *options.choose(&mut rng).unwrap();
 
-    let incident = INCIDENTS[seed as usize % INCIDENTS.len()]
-        .replace("START", &format!("start = '{starts_at}s'"));
+    let incident = INCIDENTS[seed as usize % INCIDENTS.len()].replace("START", "start = '40s'");
     let cache = if incident.contains("cold") {
         "{ edge.ttl = '5s' }"
     } else {
@@ -88,50 +87,10 @@ fn value_and_width(entry: &Value) -> Option<(f64, f64)> {
     ))
 }
 
-/// Tripling the trial length must not change the metrics, although it would dilute a whole-trial
-/// average threefold. The tolerance for sampling noise is the sum of both runs' confidence interval
-/// widths. If a phase's end is inferred from the results, allow another 25%, because noise can
-/// shift the end by one time step.
-///
-/// Two widths are over six standard errors of the difference, so with 18 degrees of freedom, 1,000
-/// comparisons fail by chance in about 1 run of 200.
-#[test]
-#[ignore = "slow"]
-fn extra_steady_state_does_not_change_metrics() {
-    let (mut comparisons, mut mismatches) = (0, Vec::new());
-    for seed in seeds(28) {
-        let short = Run::new(&random_scenario(seed, 40, 150), "");
-        let long = Run::new(&random_scenario(seed, 170, 450), "");
-
-        for entry in short.list("metrics") {
-            let other = long
-                .list("metrics")
-                .iter()
-                .find(|other| other["metric"] == entry["metric"]);
-            let Some(((a, a_width), (b, b_width))) =
-                value_and_width(entry).zip(other.and_then(value_and_width))
-            else {
-                continue;
-            };
-
-            // Cold starts and permanent faults have no scheduled end.
-            let is_detected = entry["phase"] == "recovery"
-                || (entry["phase"] == "during" && !random_scenario(seed, 0, 0).contains("for ="));
-            let step = if is_detected { 0.25 } else { 1e-9 };
-            comparisons += 1;
-            if (a - b).abs() > a_width + b_width + step * a.max(b) {
-                mismatches.push(format!("seed {seed}: {entry} became {b}"));
-            }
-        }
-    }
-
-    assert!(mismatches.is_empty(), "{}", mismatches.join("\n"));
-    assert!(comparisons > 500, "only {comparisons} values");
-}
-
 /// A peak that adds 0.1% more traffic only moves the phase boundaries. Regardless of its timing, it
 /// must not hide errors or change an incident's totals. The tolerance is the sum of both confidence
-/// interval widths, plus 25%, which chance exceeds less often than in the test above.
+/// interval widths, plus 25%. Two widths are over six standard errors of the difference, so with 18 degrees of
+/// freedom, 1,000 comparisons fail by chance in less than 1 run of 200.
 #[test]
 #[ignore = "slow"]
 fn harmless_peak_does_not_change_damage() {
@@ -139,7 +98,7 @@ fn harmless_peak_does_not_change_damage() {
 
     let (mut comparisons, mut mismatches) = (0, Vec::new());
     for seed in seeds(28) {
-        let scenario = random_scenario(seed, 40, 180);
+        let scenario = random_scenario(seed, 180);
         // Skip scenarios that already have a peak, since peaks can't overlap.
         if scenario.contains("peak.") {
             continue;
@@ -257,7 +216,7 @@ fn metric_values_agree_across_outputs() {
     for seed in seeds(21) {
         let metrics = "utilization,stale_rate,origin_requests,cost";
         let run = Run::new(
-            &random_scenario(seed, 40, 150),
+            &random_scenario(seed, 150),
             "--require utilization<10% --require stale_rate<0.0123% \
              --require origin_requests<1/s --require cost<1USD",
         );

@@ -1,0 +1,191 @@
+//! Tests that a verdict rests on evidence: on scenarios where a first look sees nothing, or where the
+//! planner's first trial is too short or strikes at the wrong time.
+//!
+//! A comment in each scenario file derives the true value.
+
+use std::ops::RangeInclusive;
+
+use serde_json::Value;
+
+use edgelag_test_support::generator::seeds;
+use edgelag_test_support::repository::root;
+
+use crate::edgelag::TestDir;
+use crate::json_results::{metric, run};
+
+fn scenario(name: &str) -> String {
+    std::fs::read_to_string(root().join(format!("tests/it/verdicts/{name}.toml"))).unwrap()
+}
+
+/// Runs a scenario, and returns the threshold's result in the case with the worst verdict and value.
+fn worst_check(name: &str, options: &str) -> Value {
+    let seed = seeds(1).next().unwrap() % 1_000_000;
+    let results = run(&scenario(name), &format!("--seed {seed} {options}"));
+
+    let severity = |check: &Value| {
+        let statuses = ["pass", "inconclusive", "fail"];
+        let rank = statuses
+            .iter()
+            .position(|status| check["status"] == *status);
+        (rank, check["value"].as_f64())
+    };
+    let checks = results["thresholds"].as_array().unwrap().iter();
+    let worst = checks.max_by(|a, b| severity(a).partial_cmp(&severity(b)).unwrap());
+    worst.unwrap().clone()
+}
+
+#[track_caller]
+fn assert_verdict(name: &str, status: &str, expected: RangeInclusive<f64>) {
+    let check = worst_check(name, "");
+    assert_eq!(check["status"], status, "{check}");
+
+    let value = check["value"].as_f64();
+    assert!(
+        value.is_some_and(|value| expected.contains(&value)),
+        "{check}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn day_starts_with_its_backlog() {
+    assert_verdict("daily-backlog-starts-empty", "fail", 2_200.0..=2_700.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn downtime_counts_rare_clients_at_either_end_of_a_link() {
+    assert_verdict("downtime-behind-link", "fail", 60.0..=150.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn sample_of_a_long_fault_sees_its_onset() {
+    assert_verdict("downtime-depends-on-fault-length", "fail", 1.0..=1.3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn fault_is_tried_in_a_scheduled_peak() {
+    assert_verdict("fault-misses-peak", "fail", 0.86..=0.94);
+}
+
+#[test]
+#[ignore = "slow"]
+fn fresh_at_commit_is_measured_behind_a_cache() {
+    assert_verdict("fresh-at-commit-behind-a-cache", "fail", 0.0..=0.05);
+}
+
+#[test]
+#[ignore = "slow"]
+fn cost_covers_a_whole_period_of_a_timer() {
+    assert_verdict("hourly-refresh-costs-nothing", "fail", 143.0..=145.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn users_start_in_their_steady_state() {
+    assert_verdict("own-writes-trial-length", "pass", 0.0032..=0.0048);
+}
+
+#[test]
+#[ignore = "slow"]
+fn sample_includes_a_periodic_flow() {
+    assert_verdict("periodic-flow-sampled", "fail", 0.26..=0.47);
+}
+
+#[test]
+#[ignore = "slow"]
+fn three_slow_reads_fail_a_percentile() {
+    assert_verdict("rare-location-is-undecided", "fail", 0.24..=0.25);
+}
+
+#[test]
+#[ignore = "slow"]
+fn noise_does_not_hide_a_recovery() {
+    assert_verdict("recovery-hidden-by-noise", "fail", 120.0..=330.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn trial_outlasts_a_backlog() {
+    assert_verdict("recovery-limit-outlasts-the-trial", "fail", 95.0..=108.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn recovery_includes_catch_up() {
+    assert_verdict("recovery-slow-catch-up", "fail", 270.0..=330.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn fault_is_tried_at_the_highest_utilization() {
+    assert_verdict("worst-time-between-peaks", "fail", 0.79..=0.85);
+}
+
+#[test]
+#[ignore = "slow"]
+fn fault_is_tried_at_the_write_peak() {
+    assert_verdict("worst-time-for-writes", "fail", 110.0..=140.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn unseen_lag_keeps_lost_writes_from_passing() {
+    let check = worst_check("lost-writes-long-tail", "--effort 0.1");
+    assert_ne!(check["status"], "pass", "{check}");
+}
+
+#[test]
+fn isolated_writes_reject_service_times() {
+    let dir = TestDir::empty().file("s.toml", scenario("isolated-writes-ignore-service"));
+    let error = dir.edgelag("check s.toml").run().exits(2).stderr();
+    assert!(error.contains("remove `isolated_writes`"), "{error}");
+}
+
+/// A fixed number of trials can't be lengthened. The cost is then unknown, but latency isn't.
+#[test]
+fn short_trial_leaves_only_the_affected_metrics_undecided() {
+    let options = "--trials 4 --require read.p99<1s";
+    let results = run(&scenario("hourly-refresh-costs-nothing"), options);
+    assert_eq!(results["thresholds"][0]["status"], "inconclusive");
+    assert_eq!(results["thresholds"][1]["status"], "pass");
+}
+
+/// Lengthening a trial must not depend on the number of threads.
+#[test]
+fn extended_run_is_deterministic() {
+    let dir = TestDir::empty().file("s.toml", scenario("hourly-refresh-costs-nothing"));
+    for threads in [1, 3] {
+        let command = format!("run s.toml -o out{threads} --threads {threads}");
+        dir.edgelag(&command).run().exits(1);
+    }
+    assert!(dir.results("out1") == dir.results("out3"));
+}
+
+/// With its only replica gone for good, a store never recovers. If a backup takes over after ten
+/// minutes, it does, although that's long after the planner's first trial ends.
+#[test]
+fn no_recovery_is_told_from_a_late_one() {
+    let text = "require = ['recovery < 1h']\n\
+                namespace.kv = { keys = 10, replicas = ['IAD', 'FRA'], replication = 'primary-backup' }\n\
+                client.users = { at = 'FRA', writes = '5/s' }\n\
+                fault.crash = { what.replica-down.at = 'IAD', start = '10s' }";
+
+    let never = run(text, "");
+    assert_eq!(never["thresholds"][0]["status"], "fail");
+    assert!(
+        never["summary"].to_string().contains("does not recover"),
+        "{}",
+        never["summary"]
+    );
+
+    let late = run(
+        text,
+        "--set namespace.kv.replication.primary-backup.promote_after=10min",
+    );
+    assert_eq!(late["thresholds"][0]["status"], "pass");
+    let seconds = metric(&late, "recovery")["value"].as_f64().unwrap();
+    assert!((590.0..=660.0).contains(&seconds), "{seconds}");
+}
