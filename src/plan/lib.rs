@@ -44,5 +44,5 @@ pub use run::{PlanError, RunPlan, affordable_trials};
 pub use sampling::{widest_strata, work_for_hedges};
 pub use schedule::Schedule;
 pub use sizing::{TrialTimes, has_timeline, required_warmup};
-pub use start_times::{StartTimes, start_times};
+pub use start_times::StartTimes;
 pub use tuning::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, TURNOVERS};

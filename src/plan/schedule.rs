@@ -9,7 +9,7 @@ use edgelag_model::quota::ExhaustedLimits;
 use crate::observation::ObservationPlanner;
 use crate::options::{IncidentId, IncidentTimes, UnplannedCase};
 use crate::sizing::{TrialTimes, choose_duration, required_warmup};
-use crate::start_times::start_times;
+use crate::start_times::{StartTimes, has_choice, start_times};
 use crate::steady_state::StartPlan;
 use crate::traffic;
 use crate::write_rates::ClientWrites;
@@ -27,11 +27,11 @@ pub struct Schedule {
 
 impl Schedule {
     /// Chooses the times that the scenario omits. Each is at least as long as in `min_times`.
-    /// Incidents get the first of their [`start_times`].
+    /// Incidents get the first of their [`Schedule::start_times`].
     pub fn new(case: &UnplannedCase, min_times: TrialTimes) -> Schedule {
         let options = &case.plan;
         let mut schedule = Schedule::open_ended(case);
-        schedule.starts = start_times(case)
+        schedule.starts = Schedule::start_times(case)
             .into_iter()
             .next()
             .unwrap_or_default()
@@ -60,8 +60,17 @@ impl Schedule {
         schedule
     }
 
+    /// Lists the ways to schedule the incidents that have no `start`. Returns nothing if traffic is
+    /// the same at all times.
+    pub fn start_times(case: &UnplannedCase) -> Vec<StartTimes> {
+        if !has_choice(case) {
+            return Vec::new();
+        }
+        start_times(&Schedule::open_ended(case).apply(case), &case.plan)
+    }
+
     /// Creates a schedule that lasts until [`PlanOptions::horizon`](crate::PlanOptions::horizon).
-    pub(crate) fn open_ended(case: &UnplannedCase) -> Schedule {
+    fn open_ended(case: &UnplannedCase) -> Schedule {
         Schedule {
             times: TrialTimes {
                 warmup: case.plan.warmup.unwrap_or_default(),

@@ -10,8 +10,7 @@ use edgelag_model::faults::Fault;
 
 use crate::load_conditions::{at_time, during_fault, worst_slowdown};
 use crate::offered_load::estimate_loads;
-use crate::options::{IncidentId, IncidentTimes, UnplannedCase};
-use crate::schedule::Schedule;
+use crate::options::{IncidentId, IncidentTimes, PlanOptions, UnplannedCase};
 
 const STEP: Duration = Duration::from_secs(1_800);
 const STEPS_PER_DAY: u32 = 48;
@@ -31,22 +30,24 @@ pub struct StartTimes {
     pub starts: Vec<(IncidentId, Duration)>,
 }
 
-/// Returns the ways to schedule `case`'s incidents that have no `start`: in each scheduled peak, and
-/// at each daily peak. Returns nothing if traffic is the same at all times.
-pub fn start_times(case: &UnplannedCase) -> Vec<StartTimes> {
-    let movable: Vec<(&IncidentId, Duration)> = case.plan.unscheduled().collect();
-    let Some(longest) = movable.iter().map(|&(_, length)| length).max() else {
-        return Vec::new();
-    };
+/// Returns false if [`start_times`] would return nothing, without the cost of a draft.
+pub(crate) fn has_choice(case: &UnplannedCase) -> bool {
     let is_scheduled_peak = |incident: &IncidentTimes| {
         incident.start.is_some() && !matches!(incident.id, IncidentId::Fault(_))
     };
-    if !case.has_daily_curve() && !case.plan.incidents.iter().any(is_scheduled_peak) {
-        return Vec::new();
-    }
+    case.plan.unscheduled().next().is_some()
+        && (case.has_daily_curve() || case.plan.incidents.iter().any(is_scheduled_peak))
+}
 
-    // Loads depend on the schedule, so estimate them from an open-ended one.
-    let draft = Schedule::open_ended(case).apply(case);
+/// Returns the ways to schedule the incidents that have no `start` in `options`: in each scheduled
+/// peak, and at each daily peak. `draft` is the case with an open-ended schedule.
+pub(crate) fn start_times(draft: &Case, options: &PlanOptions) -> Vec<StartTimes> {
+    let movable: Vec<(&IncidentId, Duration)> = options.unscheduled().collect();
+    let longest = movable
+        .iter()
+        .map(|&(_, length)| length)
+        .max()
+        .unwrap_or_default();
     let names: Vec<&str> = movable.iter().map(|(id, _)| id.name()).collect();
     let (moved, fixed): (Vec<Incident>, Vec<Incident>) = draft
         .incidents()
@@ -56,7 +57,7 @@ pub fn start_times(case: &UnplannedCase) -> Vec<StartTimes> {
 
     let mut candidates = Vec::new();
     if draft.has_daily_curve() {
-        let day = Day::new(&draft, &names, longest, &fixed);
+        let day = Day::new(draft, &names, longest, &fixed);
         for midpoint in day.peaks(has_peak) {
             let start = |&(id, length): &(&IncidentId, Duration)| {
                 (id.clone(), midpoint.since(Time::ZERO + length.half()))
@@ -75,7 +76,7 @@ pub fn start_times(case: &UnplannedCase) -> Vec<StartTimes> {
     }
 
     let peaks = fixed.iter().filter(|incident| incident.kind.is_peak());
-    candidates.extend(peaks.filter_map(|peak| faults_in_peak(&draft, &movable, peak)));
+    candidates.extend(peaks.filter_map(|peak| faults_in_peak(draft, &movable, peak)));
     candidates
 }
 

@@ -220,7 +220,7 @@ fn closest_placement_reports_worst_city() {
 fn lost_writes_come_first() {
     let lines = run_summary(include_str!("summaries/promotion.toml"), "--trials 3", 0).lines;
     assert!(
-        lines[0].ends_with(" acknowledged writes are lost")
+        lines[0].ends_with(" acknowledged writes are lost on average")
             && (560.0..=640.0).contains(&number_after(&lines[0], "")),
         "{lines:#?}"
     );

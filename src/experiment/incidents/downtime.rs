@@ -47,7 +47,7 @@ pub struct Outage {
     pub locations: Vec<(LocationIx, Downtime)>,
     /// The downtime with requests pooled across all locations.
     pub combined: Downtime,
-    /// Whether the episode includes a permanent fault.
+    /// Whether a permanent fault's errors remain after every failover and restart.
     pub is_permanent: bool,
     /// The start time of the earliest incident.
     pub(crate) start: Time,
@@ -150,7 +150,7 @@ pub(crate) fn outages(
             worst: worst_downtime(combined, &locations, dependents),
             locations,
             combined,
-            is_permanent: episode.has_permanent_fault,
+            is_permanent: phases.aftermaths[last].recoveries[namespace].is_impossible(),
             start: episode.active.start,
             last_episode: last,
         }
@@ -472,6 +472,13 @@ impl OutageTimer<'_> {
                 *replicate = self
                     .measure_outage(&kept.map(|trial| trials[trial]).collect::<Vec<_>>())
                     .seconds;
+            }
+
+            // `min_seconds` says whether there was an outage at all. The jackknife is for its length.
+            if outage.min_seconds > 0.0
+                && replicates.iter().filter(|&&seconds| seconds > 0.0).count() > 1
+            {
+                replicates.retain(|&seconds| seconds > 0.0);
             }
         }
 

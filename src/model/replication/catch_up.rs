@@ -13,7 +13,7 @@ use edgelag_base::{Duration, Rate};
 pub struct CatchUp {
     /// Transfer rate for missed writes; default 100_000/s. The transfer starts after one round
     /// trip. Leaderless policies transfer only the latest write per key.
-    pub(crate) rate: Rate,
+    pub rate: Rate,
     /// Whether the replica serves stale data while catching up; default true. If false, its clients
     /// use other replicas.
     pub serves: bool,

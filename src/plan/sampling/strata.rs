@@ -99,7 +99,7 @@ impl Allocation {
             let items = traffic.group_indices[index];
             let item_count = traffic.groups[items].item_count;
             max_widths[items] =
-                max_widths[items].min(max_stratum_width(capacities, index, item_count));
+                max_widths[items].min(max_stratum_width(case, capacities, index, item_count));
 
             if needs_every_key(case, index) {
                 max_widths[items] = 1;
@@ -352,8 +352,42 @@ impl CostModel {
 }
 
 /// Returns the maximum number of items that one sampled item may represent in `namespace`.
-fn max_stratum_width(capacities: &CacheCapacities, namespace: NamespaceIx, item_count: u32) -> u32 {
-    (item_count / MIN_STRATA).clamp(1, capacities.widest_stratum(namespace))
+fn max_stratum_width(
+    case: &Case,
+    capacities: &CacheCapacities,
+    namespace: NamespaceIx,
+    item_count: u32,
+) -> u32 {
+    let widest = capacities
+        .widest_stratum(namespace)
+        .min(widest_for_catch_up(case, namespace));
+    (item_count / MIN_STRATA).clamp(1, widest)
+}
+
+/// Returns the most keys that one sampled key may represent in a catch-up, at least 1.
+///
+/// A sampled write takes as long to transfer as all the writes that it represents. If it stood for
+/// 300 where a replica misses 15, every write seen in the catch-up would wait 20 times too long.
+fn widest_for_catch_up(case: &Case, index: NamespaceIx) -> u32 {
+    /// The largest part of a fault, or of its catch-up, that one sampled write may take.
+    const MAX_FRACTION: f64 = 0.05;
+
+    let namespace = &case.namespaces[index];
+    let write_rate = case.write_rate(index);
+    if write_rate == 0.0 || namespace.placement.count() == 1 || !namespace.policy.resends_missed() {
+        return u32::MAX;
+    }
+
+    let faults = case.faults_affecting(index).map(|(_, fault)| fault);
+    let periods = faults
+        .filter(|fault| fault.effect.can_drop_responses())
+        .filter_map(|fault| fault.schedule.fixed_period());
+    let shortest = periods.map(|period| period.end.since(period.start)).min();
+
+    let rate = namespace.catch_up.rate.as_per_second().max(write_rate);
+    shortest.map_or(u32::MAX, |length| {
+        ((MAX_FRACTION * rate * length.as_secs_f64()) as u32).max(1)
+    })
 }
 
 /// Returns the reads per second that each cache must still receive for a key after thinning, so

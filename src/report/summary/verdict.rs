@@ -518,7 +518,7 @@ pub(super) fn describe_check(run: &DecidedRun, case: usize, check: &Check) -> St
             Some("; nothing rules it out, so set a limit above zero".to_owned())
         }
         (_, Some(_)) if value.is_unbounded() => {
-            Some("; it outlasts the trial, so set a longer `duration`".to_owned())
+            Some("; the trials are too short, so set a longer `duration`".to_owned())
         }
         // Don't suggest a higher `--effort`, because a case stops running trials once any threshold
         // fails.

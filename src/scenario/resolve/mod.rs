@@ -43,9 +43,7 @@ use edgelag_model::case::{Case, ClientGroup, Namespace};
 use edgelag_model::network::Network;
 use edgelag_model::replication::CustomPolicies;
 use edgelag_model::workload::{Peak, TraceKeys};
-use edgelag_plan::{
-    Replanner, Schedule, StartTimes, TrialTimes, UnplannedCase, required_warmup, start_times,
-};
+use edgelag_plan::{Replanner, Schedule, StartTimes, TrialTimes, UnplannedCase, required_warmup};
 
 use crate::check::async_fallback::check_async_fallback;
 use crate::check::caches::check_ttls;
@@ -180,7 +178,9 @@ pub(crate) fn incident_starts(
     check_receiver_count(file)?;
 
     let partial = PartialCase::resolve(file, document, common)?;
-    Ok(start_times(&partial.into_case("", common.policies)?))
+    Ok(Schedule::start_times(
+        &partial.into_case("", common.policies)?,
+    ))
 }
 
 /// Checks that a trace's warm-up is long enough to fill the caches before measurement starts.

@@ -216,8 +216,8 @@ impl TotalRate {
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct PeakSpec {
-    /// Start time within a trial. By default, the peak hits at the worst time on the daily traffic
-    /// curve. Without a curve, it is centered in the measurement window.
+    /// Start time within a trial. By default, the peak is tried at each high point of the daily
+    /// traffic curve. Without a curve, it is centered in the measurement window.
     pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.
     #[serde(rename = "for")]
@@ -235,7 +235,7 @@ pub(crate) struct PeakSpec {
 pub(crate) struct FlashSpec {
     /// Index of the hot key. Key 0 is the most popular.
     pub(crate) key: u32,
-    /// Start time within a trial. By default, the crowd arrives at the worst time on the daily
+    /// Start time within a trial. By default, the crowd is tried at each high point of the daily
     /// traffic curve. Without a curve, it is centered in the measurement window.
     pub(crate) start: Option<Duration>,
     /// Duration, including both ramps.

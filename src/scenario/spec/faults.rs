@@ -17,8 +17,8 @@ use crate::spec::locations::LocationNames;
 pub(crate) struct FaultSpec {
     /// The type of fault.
     pub(crate) what: Spanned<FaultKindSpec>,
-    /// Start time within a trial. If you set only `for`, the fault hits at the worst time on the
-    /// daily traffic curve. Without a curve, it is centered in the measurement window.
+    /// Start time within a trial. If you set only `for`, the fault is tried in each scheduled or
+    /// daily peak. Without any, it is centered in the measurement window.
     pub(crate) start: Option<Spanned<Duration>>,
     /// Failure rate for a recurring fault, such as `"2/h"`, as an alternative to `start`. The time
     /// from each recovery to the next failure is exponentially distributed and redrawn in every

@@ -55,10 +55,12 @@ impl Periods {
         }
     }
 
-    /// Returns the end of the last period that overlaps `times`, if any does.
-    pub fn last_end_in(&self, times: Range<Time>) -> Option<Time> {
-        let ends = self.0.range(..times.end).map(|(_, &end)| end);
-        ends.max().filter(|&end| end > times.start)
+    /// Returns the longest period that overlaps `times`, if any does.
+    pub fn longest_in(&self, times: Range<Time>) -> Option<Range<Time>> {
+        let periods = self.0.range(..times.end).map(|(&start, &end)| start..end);
+        periods
+            .filter(|period| period.end > times.start)
+            .max_by_key(|period| period.end.since(period.start))
     }
 }
 
@@ -104,7 +106,7 @@ pub struct RequestSeries {
     /// Requests started per bin. Empty if the location sent none.
     pub started: Vec<u64>,
     /// The sum of those requests' squared sampling weights, per bin.
-    squared_weights: Vec<u128>,
+    pub squared_weights: Vec<u128>,
     pub disruptions: BTreeMap<usize, Disruption>,
 }
 

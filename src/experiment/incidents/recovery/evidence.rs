@@ -80,9 +80,10 @@ impl Evidence<'_> {
             return None;
         }
 
+        // A later change of leader also makes replicas catch up, but only for a moment.
         let ends = per_trial(&health(self.trials, self.index), |health| {
-            let end = health.catching_up.last_end_in(active.end..*calm_until);
-            end.unwrap_or(active.end)
+            let period = health.catching_up.longest_in(active.end..*calm_until);
+            period.map_or(active.end, |period| period.end)
         });
         let last = ends.iter().copied().max().filter(|&end| end > active.end)?;
 

@@ -73,6 +73,10 @@ pub(crate) struct Recovery {
 }
 
 impl Recovery {
+    /// Returns true if the system is known [`never`] to recover.
+    pub(crate) fn is_impossible(&self) -> bool {
+        self.time.interval.is_some_and(|(low, _)| low.is_infinite())
+    }
     /// Returns true if the errors from `episode` persist as part of the new steady state.
     pub(crate) fn has_permanent_errors(&self, episode: &Episode) -> bool {
         episode.has_permanent_fault
@@ -560,7 +564,10 @@ impl<'a> Scan<'a> {
 
     /// Corrects each namespace's recovery time with the simulator's state.
     fn weigh_evidence(self, aftermath: &mut Aftermath, signals: &[Signals], trials: &CaseTrials) {
-        let calm = self.episode.calm_until.since(self.episode.active.end);
+        let Episode {
+            active, calm_until, ..
+        } = self.episode;
+        let calm = calm_until.since(active.end);
         for (index, signals) in trials.case.namespace_indices().zip(signals) {
             let recovery = &mut aftermath.recoveries[index];
             let evidence = Evidence {
@@ -576,8 +583,8 @@ impl<'a> Scan<'a> {
                 && calm > reaction_time(trials.case, index) * 2
                 && self.time_to_baseline(&signals.backlog, None) < Duration::MAX
                 && health(trials, index).iter().all(|health| {
-                    let end = self.episode.calm_until;
-                    health.catching_up.last_end_in(end..Time::NEVER).is_none()
+                    let period = health.catching_up.longest_in(active.end..*calm_until);
+                    period.is_none_or(|period| period.end < *calm_until)
                 });
             if is_final {
                 recovery.time = never(recovery.time);
@@ -625,7 +632,7 @@ impl<'a> Scan<'a> {
         let has_failed_over = self.ends_fault
             && signal
                 .failed_over
-                .last_end_in(active.start..*calm_until)
+                .longest_in(active.start..*calm_until)
                 .is_some();
 
         let may_stay_elevated = (self.episode.is_nested() && is_explained) || has_failed_over;

@@ -656,8 +656,9 @@ metrics! {
     Recovery = global_only("recovery", Seconds, PER_INCIDENT, OVERALL)
         .labeled("recovery time")
         .means(
-            "Time from the end of an incident until errors, stale reads, backlog, and origin load \
-             are back at their baseline; `inf` if the trial ends first"
+            "Time from the end of an incident until replicas have caught up, and errors, stale reads, \
+             backlog, and origin load are back at their baseline; `inf` if the trial ends first, \
+             with a lower limit of `inf` if the system does not recover"
         )
         .requires(Incidents)
         .tested_by(AnyTraffic)

@@ -47,6 +47,11 @@ fn weighted_trial(case: &Case, weight: u64) -> Option<TrialResult> {
         counters.spread = SpreadSample::default();
         counters.tracked_weights = WeightSums::default();
         counters.probe_weights = WeightSums::default();
+        if let Some(health) = &mut counters.health {
+            for series in health.reads.iter_mut().chain(&mut health.writes) {
+                series.squared_weights.clear();
+            }
+        }
 
         let locations = counters.locations.iter_mut().flatten().map(Box::as_mut);
         for location in locations.chain([&mut counters.all]) {
