@@ -301,7 +301,7 @@ fn retry_storm_never_recovers() {
     assert!(run.line("don't recover").starts_with("With four-retries"));
     assert_eq!(
         cell(&run.summary, "four-retries", "Recovery"),
-        "no end seen"
+        "does not recover"
     );
     // The queue drains in 6.7 s. The confidence interval also accounts for the bin width.
     let recovery = run.metric("no-retries", "recovery");

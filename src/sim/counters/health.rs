@@ -55,12 +55,10 @@ impl Periods {
         }
     }
 
-    /// Returns the longest period that overlaps `times`, if any does.
-    pub fn longest_in(&self, times: Range<Time>) -> Option<Range<Time>> {
+    /// Iterates over the periods that overlap `times`, in order.
+    pub fn overlapping(&self, times: Range<Time>) -> impl Iterator<Item = Range<Time>> {
         let periods = self.0.range(..times.end).map(|(&start, &end)| start..end);
-        periods
-            .filter(|period| period.end > times.start)
-            .max_by_key(|period| period.end.since(period.start))
+        periods.filter(move |period| period.end > times.start)
     }
 }
 

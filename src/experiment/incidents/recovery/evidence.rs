@@ -5,6 +5,8 @@
 //! therefore starts no lower than the replicas' catch-up, and its upper bound reaches to the first
 //! time at which the state or the data rules out a lasting effect.
 
+use std::ops::Range;
+
 use edgelag_base::math::hypot;
 use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{Case, Episode, IncidentTiming, MetricName, Stage, TimeGrid};
@@ -66,6 +68,8 @@ impl Evidence<'_> {
     /// Estimates how long after the episode the replicas have caught up. Returns `None` if they
     /// didn't have to, or if a random fault could be the reason.
     fn catch_up(&self) -> Option<CatchUp> {
+        /// A catch-up that starts later than this many times its own length is a separate event.
+        const MAX_DELAY_RATIO: u32 = 10;
         let case = self.trials.case;
         let Episode {
             active, calm_until, ..
@@ -80,10 +84,16 @@ impl Evidence<'_> {
             return None;
         }
 
-        // A later change of leader also makes replicas catch up, but only for a moment.
+        // A failback long after the fault also makes replicas catch up, but only for a moment.
+        let is_part_of_recovery = |period: &Range<Time>| {
+            period.end.since(period.start) * MAX_DELAY_RATIO >= period.start.since(active.end)
+        };
         let ends = per_trial(&health(self.trials, self.index), |health| {
-            let period = health.catching_up.longest_in(active.end..*calm_until);
-            period.map_or(active.end, |period| period.end)
+            let periods = health.catching_up.overlapping(active.end..*calm_until);
+            periods
+                .filter(is_part_of_recovery)
+                .last()
+                .map_or(active.end, |period| period.end)
         });
         let last = ends.iter().copied().max().filter(|&end| end > active.end)?;
 

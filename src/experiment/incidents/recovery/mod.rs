@@ -583,8 +583,8 @@ impl<'a> Scan<'a> {
                 && calm > reaction_time(trials.case, index) * 2
                 && self.time_to_baseline(&signals.backlog, None) < Duration::MAX
                 && health(trials, index).iter().all(|health| {
-                    let period = health.catching_up.longest_in(active.end..*calm_until);
-                    period.is_none_or(|period| period.end < *calm_until)
+                    let mut periods = health.catching_up.overlapping(active.end..*calm_until);
+                    periods.all(|period| period.end < *calm_until)
                 });
             if is_final {
                 recovery.time = never(recovery.time);
@@ -632,7 +632,8 @@ impl<'a> Scan<'a> {
         let has_failed_over = self.ends_fault
             && signal
                 .failed_over
-                .longest_in(active.start..*calm_until)
+                .overlapping(active.start..*calm_until)
+                .next()
                 .is_some();
 
         let may_stay_elevated = (self.episode.is_nested() && is_explained) || has_failed_over;

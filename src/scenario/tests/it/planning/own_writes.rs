@@ -3,6 +3,7 @@
 
 use indoc::indoc;
 
+use edgelag_model::case::Case;
 use edgelag_sim::oracle::Guarantee;
 use edgelag_sim::{OpStatus, Record, record_trial};
 use edgelag_test_support::generator::{Feature, Scenarios};
@@ -114,6 +115,25 @@ fn enables(earlier: &Record, later: &Record, guarantee: Guarantee) -> bool {
         }
 }
 
+/// Returns true if `record` comes from a fixed population of users whose mix includes an operation
+/// that enables `guarantee`. The generated clients can use every key.
+fn is_enabled_before_trial(case: &Case, record: &Record, guarantee: Guarantee) -> bool {
+    let clients = &case.client_groups[record.client.client_group];
+    if clients.step.is_some() {
+        return false;
+    }
+
+    let writes = clients.writes_per_second() > 0.0;
+    let reads_new_versions =
+        clients.reads_per_second() > 0.0 && case.write_rate(record.namespace) > 0.0;
+    match guarantee {
+        Guarantee::ReadYourWrites => !record.is_write() && writes,
+        Guarantee::MonotonicReads => !record.is_write() && reads_new_versions,
+        Guarantee::MonotonicWrites if record.is_write() => writes,
+        Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => reads_new_versions,
+    }
+}
+
 /// Checks the session guarantee counters against a brute-force comparison of each operation with
 /// all earlier ones. Every violating operation must also count as exercising the guarantee.
 #[test]
@@ -142,8 +162,10 @@ fn counts_only_operations_that_exercise_guarantee() {
                 assert!(exercises_guarantee || !violations[index].contains(guarantee));
 
                 if record.measured && record.status() == OpStatus::Done {
-                    expected += u64::from(exercises_guarantee);
-                    untested += u64::from(!exercises_guarantee);
+                    let counts = exercises_guarantee
+                        || is_enabled_before_trial(sample.case(), record, guarantee);
+                    expected += u64::from(counts);
+                    untested += u64::from(!counts);
                 }
             }
 
