@@ -107,6 +107,12 @@ impl Time {
     pub const fn earlier_by(self, duration: Duration) -> Time {
         Time(self.0.saturating_sub(duration.0))
     }
+
+    /// Formats the time of day in UTC, such as `03:30`. A trial starts at midnight.
+    pub fn time_of_day(self) -> String {
+        let minutes = self.since(Time::ZERO).as_nanos() / 60_000_000_000;
+        format!("{:02}:{:02}", minutes / 60 % 24, minutes % 60)
+    }
 }
 
 impl Add<Duration> for Time {

@@ -5,7 +5,7 @@
 //! threshold takes its worst.
 
 use edgelag_base::{Duration, LocationIx, Time};
-use edgelag_model::case::{Case, Incident, TrafficStream};
+use edgelag_model::case::{Case, Incident, IncidentKind, TrafficStream};
 use edgelag_model::faults::Fault;
 
 use crate::load_conditions::{at_time, during_fault, worst_slowdown};
@@ -57,13 +57,13 @@ pub(crate) fn start_times(draft: &Case, options: &PlanOptions) -> Vec<StartTimes
 
     let mut candidates = Vec::new();
     if draft.has_daily_curve() {
-        let day = Day::new(draft, &names, longest, &fixed);
+        let day = Day::new(draft, &moved, longest, &fixed);
         for midpoint in day.peaks(has_peak) {
             let start = |&(id, length): &(&IncidentId, Duration)| {
                 (id.clone(), midpoint.since(Time::ZERO + length.half()))
             };
             candidates.push(StartTimes {
-                label: time_of_day(midpoint),
+                label: midpoint.earlier_by(longest.half()).time_of_day(),
                 starts: movable.iter().map(start).collect(),
             });
         }
@@ -76,7 +76,16 @@ pub(crate) fn start_times(draft: &Case, options: &PlanOptions) -> Vec<StartTimes
     }
 
     let peaks = fixed.iter().filter(|incident| incident.kind.is_peak());
-    candidates.extend(peaks.filter_map(|peak| faults_in_peak(draft, &movable, peak)));
+    for mut candidate in peaks.filter_map(|peak| faults_in_peak(draft, &movable, peak)) {
+        // The flash crowds of different clients can have the same name.
+        if candidates
+            .iter()
+            .any(|other| other.label == candidate.label)
+        {
+            candidate.label = format!("{} ({})", candidate.label, candidates.len() + 1);
+        }
+        candidates.push(candidate);
+    }
     candidates
 }
 
@@ -108,11 +117,6 @@ fn faults_in_peak(
     })
 }
 
-fn time_of_day(time: Time) -> String {
-    let minutes = (time.as_secs_f64() / 60.0) as u64;
-    format!("{:02}:{:02}", minutes / 60 % 24, minutes % 60)
-}
-
 /// A day of traffic without the movable incidents, at each time on which they can be centered.
 struct Day<'a> {
     times: Vec<Time>,
@@ -123,8 +127,8 @@ struct Day<'a> {
 }
 
 impl<'a> Day<'a> {
-    /// `names` lists the movable incidents, and `length` is the longest one's duration.
-    fn new(case: &'a Case, names: &[&str], length: Duration, fixed: &[Incident]) -> Day<'a> {
+    /// `length` is the duration of the longest incident in `movable`.
+    fn new(case: &'a Case, movable: &[Incident], length: Duration, fixed: &[Incident]) -> Day<'a> {
         // Reserve one step before the incidents for a baseline and one after for recovery.
         let valid_range = case.plan.warmup + STEP + length.half()
             ..case.plan.duration.earlier_by(STEP + length.half());
@@ -132,17 +136,27 @@ impl<'a> Day<'a> {
         let midpoints = fixed_faults
             .filter_map(|incident| incident.periods().first())
             .map(|period| period.start + period.end.since(period.start).half());
+        // Two peaks can't overlap.
+        let is_peak = |incident: &&Incident| incident.kind == IncidentKind::Peak;
+        let is_taken = |time: Time| {
+            let mut periods = fixed.iter().filter(is_peak).flat_map(Incident::periods);
+            movable.iter().any(|incident| is_peak(&incident))
+                && periods.any(|period| {
+                    period.start < time + length.half()
+                        && time.earlier_by(length.half()) < period.end
+                })
+        };
         let times: Vec<Time> = (0..STEPS_PER_DAY)
             .map(|step| valid_range.start + STEP * step)
             .chain(midpoints)
-            .filter(|time| valid_range.contains(time))
+            .filter(|time| valid_range.contains(time) && !is_taken(*time))
             .collect();
 
         let regular = without_peaks(case);
         let (movable_faults, fixed_faults) = case
             .faults
             .iter()
-            .partition(|fault| names.contains(&fault.name.as_str()));
+            .partition(|fault| movable.iter().any(|incident| incident.name == fault.name));
         Day {
             snapshots: times
                 .iter()

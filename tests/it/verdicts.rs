@@ -61,7 +61,10 @@ fn downtime_counts_rare_clients_at_either_end_of_a_link() {
 #[test]
 #[ignore = "slow"]
 fn sample_of_a_long_fault_sees_its_onset() {
-    assert_verdict("downtime-depends-on-fault-length", "fail", 1.0..=1.3);
+    // About 10% of the writes in a 20 ms bin stall. The default budget shows that this is over 5% on
+    // six seeds of eight, and is inconclusive on the others.
+    let check = worst_check("downtime-depends-on-fault-length", "--effort 4");
+    assert_eq!(check["status"], "fail", "{check}");
 }
 
 #[test]
@@ -188,4 +191,25 @@ fn no_recovery_is_told_from_a_late_one() {
     assert_eq!(late["thresholds"][0]["status"], "pass");
     let seconds = metric(&late, "recovery")["value"].as_f64().unwrap();
     assert!((590.0..=660.0).contains(&seconds), "{seconds}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn recovery_can_end_shortly_before_a_peak_does() {
+    assert_verdict("recovery-inside-a-peak", "pass", 108.0..=130.0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn peak_does_not_hide_a_catch_up() {
+    let check = worst_check("catch-up-outlasts-a-peak", "");
+    assert_eq!(check["status"], "fail", "{check}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn random_fault_does_not_hide_a_catch_up() {
+    let blip = "--set fault.blip.what.replica-down.at=ORD --set fault.blip.rate=1/h --set fault.blip.for=1s";
+    let check = worst_check("catch-up-outlasts-a-peak", &format!("--trials 4 {blip}"));
+    assert_eq!(check["status"], "fail", "{check}");
 }

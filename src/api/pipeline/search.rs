@@ -64,11 +64,7 @@ impl Pipeline<'_> {
             return steps.load(&tried).map(Some);
         }
 
-        if scenario
-            .inputs
-            .iter()
-            .all(|inputs| inputs.replanner.is_none())
-        {
+        if !scenario.can_extend() {
             return Ok(placement);
         }
         let (extended, _) = steps.assess_and_extend(scenario, edits)?;

@@ -110,12 +110,7 @@ fn replay_search(start: &Pipeline, journals: &mut [Journal]) -> Result<Option<Sc
         }
 
         let assessments = step.assess(&mut SavedTrials::new(journals, step.plan().cases)?)?;
-        let is_screening = step.scenario().placements.is_some()
-            && step
-                .scenario()
-                .inputs
-                .iter()
-                .all(|inputs| inputs.replanner.is_none());
+        let is_screening = step.scenario().placements.is_some() && !step.scenario().can_extend();
         if assessments.is_none() && is_screening {
             let error = CliError::user("the search for a placement has no results yet");
             return Err(error.with_help(format!("resume the run: {}", escape(&header.command))));

@@ -161,11 +161,7 @@ fn journal_header(
         shard: args.shard.map(|arg| arg.shard),
         has_steps: loaded.scenario.search.is_some()
             || loaded.scenario.pending_placements().is_some()
-            || loaded
-                .scenario
-                .inputs
-                .iter()
-                .any(|inputs| inputs.replanner.is_some()),
+            || loaded.scenario.can_extend(),
         cases: Vec::new(),
     };
     header.set_cases(&loaded.scenario, &request.edits);

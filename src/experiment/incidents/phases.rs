@@ -273,10 +273,7 @@ impl<'a> PhaseTrials<'a> {
     }
 
     pub(crate) fn seconds(&self) -> f64 {
-        self.bins
-            .iter()
-            .map(|&bin| self.grid.bin_width(bin).as_secs_f64())
-            .sum()
+        self.grid.seconds_in(&self.bins)
     }
 
     /// Returns true if the phase is known to be unaffected by faults.

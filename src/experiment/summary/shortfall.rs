@@ -12,9 +12,7 @@
 use std::ops::Range;
 
 use edgelag_base::{Duration, NamespaceIx, StationIx, Time};
-use edgelag_model::case::{
-    Extension, MetricKey, MetricName, Namespace, OpLabel, Phase, SLICES, Unit,
-};
+use edgelag_model::case::{Extension, MetricName, Namespace, OpLabel, SLICES, Unit};
 use edgelag_model::price::CostItem;
 use edgelag_plan::has_timeline;
 use edgelag_sim::counters::NamespaceCounters;
@@ -52,7 +50,7 @@ impl Shortfall {
             ..Shortfall::default()
         };
 
-        shortfall.check_recoveries(rows);
+        shortfall.check_recoveries(phases);
         shortfall.check_timers(rows, trials, phases);
         shortfall.check_daily_backlog(rows, trials, phases);
         shortfall.check_drift(rows, trials);
@@ -84,11 +82,22 @@ impl Shortfall {
         self.calm = self.calm.max(wanted - self.observed);
     }
 
-    fn check_recoveries(&mut self, rows: &[SummaryRow]) {
-        for row in rows {
-            if row.metric_key() == MetricKey::RECOVERY
-                && row.estimate.value.is_infinite()
-                && let Some((low, _)) = row.estimate.interval
+    /// Looks for recoveries that the trial's end cut short, as opposed to the next incident.
+    fn check_recoveries(&mut self, phases: &Phases) {
+        let recoveries = phases
+            .aftermaths
+            .iter()
+            .flat_map(|aftermath| &aftermath.recoveries);
+        let catch_ups = recoveries.filter_map(|recovery| recovery.catch_up);
+        let last = phases
+            .aftermaths
+            .last()
+            .into_iter()
+            .flat_map(|aftermath| &aftermath.recoveries);
+
+        for time in last.map(|recovery| recovery.time).chain(catch_ups) {
+            if time.value.is_infinite()
+                && let Some((low, _)) = time.interval
                 && low.is_finite()
             {
                 self.observe(low);
@@ -103,11 +112,6 @@ impl Shortfall {
 
         let case = trials.case;
         let normal = phases.has_incidents().then(|| phases.normal());
-        let seconds_in = |phase: Option<&Phase>| -> f64 {
-            let bins = phases.measured_bins(case, phase).into_iter();
-            bins.map(|bin| phases.grid.bin_width(bin).as_secs_f64())
-                .sum()
-        };
 
         for row in rows.iter_mut().filter(|row| is_driven_by_timers(row)) {
             let namespaces = case.namespaces.iter();
@@ -122,7 +126,7 @@ impl Shortfall {
                 MetricName::Cost if !case.has_daily_curve() => normal.as_ref(),
                 _ => row.scope().phase(),
             };
-            let seconds = seconds_in(phase);
+            let seconds = phases.grid.seconds_in(&phases.measured_bins(case, phase));
             if seconds < period && phase.is_some() && phase == normal.as_ref() {
                 self.baseline = self
                     .baseline
@@ -200,7 +204,7 @@ impl Shortfall {
                 self.observe(0.0);
                 let name = &case.namespaces[index].name;
                 for row in rows.iter_mut().filter(|row| row.namespace() == Some(name)) {
-                    if row.metric() == gauge.metric() {
+                    if gauge.describes(row) {
                         remove_bound(row, trend);
                     }
                 }
@@ -294,12 +298,12 @@ impl Gauge {
         Gauge::Latency,
     ];
 
-    fn metric(self) -> MetricName {
+    fn describes(self, row: &SummaryRow) -> bool {
         match self {
-            Gauge::StaleReads => MetricName::StaleRate,
-            Gauge::Hits => MetricName::HitRatio,
-            Gauge::Errors => MetricName::ErrorRate,
-            Gauge::Latency => MetricName::Latency,
+            Gauge::StaleReads => row.metric() == MetricName::StaleRate,
+            Gauge::Hits => row.metric() == MetricName::HitRatio,
+            Gauge::Errors => row.metric() == MetricName::ErrorRate,
+            Gauge::Latency => row.metric() == MetricName::Latency && row.op() == OpLabel::READ,
         }
     }
 

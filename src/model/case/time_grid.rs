@@ -207,6 +207,13 @@ impl TimeGrid {
         self.edges[bin]..self.edges[bin + 1]
     }
 
+    /// Returns the total width of `bins`, in seconds.
+    pub fn seconds_in(&self, bins: &[usize]) -> f64 {
+        bins.iter()
+            .map(|&bin| self.bin_width(bin).as_secs_f64())
+            .sum()
+    }
+
     pub fn bin_width(&self, bin: usize) -> Duration {
         self.edges[bin + 1].since(self.edges[bin])
     }

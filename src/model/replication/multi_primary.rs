@@ -128,10 +128,10 @@ impl Protocol for MultiPrimary {
         // Skip the ack: the write has already committed.
         match (at, message) {
             (Participant::Replica(replica), Message::Store) => {
-                self.store(replica, replica_op, context)
+                self.store(replica, replica_op, context);
             }
             (Participant::Replica(replica), Message::Timer(Timer::Replayed)) => {
-                context.apply(replica, replica_op)
+                context.apply(replica, replica_op);
             }
             _ => unreachable!("multi-primary never sends {message:?} to {at:?}"),
         }

@@ -525,47 +525,71 @@ fn describe_step(case: &Case, step: &FlowStep) -> String {
 
 /// Describes each fault on one line, with all of its alternative locations and start times.
 fn faults(candidate: &Candidate) -> Vec<String> {
-    /// Each case's target and timing for one fault.
-    type Alternatives = Vec<(String, String)>;
-
-    let mut faults: IndexMap<(String, FaultKind), Alternatives> = IndexMap::new();
+    let mut faults: IndexMap<(String, FaultKind), Vec<(&Case, Incident)>> = IndexMap::new();
     for results in candidate
         .cases
         .iter()
         .sorted_by_key(|results| results.position)
     {
-        let case = results.case;
-        for incident in case.incidents() {
+        for incident in results.case.incidents() {
             if let IncidentKind::Fault(kind) = incident.kind {
-                let alternative = (
-                    fault_target(case, &incident),
-                    describe_timing(case, &incident),
-                );
+                let key = (escape(&incident.name), kind);
                 faults
-                    .entry((escape(&incident.name), kind))
+                    .entry(key)
                     .or_default()
-                    .push(alternative);
+                    .push((results.case, incident));
             }
         }
     }
 
     let mut lines = Vec::new();
     for ((name, kind), alternatives) in faults {
-        let (targets, timings): (Vec<_>, Vec<_>) = alternatives.into_iter().unzip();
-        let [targets, timings] =
-            [targets, timings].map(|texts| texts.into_iter().unique().collect_vec());
-        let rule = if targets.len() > 1 || timings.len() > 1 {
+        let describe_each = |describe: fn(&Case, &Incident) -> String| {
+            let texts = alternatives
+                .iter()
+                .map(|(case, incident)| describe(case, incident));
+            texts.unique().collect_vec()
+        };
+        let targets = describe_each(fault_target);
+        let starts = describe_each(describe_start);
+
+        let (case, incident) = &alternatives[0];
+        let timing = match incident.periods() {
+            [period] if starts.len() > 1 => format!(
+                "{}, {}",
+                describe_period(case, period),
+                list_with(&starts, "or")
+            ),
+            _ => describe_timing(case, incident),
+        };
+        let rule = if targets.len() > 1 || starts.len() > 1 {
             "; the worst counts"
         } else {
             ""
         };
         let description = format_fault(kind, &list_with(&targets, "or"));
-        lines.push(format!(
-            "{name}: {description} {}{rule}",
-            list_with(&timings, "or")
-        ));
+        lines.push(format!("{name}: {description} {timing}{rule}"));
     }
     lines
+}
+
+/// Says what sets an incident's start time apart from the others that were tried.
+fn describe_start(case: &Case, incident: &Incident) -> String {
+    let Some(period) = incident.periods().first() else {
+        return String::new();
+    };
+
+    let incidents = case.timed_incidents().into_iter();
+    let mut peaks = incidents.filter(|other| other.kind.is_peak());
+    match peaks.find(|peak| {
+        peak.periods()
+            .iter()
+            .any(|times| times.contains(&period.start))
+    }) {
+        Some(peak) if !case.has_daily_curve() => format!("during {}", escape(&peak.name)),
+        _ if case.has_daily_curve() => format!("at {} UTC", period.start.time_of_day()),
+        _ => "outside the peaks".to_owned(),
+    }
 }
 
 fn peaks(case: &Case) -> Vec<String> {

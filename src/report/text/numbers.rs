@@ -57,8 +57,7 @@ pub fn precise(unit: Unit, value: f64) -> String {
 pub fn format_estimate(estimate: &IntervalEstimate, unit: Unit) -> String {
     let text = precise(unit, estimate.value);
     let interval = match estimate.interval {
-        None => return text,
-        Some((f64::INFINITY, _)) => return text,
+        None | Some((f64::INFINITY, _)) => return text,
         Some(_) if estimate.is_lower_bound() => return format!("at least {text}"),
         Some((low, f64::INFINITY)) => format!("> {}", precise(unit, low)),
         Some((low, high)) => range(&precise(unit, low), &precise(unit, high)),

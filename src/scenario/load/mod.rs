@@ -126,6 +126,11 @@ impl Scenario {
             .filter(|placements| placements.tried == 0)
     }
 
+    /// Returns true if any case can be planned again with longer trials.
+    pub fn can_extend(&self) -> bool {
+        self.inputs.iter().any(|inputs| inputs.replanner.is_some())
+    }
+
     /// Returns the `any_of` group that contains the case at `index`, if any.
     pub fn any_of_group(&self, index: usize) -> Option<&AnyOf> {
         let group_index = self

@@ -278,7 +278,7 @@ impl TrafficContext<'_> {
                 })
                 .collect(),
             ArrivalsSpec::Bursts(ref spec) => {
-                let pulses = self.resolve_bursts(spec, arrivals.span(), errors);
+                let pulses = resolve_bursts(spec, arrivals.span(), errors);
                 self.rates(spec.rate)
                     .map(|rate| match pulses.clone() {
                         Some(pulses) => ArrivalProcess::Pulses { pulses, rate },
@@ -405,23 +405,6 @@ impl TrafficContext<'_> {
             .map(|location| location.coordinates.map_or(0.0, Coordinates::longitude_deg))
             .map(|longitude| day.get_ref().at_longitude(longitude))
             .collect()
-    }
-
-    /// Converts a burst spec to pulses. Reports an error and returns `None` if the pulses are
-    /// invalid.
-    fn resolve_bursts(
-        &self,
-        spec: &BurstsSpec,
-        span: SourceRange,
-        errors: &mut Vec<Diagnostic>,
-    ) -> Option<Pulses> {
-        match Pulses::new(spec.at.clone(), spec.lasting, Duration::ZERO) {
-            Ok(pulses) => Some(pulses),
-            Err(problem) => {
-                errors.push(Diagnostic::from_input_error(problem, span));
-                None
-            }
-        }
     }
 
     /// Builds traffic that replays a trace. Rows without a location are distributed according to
@@ -662,4 +645,20 @@ fn overall_mix(streams: &[TrafficStream]) -> Mix {
     let mut weights = MixSpec::default();
     [weights.read, weights.write, weights.update, weights.delete] = OpKind::ALL.map(rate);
     Mix::try_from(weights).unwrap_or_default()
+}
+
+/// Converts a burst spec to pulses. Reports an error and returns `None` if the pulses are
+/// invalid.
+fn resolve_bursts(
+    spec: &BurstsSpec,
+    span: SourceRange,
+    errors: &mut Vec<Diagnostic>,
+) -> Option<Pulses> {
+    match Pulses::new(spec.at.clone(), spec.lasting, Duration::ZERO) {
+        Ok(pulses) => Some(pulses),
+        Err(problem) => {
+            errors.push(Diagnostic::from_input_error(problem, span));
+            None
+        }
+    }
 }

@@ -13,7 +13,7 @@ pub(super) fn check(scenario: &Scenario, args: &ServeArgs) -> Result<(), CliErro
             "`serve` needs a single system, but the scenario has {} cases",
             scenario.cases.len()
         ))
-        .with_help("use a scenario without `sweep`, `variant` and `compare`"));
+        .with_help("use a scenario without `sweep`, `variant` and `compare`, and give each incident one place and a `start`"));
     };
     check_namespaces(case)?;
 

@@ -149,6 +149,10 @@ impl IndexMut<ReplicaIx> for Membership {
 /// A replica stays down until all of its outages end. If it lost its disk, it must then rebuild.
 /// After that, it comes back up and catches up on missed writes.
 #[derive(Clone, Debug)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "the flags change independently"
+)]
 pub(crate) struct ReplicaStatus {
     /// The number of active faults keeping the replica down.
     outages: u16,

@@ -122,7 +122,7 @@ For more information, try '--help'.
         .exits(2);
     sweep.stderr_eq(str![[r#"
 error: `serve` needs a single system, but the scenario has 2 cases
-  = help: use a scenario without `sweep`, `variant` and `compare`
+  = help: use a scenario without `sweep`, `variant` and `compare`, and give each incident one place and a `start`
 
 "#]]);
 }

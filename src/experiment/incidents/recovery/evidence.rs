@@ -9,15 +9,15 @@ use std::ops::Range;
 
 use edgelag_base::math::hypot;
 use edgelag_base::{Duration, NamespaceIx, Time};
-use edgelag_model::case::{Case, Episode, IncidentTiming, MetricName, Stage, TimeGrid};
+use edgelag_model::case::{Case, Episode, IncidentTiming, MetricName, Namespace, Stage};
 use edgelag_plan::guarantees::is_never_stale;
 use edgelag_sim::counters::HealthSeries;
-use edgelag_stats::{Counts, IntervalEstimate, UNSEEN_EVENTS, estimate_ratio};
+use edgelag_stats::{Counts, IntervalEstimate, UNSEEN_EVENTS, estimate_ratio, ratio_with_interval};
 
-use super::{ANOMALY_FLOOR, CONFIRMATION_MARGIN, Scan, Signal, Signals, is_isolated};
+use super::{CONFIRMATION_MARGIN, Recovery, Scan, Signal, Signals, is_isolated};
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
 
-/// A stale-read rate that is shown to be within this fraction of its baseline is normal. It's twice
+/// A signal that is shown to be within this fraction of its baseline is normal. It's twice
 /// the CUSUM's tolerance, so that enough trials always settle one of the two tests.
 const EQUIVALENCE_MARGIN: f64 = 2.0 * super::RELATIVE_TOLERANCE;
 
@@ -30,6 +30,7 @@ pub(super) struct Evidence<'a> {
 }
 
 /// How long the replicas take to catch up after an episode, in seconds.
+#[derive(Clone, Copy)]
 struct CatchUp {
     /// The mean across trials.
     time: IntervalEstimate,
@@ -38,11 +39,12 @@ struct CatchUp {
 }
 
 impl Evidence<'_> {
-    /// Corrects `time`, the recovery time according to the CUSUM.
-    pub(super) fn correct(&self, mut time: IntervalEstimate) -> IntervalEstimate {
+    /// Corrects the `recovery` that the CUSUM found.
+    pub(super) fn correct(&self, recovery: &mut Recovery) {
+        let mut time = recovery.time;
         if is_isolated(self.trials.case, self.index) && time.value == 0.0 {
-            time.interval = time.interval.map(|_| (0.0, 0.0));
-            return time;
+            recovery.time.interval = time.interval.map(|_| (0.0, 0.0));
+            return;
         }
 
         let catch_up = self.catch_up();
@@ -60,13 +62,19 @@ impl Evidence<'_> {
         {
             let caught_up = catch_up.map_or(0.0, |catch_up| catch_up.time.value);
             *high = high.max(self.seconds_without_requests());
-            *high = self.end_of_stale_reads(*high, caught_up);
+            if self.scan.ends_fault {
+                *high = self
+                    .end_of_stale_reads(*high, caught_up)
+                    .max(self.end_of_refill(*high));
+            }
         }
-        time
+
+        recovery.time = time;
+        recovery.catch_up = catch_up.map(|catch_up| catch_up.time);
     }
 
     /// Estimates how long after the episode the replicas have caught up. Returns `None` if they
-    /// didn't have to, or if a random fault could be the reason.
+    /// didn't have to.
     fn catch_up(&self) -> Option<CatchUp> {
         /// A catch-up that starts later than this many times its own length is a separate event.
         const MAX_DELAY_RATIO: u32 = 10;
@@ -74,19 +82,18 @@ impl Evidence<'_> {
         let Episode {
             active, calm_until, ..
         } = self.scan.episode;
-        let is_random = |timing| matches!(timing, IncidentTiming::Random);
-        if !self.scan.ends_fault
-            || case
-                .incidents()
-                .into_iter()
-                .any(|incident| is_random(incident.timing))
-        {
+        if !self.scan.ends_fault {
             return None;
         }
 
-        // A failback long after the fault also makes replicas catch up, but only for a moment.
+        // Random faults cause catch-ups of their own. So does a failback, but only for a moment.
+        let mut incidents = case.incidents().into_iter();
+        let has_random_faults =
+            incidents.any(|incident| matches!(incident.timing, IncidentTiming::Random));
         let is_part_of_recovery = |period: &Range<Time>| {
-            period.end.since(period.start) * MAX_DELAY_RATIO >= period.start.since(active.end)
+            let delay = period.start.since(active.end);
+            delay == Duration::ZERO
+                || (!has_random_faults && delay <= period.end.since(period.start) * MAX_DELAY_RATIO)
         };
         let ends = per_trial(&health(self.trials, self.index), |health| {
             let periods = health.catching_up.overlapping(active.end..*calm_until);
@@ -98,7 +105,7 @@ impl Evidence<'_> {
         let last = ends.iter().copied().max().filter(|&end| end > active.end)?;
 
         // A transfer that was under way when the traffic stopped takes at least as long with it.
-        let seconds = per_trial(&ends, |&end| {
+        let lengths = per_trial(&ends, |&end| {
             let end = if end == Time::NEVER {
                 case.plan.duration
             } else {
@@ -106,7 +113,7 @@ impl Evidence<'_> {
             };
             (end.since(active.end).as_secs_f64(), 1)
         });
-        let mean = estimate_ratio(&seconds)?;
+        let mean = estimate_ratio(&lengths)?;
         let mut time = mean.with_interim_interval(self.trials.analyses).estimate;
         if last >= case.plan.duration {
             let low = time.interval.map_or(time.value, |(low, _)| low);
@@ -145,50 +152,78 @@ impl Evidence<'_> {
     /// Returns a time, from `earliest` seconds on, by which a fault has stopped causing stale reads.
     fn end_of_stale_reads(&self, earliest: f64, caught_up: f64) -> f64 {
         let case = self.trials.case;
-        if !self.scan.ends_fault || !can_read_stale(case, self.index) {
+        if !can_read_stale(case, self.index) {
             return earliest;
         }
 
-        let Scan { grid, episode, .. } = self.scan;
-        let horizon = caught_up + stale_horizon(case, self.index).as_secs_f64();
-        let calm = episode.calm_until.since(episode.active.end).as_secs_f64();
-        let normal_bins = self.scan.normal_bins(&self.signals.stale, None);
-        let sample = EffectiveSample::new(self.trials, self.index.index());
-        let normal = self.stale_rate(sample, normal_bins);
+        let namespace = &case.namespaces[self.index];
+        let horizon = caught_up + seconds(repair_time(namespace) + cache_lifetime(namespace));
+        let sample =
+            EffectiveSample::new(self.trials, self.index.index()).in_stage(Stage::Recovery);
+        let measured = case.plan.duration.since(case.plan.warmup).as_secs_f64();
 
-        let mut elapsed = earliest;
-        while elapsed < horizon.min(calm) {
+        let signal = &self.signals.stale;
+        self.first_normal_time(signal, earliest..horizon, |bins| {
+            let counts = per_trial(&counts_by_batch(signal, bins), |sum| {
+                (sum.events as u64, sum.exposure as u64)
+            });
+            let fraction = self.scan.grid.seconds_in(bins) / measured;
+            sample
+                .during(fraction)
+                .fraction(MetricName::StaleRate, &counts)
+        })
+    }
+
+    /// Returns a time, from `earliest` seconds on, by which the caches have refilled after a fault.
+    fn end_of_refill(&self, earliest: f64) -> f64 {
+        let horizon = seconds(cache_lifetime(&self.trials.case.namespaces[self.index]));
+
+        let signal = &self.signals.origin_load;
+        self.first_normal_time(signal, earliest..horizon, |bins| {
+            let counts = per_trial(&counts_by_batch(signal, bins), |sum| {
+                (sum.events, sum.exposure as u64)
+            });
+            ratio_with_interval(&counts)
+        })
+    }
+
+    /// Returns the first time in `times`, in seconds after the episode, at which the data shows that
+    /// `signal` is normal. Returns the end of `times` if there's none. `rate_in` estimates the signal
+    /// over some bins.
+    fn first_normal_time(
+        &self,
+        signal: &Signal,
+        times: Range<f64>,
+        rate_in: impl Fn(&[usize]) -> Option<IntervalEstimate>,
+    ) -> f64 {
+        let Scan { grid, episode, .. } = self.scan;
+        let calm = episode.calm_until.since(episode.active.end).as_secs_f64();
+        let normal = rate_in(self.scan.normal_bins(signal, None));
+
+        let mut elapsed = times.start;
+        while elapsed < times.end.min(calm) {
+            // A longer window would dilute an effect that is fading.
             let start = episode.active.end + Duration::from_secs_f64(elapsed);
-            let end = start + Duration::from_secs_f64(elapsed) + CONFIRMATION_MARGIN;
+            let end = start
+                + Duration::from_secs_f64(elapsed)
+                    .half()
+                    .max(CONFIRMATION_MARGIN);
             let bins: Vec<usize> = grid.bins_in(start..end.min(episode.calm_until)).collect();
-            let rate = self.stale_rate(sample.in_stage(Stage::Recovery), &bins);
-            if rate
-                .zip(normal)
-                .is_some_and(|(rate, normal)| is_shown_normal(rate, normal))
-            {
+
+            let rates = rate_in(&bins).zip(normal);
+            if rates.is_some_and(|(rate, normal)| is_shown_normal(rate, normal, signal.floor)) {
                 return elapsed;
             }
             elapsed = (1.25 * elapsed).max(elapsed + 1.0);
         }
-
-        let is_endless = horizon >= Duration::MAX.as_secs_f64();
-        earliest.max(if is_endless { f64::INFINITY } else { horizon })
+        times.start.max(times.end)
     }
+}
 
-    fn stale_rate(&self, sample: EffectiveSample, bins: &[usize]) -> Option<IntervalEstimate> {
-        let plan = &self.trials.case.plan;
-        let Signal { batches, .. } = &self.signals.stale;
-
-        let counts = per_trial(batches, |batch| {
-            let sum: Counts = bins.iter().map(|&bin| batch[bin]).sum();
-            (sum.events as u64, sum.exposure as u64)
-        });
-        let fraction =
-            seconds_in(self.scan.grid, bins) / plan.duration.since(plan.warmup).as_secs_f64();
-        sample
-            .during(fraction)
-            .fraction(MetricName::StaleRate, &counts)
-    }
+fn counts_by_batch(signal: &Signal, bins: &[usize]) -> Vec<Counts> {
+    per_trial(&signal.batches, |batch| {
+        bins.iter().map(|&bin| batch[bin]).sum()
+    })
 }
 
 /// Returns each trial's health series for a namespace.
@@ -223,36 +258,46 @@ fn can_read_stale(case: &Case, index: NamespaceIx) -> bool {
     has_reads && case.write_rate(index) > 0.0 && !is_never_stale(case, index)
 }
 
-/// Returns how long a fault's stale data can outlast the replicas' catch-up, or [`Duration::MAX`]
-/// if only new writes are sure to replace it.
-fn stale_horizon(case: &Case, index: NamespaceIx) -> Duration {
-    let namespace = &case.namespaces[index];
+/// Returns how long replicas can keep missing a write after a fault and their catch-up, or
+/// [`Duration::MAX`] if only new writes are sure to repair them.
+fn repair_time(namespace: &Namespace) -> Duration {
     let policy = &namespace.policy;
-    let repair = if policy.resends_missed() || policy.reads_are_fresh() {
+    if policy.resends_missed() || policy.reads_are_fresh() {
         Duration::ZERO
     } else if policy.max_hint_delay() > Duration::ZERO {
         policy.max_hint_delay()
     } else {
-        return Duration::MAX;
-    };
+        Duration::MAX
+    }
+}
 
+/// Returns how long it takes until every entry in every tier has been renewed.
+fn cache_lifetime(namespace: &Namespace) -> Duration {
     let lifetimes = namespace
         .tiers()
         .map(|tier| tier.lifetimes().max_until_renewal());
-    lifetimes.fold(repair, |sum, lifetime| sum + lifetime)
+    lifetimes.fold(Duration::ZERO, |sum, lifetime| sum + lifetime)
+}
+
+fn seconds(time: Duration) -> f64 {
+    if time == Duration::MAX {
+        f64::INFINITY
+    } else {
+        time.as_secs_f64()
+    }
 }
 
 /// Returns true if `rate` is confidently no more than a little above `normal`.
-fn is_shown_normal(rate: IntervalEstimate, normal: IntervalEstimate) -> bool {
+fn is_shown_normal(rate: IntervalEstimate, normal: IntervalEstimate, floor: f64) -> bool {
     let (Some((_, high)), Some((low, _))) = (rate.interval, normal.interval) else {
         return false;
     };
     let margin = hypot(high - rate.value, normal.value - low);
-    rate.value + margin <= (1.0 + EQUIVALENCE_MARGIN) * normal.value + ANOMALY_FLOOR
+    rate.value + margin <= (1.0 + EQUIVALENCE_MARGIN) * normal.value + floor
 }
 
 /// Returns the maximum of two estimated times.
-fn later_of(a: IntervalEstimate, b: IntervalEstimate) -> IntervalEstimate {
+pub(super) fn later_of(a: IntervalEstimate, b: IntervalEstimate) -> IntervalEstimate {
     let interval = match (a.interval, b.interval) {
         (Some((a_low, a_high)), Some((b_low, b_high))) => {
             Some((a_low.max(b_low), a_high.max(b_high)))
@@ -264,10 +309,4 @@ fn later_of(a: IntervalEstimate, b: IntervalEstimate) -> IntervalEstimate {
         interval,
         ..a
     }
-}
-
-fn seconds_in(grid: &TimeGrid, bins: &[usize]) -> f64 {
-    bins.iter()
-        .map(|&bin| grid.bin_width(bin).as_secs_f64())
-        .sum()
 }

@@ -24,14 +24,11 @@ use edgelag_stats::{Baseline, Counts, IntervalEstimate, jackknife_margin};
 
 use super::{into_batches, leave_out};
 use crate::trials::CaseTrials;
-use evidence::{Evidence, health, reaction_time};
+use evidence::{Evidence, health, later_of, reaction_time};
 use overlap::Overlap;
 
 /// A signal within this fraction of its baseline is back to normal.
 const RELATIVE_TOLERANCE: f64 = 0.1;
-
-/// The smallest rate that summaries print.
-const ANOMALY_FLOOR: f64 = 1e-4;
 
 /// How far a signal may exceed its baseline due to sampling noise, in standard errors.
 const STANDARD_ERRORS: f64 = 4.0;
@@ -70,6 +67,8 @@ pub(crate) struct Recovery {
     pub(crate) time: IntervalEstimate,
     /// When the error rate returned to baseline, or `None` if no recovery was observed.
     pub(crate) errors_end: Option<Time>,
+    /// How long the replicas took to catch up, if they had to. Censored like `time`.
+    pub(crate) catch_up: Option<IntervalEstimate>,
 }
 
 impl Recovery {
@@ -249,6 +248,11 @@ fn finish_interrupted_recoveries(
                     .time
                     .interval
                     .map(|(low, high)| (low + delay, high + delay));
+
+                // A catch-up can outlast the next episode without showing in its signals.
+                if let Some(catch_up) = recovery.catch_up {
+                    recovery.time = later_of(recovery.time, catch_up);
+                }
             }
         }
     }
@@ -421,6 +425,8 @@ fn is_hit_by_fault(case: &Case, index: NamespaceIx) -> bool {
 
 /// Builds a namespace's recovery signals.
 fn signals(trials: &CaseTrials, grid: &TimeGrid, index: NamespaceIx) -> Signals {
+    /// The smallest rate that summaries print.
+    const ANOMALY_FLOOR: f64 = 1e-4;
     const MISS_FLOOR: f64 = 1e-3;
 
     let case = trials.case;
@@ -576,7 +582,7 @@ impl<'a> Scan<'a> {
                 trials,
                 index,
             };
-            recovery.time = evidence.correct(recovery.time);
+            evidence.correct(recovery);
 
             // The errors are final once nothing is left that could end them.
             let is_final = recovery.has_permanent_errors(self.episode)
@@ -647,10 +653,14 @@ impl<'a> Scan<'a> {
     fn recovery(self, signals: &Signals, trials: &CaseTrials) -> Recovery {
         let errors_end = self.errors_end(&signals.errors);
         let time = match errors_end {
-            Some(_) => self.recovery_time(&Vec::from_iter(signals.iter()), trials),
+            Some(_) => self.recovery_time(&signals.iter().collect::<Vec<_>>(), trials),
             None => self.censored_recovery_time(trials),
         };
-        Recovery { time, errors_end }
+        Recovery {
+            time,
+            errors_end,
+            catch_up: None,
+        }
     }
 
     fn recovery_time(self, signals: &[&Signal], trials: &CaseTrials) -> IntervalEstimate {
@@ -692,18 +702,27 @@ impl<'a> Scan<'a> {
     }
 
     fn errors_end(self, errors: &Signal) -> Option<Time> {
+        let elapsed = self.time_to_baseline(errors, None);
         if !self.episode.is_nested() {
-            let elapsed = self.time_to_baseline(errors, None);
             return (elapsed != Duration::MAX).then(|| self.episode.active.end + elapsed);
         }
 
-        // An overlapping incident can cause errors at any time, so check only the final bins.
+        // An overlapping incident can cause errors at any time, so check only the final bins, or those
+        // after the errors from this one.
         let baseline = errors.level_in(self.baseline, None);
-        let latest: Counts = final_bins(self.grid, self.episode)
-            .map(|bin| errors.counts_in(bin, None))
-            .sum();
-        let limit = allowed_excess(baseline, latest.exposure) + errors.floor * latest.exposure;
-        (baseline.excess(latest) < limit).then_some(self.episode.calm_until)
+        let is_normal = |bins: Range<usize>| {
+            let counts: Counts = bins.map(|bin| errors.counts_in(bin, None)).sum();
+            baseline.excess(counts)
+                < allowed_excess(baseline, counts.exposure) + errors.floor * counts.exposure
+        };
+        let Episode {
+            active, calm_until, ..
+        } = self.episode;
+        let has_ended = is_normal(final_bins(self.grid, self.episode))
+            || (Duration::ZERO < elapsed
+                && elapsed < Duration::MAX
+                && is_normal(self.grid.bins_in(active.end + elapsed..*calm_until)));
+        has_ended.then_some(*calm_until)
     }
 
     fn max_time_to_baseline<'s>(
