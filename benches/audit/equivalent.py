@@ -63,10 +63,19 @@ def run(edgelag, settings, seed):
 
     rows = {}
     for row in json.loads(process.stdout)["estimates"]:
-        if row["location"] == "*" and row["stat"] != "max":
+        if row["location"] == "*" and is_invariant(row):
             parts = (row[key] for key in ("case", "namespace", "op", "metric", "stat", "phase"))
             rows[" ".join(part for part in parts if part not in ("", "*"))] = row
     return Run(rows, manifest["cases"][0]["duration_s"])
+
+
+def is_invariant(row):
+    """Leaves out the values that depend on a trial's length by definition."""
+    # The requests that a fault slows down in flight count as `before`, and can make up its tail.
+    is_tail = row["metric"] in ("latency", "flow_time") and row["stat"].startswith("p9")
+    if is_tail and row["phase"] == "before":
+        return False
+    return row["stat"] != "max" and row["metric"] != "flow_changes"
 
 
 def incidents(settings):
@@ -295,7 +304,6 @@ def checks(arguments):
     """Yields a label, a scenario, and a change for each check to run."""
     for path in arguments.scenario:
         settings = dotted(tomllib.loads(path.read_text()))
-        settings.pop("require", None)
         for change in CHANGES:
             if change.applies(settings):
                 yield path.stem, settings, change

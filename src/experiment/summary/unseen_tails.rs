@@ -8,6 +8,7 @@ use edgelag_base::dist::{Dist, PointMass};
 use edgelag_base::{Duration, NamespaceIx};
 use edgelag_model::case::{Case, Delays, MetricName, Stat, TypicalWeights};
 use edgelag_plan::writes::ordered_lags;
+use edgelag_sim::counters::STALL_TIME;
 use edgelag_stats::UNSEEN_EVENTS;
 
 use super::SummaryRow;
@@ -135,16 +136,19 @@ fn widen_means<'a>(
     tails: &[Tail],
     weights: TypicalWeights,
 ) {
-    if tails.is_empty() {
-        return;
-    }
-
     for row in rows.filter(|row| row.stat() == Stat::Mean && !row.estimate.is_lower_bound()) {
         let simulated_ops = row.estimate.n as f64 / weights.weight_for(row.metric_key().op);
-        let tail_seconds = tails
+        let mut tail_seconds: f64 = tails
             .iter()
             .map(|tail| tail.unseen_seconds(simulated_ops))
             .sum();
-        row.update_estimate(|mean| mean.with_unseen_tail(tail_seconds));
+
+        // If every request was served on the spot, they say nothing about the ones that travel.
+        if row.estimate.value == 0.0 {
+            tail_seconds += STALL_TIME.as_secs_f64() * (UNSEEN_EVENTS / simulated_ops).min(1.0);
+        }
+        if tail_seconds > 0.0 {
+            row.update_estimate(|mean| mean.with_unseen_tail(tail_seconds));
+        }
     }
 }
