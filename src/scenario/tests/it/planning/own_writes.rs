@@ -4,6 +4,7 @@
 use indoc::indoc;
 
 use edgelag_model::case::Case;
+use edgelag_model::workload::OpKind;
 use edgelag_sim::oracle::Guarantee;
 use edgelag_sim::{OpStatus, Record, record_trial};
 use edgelag_test_support::generator::{Feature, Scenarios};
@@ -124,8 +125,8 @@ fn is_enabled_before_trial(case: &Case, record: &Record, guarantee: Guarantee) -
     }
 
     let writes = clients.writes_per_second() > 0.0;
-    let reads_new_versions =
-        clients.reads_per_second() > 0.0 && case.write_rate(record.namespace) > 0.0;
+    let reads = clients.mix.fraction(OpKind::Read) + clients.mix.fraction(OpKind::Update) > 0.0;
+    let reads_new_versions = reads && case.write_rate(record.namespace) > 0.0;
     match guarantee {
         Guarantee::ReadYourWrites => !record.is_write() && writes,
         Guarantee::MonotonicReads => !record.is_write() && reads_new_versions,
