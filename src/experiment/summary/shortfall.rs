@@ -11,7 +11,7 @@
 
 use std::ops::Range;
 
-use edgelag_base::{Duration, NamespaceIx, StationIx, Time};
+use edgelag_base::{Duration, NamespaceIx, Probability, StationIx, Time};
 use edgelag_model::case::{Extension, MetricName, Namespace, OpLabel, SLICES, Unit};
 use edgelag_model::price::CostItem;
 use edgelag_plan::has_timeline;
@@ -185,11 +185,18 @@ impl Shortfall {
         }
     }
 
-    /// Checks that a stationary case had reached its steady state. With a `duration` of its own, a
-    /// scenario asks about that time span instead.
+    /// Checks that a stationary case had reached its steady state. With a `duration` of its own, or
+    /// with keys that are yet to be created, a scenario asks about its beginning instead.
     fn check_drift(&mut self, rows: &mut [SummaryRow], trials: &CaseTrials) {
         let case = trials.case;
-        if has_timeline(case) || !case.plan.is_auto_sized || case.plan.warmup > Time::ZERO {
+        let mut namespaces = case.namespaces.iter();
+        let lacks_keys =
+            namespaces.any(|namespace| namespace.catalog.existing_fraction() != Probability::ONE);
+        if has_timeline(case)
+            || lacks_keys
+            || !case.plan.is_auto_sized
+            || case.plan.warmup > Time::ZERO
+        {
             return;
         }
 
