@@ -213,3 +213,9 @@ fn random_fault_does_not_hide_a_catch_up() {
     let check = worst_check("catch-up-outlasts-a-peak", &format!("--trials 4 {blip}"));
     assert_eq!(check["status"], "fail", "{check}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn drifting_metric_is_followed() {
+    assert_verdict("deletes-drift", "fail", 0.42..=0.62);
+}

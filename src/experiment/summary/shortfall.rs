@@ -355,12 +355,15 @@ impl Gauge {
         };
         let (first, second) = (half(0..SLICES / 2)?, half(SLICES / 2..SLICES)?);
 
-        let (low, high) = difference(&first, &second, Outcomes::MayDiffer).interval?;
-        let tolerance = MIN_CHANGE * first.estimate.value.max(second.estimate.value);
-        if low > tolerance {
-            Some(Trend::Rising)
+        let change = difference(&first, &second, Outcomes::MayDiffer);
+        let (low, high) = change.interval?;
+        let is_large =
+            change.value.abs() > MIN_CHANGE * first.estimate.value.max(second.estimate.value);
+        let trend = if change.value > 0.0 {
+            Trend::Rising
         } else {
-            (high < -tolerance).then_some(Trend::Falling)
-        }
+            Trend::Falling
+        };
+        (is_large && (low > 0.0 || high < 0.0)).then_some(trend)
     }
 }
