@@ -47,6 +47,8 @@ impl ReplicaHandler<'_, '_> {
                     self.group.membership.park(hold);
                     continue;
                 }
+                self.stations
+                    .expect_burst(self.group.index, self.context.now());
                 self.send_to_coordinator(hold.id());
             }
             self.release(hold);

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use slab::Slab;
 
-use edgelag_base::{Duration, KeyId, StationIx, Time};
+use edgelag_base::{Duration, KeyId, NamespaceIx, StationIx, Time};
 use edgelag_model::case::{QueueRules, Resource};
 use edgelag_model::replication::Message;
 use edgelag_model::station::{Balance, ServerRole, ServiceKind, StationSpec};
@@ -95,6 +95,14 @@ impl<'a> Station<'a> {
             waiting: 0,
             in_service: Slab::new(),
             counters: StationCounters::empty(trial.case, &trial.grid),
+        }
+    }
+
+    pub(super) fn expect_burst(&mut self, namespace: NamespaceIx, now: Time) {
+        if let Some(queue) = &mut self.sampled
+            && self.spec.serves(namespace)
+        {
+            queue.expect_burst(now);
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use edgelag_base::{KeyId, LocationIx, StationIx, Time};
+use edgelag_base::{KeyId, LocationIx, NamespaceIx, StationIx, Time};
 use edgelag_model::case::{QueueModel, QueueRules, Resource, UnmodeledQueue};
 
 use crate::context::Context;
@@ -68,6 +68,13 @@ impl<'a> Stations<'a> {
         match station {
             Some(station) if self.is_enabled() => self.serve_or_queue(context, station, task, job),
             _ => Submission::Immediate,
+        }
+    }
+
+    /// Announces that requests to `namespace` that a fault held up are all being released.
+    pub(crate) fn expect_burst(&mut self, namespace: NamespaceIx, now: Time) {
+        for station in &mut self.all {
+            station.expect_burst(namespace, now);
         }
     }
 

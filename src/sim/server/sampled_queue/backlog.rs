@@ -59,6 +59,8 @@ pub(super) struct Conditions {
     pub(super) traffic: f64,
     /// The service time multiplier from active faults.
     pub(super) slowdown: f64,
+    /// Whether requests that a fault held up are arriving all at once.
+    pub(super) is_burst: bool,
     /// The queue capacity in seconds of work, or infinity if the queue is unbounded.
     pub(super) limit: f64,
 }
@@ -111,7 +113,8 @@ impl Backlog {
         self.limit = conditions.limit;
 
         self.seconds = (self.seconds - elapsed).max(0.0);
-        self.is_real = self.seconds > 0.0 && (self.is_real || self.shows_overload());
+        let shows_burst = conditions.is_burst && self.shows_burst();
+        self.is_real = self.seconds > 0.0 && (self.is_real || shows_burst || self.shows_overload());
     }
 
     /// Adds `work` seconds to the backlog, unless the backlog has already reached both the queue
@@ -166,6 +169,13 @@ impl Backlog {
         self.seconds = 0.0;
     }
 
+    fn shows_burst(&self) -> bool {
+        match self.bias {
+            QueueBias::Pessimistic => true,
+            QueueBias::Optimistic => self.seconds > SUSPECT_QUANTA * self.quantum,
+        }
+    }
+
     fn shows_overload(&self) -> bool {
         let quanta = self.seconds / self.quantum;
         if self.is_steady && quanta < STEADY_QUANTA {
@@ -199,6 +209,7 @@ mod tests {
         let conditions = Conditions {
             traffic: 1.0,
             slowdown: 1.0,
+            is_burst: false,
             limit: f64::INFINITY,
         };
         let spacing = 1.0 / f64::from(requests);

@@ -54,6 +54,8 @@ pub(super) struct SampledQueue<'a> {
     /// The part of the latest gap between sampling windows that hasn't been extrapolated yet, in
     /// seconds. It will be extrapolated from the current window's load.
     pending_gap: f64,
+    /// Until this time, requests that a fault held up may arrive all at once.
+    burst_until: Time,
     peak_utilization: f64,
     rng: Rng,
 }
@@ -96,6 +98,7 @@ impl<'a> SampledQueue<'a> {
             background: None,
             last_arrival: None,
             pending_gap: 0.0,
+            burst_until: Time::MIN,
             peak_utilization: 0.0,
             rng: rng_stream(trial, resource).rng(),
         }
@@ -196,6 +199,14 @@ impl<'a> SampledQueue<'a> {
         from_seconds(wait + work / (1.0 - backlog.utilization.value).max(MIN_SPARE_CAPACITY))
     }
 
+    /// Announces a burst, which the load estimate would be too slow to tell from sampling noise.
+    pub(super) fn expect_burst(&mut self, now: Time) {
+        /// The longest trip to a coordinator, and from there to a replica.
+        const ARRIVAL_TIME: Duration = Duration::from_millis(400);
+
+        self.burst_until = now + ARRIVAL_TIME;
+    }
+
     /// Drops all queued work after a crash.
     pub(super) fn clear(&mut self) {
         self.background = None;
@@ -254,6 +265,7 @@ impl<'a> SampledQueue<'a> {
         Conditions {
             traffic: self.trial.case.peak_factor_at(now),
             slowdown,
+            is_burst: now <= self.burst_until,
             limit: self.size.slots.map_or(f64::INFINITY, |slots| {
                 f64::from(slots) * self.seconds_per_request(slowdown)
             }),
