@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use edgelag_base::{LocationIx, StationIx, geography::great_circle_km};
-use edgelag_model::case::{Case, MetricKey, Namespace, Phase, Stage};
+use edgelag_base::{LocationIx, NamespaceIx, StationIx, geography::great_circle_km};
+use edgelag_model::case::{Case, MetricKey, Namespace, OpLabel, Phase, Stage};
 use edgelag_model::price::{CostItem, MONTH, Price};
 use edgelag_model::topology::Location;
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::NamespaceCounters;
-use edgelag_stats::{TrialEstimate, estimate_ratio};
+use edgelag_stats::{TrialEstimate, UNSEEN_EVENTS, estimate_ratio};
 
 use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
@@ -62,12 +62,20 @@ pub(super) fn rows(whole_run: &CaseTrials, phases: &Phases) -> Vec<SummaryRow> {
             bills.push(total);
         }
 
+        let seconds = trials.measured_seconds().iter().sum::<f64>() * intensity;
+        let mut unseen = Bill::new();
+        for &index in namespaces {
+            for (item, cost) in unseen_bill(trials, index, seconds) {
+                *unseen.entry(item).or_default() += cost;
+            }
+        }
+
         let mut table = ScopeTable::new(
             trials,
             scope,
             EffectiveSample::from_trial_count(bills.len()),
         );
-        add_bills(&mut table, &bills);
+        add_bills(&mut table, &bills, &unseen);
         table.into_rows()
     };
 
@@ -121,24 +129,27 @@ fn relative_traffic(case: &Case, phases: &Phases, segments: &[usize]) -> f64 {
     if ratio.is_normal() { ratio } else { 1.0 }
 }
 
-/// Adds the mean total cost and a row per line item. `bills` has one entry per trial.
-fn add_bills(table: &mut ScopeTable, bills: &[Bill]) {
+/// Adds the mean total cost and a row per line item. `bills` has one entry per trial, and `unseen`
+/// is what they could all have missed.
+fn add_bills(table: &mut ScopeTable, bills: &[Bill], unseen: &Bill) {
     let Some(first) = bills.first().filter(|bill| !bill.is_empty()) else {
         return;
     };
 
     let totals: Vec<f64> = per_trial(bills, |bill| bill.values().sum());
-    table.add(MetricKey::MONTHLY_COST, mean_cost(&totals));
+    let total = mean_cost(&totals, unseen.values().sum());
+    table.add(MetricKey::MONTHLY_COST, total);
 
     for item in first.keys() {
         let costs = per_trial(bills, |bill| bill[item]);
-        table.add(MetricKey::item_cost(*item), mean_cost(&costs));
+        let unseen = unseen.get(item).copied().unwrap_or(0.0);
+        table.add(MetricKey::item_cost(*item), mean_cost(&costs, unseen));
     }
 }
 
 /// Averages `costs` across trials. Identical costs are special-cased so that a fixed price picks up
 /// no floating-point error.
-fn mean_cost(costs: &[f64]) -> Option<TrialEstimate> {
+fn mean_cost(costs: &[f64], unseen: f64) -> Option<TrialEstimate> {
     let mut mean = estimate_ratio(&per_trial(costs, |&cost| (cost, 1)))?;
 
     let first = costs[0];
@@ -147,6 +158,9 @@ fn mean_cost(costs: &[f64]) -> Option<TrialEstimate> {
         mean.estimate.interval = mean.estimate.interval.map(|_| (first, first));
         mean.variation.deviations.fill(0.0);
     }
+    if unseen > 0.0 {
+        mean = mean.with_unseen_tail(unseen);
+    }
     Some(mean)
 }
 
@@ -154,19 +168,49 @@ fn mean_cost(costs: &[f64]) -> Option<TrialEstimate> {
 /// month before pricing, because free tiers are monthly.
 fn monthly_bill(case: &Case, index: usize, counters: &NamespaceCounters, seconds: f64) -> Bill {
     let namespace = &case.namespaces[index];
+    bill_for(case, namespace, counters, |item, price| {
+        let quantity = billed_quantity(item, case, namespace, counters) as f64;
+        match item {
+            CostItem::Machines => quantity * billed_machines(case, index, price),
+            CostItem::Storage | CostItem::Base => quantity,
+            _ => quantity * (MONTH / seconds),
+        }
+    })
+}
+
+/// Bounds the monthly cost of the items that clients use too rarely for any trial to have seen it,
+/// in a total of `seconds`.
+fn unseen_bill(trials: &CaseTrials, index: usize, seconds: f64) -> Bill {
+    let case = trials.case;
+    let namespace = &case.namespaces[index];
+    let trial_counters = trials.namespace_counters(index);
+    let Some(first) = trial_counters.first() else {
+        return Bill::new();
+    };
+
+    bill_for(case, namespace, first, |item, _| {
+        let mut counters = trial_counters.iter();
+        if counters.any(|counters| billed_quantity(item, case, namespace, counters) > 0) {
+            return 0.0;
+        }
+        let usage = usage_per_operation(item, case, NamespaceIx::from_position(index));
+        UNSEEN_EVENTS * usage * (MONTH / seconds)
+    })
+}
+
+/// Prices each item's `monthly_usage`. `counters` says which regions served the origin requests.
+fn bill_for(
+    case: &Case,
+    namespace: &Namespace,
+    counters: &NamespaceCounters,
+    monthly_usage: impl Fn(CostItem, &Price) -> f64,
+) -> Bill {
     let mut bill = Bill::new();
     let Some(price) = &namespace.price else {
         return bill;
     };
 
     for (item, item_price) in &price.items {
-        let quantity = billed_quantity(*item, case, namespace, counters) as f64;
-        let per_month = match item {
-            CostItem::Machines => quantity * billed_machines(case, index, price),
-            CostItem::Storage | CostItem::Base => quantity,
-            _ => quantity * (MONTH / seconds),
-        };
-
         let factor = if item_price.each_region {
             (1 + remote_region_count(case, namespace)) as f64 * mean_price_factor(namespace, price)
         } else {
@@ -183,9 +227,35 @@ fn monthly_bill(case: &Case, index: usize, counters: &NamespaceCounters, seconds
                 | CostItem::Base => 1.0,
             }
         };
-        bill.insert(*item, item_price.tariff.cost(per_month) * factor);
+        let cost = item_price.tariff.cost(monthly_usage(*item, price));
+        bill.insert(*item, cost * factor);
     }
     bill
+}
+
+/// Returns the billable usage that one simulated operation represents, or 0 if no client sends an
+/// operation that `item` is billed for.
+fn usage_per_operation(item: CostItem, case: &Case, index: NamespaceIx) -> f64 {
+    const READS: &[OpKind] = &[OpKind::Read, OpKind::Update];
+    const WRITES: &[OpKind] = &[OpKind::Write, OpKind::Update];
+
+    let namespace = &case.namespaces[index];
+    let size = namespace.catalog.mean_size();
+    let (kinds, usage) = match item {
+        CostItem::Reads | CostItem::OriginRequests => (READS, 1.0),
+        CostItem::OriginBytes | CostItem::Egress => (READS, size),
+        CostItem::Writes => (WRITES, 1.0),
+        CostItem::Transfer => (WRITES, size * remote_region_count(case, namespace) as f64),
+        CostItem::Deletes => (&[OpKind::Delete][..], 1.0),
+        CostItem::Storage | CostItem::Machines | CostItem::Base => return 0.0,
+    };
+
+    let is_sent = |kind: &&OpKind| {
+        let mut streams = case.clients(index).flat_map(|clients| &clients.streams);
+        streams.any(|stream| stream.per_second * stream.mix.fraction(**kind) > 0.0)
+    };
+    let weight = |&kind: &OpKind| case.typical_weights(index).weight_for(OpLabel::Op(kind));
+    usage * kinds.iter().filter(is_sent).map(weight).fold(0.0, f64::max)
 }
 
 /// Counts the replica machines billed to namespace `index`, weighted by regional price factor. When

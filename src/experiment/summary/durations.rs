@@ -8,7 +8,9 @@ use std::iter::zip;
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat, WRITE_KINDS};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::LocationCounters;
-use edgelag_stats::{Histogram, IntervalEstimate, TrialEstimate, weighted_quantiles};
+use edgelag_stats::{
+    Histogram, IntervalEstimate, TrialEstimate, estimate_ratio, weighted_quantiles,
+};
 
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
 use crate::trials::per_trial;
@@ -59,28 +61,21 @@ pub(super) fn add_distribution(
     metric: MetricName,
     trials: &[&Histogram],
 ) {
-    add_mean(table, op, metric, trials);
+    let key = MetricKey {
+        op,
+        name: metric,
+        stat: Stat::Mean,
+    };
+    table.add(key, mean(trials));
     add_percentiles(table, op, metric, trials);
     add_maximum(table, op, metric, trials);
 }
 
-pub(super) fn add_mean(
-    table: &mut ScopeTable,
-    op: OpLabel,
-    metric: MetricName,
-    trials: &[&Histogram],
-) {
-    let sums = per_trial(trials, |trial| {
+/// Estimates the mean, in seconds.
+pub(super) fn mean(trials: &[&Histogram]) -> Option<TrialEstimate> {
+    estimate_ratio(&per_trial(trials, |trial| {
         (trial.sum() as f64 / NANOS_PER_SECOND, trial.count())
-    });
-    table.add_mean(
-        MetricKey {
-            op,
-            name: metric,
-            stat: Stat::Mean,
-        },
-        &sums,
-    );
+    }))
 }
 
 pub(super) fn add_percentiles(

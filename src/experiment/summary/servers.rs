@@ -76,7 +76,10 @@ fn add_queue(
     lengths: &[(f64, u64)],
 ) {
     let waits = per_trial(counters, |trial| &trial.waits);
-    durations::add_mean(table, OpLabel::All, MetricName::QueueWait, &waits);
+    table.add(
+        MetricKey::for_all_ops(MetricName::QueueWait, Stat::Mean),
+        durations::mean(&waits),
+    );
     durations::add_percentiles(table, OpLabel::All, MetricName::QueueWait, &waits);
 
     table.add_mean(

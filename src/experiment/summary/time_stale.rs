@@ -8,7 +8,9 @@ use edgelag_base::Duration;
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationCounters, Merge, NamespaceCounters, StaleTimes, WeightSums};
-use edgelag_stats::{Histogram, IntervalEstimate, KaplanMeier, Resolution};
+use edgelag_stats::{
+    Histogram, IntervalEstimate, KaplanMeier, Resolution, TrialEstimate, UNSEEN_EVENTS,
+};
 
 use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
@@ -63,8 +65,26 @@ pub(super) fn add_windows(
 
     let histograms = distribution.histograms(resolution);
     let times: Vec<&Histogram> = histograms.iter().collect();
-    durations::add_mean(table, OpLabel::READ, metric, &times);
+    table.add(
+        MetricKey::mean(OpKind::Read, metric),
+        mean_window(&times, longest),
+    );
     durations::add_weighted_percentiles(table, OpLabel::READ, metric, &times, longest.weight);
+}
+
+/// Estimates the mean window in seconds. If no write was ever stale, the ones that the trials could
+/// have missed may be stale for as long as the scenario allows.
+fn mean_window(trials: &[&Histogram], longest: MaxStaleness) -> Option<TrialEstimate> {
+    let mean = durations::mean(trials)?;
+    if mean.estimate.value > 0.0 || longest.bound == Duration::ZERO {
+        return Some(mean);
+    }
+    if longest.bound == Duration::MAX {
+        return Some(mean.covering(f64::INFINITY));
+    }
+
+    let unseen = (UNSEEN_EVENTS * longest.weight / mean.estimate.n as f64).min(1.0);
+    Some(mean.with_unseen_tail(unseen * longest.bound.as_secs_f64()))
 }
 
 /// Counts the reads, probes, and tracked writes that could have revealed staleness.
