@@ -149,6 +149,14 @@ impl Baseline {
         self.total.rate()
     }
 
+    /// Returns the standard error of [`Baseline::rate`].
+    pub fn rate_error(self) -> f64 {
+        if self.dispersion == 0.0 {
+            return 0.0;
+        }
+        (self.dispersion / self.total.exposure).sqrt()
+    }
+
     /// Returns how many more events `observed` has than the baseline predicts.
     pub fn excess(self, observed: Counts) -> f64 {
         observed.events - self.rate() * observed.exposure

@@ -17,7 +17,8 @@ use edgelag_model::workload::OpKind;
 use edgelag_plan::offered_load::replicas_on_route;
 use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
 use edgelag_stats::{
-    Counts, InterimAnalyses, IntervalEstimate, UNSEEN_EVENTS, constant_runs, jackknife_margin,
+    Baseline, Counts, InterimAnalyses, IntervalEstimate, UNSEEN_EVENTS, constant_runs,
+    jackknife_margin,
 };
 
 use super::MAX_BATCHES;
@@ -140,6 +141,7 @@ pub(crate) fn outages(
             .map(|(at, series)| (*at, timer.estimate(series)))
             .collect();
         let combined = timer.estimate(&combined);
+        let recovery = &phases.aftermaths[last].recoveries[namespace];
         let dependents = dependents
             .iter()
             .map(|series| timer.estimate(&Vec::from_iter(series)));
@@ -150,7 +152,7 @@ pub(crate) fn outages(
             worst: worst_downtime(combined, &locations, dependents),
             locations,
             combined,
-            is_permanent: phases.aftermaths[last].recoveries[namespace].is_impossible(),
+            is_permanent: recovery.is_impossible() && recovery.errors_end.is_none(),
             start: episode.active.start,
             last_episode: last,
         }
@@ -518,10 +520,10 @@ impl OutageTimer<'_> {
     }
 
     fn measure_outage(&self, trials: &[&RequestSeries]) -> TimedOutage {
-        let normal: Counts = RequestSeries::pooled_counts(trials, self.baseline)
-            .into_iter()
-            .sum();
-        let limit = (normal.rate() + MAX_DISRUPTED_FRACTION).min(1.0 - MAX_DISRUPTED_FRACTION);
+        let Range {
+            start: limit,
+            end: highest_limit,
+        } = self.limit(trials);
 
         let Episode {
             active, calm_until, ..
@@ -529,14 +531,19 @@ impl OutageTimer<'_> {
         let mut runs = self.runs(trials, active.clone());
         runs.extend(self.runs(trials, active.end..*calm_until));
 
+        let is_down = |run: &Run| run.counts.rate() > highest_limit;
         let mut outage = TimedOutage::default();
-        for adjacent in runs.chunk_by(|a, b| a.counts.rate() > limit && b.counts.rate() > limit) {
+        for adjacent in runs.chunk_by(|a, b| is_down(a) && is_down(b)) {
             let run = Run {
                 times: adjacent[0].times.start..adjacent[adjacent.len() - 1].times.end,
                 counts: adjacent.iter().map(|run| run.counts).sum(),
             };
-            let is_down = run.counts.rate() > limit;
-            let is_certain = run.counts.evidence_against(limit) >= MIN_EVIDENCE;
+            let is_down = is_down(&run);
+            let is_certain = if is_down {
+                run.counts.evidence_against(highest_limit) >= MIN_EVIDENCE
+            } else {
+                is_shown_up(run.counts, limit)
+            };
 
             // Faults clear when the trial ends, so the final requests don't have time to stall.
             let last_bin = self.grid.bin_at(calm_until.earlier_by(STALL_TIME));
@@ -555,13 +562,27 @@ impl OutageTimer<'_> {
         outage
     }
 
+    /// Returns the disrupted fraction above which service is down, from its estimate to the highest
+    /// that the baseline's noise allows.
+    fn limit(&self, trials: &[&RequestSeries]) -> Range<f64> {
+        const STANDARD_ERRORS: f64 = 3.0;
+
+        let in_baseline = |series: &&RequestSeries| -> Counts {
+            let counts = RequestSeries::pooled_counts(&[series], self.baseline);
+            counts.into_iter().sum()
+        };
+        let normal = Baseline::new(&Vec::from_iter(trials.iter().map(in_baseline)), 0.0);
+
+        let above = |rate: f64| (rate + MAX_DISRUPTED_FRACTION).min(1.0 - MAX_DISRUPTED_FRACTION);
+        above(normal.rate())..above(normal.rate() + STANDARD_ERRORS * normal.rate_error())
+    }
+
     /// Returns true if too few requests were in flight as a fault struck to show that they survived.
     /// However brief, such a burst is down for as long as its requests take to stall.
     fn may_hide_onset(&self, trials: &[&RequestSeries], limit: f64) -> bool {
         let onset = [self.grid.bin_at(self.episode.active.start)];
         let counts = RequestSeries::pooled_counts(trials, &onset)[0];
-        let is_shown_up = counts.rate() < limit && counts.evidence_against(limit) >= MIN_EVIDENCE;
-        self.drops_responses && !self.is_isolated && !is_shown_up
+        self.drops_responses && !self.is_isolated && !is_shown_up(counts, limit)
     }
 
     fn runs(&self, trials: &[&RequestSeries], times: Range<Time>) -> Vec<Run> {
@@ -714,6 +735,10 @@ impl OutageTimer<'_> {
                 .map_or(pooled, |earlier| earlier.combine(pooled)),
         );
     }
+}
+
+fn is_shown_up(counts: Counts, limit: f64) -> bool {
+    counts.rate() < limit && counts.evidence_against(limit) >= MIN_EVIDENCE
 }
 
 /// A span of consecutive bins, with its disrupted and total request counts.
