@@ -61,10 +61,7 @@ fn downtime_counts_rare_clients_at_either_end_of_a_link() {
 #[test]
 #[ignore = "slow"]
 fn sample_of_a_long_fault_sees_its_onset() {
-    // About 10% of the writes in a 20 ms bin stall. The default budget shows that this is over 5% on
-    // six seeds of eight, and is inconclusive on the others.
-    let check = worst_check("downtime-depends-on-fault-length", "--effort 4");
-    assert_eq!(check["status"], "fail", "{check}");
+    assert_verdict("downtime-depends-on-fault-length", "fail", 1.0..=1.3);
 }
 
 #[test]
@@ -218,4 +215,44 @@ fn random_fault_does_not_hide_a_catch_up() {
 #[ignore = "slow"]
 fn drifting_metric_is_followed() {
     assert_verdict("deletes-drift", "fail", 0.42..=0.62);
+}
+
+/// Three writes an hour cost 2,160 × $100 per million = $0.22 a month.
+#[test]
+#[ignore = "slow"]
+fn unseen_operations_are_not_free() {
+    let text = "require = ['cost < $0.10']\n\
+                trials = 4\n\
+                namespace.kv = { keys = 100, replicas = ['IAD'], price.writes.each_million = 100 }\n\
+                client.users = { at = 'LHR', reads = '100/s', writes = '3/h' }\n\
+                duration = '10s'";
+    assert_ne!(run(text, "")["thresholds"][0]["status"], "pass");
+}
+
+/// A write is stale for up to 10 s if its key was cached, which the trials are too short to see.
+#[test]
+fn unseen_staleness_leaves_its_mean_uncertain() {
+    let text = "trials = 4\n\
+                duration = '20s'\n\
+                namespace.kv = { keys = 1_000_000, replicas = ['IAD'], cache.edge.ttl = '10s' }\n\
+                client.users = { at = 'IAD', reads = '10/s', writes = '1/s' }";
+    let results = run(text, "--require staleness.mean<0.1ms");
+    assert_eq!(results["thresholds"][0]["status"], "inconclusive");
+}
+
+#[test]
+#[ignore = "slow"]
+fn noisy_baseline_is_not_an_endless_outage() {
+    let check = worst_check("stalls-before-the-fault", "");
+    assert_ne!(check["status"], "fail", "{check}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn replica_that_is_cut_off_for_good_does_not_recover() {
+    let check = worst_check("stale-for-good", "");
+    assert_eq!(check["status"], "fail", "{check}");
+
+    let check = worst_check("stale-for-good", "--trials 2");
+    assert_ne!(check["status"], "pass", "{check}");
 }

@@ -10,6 +10,7 @@ use std::ops::Range;
 use edgelag_base::math::hypot;
 use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{Case, Episode, IncidentTiming, MetricName, Namespace, Stage};
+use edgelag_model::faults::{Fault, FaultEffect};
 use edgelag_plan::guarantees::is_never_stale;
 use edgelag_sim::counters::HealthSeries;
 use edgelag_stats::{Counts, IntervalEstimate, UNSEEN_EVENTS, estimate_ratio, ratio_with_interval};
@@ -157,7 +158,11 @@ impl Evidence<'_> {
         }
 
         let namespace = &case.namespaces[self.index];
-        let horizon = caught_up + seconds(repair_time(namespace) + cache_lifetime(namespace));
+        let horizon = if self.keeps_delaying_writes() {
+            f64::INFINITY
+        } else {
+            caught_up + seconds(repair_time(namespace) + cache_lifetime(namespace))
+        };
         let sample =
             EffectiveSample::new(self.trials, self.index.index()).in_stage(Stage::Recovery);
         let measured = case.plan.duration.since(case.plan.warmup).as_secs_f64();
@@ -171,6 +176,30 @@ impl Evidence<'_> {
             sample
                 .during(fraction)
                 .fraction(MetricName::StaleRate, &counts)
+        })
+    }
+
+    /// Returns true if a permanent fault can go on keeping writes from replicas that serve reads. A
+    /// replica that is down serves none.
+    fn keeps_delaying_writes(&self) -> bool {
+        let case = self.trials.case;
+        let incidents = case.timed_incidents();
+        let is_permanent = |fault: &Fault| {
+            let mut permanent = incidents.iter().filter(|incident| incident.is_permanent);
+            self.scan.episode.ended.contains(&fault.name)
+                && permanent.any(|incident| incident.name == fault.name)
+        };
+        case.faults_affecting(self.index).any(|(_, fault)| {
+            let can_delay = match fault.effect {
+                FaultEffect::Link { .. }
+                | FaultEffect::Slow { .. }
+                | FaultEffect::Clock { .. }
+                | FaultEffect::ChangeStreams { .. } => true,
+                FaultEffect::Site { .. }
+                | FaultEffect::Replicas { .. }
+                | FaultEffect::StoreErrors { .. } => false,
+            };
+            can_delay && is_permanent(fault)
         })
     }
 
@@ -272,7 +301,7 @@ fn repair_time(namespace: &Namespace) -> Duration {
 }
 
 /// Returns how long it takes until every entry in every tier has been renewed.
-fn cache_lifetime(namespace: &Namespace) -> Duration {
+pub(super) fn cache_lifetime(namespace: &Namespace) -> Duration {
     let lifetimes = namespace
         .tiers()
         .map(|tier| tier.lifetimes().max_until_renewal());

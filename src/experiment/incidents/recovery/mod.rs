@@ -24,7 +24,7 @@ use edgelag_stats::{Baseline, Counts, IntervalEstimate, jackknife_margin};
 
 use super::{into_batches, leave_out};
 use crate::trials::CaseTrials;
-use evidence::{Evidence, health, later_of, reaction_time};
+use evidence::{Evidence, cache_lifetime, health, later_of, reaction_time};
 use overlap::Overlap;
 
 /// A signal within this fraction of its baseline is back to normal.
@@ -76,12 +76,14 @@ impl Recovery {
     pub(crate) fn is_impossible(&self) -> bool {
         self.time.interval.is_some_and(|(low, _)| low.is_infinite())
     }
+
     /// Returns true if the errors from `episode` persist as part of the new steady state.
     pub(crate) fn has_permanent_errors(&self, episode: &Episode) -> bool {
-        episode.has_permanent_fault
-            && !episode.is_nested()
-            && self.errors_end.is_none()
-            && self.time.value.is_infinite()
+        self.is_pending_after_permanent_fault(episode) && self.errors_end.is_none()
+    }
+
+    fn is_pending_after_permanent_fault(&self, episode: &Episode) -> bool {
+        episode.has_permanent_fault && !episode.is_nested() && self.time.value.is_infinite()
     }
 }
 
@@ -584,9 +586,14 @@ impl<'a> Scan<'a> {
             };
             evidence.correct(recovery);
 
-            // The errors are final once nothing is left that could end them.
-            let is_final = recovery.has_permanent_errors(self.episode)
-                && calm > reaction_time(trials.case, index) * 2
+            // The damage is final once nothing is left that could end it. Caches can renew entries
+            // for a while longer, but that doesn't end errors.
+            let mut remaining = reaction_time(trials.case, index);
+            if recovery.errors_end.is_some() {
+                remaining += cache_lifetime(&trials.case.namespaces[index]);
+            }
+            let is_final = recovery.is_pending_after_permanent_fault(self.episode)
+                && calm.half() > remaining
                 && self.time_to_baseline(&signals.backlog, None) < Duration::MAX
                 && health(trials, index).iter().all(|health| {
                     let mut periods = health.catching_up.overlapping(active.end..*calm_until);
