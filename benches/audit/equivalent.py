@@ -137,9 +137,9 @@ class LengthenFault(Change):
         return settings | {f"{only_incident(settings)}.for": seconds(self.LONG)}
 
     def keeps(self, row, other):
-        # An outage that ends long before the fault does belongs to its onset.
+        # A longer fault can add an outage, such as when replicas catch up, but can't shorten one.
         if row["metric"] == "longest_outage":
-            return max(row["value"], other["value"]) < self.SHORT / 2
+            return other["value"] < row["value"]
         return row["phase"] == "before"
 
 
@@ -207,7 +207,8 @@ def draw(seed, number):
 
 def link_fault(draft):
     source = draft.pick(draft.replicas)
-    others = [place for place in ["GRU", *draft.cities, *draft.replicas] if place != source]
+    branch = ["GRU"] if "client.branch.at" in draft.settings else []
+    others = [place for place in [*branch, *draft.cities, *draft.replicas] if place != source]
     ends = {"from": source, "to": draft.pick(others)}
     return draft.pick([{"link-down": ends}, {"link-slow": ends | {"added": "2s"}}])
 
