@@ -125,7 +125,7 @@ class Shift(Change):
 
 
 class LengthenFault(Change):
-    SHORT, LONG = 40, 200
+    SHORT, LONG = 40, 600
 
     def applies(self, settings):
         return (only_incident(settings) or "").startswith("fault.")
