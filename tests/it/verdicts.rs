@@ -256,3 +256,23 @@ fn replica_that_is_cut_off_for_good_does_not_recover() {
     let check = worst_check("stale-for-good", "--trials 2");
     assert_ne!(check["status"], "pass", "{check}");
 }
+
+/// With one backup down, writes wait for the other, whose lag is rarely above their timeout. About
+/// 10 fail on average, and none in most trials.
+#[test]
+#[ignore = "slow"]
+fn failed_requests_cover_a_rare_lag() {
+    let text = "namespace.kv = { replicas = ['IAD', 'ORD', 'EWR'], timeout = '2s' }\n\
+                client.users = { at = 'IAD', writes = '50/s' }\n\
+                fault.crash = { what.replica-down.at = 'ORD', for = '20s' }\n\
+                [namespace.kv.replication.primary-backup]\n\
+                mode = { semi-synchronous = 1 }\n\
+                fan_out = 'log'\n\
+                lag.lognormal = { median = '20ms', sigma = 2 }";
+
+    let few = run(text, "--trials 4 --require failed_requests<2");
+    assert_ne!(few["thresholds"][0]["status"], "pass");
+
+    let summary = run(text, "--trials 200")["summary"].to_string();
+    assert!(summary.contains("in the worst trial"), "{summary}");
+}

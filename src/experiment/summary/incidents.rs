@@ -206,11 +206,31 @@ impl<'a> NamespaceIncidents<'a> {
         let is_ongoing = outage.worst.seconds.is_lower_bound()
             || recovery.has_permanent_errors(episode)
             || (errors_end.is_none() && end >= self.trials.case.plan.duration);
-        mean_count(
-            &counts,
-            self.sample.for_op(OpLabel::Op(op)).weight(),
-            is_ongoing,
-        )
+        let weight = self.sample.for_op(OpLabel::Op(op)).weight();
+        let failed = mean_count(&counts, weight, is_ongoing)?;
+
+        // A write that waits for another replica fails if that replica lags by over the timeout.
+        let namespace = &self.trials.case.namespaces[self.index];
+        let awaits_replica = op != OpKind::Read && namespace.policy.tolerated_crashes() > 0;
+        match namespace.timeout.filter(|_| awaits_replica) {
+            Some(timeout) => Some(self.with_unseen_lag(failed, outage.last_episode, timeout)),
+            None => Some(failed),
+        }
+    }
+
+    /// Extends `count` to cover the writes that a lag above `harmless` would add in the episode at
+    /// `position`, if that lag is too rare for the trials to have drawn it.
+    fn with_unseen_lag(
+        &self,
+        count: TrialEstimate,
+        position: usize,
+        harmless: Duration,
+    ) -> TrialEstimate {
+        if count.estimate.is_lower_bound() {
+            return count;
+        }
+        let lag = unseen_lag_seconds(self.trials.case, self.index, self.health.len(), harmless);
+        count.with_unseen_tail(lag * self.writes_per_second_before(position))
     }
 
     /// Estimates the number of writes lost in the episode at `position`. Lost writes are binned by
@@ -274,15 +294,12 @@ impl<'a> NamespaceIncidents<'a> {
                         .start..end,
                 ));
 
-        let mut lost = mean_count(
+        let lost = mean_count(
             &lost_in(start..end),
             self.sample.for_op(OpLabel::WRITE).writes_per_burst(),
             is_censored,
         )?;
-        if !lost.estimate.is_lower_bound() {
-            let lag = unseen_lag_seconds(case, self.index, self.health.len());
-            lost = lost.with_unseen_tail(lag * self.writes_per_second_before(position));
-        }
+        let mut lost = self.with_unseen_lag(lost, position, Duration::ZERO);
         lost.estimate.n = self
             .trials
             .namespace_counters(self.index.index())

@@ -109,20 +109,27 @@ pub(super) fn cover_unseen_tails(rows: &mut [SummaryRow], case: &Case) {
     }
 }
 
-/// Returns how much longer than in `trials` trials a log's mean lag may be when a fault strikes.
+/// Returns how much longer than in `trials` trials a log's mean lag may be when a fault strikes,
+/// counting only the part above `harmless`.
 ///
 /// All writes in a log share its current lag, so each trial draws only one. The trials may miss its
 /// highest 3 / `trials` entirely, and then see nothing above the lag at which that tail begins.
-pub(super) fn unseen_lag_seconds(case: &Case, index: NamespaceIx, trials: usize) -> f64 {
+pub(super) fn unseen_lag_seconds(
+    case: &Case,
+    index: NamespaceIx,
+    trials: usize,
+    harmless: Duration,
+) -> f64 {
     let unseen_nanos = |lag: &Dist<Duration>| {
+        let excess = |point: &PointMass| (point.value - harmless.as_nanos() as f64).max(0.0);
         let unseen = (UNSEEN_EVENTS / trials as f64).min(0.5);
         let (mut remaining, mut nanos) = (unseen, 0.0);
         for point in lag.discretized() {
             let probability = point.probability.min(remaining);
-            nanos += probability * point.value;
+            nanos += probability * excess(&point);
             remaining -= probability;
             if remaining <= 0.0 {
-                return nanos - unseen * point.value;
+                return nanos - unseen * excess(&point);
             }
         }
         nanos

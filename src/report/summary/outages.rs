@@ -244,6 +244,7 @@ impl CaseOutage {
 
         if let [reads, writes] = &mut clauses[..]
             && reads.resembles(writes)
+            && reads.worst_failures.or(writes.worst_failures).is_none()
         {
             reads.ops.push(OpKind::Write);
             reads.failures += writes.failures;
@@ -300,8 +301,10 @@ struct OutageClause {
     disrupted_fraction: f64,
     /// The fraction of disrupted requests that fail rather than stall.
     failed_fraction: f64,
-    /// Total failed requests over the whole incident.
+    /// The mean number of failed requests over the whole incident.
     failures: f64,
+    /// The number in the worst trial, if that's far above the mean.
+    worst_failures: Option<f64>,
     /// False if an ongoing outage can never end, due to a permanent fault or overload.
     can_recover: bool,
 }
@@ -342,6 +345,7 @@ impl OutageClause {
         let has_other_incidents = is_named && names.len() < case.separate_incidents().len();
 
         let disrupted = total(|local| (local.failed + local.stalled) as f64);
+        let failures = value(MetricKey::FAILED_REQUESTS)?;
         Some(OutageClause {
             ops: vec![outage.op],
             namespace: if case.namespaces.len() > 1 {
@@ -360,7 +364,8 @@ impl OutageClause {
             disrupted_fraction: disrupted / total(|local| local.requests),
             can_recover: !outage.is_permanent && !is_overloaded,
             failed_fraction: total(|local| local.failed as f64) / disrupted,
-            failures: value(MetricKey::FAILED_REQUESTS)?.value(),
+            failures: failures.value(),
+            worst_failures: much_worse_trial(&failures),
         })
     }
 
@@ -420,13 +425,16 @@ impl OutageClause {
             MetricKey::DOWNTIME.with_op(OpLabel::Op(self.ops[0])),
             &self.downtime,
         );
+        let spread = self.worst_failures.map_or_else(String::new, |count| {
+            format!(" on average ({} in the worst trial)", number(count))
+        });
         let ending = match number(self.failures.round()) {
             _ if self.downtime.is_lower_bound && !self.can_recover => {
                 ", and don't recover".to_owned()
             }
             _ if self.failures < 1.0 || self.downtime.is_lower_bound => String::new(),
-            count if is_total => format!(", and {count} fail"),
-            count => format!(", causing {}", pluralize(count, "error")),
+            count if is_total => format!(", and {count} fail{spread}"),
+            count => format!(", causing {}{spread}", pluralize(count, "error")),
         };
         format!("{impact} for {time}{scope}{ending}")
     }
