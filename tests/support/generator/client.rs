@@ -8,6 +8,7 @@ use proptest::strategy::{BoxedStrategy, Just, Strategy};
 use super::part::{
     SettingsStrategy, all, array, fields, flag, instead, maybe, one_of, set, values,
 };
+use super::settings::Settings;
 use super::{Clock, Context, Feature, Scenarios, namespace, policy};
 
 pub(super) const TRACE_FILE: &str = "trace.csv";
@@ -74,6 +75,15 @@ fn client_group(scenarios: &Scenarios, context: &Context) -> SettingsStrategy {
         ),
     ])
     .overridden_by(behavior(context))
+    .map(without_closed_sessions)
+}
+
+/// Closed-loop clients can't have sessions, and rejecting the whole scenario for that is wasteful.
+fn without_closed_sessions(client: Settings) -> Settings {
+    if client.has("arrivals.closed") {
+        return client.without("sessions").without("primary_after_write");
+    }
+    client
 }
 
 /// Generates a client group that runs `steps` as a flow.
