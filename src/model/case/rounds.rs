@@ -9,6 +9,9 @@ use edgelag_base::limits::TRIALS;
 /// The factor by which the cumulative trial count grows per round.
 const GROWTH: u32 = 4;
 
+/// A confidence interval needs this many trials.
+const MIN_TRIALS: u32 = 2;
+
 /// The cumulative trial counts at which a run checks whether a case can stop.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Rounds {
@@ -73,15 +76,17 @@ impl Rounds {
         self.effort
     }
 
-    /// Splits the budget evenly among `cases` cases, at least 1. Each still runs its first round.
+    /// Splits the budget evenly among `cases` cases, at least 1. Each still runs enough trials for an
+    /// interval. A fixed trial count applies to each case in full.
     #[must_use]
     pub fn shared_by(self, cases: u32) -> Rounds {
-        if cases == 1 {
+        if cases == 1 || self.effort.is_none() {
             return self;
         }
         let share = f64::from(self.last) / f64::from(cases);
         Rounds {
             last: Rounds::growing(self.first, share, 1.0).last,
+            pilot: self.pilot.min(MIN_TRIALS),
             sharers: cases,
             ..self
         }
@@ -103,8 +108,8 @@ impl Rounds {
         };
 
         // An effort below 1 drops later rounds without shortening the first.
-        let first = ((effort.max(1.0) * affordable).round() as u32).clamp(self.pilot, self.first);
         let share = affordable / f64::from(self.sharers);
+        let first = ((effort.max(1.0) * share).round() as u32).clamp(self.pilot, self.first);
         Rounds {
             first,
             last: self.last.min(Rounds::growing(first, share, effort).last),
@@ -157,6 +162,16 @@ mod tests {
             (300, &[10, 40, 160, 300]),
         ] {
             let rounds = Rounds::growing(10, f64::from(max_trials), 1.0);
+            assert_eq!(rounds.totals().collect::<Vec<_>>(), expected);
+        }
+    }
+
+    #[test]
+    fn cases_that_share_a_budget_stay_within_it() {
+        for (cases, expected) in [(1, &[4, 16, 24][..]), (3, &[4, 8]), (8, &[3]), (20, &[2])] {
+            let rounds = Rounds::growing(4, 24.0, 1.0)
+                .shared_by(cases)
+                .limited_to(24.0);
             assert_eq!(rounds.totals().collect::<Vec<_>>(), expected);
         }
     }
