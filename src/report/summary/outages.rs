@@ -220,15 +220,24 @@ impl CaseOutage {
                     .iter()
                     .map(move |outage| (results, outage))
             });
-            let (results, outage) = outages
-                .filter(|(_, outage)| outage.op == op && outage.worst.seconds.value > 0.0)
-                .max_by(|(_, a), (_, b)| a.worst.seconds.value.total_cmp(&b.worst.seconds.value))?;
-            OutageClause::new(
-                run,
-                results,
-                outage,
-                run.candidate(case).assessment.overloaded.is_some(),
-            )
+            let seconds = |outage: &Outage| outage.worst.seconds.value;
+            let outages = outages.filter(|(_, outage)| outage.op == op && seconds(outage) > 0.0);
+            let longest = outages
+                .clone()
+                .map(|(_, outage)| seconds(outage))
+                .reduce(f64::max)?;
+
+            // A fault is down equally long at every start time, but fails more at the busiest.
+            let is_overloaded = run.candidate(case).assessment.overloaded.is_some();
+            outages
+                .filter(|(_, outage)| !has_gap(MetricKey::DOWNTIME, seconds(outage), longest))
+                .filter_map(|(results, outage)| {
+                    OutageClause::new(run, results, outage, is_overloaded)
+                })
+                .max_by(|a, b| {
+                    let by_downtime = a.downtime.value().total_cmp(&b.downtime.value());
+                    a.failures.total_cmp(&b.failures).then(by_downtime)
+                })
         };
 
         let mut clauses = [OpKind::Read, OpKind::Write]
