@@ -39,14 +39,19 @@ impl Replanner {
         let current = case.plan.extension;
         let mut granted = wanted;
         let has_start = self.unplanned.plan.unscheduled().count() < case.timed_incidents().len();
-        if !case.plan.is_auto_sized || has_start || !self.schedule.centers_incidents() {
+        if !case.plan.is_auto_sized
+            || has_start
+            || !self.schedule.centers_incidents()
+            || case.has_daily_curve()
+        {
+            // The incidents can't move, so the steady state after them has to make up for it.
             granted.baseline = current.baseline;
+            granted.calm = wanted.calm.max(wanted.baseline);
         }
         if !case.plan.is_auto_sized {
             granted.calm = current.calm;
         }
         if case.has_daily_curve() {
-            granted.baseline = current.baseline;
             granted.calm = Duration::from_nanos(
                 granted
                     .calm

@@ -52,10 +52,8 @@ impl TrialEstimate {
         }
 
         self.variation.is_exact &= other.variation.is_exact;
-        self.variation.event_weight = self
-            .variation
-            .event_weight
-            .max(other.variation.event_weight);
+        let event_weights = [self.variation.event_weight, other.variation.event_weight];
+        self.variation.event_weight = event_weights.into_iter().flatten().reduce(f64::max);
         self.variation.unseen_tail =
             linear(self.variation.unseen_tail, other.variation.unseen_tail);
         self.variation.empty_trials = self

@@ -1,5 +1,7 @@
 //! Turns per-trial totals into ratios, means, and fractions with confidence intervals.
 
+use std::ops::RangeInclusive;
+
 use serde::Serialize;
 
 use super::{CONFIDENCE, InterimAnalyses, TrialVariation};
@@ -136,13 +138,23 @@ impl TrialEstimate {
         self
     }
 
-    /// Sets a typical event's contribution to a rate estimated from a weighted sample. The
-    /// confidence interval allows for such events even if the trials saw none with a weight that
-    /// high.
+    /// Declares that a mean rests on `count` independent, unweighted observations, to any of which an
+    /// event would have added `event_size` (in the mean's unit). The confidence interval allows for
+    /// such events even if the trials saw none.
     #[must_use]
-    pub fn with_event_weight(mut self, weight: f64) -> TrialEstimate {
-        self.variation.event_weight = weight;
+    pub fn with_observations(mut self, count: f64, event_size: f64) -> TrialEstimate {
+        self.variation.event_weight = Some(event_size / count).filter(|weight| weight.is_finite());
         self.update_interval();
+        self
+    }
+
+    /// Calls [`TrialEstimate::with_observations`] if the mean is zero. Use this if `event_size` is only
+    /// a stand-in for values that the trials would otherwise show.
+    #[must_use]
+    pub fn with_observations_if_zero(self, count: f64, event_size: f64) -> TrialEstimate {
+        if self.estimate.value == 0.0 {
+            return self.with_observations(count, event_size);
+        }
         self
     }
 
@@ -177,7 +189,7 @@ impl TrialEstimate {
         );
 
         self.estimate = self.estimate.in_unit(divisor);
-        self.variation.event_weight /= divisor;
+        self.variation.event_weight = self.variation.event_weight.map(|weight| weight / divisor);
         self.variation.unseen_tail /= divisor;
         self.variation.model_range = self
             .variation
@@ -203,7 +215,8 @@ impl TrialEstimate {
 ///
 /// This is the ratio estimator, with a t-interval on the per-trial residuals y − r·n (Law,
 /// Simulation Modeling and Analysis, 5th ed., §9.4). When n is constant, it reduces to the textbook
-/// interval for the mean per-trial ratio. Right-skewed data raises the upper limit.
+/// interval for the mean per-trial ratio. Right-skewed data raises the upper limit. A ratio of zero
+/// has no interval until it gets [its observations](TrialEstimate::with_observations).
 pub fn estimate_ratio(trials: &[(f64, u64)]) -> Option<TrialEstimate> {
     let mut ratio = point_ratio(trials)?;
     ratio.variation.empty_trials = trials.iter().filter(|&&trial| trial == (0.0, 0)).count();
@@ -246,6 +259,39 @@ fn point_ratio<N: Copy + Into<u128>>(trials: &[(f64, N)]) -> Option<TrialEstimat
 /// Calls [`estimate_ratio`] and discards the per-trial variation.
 pub fn ratio_with_interval(trials: &[(f64, u64)]) -> Option<IntervalEstimate> {
     estimate_ratio(trials).map(|result| result.estimate)
+}
+
+/// Estimates a statistic that only the pooled `trials` can give, such as the length of an outage.
+///
+/// Each replicate is the statistic with one batch of trials left out (Efron and Tibshirani, An
+/// Introduction to the Bootstrap, chapter 11). The interval also covers `resolution`: the values that
+/// the observations are too sparse to tell from `value`. With fewer than two replicates, there is no
+/// interval.
+pub fn estimate_by_jackknife(
+    value: f64,
+    replicates: &[f64],
+    resolution: RangeInclusive<f64>,
+    trials: usize,
+    analyses: InterimAnalyses,
+) -> IntervalEstimate {
+    let count = replicates.len() as f64;
+    let mean = replicates.iter().sum::<f64>() / count;
+    let deviations = replicates
+        .iter()
+        .map(|replicate| (count - 1.0) * (mean - replicate));
+
+    let variation = TrialVariation {
+        deviations: deviations.collect(),
+        analyses,
+        // `resolution` already has the events that the trials could have missed.
+        event_weight: Some(0.0),
+        model_range: Some(resolution.into_inner()),
+        ..TrialVariation::default()
+    };
+    IntervalEstimate {
+        interval: variation.interval(value, CONFIDENCE),
+        ..IntervalEstimate::without_interval(value, trials, trials as u64)
+    }
 }
 
 /// Estimates a mean from one value per trial. Returns `None` if `values` is empty.
@@ -360,9 +406,26 @@ mod tests {
     /// event weight.
     #[test]
     fn rate_allows_for_unseen_heavy_events() {
-        let rate = estimate_mean(&[0.0; 8]).unwrap().with_event_weight(2.0);
+        let rate = estimate_mean(&[0.0; 8]).unwrap();
+        assert_eq!(rate.estimate.interval, None);
+
+        let rate = rate.with_observations(8.0, 16.0);
         let (low, high) = rate.estimate.interval.unwrap();
         assert!(low <= 0.0 && (high - 2.0 * 3.69).abs() < 0.1, "{high}");
+    }
+
+    /// For a mean, the jackknife's deviations are the values' own, so the intervals are the same.
+    #[test]
+    fn jackknife_of_a_mean_matches_its_interval() {
+        let values = [3.0, 5.0, 4.0, 12.0, 6.0];
+        let replicates = values.map(|omitted| (30.0 - omitted) / 4.0);
+        let jackknife = |resolution| {
+            estimate_by_jackknife(6.0, &replicates, resolution, 5, InterimAnalyses::ONE).interval
+        };
+
+        let expected = estimate_mean(&values).unwrap().estimate.interval;
+        assert_eq!(jackknife(6.0..=6.0), expected);
+        assert_eq!(jackknife(0.0..=50.0), Some((0.0, 50.0)));
     }
 
     #[test]

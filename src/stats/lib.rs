@@ -32,8 +32,8 @@ pub(crate) use censored::CensoredQuantile;
 pub use censored::{CensoredDuration, censored_quantiles};
 pub use change_point::{Baseline, Counts, constant_runs};
 pub use estimate::{
-    IntervalEstimate, TrialEstimate, estimate_fraction, estimate_ratio, fraction_with_interval,
-    ratio_with_interval,
+    IntervalEstimate, TrialEstimate, estimate_by_jackknife, estimate_fraction, estimate_ratio,
+    fraction_with_interval, ratio_with_interval,
 };
 pub use even_split::EvenSplit;
 pub use histogram::{Histogram, RunningQuantile};
@@ -43,7 +43,7 @@ pub use paired::{Difference, Outcomes, difference};
 pub(crate) use quantile_interval::QuantileInterval;
 pub use quantiles::weighted_quantiles;
 pub use sparse::SparseHistogram;
-pub use variation::{TrialVariation, UNSEEN_EVENTS, jackknife_margin};
+pub use variation::{TrialVariation, UNSEEN_EVENTS};
 
 /// The confidence level for reported intervals, before any correction for repeated testing.
 const CONFIDENCE: f64 = 0.95;

@@ -128,7 +128,6 @@ mod tests {
     use super::Outcomes::{Identical, MayDiffer};
     use super::*;
     use crate::estimate::estimate_mean;
-    use crate::variation::t_half_width;
     use crate::{CensoredDuration, censored_quantiles, estimate_fraction, estimate_ratio};
     use edgelag_base::RngStream;
 
@@ -268,7 +267,7 @@ mod tests {
     }
 
     fn width(estimate: &TrialEstimate) -> f64 {
-        2.0 * t_half_width(&estimate.variation.deviations, CONFIDENCE).unwrap()
+        2.0 * estimate.variation.half_width(CONFIDENCE).unwrap()
     }
 
     /// Over 4,000 runs, 93.5% to 96.5% of intervals must contain the true difference of 0.2 (five

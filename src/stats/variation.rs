@@ -3,13 +3,16 @@
 //! A plain t-interval is too narrow for skewed data and rare events, so this module corrects for
 //! both. For example, zero stale reads in 1,000 independent samples gives an upper limit of 0.3%
 //! rather than 0 ± 0.
+//!
+//! Trials that agree on zero say nothing by their agreement. The upper limit of a zero comes from
+//! its count of independent observations, and a zero without that count has no interval.
 
 use statrs::function::beta::inv_beta_reg;
 
 use edgelag_base::math::pow;
 
 use super::sampling_distributions::{normal_quantile, student_t};
-use super::{CONFIDENCE, CensoredQuantile, InterimAnalyses, QuantileInterval};
+use super::{CensoredQuantile, InterimAnalyses, QuantileInterval};
 
 /// The 95% upper confidence limit on the expected count of an event that was never observed (the
 /// rule of three).
@@ -35,8 +38,9 @@ pub struct TrialVariation {
     pub(crate) expected_events: Option<f64>,
     /// Effective operation count. Set only for fractions from a weighted sample.
     pub(crate) effective_count: Option<u64>,
-    /// How much one typical sampled event adds to the estimated rate, or 0 if not applicable.
-    pub(crate) event_weight: f64,
+    /// How much one more event would add to a mean: its size divided by the count of independent
+    /// observations. `None` if that count is unknown.
+    pub(crate) event_weight: Option<f64>,
     /// Extra margin on a mean's upper limit, to cover large values too rare to show up in the
     /// trials.
     pub(crate) unseen_tail: f64,
@@ -103,8 +107,12 @@ impl TrialVariation {
             return self.fraction_interval(value, half_width, sample_size, adjusted_confidence);
         }
 
+        if value == 0.0 && self.event_weight.is_none() {
+            return None;
+        }
+
         let half_width = half_width?;
-        let asymmetry = self.asymmetry().max(self.event_weight);
+        let asymmetry = self.asymmetry().max(self.event_weight.unwrap_or(0.0));
         let skewed_high = self.skewed_bound(value, asymmetry, adjusted_confidence);
         Some((
             (value - half_width).max(0.0),
@@ -233,13 +241,6 @@ impl TrialVariation {
     }
 }
 
-/// Returns the t-interval half-width for a mean with these per-trial `deviations`, or `None` with
-/// fewer than two trials.
-pub(crate) fn t_half_width(deviations: &[f64], confidence: f64) -> Option<f64> {
-    let t = student_t(deviations.len(), confidence)?;
-    Some(t * standard_error(deviations))
-}
-
 /// Computes a mean's standard error from its per-trial `deviations`. Requires at least two trials.
 pub(crate) fn standard_error(deviations: &[f64]) -> f64 {
     let trials = deviations.len() as f64;
@@ -307,21 +308,6 @@ fn binomial_bound(fraction: f64, sample_size: f64, confidence: f64) -> f64 {
     } else {
         1.0
     }
-}
-
-/// Returns a statistic's 95% jackknife margin of error. Each replicate is the statistic recomputed
-/// with one batch of trials left out (Efron and Tibshirani, An Introduction to the Bootstrap,
-/// chapter 11).
-///
-/// Returns `None` with fewer than two replicates.
-pub fn jackknife_margin(replicates: &[f64], analyses: InterimAnalyses) -> Option<f64> {
-    let count = replicates.len() as f64;
-    let mean = replicates.iter().sum::<f64>() / count;
-    let deviations: Vec<f64> = replicates
-        .iter()
-        .map(|value| (count - 1.0) * (mean - value))
-        .collect();
-    t_half_width(&deviations, analyses.adjust(CONFIDENCE))
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use edgelag_plan::offered_load::replicas_on_route;
 use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
 use edgelag_stats::{
     Baseline, Counts, InterimAnalyses, IntervalEstimate, UNSEEN_EVENTS, constant_runs,
-    jackknife_margin,
+    estimate_by_jackknife,
 };
 
 use super::MAX_BATCHES;
@@ -496,16 +496,17 @@ impl OutageTimer<'_> {
             f64::INFINITY
         };
 
-        let mut seconds =
-            IntervalEstimate::without_interval(outage.seconds, trials.len(), trials.len() as u64);
-        seconds.interval = jackknife_margin(&replicates, self.analyses).map(|margin| {
-            (
-                outage.min_seconds.min(outage.seconds - margin).max(0.0),
-                outage
-                    .max_seconds
-                    .max(ceiling.min(outage.seconds + outage.election_margin.unwrap_or(margin))),
-            )
-        });
+        let worst_election = outage.seconds + outage.election_margin.unwrap_or(0.0);
+        let mut seconds = estimate_by_jackknife(
+            outage.seconds,
+            &replicates,
+            outage.min_seconds..=outage.max_seconds.max(worst_election),
+            trials.len(),
+            self.analyses,
+        );
+        if let Some((_, high)) = &mut seconds.interval {
+            *high = high.min(ceiling.max(outage.max_seconds));
+        }
         if outage.is_ongoing {
             seconds = seconds.into_lower_bound();
         }
@@ -571,7 +572,8 @@ impl OutageTimer<'_> {
             let counts = RequestSeries::pooled_counts(&[series], self.baseline);
             counts.into_iter().sum()
         };
-        let normal = Baseline::new(&Vec::from_iter(trials.iter().map(in_baseline)), 0.0);
+        let counts: Vec<Counts> = trials.iter().map(in_baseline).collect();
+        let normal = Baseline::new(&counts, 0.0);
 
         let above = |rate: f64| (rate + MAX_DISRUPTED_FRACTION).min(1.0 - MAX_DISRUPTED_FRACTION);
         above(normal.rate())..above(normal.rate() + STANDARD_ERRORS * normal.rate_error())

@@ -14,6 +14,7 @@ use edgelag_stats::{TrialEstimate, UNSEEN_EVENTS, estimate_ratio};
 
 use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
+use super::shortfall::slowest_timer;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
@@ -36,7 +37,7 @@ pub(super) fn rows(whole_run: &CaseTrials, phases: &Phases) -> Vec<SummaryRow> {
         return Vec::new();
     }
 
-    let segments = normal_segments(case, phases);
+    let segments = billed_segments(case, phases);
     let normal_trials = phases
         .has_incidents()
         .then(|| whole_run.restricted_to(&segments));
@@ -93,16 +94,16 @@ pub(super) fn rows(whole_run: &CaseTrials, phases: &Phases) -> Vec<SummaryRow> {
 }
 
 /// Selects the time segments that represent a typical month when the case has incidents.
-fn normal_segments(case: &Case, phases: &Phases) -> Vec<usize> {
+pub(super) fn billed_segments(case: &Case, phases: &Phases) -> Vec<usize> {
     let mut segments = phases.segments(&phases.normal()).to_vec();
-    // Traffic varies by time of day, so cover as much of the day as possible.
-    if case.has_daily_curve()
-        && !phases
-            .grid
-            .episodes()
-            .iter()
-            .any(|episode| episode.has_permanent_fault)
-    {
+
+    // If the load follows a longer cycle, such as a day, cover as much of it as possible.
+    let seconds = phases.grid.seconds_in(&phases.bins(&segments));
+    let mut timers = case.namespaces.iter().filter_map(slowest_timer);
+    let has_longer_cycle =
+        case.has_daily_curve() || timers.any(|period| period.as_secs_f64() > seconds);
+    let mut episodes = phases.grid.episodes().iter();
+    if has_longer_cycle && !episodes.any(|episode| episode.has_permanent_fault) {
         segments.extend(phases.segments(&Phase::for_all(Stage::After)));
     }
     segments.into_iter().unique().collect()
@@ -155,13 +156,12 @@ fn mean_cost(costs: &[f64], unseen: f64) -> Option<TrialEstimate> {
     let first = costs[0];
     if costs.iter().all(|&cost| cost == first) {
         mean.estimate.value = first;
-        mean.estimate.interval = mean.estimate.interval.map(|_| (first, first));
         mean.variation.deviations.fill(0.0);
     }
-    if unseen > 0.0 {
-        mean = mean.with_unseen_tail(unseen);
-    }
-    Some(mean)
+
+    // `unseen` prices several operations at once, since a free tier could cover the first.
+    let trials = costs.len() as f64;
+    Some(mean.with_observations(trials, unseen * trials / UNSEEN_EVENTS))
 }
 
 /// Computes the monthly bill for namespace `index` from `seconds` of usage. Usage is scaled to a

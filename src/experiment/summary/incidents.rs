@@ -331,7 +331,7 @@ impl<'a> NamespaceIncidents<'a> {
 /// unobserved events of size `event_size`.
 fn mean_count(counts: &[u64], event_size: f64, is_lower_bound: bool) -> Option<TrialEstimate> {
     let mean = estimate_ratio(&per_trial(counts, |&count| (count as f64, 1)))?;
-    let mut mean = mean.with_event_weight(event_size / counts.len() as f64);
+    let mut mean = mean.with_observations(counts.len() as f64, event_size);
     if is_lower_bound && mean.estimate.value > 0.0 {
         mean.estimate = mean.estimate.into_lower_bound();
     }

@@ -142,8 +142,8 @@ impl<'a> ScopeTable<'a> {
             } else {
                 OpLabel::WRITE
             });
-            rate =
-                rate.with_event_weight(size * weight / self.measured_seconds.iter().sum::<f64>());
+            let simulated_seconds = self.measured_seconds.iter().sum::<f64>() / weight;
+            rate = rate.with_observations(simulated_seconds, size);
         }
         self.add(key, Some(rate));
     }

@@ -4,7 +4,7 @@ use edgelag_base::{StationIx, Time};
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Phase, Stat, TimeGrid, slice_width};
 use edgelag_model::station::StationSpec;
 use edgelag_sim::counters::StationCounters;
-use edgelag_stats::{IntervalEstimate, ratio_with_interval};
+use edgelag_stats::{IntervalEstimate, estimate_ratio, ratio_with_interval};
 
 use super::case_rows::RowLayout;
 use super::durations;
@@ -47,7 +47,7 @@ pub(super) fn rows(period: &PhaseTrials) -> Vec<SummaryRow> {
             load.utilization(period.phase.as_ref().map(|phase| phase.stage)),
         );
         let lengths = queue_lengths(period.full_trials, period.grid, index, &period.bins);
-        add_queue(&mut table, station, &counters, &lengths);
+        add_queue(&mut table, station, &counters, &lengths, period.seconds());
         rows.extend(table.into_rows());
     }
 
@@ -74,17 +74,28 @@ fn add_queue(
     station: &StationSpec,
     counters: &[&StationCounters],
     lengths: &[(f64, u64)],
+    seconds: f64,
 ) {
+    // If no simulated request had to wait, the next one may still wait for one service time.
+    let weight = table.op_weight(OpLabel::WRITE);
+    let wait = station.typical_service();
+
     let waits = per_trial(counters, |trial| &trial.waits);
+    let mean_wait = durations::mean(&waits).map(|mean| {
+        let requests = mean.estimate.n as f64 / weight;
+        mean.with_observations_if_zero(requests, wait)
+    });
     table.add(
         MetricKey::for_all_ops(MetricName::QueueWait, Stat::Mean),
-        durations::mean(&waits),
+        mean_wait,
     );
     durations::add_percentiles(table, OpLabel::All, MetricName::QueueWait, &waits);
 
-    table.add_mean(
+    let added_length = weight * wait / (seconds * f64::from(station.sharding.machines));
+    table.add(
         MetricKey::for_all_ops(MetricName::QueueLength, Stat::Mean),
-        lengths,
+        estimate_ratio(lengths)
+            .map(|mean| mean.with_observations_if_zero(lengths.len() as f64, added_length)),
     );
 
     let max_length = counters

@@ -11,6 +11,8 @@
 
 use std::ops::Range;
 
+use rustc_hash::FxHashMap;
+
 use edgelag_base::{Duration, NamespaceIx, Probability, StationIx, Time};
 use edgelag_model::case::{Extension, MetricName, Namespace, OpLabel, SLICES, Unit};
 use edgelag_model::price::CostItem;
@@ -18,7 +20,8 @@ use edgelag_plan::has_timeline;
 use edgelag_sim::counters::NamespaceCounters;
 use edgelag_stats::{InterimAnalyses, Outcomes, difference, estimate_ratio};
 
-use super::row::SummaryRow;
+use super::cost::billed_segments;
+use super::row::{RowKey, SummaryRow};
 use super::utilization::LoadSeries;
 use crate::incidents::phases::Phases;
 use crate::trials::{CaseTrials, per_trial};
@@ -111,8 +114,12 @@ impl Shortfall {
         const MIN_FIRINGS: f64 = 8.0;
 
         let case = trials.case;
+        let trial_count = trials.trials.len() as f64;
         let normal = phases.has_incidents().then(|| phases.normal());
 
+        // A short phase can miss every firing, but the whole trial shows how large one can be.
+        // Whole-trial rows come first.
+        let mut whole_values: FxHashMap<RowKey, f64> = FxHashMap::default();
         for row in rows.iter_mut().filter(|row| is_driven_by_timers(row)) {
             let namespaces = case.namespaces.iter();
             let periods = namespaces
@@ -122,24 +129,40 @@ impl Shortfall {
                 continue;
             };
 
-            let phase = match row.metric() {
-                MetricName::Cost if !case.has_daily_curve() => normal.as_ref(),
-                _ => row.scope().phase(),
+            let is_bill = row.metric() == MetricName::Cost && phases.has_incidents();
+            let bins = if is_bill {
+                phases.bins(&billed_segments(case, phases))
+            } else {
+                phases.measured_bins(case, row.scope().phase())
             };
-            let seconds = phases.grid.seconds_in(&phases.measured_bins(case, phase));
-            if seconds < period && phase.is_some() && phase == normal.as_ref() {
+            let seconds = phases.grid.seconds_in(&bins);
+            let is_baseline =
+                is_bill || (normal.is_some() && row.scope().phase() == normal.as_ref());
+            if seconds < period && is_baseline {
                 self.baseline = self
                     .baseline
                     .max(Duration::from_secs_f64((period - seconds).ceil()));
             }
 
             let periods = seconds / period;
-            let firings = periods * trials.trials.len() as f64;
-            if periods < 1.0 && firings < MIN_FIRINGS {
-                row.update_estimate(|estimate| estimate.covering(f64::INFINITY));
-            } else if (periods - periods.round()).abs() > 0.01 * periods {
-                let firing = row.estimate.value / firings;
-                row.update_estimate(|estimate| estimate.with_event_weight(firing));
+            let firings = periods * trial_count;
+            let own = (periods >= 1.0 || firings >= MIN_FIRINGS).then_some(row.estimate.value);
+            let whole_key = RowKey {
+                scope: row.scope().clone().with_phase(None),
+                ..row.key
+            };
+            let mean = own.or(whole_values.get(&whole_key).copied());
+            if row.scope().phase().is_none() {
+                whole_values.extend(own.map(|value| (whole_key, value)));
+            }
+
+            let is_whole_periods = (periods - periods.round()).abs() <= 0.01 * periods;
+            match mean {
+                None => row.update_estimate(|estimate| estimate.covering(f64::INFINITY)),
+                Some(mean) if mean > 0.0 && !is_whole_periods => {
+                    row.update_estimate(|estimate| estimate.with_observations(firings, mean));
+                }
+                Some(_) => {}
             }
         }
     }
@@ -221,7 +244,7 @@ impl Shortfall {
 }
 
 /// Returns the period of the slowest timer that sends the namespace's replicas a burst of requests.
-fn slowest_timer(namespace: &Namespace) -> Option<Duration> {
+pub(super) fn slowest_timer(namespace: &Namespace) -> Option<Duration> {
     let refreshes = namespace.tiers().filter_map(|tier| tier.refresh_every);
     let polls = namespace.polls().then(|| namespace.policy.sync_interval());
     refreshes

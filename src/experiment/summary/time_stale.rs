@@ -8,9 +8,7 @@ use edgelag_base::Duration;
 use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationCounters, Merge, NamespaceCounters, StaleTimes, WeightSums};
-use edgelag_stats::{
-    Histogram, IntervalEstimate, KaplanMeier, Resolution, TrialEstimate, UNSEEN_EVENTS,
-};
+use edgelag_stats::{Histogram, IntervalEstimate, KaplanMeier, Resolution, TrialEstimate};
 
 use super::durations::{self, Percentile};
 use super::scope_table::{NANOS_PER_SECOND, ScopeTable};
@@ -76,15 +74,12 @@ pub(super) fn add_windows(
 /// have missed may be stale for as long as the scenario allows.
 fn mean_window(trials: &[&Histogram], longest: MaxStaleness) -> Option<TrialEstimate> {
     let mean = durations::mean(trials)?;
-    if mean.estimate.value > 0.0 || longest.bound == Duration::ZERO {
+    if longest.bound == Duration::MAX {
         return Some(mean);
     }
-    if longest.bound == Duration::MAX {
-        return Some(mean.covering(f64::INFINITY));
-    }
 
-    let unseen = (UNSEEN_EVENTS * longest.weight / mean.estimate.n as f64).min(1.0);
-    Some(mean.with_unseen_tail(unseen * longest.bound.as_secs_f64()))
+    let writes = mean.estimate.n as f64 / longest.weight;
+    Some(mean.with_observations_if_zero(writes, longest.bound.as_secs_f64()))
 }
 
 /// Counts the reads, probes, and tracked writes that could have revealed staleness.

@@ -145,17 +145,15 @@ fn widen_means<'a>(
 ) {
     for row in rows.filter(|row| row.stat() == Stat::Mean && !row.estimate.is_lower_bound()) {
         let simulated_ops = row.estimate.n as f64 / weights.weight_for(row.metric_key().op);
-        let mut tail_seconds: f64 = tails
+        let tail_seconds: f64 = tails
             .iter()
             .map(|tail| tail.unseen_seconds(simulated_ops))
             .sum();
 
         // If every request was served on the spot, they say nothing about the ones that travel.
-        if row.estimate.value == 0.0 {
-            tail_seconds += STALL_TIME.as_secs_f64() * (UNSEEN_EVENTS / simulated_ops).min(1.0);
-        }
-        if tail_seconds > 0.0 {
-            row.update_estimate(|mean| mean.with_unseen_tail(tail_seconds));
-        }
+        row.update_estimate(|mean| {
+            mean.with_observations_if_zero(simulated_ops, STALL_TIME.as_secs_f64())
+                .with_unseen_tail(tail_seconds)
+        });
     }
 }

@@ -33,6 +33,8 @@ pub(super) struct LoadSeries<'a> {
     prefix_sums: Vec<Load>,
     /// Variance-to-mean ratio of the trial-averaged busy time per server.
     dispersion: f64,
+    /// The work that one simulated request typically represents, in nanoseconds per server.
+    request_work: f64,
     /// Maximum work that closed-loop clients can enqueue, in nanoseconds per server.
     max_closed_loop_backlog: f64,
     is_sampled: bool,
@@ -107,7 +109,9 @@ impl<'a> LoadSeries<'a> {
             prefix_sums.push(sum);
         }
 
+        let weight = trials.case.max_typical_weights().write_weight();
         LoadSeries {
+            request_work: weight * spec.typical_service() * NANOS_PER_SECOND / servers,
             dispersion: dispersion(&trial_counters) / servers / trial_count,
             max_closed_loop_backlog: trials.case.closed_loops().clients
                 * dispersion(&trial_counters)
@@ -283,7 +287,8 @@ impl<'a> LoadSeries<'a> {
 
         let mut utilization = estimate_ratio(&ratios)?;
         utilization.estimate.n = ratios.len() as u64;
-        Some(utilization)
+        let per_request = self.request_work / load.length;
+        Some(utilization.with_observations_if_zero(ratios.len() as f64, per_request))
     }
 }
 

@@ -13,7 +13,7 @@ use edgelag_model::case::{Case, Episode, IncidentTiming, MetricName, Namespace, 
 use edgelag_model::faults::{Fault, FaultEffect};
 use edgelag_plan::guarantees::is_never_stale;
 use edgelag_sim::counters::HealthSeries;
-use edgelag_stats::{Counts, IntervalEstimate, UNSEEN_EVENTS, estimate_ratio, ratio_with_interval};
+use edgelag_stats::{Counts, IntervalEstimate, UNSEEN_EVENTS, estimate_ratio};
 
 use super::{CONFIRMATION_MARGIN, Recovery, Scan, Signal, Signals, is_isolated};
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
@@ -212,7 +212,9 @@ impl Evidence<'_> {
             let counts = per_trial(&counts_by_batch(signal, bins), |sum| {
                 (sum.events, sum.exposure as u64)
             });
-            ratio_with_interval(&counts)
+            let load = estimate_ratio(&counts)?;
+            let reads = load.estimate.n as f64 / signal.weight;
+            Some(load.with_observations_if_zero(reads, 1.0).estimate)
         })
     }
 

@@ -12,7 +12,7 @@ mod evidence;
 mod overlap;
 
 use std::collections::BTreeSet;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 use edgelag_base::{Duration, LocationIx, NamespaceIx, Time};
 use edgelag_model::cache::Tier;
@@ -20,7 +20,7 @@ use edgelag_model::case::{Case, Episode, Incident, IncidentKind, TimeGrid};
 use edgelag_model::faults::FaultEffect;
 use edgelag_model::replication::ReplicaOpKind;
 use edgelag_sim::counters::{HealthBin, Merge, Periods};
-use edgelag_stats::{Baseline, Counts, IntervalEstimate, jackknife_margin};
+use edgelag_stats::{Baseline, Counts, IntervalEstimate, estimate_by_jackknife};
 
 use super::{into_batches, leave_out};
 use crate::trials::CaseTrials;
@@ -36,6 +36,9 @@ const STANDARD_ERRORS: f64 = 4.0;
 /// To confirm recovery, a signal must stay normal for as long as it took to recover, plus this
 /// margin.
 const CONFIRMATION_MARGIN: Duration = Duration::from_secs(30);
+
+/// A CUSUM that peaks later than this fraction of the calm period may still be rising.
+const LATEST_PEAK: f64 = 0.9;
 
 /// The maximum baseline length under a daily traffic curve. Older traffic isn't comparable.
 const DAILY_BASELINE_WINDOW: Duration = Duration::from_secs(2 * 3_600);
@@ -62,7 +65,7 @@ pub(crate) struct Aftermath {
 /// One namespace's recovery from an episode.
 pub(crate) struct Recovery {
     /// The recovery time in seconds. If the calm period ends first, the estimate is right-censored:
-    /// the value is infinite, and the lower bound is at least the period's length. If the system
+    /// the value is infinite, and the lower bound is near the period's length. If the system
     /// [`never`] recovers, the lower bound is infinite, too.
     pub(crate) time: IntervalEstimate,
     /// When the error rate returned to baseline, or `None` if no recovery was observed.
@@ -685,26 +688,35 @@ impl<'a> Scan<'a> {
                     .as_secs_f64()
             })
             .collect();
-        let resolution = self
-            .grid
-            .bin_width(self.grid.bin_at(start + elapsed))
-            .as_secs_f64();
-        let margin =
-            jackknife_margin(&replicates, trials.analyses).map(|margin| margin + resolution);
 
-        let count = trials.trials.len();
-        let mut time =
-            IntervalEstimate::without_interval(elapsed.as_secs_f64(), count, count as u64);
-        time.interval = margin.map(|margin| ((time.value - margin).max(0.0), time.value + margin));
-        time
+        estimate_by_jackknife(
+            elapsed.as_secs_f64(),
+            &replicates,
+            self.resolution_at(elapsed),
+            trials.trials.len(),
+            trials.analyses,
+        )
     }
 
-    /// Returns a right-censored estimate for a recovery still in progress at `calm_until`.
+    /// Returns the span of the bins on either side of `elapsed`, in seconds after the episode.
+    fn resolution_at(self, elapsed: Duration) -> RangeInclusive<f64> {
+        let start = self.episode.active.end;
+        let bin = |time| self.grid.bin_times(self.grid.bin_at(time));
+
+        let earlier = bin((start + elapsed).earlier_by(Duration::from_nanos(1)));
+        let later = bin(start + elapsed);
+        earlier.start.since(start).as_secs_f64()..=later.end.since(start).as_secs_f64()
+    }
+
+    /// Returns a right-censored estimate for a recovery that may be in progress at `calm_until`. It
+    /// may also have ended just before, too late to be confirmed.
     fn censored_recovery_time(self, trials: &CaseTrials) -> IntervalEstimate {
         let calm = self.episode.calm_until.since(self.episode.active.end);
+        let latest_peak = Duration::from_secs_f64(LATEST_PEAK * calm.as_secs_f64());
+
         let count = trials.trials.len();
         let mut time = IntervalEstimate::without_interval(f64::INFINITY, count, count as u64);
-        time.interval = Some((calm.as_secs_f64(), f64::INFINITY));
+        time.interval = Some((*self.resolution_at(latest_peak).start(), f64::INFINITY));
         time
     }
 
@@ -746,10 +758,6 @@ impl<'a> Scan<'a> {
     /// Returns how long `signal` takes to return to normal, or [`Duration::MAX`] if it doesn't
     /// recover before the next episode or the trial's end.
     fn time_to_baseline(self, signal: &Signal, omitted: Option<usize>) -> Duration {
-        /// A CUSUM that peaks later than this fraction of the post-incident period may still be
-        /// rising.
-        const LATEST_PEAK: f64 = 0.9;
-
         let baseline = signal.level_in(self.normal_bins(signal, omitted), omitted);
         let calm = self.episode.active.end..self.episode.calm_until;
         let (mut observed, mut negligible) = (Counts::default(), 0.0);

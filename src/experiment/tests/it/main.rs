@@ -8,6 +8,7 @@
 
 mod cost;
 mod coverage;
+mod evidence;
 mod flows;
 mod percentiles;
 mod sampling;
