@@ -118,8 +118,7 @@ impl InterimResult {
         };
 
         let plan = &trials.case.plan;
-        let budgets =
-            fraction * plan.rounds.effort().unwrap_or(0.0) / f64::from(plan.rounds.sharers());
+        let budgets = fraction * plan.rounds.budgets();
         let wanted = self.shortfall.added_to(plan.extension);
         assessment.extension = replanner.grant(
             trials.case,
@@ -170,7 +169,9 @@ pub fn next_round(scenario: &Scenario, results: &[InterimResult]) -> Option<Vec<
 
         let max_trials = match need {
             TrialNeed::Nothing => 0.0,
-            TrialNeed::PartialBudget => PRECISION_BUDGET_FRACTION * f64::from(rounds.last()),
+            TrialNeed::PartialBudget => {
+                PRECISION_BUDGET_FRACTION * f64::from(rounds.last()) / f64::from(rounds.sharers())
+            }
             TrialNeed::FullBudget => f64::INFINITY,
         };
         let next = rounds
@@ -179,10 +180,48 @@ pub fn next_round(scenario: &Scenario, results: &[InterimResult]) -> Option<Vec<
         trials.push(next.unwrap_or(completed_trials));
     }
 
+    for group in &scenario.any_of {
+        let cases = group.cases.clone();
+        fit_shared_budget(&results[cases.clone()], &mut trials[cases]);
+    }
+
     let completed_trials = results.iter().map(|result| result.assessment.trials);
     completed_trials
         .ne(trials.iter().copied())
         .then_some(trials)
+}
+
+/// Shrinks the `next` trial counts of a group whose start times share a budget. The undecided cases
+/// get what the others leave.
+fn fit_shared_budget(group: &[InterimResult], next: &mut [u32]) {
+    /// Every analysis widens the intervals, so a round must add this fraction of trials to pay off.
+    const MIN_GROWTH: f64 = 0.5;
+
+    let cases = || group.iter().map(|result| &result.assessment);
+    if cases().all(|case| case.rounds.sharers() == 1) {
+        return;
+    }
+    if cases().any(|case| case.trials < case.rounds.first()) {
+        for (case, next) in cases().zip(next) {
+            *next = case.trials.max(case.rounds.first());
+        }
+        return;
+    }
+
+    let (mut remaining, mut wanted) = (0.0, 0.0);
+    for (case, &next) in cases().zip(&*next) {
+        remaining += case.rounds.budgets() - case.budgets_spent;
+        wanted += case.budgets_spent * f64::from(next - case.trials) / f64::from(case.trials);
+    }
+    if wanted <= remaining {
+        return;
+    }
+
+    for (case, next) in cases().zip(next) {
+        let added = (f64::from(*next - case.trials) * remaining / wanted) as u32;
+        let is_worthwhile = f64::from(added) >= MIN_GROWTH * f64::from(case.trials);
+        *next = case.trials + if is_worthwhile { added } else { 0 };
+    }
 }
 
 /// Propagates the worst results across an `any_of` group, which passes or fails as a unit. After

@@ -76,20 +76,25 @@ impl Rounds {
         self.effort
     }
 
-    /// Splits the budget evenly among `cases` cases, at least 1. Each still runs enough trials for an
-    /// interval. A fixed trial count applies to each case in full.
+    /// Shares the budget among `cases` cases, at least 1. They split the first round evenly, down to
+    /// the trials that an interval needs. Any one of them may spend the rest, so the caller must limit
+    /// their later rounds. A fixed trial count applies to each case in full.
     #[must_use]
     pub fn shared_by(self, cases: u32) -> Rounds {
         if cases == 1 || self.effort.is_none() {
             return self;
         }
-        let share = f64::from(self.last) / f64::from(cases);
         Rounds {
-            last: Rounds::growing(self.first, share, 1.0).last,
             pilot: self.pilot.min(MIN_TRIALS),
             sharers: cases,
             ..self
         }
+    }
+
+    /// Returns this case's even part of the compute budget, in default budgets. Returns 0 if the
+    /// scenario fixes the trial count.
+    pub fn budgets(self) -> f64 {
+        self.effort.unwrap_or(0.0) / f64::from(self.sharers)
     }
 
     /// Returns the number of cases that share the budget.
@@ -112,7 +117,9 @@ impl Rounds {
         let first = ((effort.max(1.0) * share).round() as u32).clamp(self.pilot, self.first);
         Rounds {
             first,
-            last: self.last.min(Rounds::growing(first, share, effort).last),
+            last: self
+                .last
+                .min(Rounds::growing(first, affordable, effort).last),
             ..self
         }
     }
@@ -167,12 +174,10 @@ mod tests {
     }
 
     #[test]
-    fn cases_that_share_a_budget_stay_within_it() {
-        for (cases, expected) in [(1, &[4, 16, 24][..]), (3, &[4, 8]), (8, &[3]), (20, &[2])] {
-            let rounds = Rounds::growing(4, 24.0, 1.0)
-                .shared_by(cases)
-                .limited_to(24.0);
-            assert_eq!(rounds.totals().collect::<Vec<_>>(), expected);
+    fn cases_that_share_a_budget_split_the_first_round() {
+        for (cases, expected) in [(1, 4), (3, 4), (8, 3), (20, 2)] {
+            let rounds = Rounds::growing(4, 24.0, 1.0).shared_by(cases);
+            assert_eq!(rounds.limited_to(24.0).first(), expected);
         }
     }
 
