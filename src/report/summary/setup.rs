@@ -579,16 +579,21 @@ fn describe_start(case: &Case, incident: &Incident) -> String {
         return String::new();
     };
 
-    let incidents = case.timed_incidents().into_iter();
-    let mut peaks = incidents.filter(|other| other.kind.is_peak());
-    match peaks.find(|peak| {
-        peak.periods()
-            .iter()
-            .any(|times| times.contains(&period.start))
-    }) {
-        Some(peak) if !case.has_daily_curve() => format!("during {}", escape(&peak.name)),
-        _ if case.has_daily_curve() => format!("at {} UTC", period.start.time_of_day()),
-        _ => "outside the peaks".to_owned(),
+    if case.has_daily_curve() {
+        return format!("at {} UTC", period.start.time_of_day());
+    }
+
+    let incidents = case.timed_incidents();
+    let peaks = incidents.iter().filter(|other| other.kind.is_peak());
+    let overlapping = peaks
+        .flat_map(|peak| peak.periods().iter().map(move |times| (peak, times)))
+        .filter(|(_, times)| times.start < period.end && period.start < times.end);
+    match overlapping.min_by_key(|(_, times)| times.start) {
+        Some((peak, times)) if times.start < period.start => {
+            format!("during {}", escape(&peak.name))
+        }
+        Some((peak, _)) => format!("from before {}", escape(&peak.name)),
+        None => "outside the peaks".to_owned(),
     }
 }
 
