@@ -15,7 +15,7 @@ use edgelag_model::faults::{FaultEffect, LinkEnds};
 use edgelag_model::replication::ReplicaOpKind;
 use edgelag_model::workload::OpKind;
 use edgelag_plan::offered_load::replicas_on_route;
-use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME};
+use edgelag_sim::counters::{Disruption, Merge, RequestSeries, STALL_TIME, StationCounters};
 use edgelag_stats::{
     Baseline, Counts, InterimAnalyses, IntervalEstimate, UNSEEN_EVENTS, constant_runs,
     estimate_by_jackknife,
@@ -108,7 +108,7 @@ pub(crate) fn outages(
     let combined = pool((0..by_location.len()).collect());
     let combined = Vec::from_iter(&combined);
 
-    let targets = Targets::new(case, namespace);
+    let targets = Targets::new(trials, namespace);
     let clients = by_location.iter().map(|&(at, _)| at);
     let dependents: Vec<_> = dependent_groups(&case.namespaces[namespace], op, clients, &targets)
         .into_iter()
@@ -128,6 +128,7 @@ pub(crate) fn outages(
             grid: &phases.grid,
             episode: &episode,
             baseline: &phases.aftermaths[first].baseline,
+            settled_at: episode.active.end + phases.aftermaths[last].error_time,
             has_closed_loop: case.clients(namespace).any(ClientGroup::has_closed_loop),
             is_isolated: is_isolated(case, namespace),
             drops_responses,
@@ -235,14 +236,15 @@ fn sends_requests(case: &Case, namespace: NamespaceIx, op: OpKind, at: LocationI
         })
 }
 
-/// The locations and links that a case's scheduled incidents hit.
+/// The locations and links that a case's scheduled incidents hit, directly or with a backlog.
 struct Targets<'a> {
     locations: BTreeSet<LocationIx>,
     links: Vec<&'a LinkEnds>,
 }
 
 impl<'a> Targets<'a> {
-    fn new(case: &'a Case, namespace: NamespaceIx) -> Targets<'a> {
+    fn new(trials: &CaseTrials<'a>, namespace: NamespaceIx) -> Targets<'a> {
+        let case = trials.case;
         let mut incidents = case.timed_incidents();
 
         let mut links = Vec::new();
@@ -261,7 +263,9 @@ impl<'a> Targets<'a> {
             .into_iter()
             .flat_map(|incident| incident.locations);
         Targets {
-            locations: locations.collect(),
+            locations: locations
+                .chain(congested_locations(trials, namespace))
+                .collect(),
             links,
         }
     }
@@ -272,6 +276,26 @@ impl<'a> Targets<'a> {
             .iter()
             .any(|ends| ends.affects(a, b) || ends.affects(b, a))
     }
+}
+
+/// Returns the locations where a queue was full, or long enough to stall or time out a request.
+fn congested_locations(trials: &CaseTrials, index: NamespaceIx) -> Vec<LocationIx> {
+    let case = trials.case;
+    let timeouts = case.clients(index).map(|clients| clients.timeout);
+    let patience = timeouts
+        .chain([case.namespaces[index].timeout])
+        .flatten()
+        .fold(STALL_TIME, Duration::min);
+
+    // A request also needs time for the network and its own service.
+    let is_congested = |counters: &&StationCounters| {
+        counters.refused > 0 || counters.waits.max() > Some(patience.half().as_nanos())
+    };
+    case.limited_stations()
+        .filter(|&(station, _)| case.stations[station].serves(index))
+        .filter(|&(station, _)| trials.station_counters(station).iter().any(is_congested))
+        .map(|(station, _)| case.stations[station].at)
+        .collect()
 }
 
 /// How an incident can reach the requests from a location.
@@ -390,6 +414,8 @@ struct OutageTimer<'a> {
     grid: &'a TimeGrid,
     episode: &'a Episode,
     baseline: &'a [usize],
+    /// When errors and backlogs are back to normal everywhere.
+    settled_at: Time,
     has_closed_loop: bool,
 
     /// Whether the incidents can't reach the namespace, so that no outage can go unnoticed.
@@ -602,11 +628,8 @@ impl OutageTimer<'_> {
 
     /// Returns an upper bound on undetected downtime in a time span that looks healthy.
     fn max_undetected_seconds(&self, run: &Run, limit: f64, is_certain: bool) -> f64 {
-        // After an incident ends, an error-free span gives no reason to suspect an outage.
-        let is_calm = run.times.start >= self.episode.active.end
-            && !self.episode.is_step_change
-            && !self.episode.is_nested();
-        if (is_calm || self.is_isolated) && run.counts.events == 0.0 {
+        let is_error_free = run.counts.events == 0.0;
+        if self.is_isolated && is_error_free {
             return 0.0;
         }
 
@@ -615,7 +638,17 @@ impl OutageTimer<'_> {
         } else {
             1.0
         };
-        fraction * run.seconds()
+        let seconds = fraction * run.seconds();
+
+        // Once an incident and its backlog are over, an error-free span gives no reason to suspect
+        // an outage.
+        let is_calm = run.times.start >= self.episode.active.end
+            && !self.episode.is_step_change
+            && !self.episode.is_nested();
+        if is_calm && is_error_free {
+            return seconds.min(self.settled_at.since(run.times.start).as_secs_f64());
+        }
+        seconds
     }
 
     /// Returns the downtime that the errors in a healthy-looking run would cause as a burst, or 0 if
