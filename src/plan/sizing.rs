@@ -123,11 +123,7 @@ fn timer_periods(case: &Case) -> Vec<Duration> {
     let mut periods = Vec::new();
     for namespace in &case.namespaces {
         periods.push(namespace.policy.sync_interval());
-        periods.extend(namespace.change_stream.as_ref().map(|stream| stream.batch));
-        for tier in namespace.tiers() {
-            periods.extend(tier.refresh_every);
-            periods.extend(tier.purge.as_ref().map(|purge| purge.batch));
-        }
+        periods.extend(namespace.burst_periods());
     }
 
     for stream in case.client_groups.iter().flat_map(|group| &group.streams) {

@@ -143,7 +143,11 @@ impl TrialEstimate {
     /// such events even if the trials saw none.
     #[must_use]
     pub fn with_observations(mut self, count: f64, event_size: f64) -> TrialEstimate {
-        self.variation.event_weight = Some(event_size / count).filter(|weight| weight.is_finite());
+        let weight = event_size / count;
+        if weight.is_finite() {
+            let earlier = self.variation.event_weight.unwrap_or(0.0);
+            self.variation.event_weight = Some(weight.max(earlier));
+        }
         self.update_interval();
         self
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use itertools::Itertools;
 
-use edgelag_base::{LocationIx, NamespaceIx, StationIx, geography::great_circle_km};
+use edgelag_base::{Duration, LocationIx, NamespaceIx, StationIx, geography::great_circle_km};
 use edgelag_model::case::{Case, MetricKey, Namespace, OpLabel, Phase, Stage};
 use edgelag_model::price::{CostItem, MONTH, Price};
 use edgelag_model::topology::Location;
@@ -14,7 +14,6 @@ use edgelag_stats::{TrialEstimate, UNSEEN_EVENTS, estimate_ratio};
 
 use super::row::SummaryRow;
 use super::scope_table::ScopeTable;
-use super::shortfall::slowest_timer;
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
 use crate::trials::{CaseTrials, EffectiveSample, per_trial};
@@ -99,14 +98,26 @@ pub(super) fn billed_segments(case: &Case, phases: &Phases) -> Vec<usize> {
 
     // If the load follows a longer cycle, such as a day, cover as much of it as possible.
     let seconds = phases.grid.seconds_in(&phases.bins(&segments));
-    let mut timers = case.namespaces.iter().filter_map(slowest_timer);
     let has_longer_cycle =
-        case.has_daily_curve() || timers.any(|period| period.as_secs_f64() > seconds);
+        case.has_daily_curve() || slowest_billed_timer(case).as_secs_f64() > seconds;
     let mut episodes = phases.grid.episodes().iter();
     if has_longer_cycle && !episodes.any(|episode| episode.has_permanent_fault) {
         segments.extend(phases.segments(&Phase::for_all(Stage::After)));
     }
     segments.into_iter().unique().collect()
+}
+
+/// Returns the longest period of any timer that sends requests to a priced namespace.
+pub(super) fn slowest_billed_timer(case: &Case) -> Duration {
+    let mut periods = Vec::new();
+    for index in case.namespace_indices() {
+        if case.namespaces[index].price.is_some() {
+            let streams = case.clients(index).flat_map(|clients| &clients.streams);
+            periods.extend(streams.filter_map(|stream| stream.process.period()));
+            periods.extend(case.namespaces[index].burst_periods());
+        }
+    }
+    periods.into_iter().max().unwrap_or_default()
 }
 
 /// Returns the ratio of the mean request rate in `segments` to the whole-trial mean. The ratio
@@ -178,8 +189,8 @@ fn monthly_bill(case: &Case, index: usize, counters: &NamespaceCounters, seconds
     })
 }
 
-/// Bounds the monthly cost of the items that clients use too rarely for any trial to have seen it,
-/// in a total of `seconds`.
+/// Bounds the monthly cost that `trials` can all have missed in a total of `seconds`: the items that
+/// clients use too rarely to have been seen, and the clients whose timer is slower than a trial.
 fn unseen_bill(trials: &CaseTrials, index: usize, seconds: f64) -> Bill {
     let case = trials.case;
     let namespace = &case.namespaces[index];
@@ -188,14 +199,38 @@ fn unseen_bill(trials: &CaseTrials, index: usize, seconds: f64) -> Bill {
         return Bill::new();
     };
 
-    bill_for(case, namespace, first, |item, _| {
-        let mut counters = trial_counters.iter();
-        if counters.any(|counters| billed_quantity(item, case, namespace, counters) > 0) {
-            return 0.0;
+    let seen = |item| -> f64 {
+        let quantity = |&counters| billed_quantity(item, case, namespace, counters) as f64;
+        trial_counters.iter().map(quantity).sum::<f64>() * (MONTH / seconds)
+    };
+    let index = NamespaceIx::from_position(index);
+    let trial_seconds = seconds / trial_counters.len() as f64;
+    let unseen = |item| {
+        let (kinds, usage) = billed_operations(item, case, namespace);
+        let (mut rare, mut periodic) = (0.0, 0.0);
+        for stream in case.clients(index).flat_map(|clients| &clients.streams) {
+            let period = stream.process.period().unwrap_or_default();
+            for &kind in kinds
+                .iter()
+                .filter(|&&kind| stream.mix.fraction(kind) > 0.0)
+            {
+                if period.as_secs_f64() > trial_seconds {
+                    periodic += stream.per_second * stream.mix.fraction(kind);
+                } else if stream.per_second > 0.0 && seen(item) == 0.0 {
+                    let weight = case.typical_weights(index).weight_for(OpLabel::Op(kind));
+                    rare = f64::max(rare, UNSEEN_EVENTS * weight / seconds);
+                }
+            }
         }
-        let usage = usage_per_operation(item, case, NamespaceIx::from_position(index));
-        UNSEEN_EVENTS * usage * (MONTH / seconds)
-    })
+        (rare + periodic) * usage * MONTH
+    };
+
+    // What has been seen may already use up a free tier.
+    let mut bill = bill_for(case, namespace, first, |item, _| seen(item) + unseen(item));
+    for (item, cost) in bill_for(case, namespace, first, |item, _| seen(item)) {
+        *bill.entry(item).or_default() -= cost;
+    }
+    bill
 }
 
 /// Prices each item's `monthly_usage`. `counters` says which regions served the origin requests.
@@ -233,29 +268,24 @@ fn bill_for(
     bill
 }
 
-/// Returns the billable usage that one simulated operation represents, or 0 if no client sends an
-/// operation that `item` is billed for.
-fn usage_per_operation(item: CostItem, case: &Case, index: NamespaceIx) -> f64 {
+/// Returns the kinds of operation that `item` is billed for, and the usage that one of them adds.
+fn billed_operations(
+    item: CostItem,
+    case: &Case,
+    namespace: &Namespace,
+) -> (&'static [OpKind], f64) {
     const READS: &[OpKind] = &[OpKind::Read, OpKind::Update];
     const WRITES: &[OpKind] = &[OpKind::Write, OpKind::Update];
 
-    let namespace = &case.namespaces[index];
     let size = namespace.catalog.mean_size();
-    let (kinds, usage) = match item {
+    match item {
         CostItem::Reads | CostItem::OriginRequests => (READS, 1.0),
         CostItem::OriginBytes | CostItem::Egress => (READS, size),
         CostItem::Writes => (WRITES, 1.0),
         CostItem::Transfer => (WRITES, size * remote_region_count(case, namespace) as f64),
-        CostItem::Deletes => (&[OpKind::Delete][..], 1.0),
-        CostItem::Storage | CostItem::Machines | CostItem::Base => return 0.0,
-    };
-
-    let is_sent = |kind: &&OpKind| {
-        let mut streams = case.clients(index).flat_map(|clients| &clients.streams);
-        streams.any(|stream| stream.per_second * stream.mix.fraction(**kind) > 0.0)
-    };
-    let weight = |&kind: &OpKind| case.typical_weights(index).weight_for(OpLabel::Op(kind));
-    usage * kinds.iter().filter(is_sent).map(weight).fold(0.0, f64::max)
+        CostItem::Deletes => (&[OpKind::Delete], 1.0),
+        CostItem::Storage | CostItem::Machines | CostItem::Base => (&[], 0.0),
+    }
 }
 
 /// Counts the replica machines billed to namespace `index`, weighted by regional price factor. When

@@ -20,7 +20,7 @@ use edgelag_plan::has_timeline;
 use edgelag_sim::counters::NamespaceCounters;
 use edgelag_stats::{InterimAnalyses, Outcomes, difference, estimate_ratio};
 
-use super::cost::billed_segments;
+use super::cost::{billed_segments, slowest_billed_timer};
 use super::row::{RowKey, SummaryRow};
 use super::utilization::LoadSeries;
 use crate::incidents::phases::Phases;
@@ -54,6 +54,7 @@ impl Shortfall {
         };
 
         shortfall.check_recoveries(phases);
+        shortfall.check_bill(trials, phases);
         shortfall.check_timers(rows, trials, phases);
         shortfall.check_daily_backlog(rows, trials, phases);
         shortfall.check_drift(rows, trials);
@@ -108,6 +109,16 @@ impl Shortfall {
         }
     }
 
+    /// Asks for a steady state that covers the slowest timer on the bill.
+    fn check_bill(&mut self, trials: &CaseTrials, phases: &Phases) {
+        let case = trials.case;
+        if phases.has_incidents() {
+            let bins = phases.bins(&billed_segments(case, phases));
+            let missing = slowest_billed_timer(case).as_secs_f64() - phases.grid.seconds_in(&bins);
+            self.baseline = Duration::from_secs_f64(missing.max(0.0).ceil());
+        }
+    }
+
     /// Widens the rates and costs that depend on where in a timer's period the trials fall.
     fn check_timers(&mut self, rows: &mut [SummaryRow], trials: &CaseTrials, phases: &Phases) {
         /// With this many expected firings, only about 1 run in 3,000 (e^-8) sees none.
@@ -124,7 +135,7 @@ impl Shortfall {
             let namespaces = case.namespaces.iter();
             let periods = namespaces
                 .filter(|namespace| row.namespace().is_none_or(|name| name == namespace.name))
-                .filter_map(slowest_timer);
+                .flat_map(Namespace::burst_periods);
             let Some(period) = periods.max().map(Duration::as_secs_f64) else {
                 continue;
             };
@@ -136,9 +147,7 @@ impl Shortfall {
                 phases.measured_bins(case, row.scope().phase())
             };
             let seconds = phases.grid.seconds_in(&bins);
-            let is_baseline =
-                is_bill || (normal.is_some() && row.scope().phase() == normal.as_ref());
-            if seconds < period && is_baseline {
+            if seconds < period && normal.is_some() && row.scope().phase() == normal.as_ref() {
                 self.baseline = self
                     .baseline
                     .max(Duration::from_secs_f64((period - seconds).ceil()));
@@ -243,31 +252,15 @@ impl Shortfall {
     }
 }
 
-/// Returns the period of the slowest timer that sends the namespace's replicas a burst of requests.
-pub(super) fn slowest_timer(namespace: &Namespace) -> Option<Duration> {
-    let refreshes = namespace.tiers().filter_map(|tier| tier.refresh_every);
-    let polls = namespace.polls().then(|| namespace.policy.sync_interval());
-    refreshes
-        .chain(polls)
-        .filter(|&period| period > Duration::ZERO)
-        .max()
-}
-
 fn is_driven_by_timers(row: &SummaryRow) -> bool {
-    match (row.metric(), row.op()) {
-        (MetricName::Cost, OpLabel::Cost(item)) => {
-            matches!(
-                item,
-                CostItem::Reads | CostItem::OriginRequests | CostItem::OriginBytes
-            )
-        }
-        (metric, _) => matches!(
-            metric,
-            MetricName::Cost
-                | MetricName::OriginRequests
-                | MetricName::OriginBytes
-                | MetricName::Polls
-        ),
+    let is_fixed_cost = matches!(
+        row.op(),
+        OpLabel::Cost(CostItem::Storage | CostItem::Machines | CostItem::Base)
+    );
+    match row.metric() {
+        MetricName::Cost => !is_fixed_cost,
+        MetricName::OriginRequests | MetricName::OriginBytes | MetricName::Polls => true,
+        _ => false,
     }
 }
 
@@ -275,10 +268,6 @@ fn is_driven_by_timers(row: &SummaryRow) -> bool {
 /// time over which demand most exceeds capacity (Lindley's recursion). Returns zero if there is none.
 fn backlog_age(trials: &CaseTrials, phases: &Phases, station: StationIx) -> Duration {
     let case = trials.case;
-    if case.stations[station].queue.is_some() {
-        return Duration::ZERO;
-    }
-
     let bins = phases.measured_bins(case, None);
     let series = LoadSeries::new(trials, &phases.grid, station, &bins);
     let (mut largest, mut age) = (0.0, Duration::ZERO);

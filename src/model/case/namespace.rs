@@ -90,7 +90,9 @@ impl Namespace {
     /// Returns true if keys share purge tags. A write then purges other keys too, so a sample must
     /// include every key.
     pub fn purges_by_tag(&self) -> bool {
-        self.tiers().filter_map(|tier| tier.purge.as_ref()).any(|purge| matches!(purge.by, PurgeBy::Tags(tags) if (tags as usize) < self.catalog.count()))
+        let keys = self.catalog.count();
+        let mut purges = self.tiers().filter_map(|tier| tier.purge.as_ref());
+        purges.any(|purge| matches!(purge.by, PurgeBy::Tags(tags) if (tags as usize) < keys))
     }
 
     /// Returns true if replicas or caches poll for updates, which enables the `polls` metric.
@@ -99,6 +101,19 @@ impl Namespace {
             || self
                 .tiers()
                 .any(|tier| tier.lifetimes().poll_interval.is_some())
+    }
+
+    /// Returns the nonzero period of each timer that sends the replicas a burst of requests.
+    pub fn burst_periods(&self) -> Vec<Duration> {
+        let mut periods = Vec::from_iter(self.polls().then(|| self.policy.sync_interval()));
+        periods.extend(self.change_stream.as_ref().map(|stream| stream.batch));
+        for tier in self.tiers() {
+            periods.extend(tier.refresh_every);
+            periods.extend(tier.purge.as_ref().map(|purge| purge.batch));
+        }
+
+        periods.retain(|&period| period > Duration::ZERO);
+        periods
     }
 
     /// Returns true if the pricing model charges for replica machines.
