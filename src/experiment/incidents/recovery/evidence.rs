@@ -12,7 +12,7 @@ use edgelag_base::{Duration, NamespaceIx, Time};
 use edgelag_model::case::{Case, Episode, IncidentTiming, MetricName, Namespace, Stage};
 use edgelag_model::faults::{Fault, FaultEffect};
 use edgelag_plan::guarantees::is_never_stale;
-use edgelag_sim::counters::HealthSeries;
+use edgelag_sim::counters::{HealthSeries, STALL_TIME};
 use edgelag_stats::{Counts, IntervalEstimate, UNSEEN_EVENTS, estimate_ratio};
 
 use super::{CONFIRMATION_MARGIN, Recovery, Scan, Signal, Signals, is_isolated};
@@ -49,6 +49,10 @@ impl Evidence<'_> {
         }
 
         let catch_up = self.catch_up();
+        let caught_up = catch_up.map_or(0.0, |catch_up| catch_up.time.value);
+        if time.value.is_infinite() && recovery.errors_end.is_some() {
+            time = self.time_without_stale_reads(caught_up).unwrap_or(time);
+        }
         if let Some(catch_up) = &catch_up {
             // The pooled signals follow the slowest trial, and only to the end of a bin.
             let is_explained = time.value <= catch_up.latest;
@@ -61,7 +65,6 @@ impl Evidence<'_> {
         if let Some((_, high)) = &mut time.interval
             && high.is_finite()
         {
-            let caught_up = catch_up.map_or(0.0, |catch_up| catch_up.time.value);
             *high = high.max(self.seconds_without_requests());
             if self.scan.ends_fault {
                 *high = self
@@ -72,6 +75,26 @@ impl Evidence<'_> {
 
         recovery.time = time;
         recovery.catch_up = catch_up.map(|catch_up| catch_up.time);
+    }
+
+    /// Returns the recovery time of the other signals, if the trial outlasts every stale value that a
+    /// fault can have left. Stale reads that still look elevated then only have a lucky baseline, and
+    /// a longer trial wouldn't change that.
+    fn time_without_stale_reads(&self, caught_up: f64) -> Option<IntervalEstimate> {
+        let episode = self.scan.episode;
+        if !self.scan.ends_fault || episode.has_permanent_fault || episode.is_nested() {
+            return None;
+        }
+
+        let signals = self.signals.iter();
+        let others = signals.filter(|&signal| !std::ptr::eq(signal, &raw const self.signals.stale));
+        let time = self
+            .scan
+            .recovery_time(&others.collect::<Vec<_>>(), self.trials);
+
+        let calm = episode.calm_until.since(episode.active.end).as_secs_f64();
+        let horizon = self.stale_horizon(caught_up.max(time.value));
+        (horizon < super::LATEST_PEAK * calm).then_some(time)
     }
 
     /// Estimates how long after the episode the replicas have caught up. Returns `None` if they
@@ -114,7 +137,13 @@ impl Evidence<'_> {
             };
             (end.since(active.end).as_secs_f64(), 1)
         });
-        let mean = estimate_ratio(&lengths)?;
+        let mut mean = estimate_ratio(&lengths)?;
+        if case.plan.sample.is_some() {
+            // A catch-up ends with its slowest message, and a sample has fewer of them.
+            let slowest = last.since(active.end).as_secs_f64();
+            let limit = mean.estimate.value + STALL_TIME.as_secs_f64();
+            mean = mean.covering(slowest.min(limit));
+        }
         let mut time = mean.with_interim_interval(self.trials.analyses).estimate;
         if last >= case.plan.duration {
             let low = time.interval.map_or(time.value, |(low, _)| low);
@@ -157,12 +186,7 @@ impl Evidence<'_> {
             return earliest;
         }
 
-        let namespace = &case.namespaces[self.index];
-        let horizon = if self.keeps_delaying_writes() {
-            f64::INFINITY
-        } else {
-            caught_up + seconds(repair_time(namespace) + cache_lifetime(namespace))
-        };
+        let horizon = self.stale_horizon(caught_up);
         let sample =
             EffectiveSample::new(self.trials, self.index.index()).in_stage(Stage::Recovery);
         let measured = case.plan.duration.since(case.plan.warmup).as_secs_f64();
@@ -177,6 +201,16 @@ impl Evidence<'_> {
                 .during(fraction)
                 .fraction(MetricName::StaleRate, &counts)
         })
+    }
+
+    /// Returns the time by which no replica or cache can hold a value that a fault left stale, if the
+    /// replicas have `caught_up` by then. Both are in seconds after the episode.
+    fn stale_horizon(&self, caught_up: f64) -> f64 {
+        if self.keeps_delaying_writes() {
+            return f64::INFINITY;
+        }
+        let namespace = &self.trials.case.namespaces[self.index];
+        caught_up + seconds(repair_time(namespace) + cache_lifetime(namespace))
     }
 
     /// Returns true if a permanent fault can go on keeping writes from replicas that serve reads. A
