@@ -84,18 +84,7 @@ pub(super) fn add_percentiles(
     metric: MetricName,
     trials: &[&Histogram],
 ) {
-    add_weighted_percentiles(table, op, metric, trials, table.metric_weight(op, metric));
-}
-
-/// Adds percentile rows for values whose typical sampling weight, `weight`, may differ from an
-/// operation's.
-pub(super) fn add_weighted_percentiles(
-    table: &mut ScopeTable,
-    op: OpLabel,
-    metric: MetricName,
-    trials: &[&Histogram],
-    weight: f64,
-) {
+    let weight = table.metric_weight(op, metric);
     for Percentile { stat, nanos } in percentiles(table, weight, metric, trials) {
         table.add(
             MetricKey {

@@ -5,7 +5,7 @@
 //! Statistics that still depend on the censored tail are reported as lower bounds.
 
 use edgelag_base::Duration;
-use edgelag_model::case::{MetricKey, MetricName, OpLabel, Stat};
+use edgelag_model::case::{MetricKey, MetricName, Stat};
 use edgelag_model::workload::OpKind;
 use edgelag_sim::counters::{LocationCounters, Merge, NamespaceCounters, StaleTimes, WeightSums};
 use edgelag_stats::{Histogram, IntervalEstimate, KaplanMeier, Resolution, TrialEstimate};
@@ -61,13 +61,29 @@ pub(super) fn add_windows(
         return;
     }
 
+    // Windows whose end wasn't seen count as the longest, but may have ended at once. In a phase that
+    // is shorter than the windows, that's most of them.
     let histograms = distribution.histograms(resolution);
-    let times: Vec<&Histogram> = histograms.iter().collect();
+    let shortest = longest.observed(windows).histograms(resolution);
+
+    let mean = mean_window(&Vec::from_iter(&histograms), longest);
+    let lowest_mean = durations::mean(&Vec::from_iter(&shortest));
     table.add(
         MetricKey::mean(OpKind::Read, metric),
-        mean_window(&times, longest),
+        mean.zip(lowest_mean)
+            .map(|(mean, lowest)| mean.covering(lowest.estimate.value)),
     );
-    durations::add_weighted_percentiles(table, OpLabel::READ, metric, &times, longest.weight);
+
+    let [estimates, lowest] =
+        [&histograms, &shortest].map(|times| percentiles(table, metric, longest.weight, times));
+    for (Percentile { stat, mut nanos }, lowest) in estimates.into_iter().zip(lowest) {
+        let lowest = lowest.nanos.estimate.value;
+        nanos.variation.lower_bound = nanos.variation.lower_bound.map(|low| low.min(lowest));
+        table.add(
+            MetricKey::new(OpKind::Read, metric, stat),
+            Some(nanos.covering(lowest).in_unit(NANOS_PER_SECOND)),
+        );
+    }
 }
 
 /// Estimates the mean window in seconds. If no write was ever stale, the ones that the trials could

@@ -85,12 +85,17 @@ impl MaxStaleness {
     /// Builds the Kaplan-Meier staleness distribution for tracked writes. `self` must have been
     /// computed from the same `trials`.
     pub(crate) fn distribution(self, trials: &[&StaleTimes]) -> KaplanMeier {
-        let distribution = KaplanMeier::new(&per_trial(trials, |times| &times.sample), self.weight);
+        let distribution = self.observed(trials);
         if self.is_censored {
             distribution
         } else {
             distribution.impute_unresolved(self.nanos)
         }
+    }
+
+    /// Like [`MaxStaleness::distribution`], but leaves the longest censored windows unresolved.
+    pub(crate) fn observed(self, trials: &[&StaleTimes]) -> KaplanMeier {
+        KaplanMeier::new(&per_trial(trials, |times| &times.sample), self.weight)
     }
 }
 
