@@ -41,6 +41,10 @@ const HEADROOM_SIGMAS: f64 = 8.0;
 /// How far load must exceed capacity to count as overload, in standard errors.
 const OVERLOAD_SIGMAS: f64 = 4.0;
 
+/// With a larger relative error in its load, a sample can't bracket the waits near capacity, because
+/// even its pessimistic trials must keep that far below it.
+const MAX_ERROR_NEAR_CAPACITY: f64 = 0.03;
+
 /// The largest burst we ignore at a link or quota, as a fraction of √concurrency, the typical
 /// fluctuation in the number of requests in service.
 const NEGLIGIBLE_BURST: f64 = 0.1;
@@ -238,6 +242,10 @@ impl<'a> QueueRules<'a> {
             format!("with {feature}")
         } else if is_near_limit && !follows_load {
             "near or above the limit".to_owned()
+        } else if error > MAX_ERROR_NEAR_CAPACITY
+            && (1.0 / congestion.utilization - 1.0).abs() < 2.0 * error
+        {
+            "near their capacity with so few operations".to_owned()
         } else if congestion.may_reject && self.retries_hit_full_queue(size, load.service) {
             "with a short queue and quick retries".to_owned()
         } else if burst > self.max_burst(resource, load.service) {
