@@ -7,7 +7,10 @@ use std::ops::RangeInclusive;
 
 use serde_json::Value;
 
+use edgelag_base::{Duration, Time};
+use edgelag_model::case::Case;
 use edgelag_test_support::generator::seeds;
+use edgelag_test_support::lab;
 use edgelag_test_support::repository::root;
 
 use crate::edgelag::TestDir;
@@ -19,7 +22,11 @@ fn scenario(name: &str) -> String {
 
 /// Runs a scenario, and returns the threshold's result in the case with the worst verdict and value.
 fn worst_check(name: &str, options: &str) -> Value {
-    let seed = seeds(1).next().unwrap() % 1_000_000;
+    worst_check_with_seed(name, options, seeds(1).start)
+}
+
+fn worst_check_with_seed(name: &str, options: &str, seed: u64) -> Value {
+    let seed = seed % 1_000_000;
     let results = run(&scenario(name), &format!("--seed {seed} {options}"));
 
     let severity = |check: &Value| {
@@ -42,6 +49,20 @@ fn assert_verdict(name: &str, status: &str, expected: RangeInclusive<f64>) {
     let value = check["value"].as_f64();
     assert!(
         value.is_some_and(|value| expected.contains(&value)),
+        "{check}"
+    );
+}
+
+/// For a failure that shows only in a handful of rare events. About one budget in ten draws too few
+/// and is inconclusive, so this fails by chance once in 1,000 runs. No seed may pass.
+#[track_caller]
+fn assert_fails_on_rare_events(name: &str, expected: RangeInclusive<f64>) {
+    let mut checks = seeds(3).map(|seed| worst_check_with_seed(name, "", seed));
+    let check = checks.find(|check| check["status"] != "inconclusive");
+    let check = check.expect("some seed is conclusive");
+    assert_eq!(check["status"], "fail", "{check}");
+    assert!(
+        expected.contains(&check["value"].as_f64().unwrap()),
         "{check}"
     );
 }
@@ -97,13 +118,13 @@ fn sample_includes_a_periodic_flow() {
 #[test]
 #[ignore = "slow"]
 fn three_slow_reads_fail_a_percentile() {
-    assert_verdict("rare-location-is-undecided", "fail", 0.24..=0.25);
+    assert_fails_on_rare_events("rare-location-is-undecided", 0.24..=0.25);
 }
 
 #[test]
 #[ignore = "slow"]
 fn noise_does_not_hide_a_recovery() {
-    assert_verdict("recovery-hidden-by-noise", "fail", 120.0..=330.0);
+    assert_fails_on_rare_events("recovery-hidden-by-noise", 120.0..=330.0);
 }
 
 #[test]
@@ -262,9 +283,12 @@ fn replica_that_is_cut_off_for_good_does_not_recover() {
 #[test]
 #[ignore = "slow"]
 fn failed_requests_cover_a_rare_lag() {
-    let text = "namespace.kv = { replicas = ['IAD', 'ORD', 'EWR'], timeout = '2s' }\n\
-                client.users = { at = 'IAD', writes = '50/s' }\n\
+    let text = "client.users = { at = 'IAD', writes = '50/s' }\n\
                 fault.crash = { what.replica-down.at = 'ORD', for = '20s' }\n\
+                [namespace.kv]\n\
+                keys = 10_000\n\
+                replicas = ['IAD', 'ORD', 'EWR']\n\
+                timeout = '2s'\n\
                 [namespace.kv.replication.primary-backup]\n\
                 mode = { semi-synchronous = 1 }\n\
                 fan_out = 'log'\n\
@@ -275,4 +299,125 @@ fn failed_requests_cover_a_rare_lag() {
 
     let summary = run(text, "--trials 200")["summary"].to_string();
     assert!(summary.contains("in the worst trial"), "{summary}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn bounded_queue_starts_the_day_with_its_backlog() {
+    let options = "--set namespace.kv.queue=1000000 --set namespace.kv.timeout=5h";
+    let check = worst_check("daily-backlog-starts-empty", options);
+    assert_eq!(check["status"], "fail", "{check}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn silent_client_behind_a_backlog_does_not_pass() {
+    let check = worst_check("backlog-at-a-rare-reader", "--trials 4");
+    assert_ne!(check["status"], "pass", "{check}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn cost_covers_every_kind_of_timer() {
+    assert_verdict("hourly-job-costs-nothing", "fail", 6.5..=8.0);
+    assert_verdict("purge-batch-costs-nothing", "fail", 22.0..=26.0);
+
+    let check = worst_check("hourly-job-costs-nothing", "--trials 10");
+    assert_ne!(check["status"], "pass", "{check}");
+}
+
+/// The time before a peak with a `start` can't grow, but the time after it can.
+#[test]
+#[ignore = "slow"]
+fn cost_covers_a_timer_around_a_scheduled_peak() {
+    let check = worst_check("hourly-refresh-costs-nothing", "--set peak.sale.start=60s");
+    assert_eq!(check["status"], "fail", "{check}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn flash_crowd_is_tried_in_a_scheduled_peak() {
+    assert_verdict("flash-crowd-in-a-peak", "fail", 0.85..=0.95);
+}
+
+#[test]
+#[ignore = "slow"]
+fn fault_is_tried_when_the_writes_that_it_hits_peak() {
+    let check = worst_check("writes-peak-at-one-location", "--trials 40");
+    assert_eq!(check["status"], "fail", "{check}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn recovery_that_ends_just_before_the_trial_does_not_fail() {
+    let results = run(&scenario("recovery-ends-with-the-trial"), "--seed 4");
+    assert_ne!(results["thresholds"][0]["status"], "fail");
+}
+
+/// A crash loses the writes from just before it. However long it lasts, and whatever shape the
+/// traffic has, some case must therefore start it at the highest rate.
+#[test]
+fn some_case_starts_a_fault_at_the_highest_rate() {
+    const TRAFFIC: [&str; 7] = [
+        "peak.sale = { start = '30min', for = '10min', factor = 10 }",
+        "peak.sale = { start = '30min', for = '10min', ramp = '5min', factor = 10 }",
+        "peak.sale = { start = '10s', for = '1min', factor = 10 }",
+        "peak.sale = { for = '10min', factor = 10 }",
+        "peak.sale = { for = '10min', ramp = '4min', factor = 10 }",
+        "client.users.day.sine = { peak = '19h', night = 0.1 }",
+        "client.users.day.hourly.weights = [1,1,1,25,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1,1]",
+    ];
+
+    let rate_at = |case: &Case, time: Time| -> f64 {
+        let streams = case.client_groups.iter().flat_map(|group| &group.streams);
+        streams.map(|stream| stream.process.rate_at(time)).sum()
+    };
+    let onset_fraction = |case: &Case| {
+        let onset = case.incidents()[0].periods()[0].start;
+        let seconds = (0..case.plan.duration.as_secs_f64() as u64).step_by(10);
+        let rates = seconds.map(|second| rate_at(case, Time::ZERO + Duration::from_secs(second)));
+        rate_at(case, onset.earlier_by(Duration::from_secs(2))) / rates.fold(0.0, f64::max)
+    };
+
+    for traffic in TRAFFIC {
+        for length in ["20s", "5min", "10min", "2h", "9h"] {
+            let scenario = lab::load(&format!(
+                "{traffic}
+                 namespace.kv.keys = 100
+                 namespace.kv.replicas = ['IAD', 'FRA']
+                 namespace.kv.replication = 'primary-backup'
+                 client.users.at = 'IAD'
+                 client.users.writes = '1/s'
+                 fault.crash = {{ what.replica-down.at = 'IAD', for = '{length}' }}"
+            ));
+            let highest = scenario
+                .cases
+                .iter()
+                .map(onset_fraction)
+                .fold(0.0, f64::max);
+            assert!(highest > 0.9, "{highest} for {length} with {traffic}");
+        }
+    }
+}
+
+/// The trial has no room for this fault in the middle of the peak, but it has a little earlier.
+#[test]
+#[ignore = "slow"]
+fn fault_is_tried_in_a_peak_at_the_end_of_a_trial() {
+    let options = "--duration 40min --set fault.region.for=12min --trials 4";
+    let check = worst_check("fault-misses-peak", options);
+    assert_eq!(check["status"], "fail", "{check}");
+}
+
+/// A write stays stale until the next refresh, for 150 s on average at each of the three caches. The
+/// minute before the fault is too short to see the last of them, which is 225 s on average.
+#[test]
+fn short_phase_does_not_know_how_long_its_writes_stay_stale() {
+    let text = "trials = 4\n\
+                duration = '30min'\n\
+                require = ['staleness.mean < 280s']\n\
+                namespace.kv = { keys = 20, replicas = ['IAD'], cache.edge.refresh_every = '5min' }\n\
+                client.users = { at = ['LHR', 'SJC', 'FRA'], reads = '30/s', writes = '2/min' }\n\
+                peak.sale = { start = '60s', for = '10min', factor = 1.1 }";
+    assert_ne!(run(text, "")["thresholds"][0]["status"], "fail");
 }
