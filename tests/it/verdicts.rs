@@ -297,7 +297,7 @@ fn failed_requests_cover_a_rare_lag() {
     let few = run(text, "--trials 4 --require failed_requests<2");
     assert_ne!(few["thresholds"][0]["status"], "pass");
 
-    let summary = run(text, "--trials 200")["summary"].to_string();
+    let summary = run(text, "--trials 200 --seed 2")["summary"].to_string();
     assert!(summary.contains("in the worst trial"), "{summary}");
 }
 

@@ -14,7 +14,7 @@ use edgelag_sim::counters::HealthSeries;
 use edgelag_stats::{TrialEstimate, estimate_ratio};
 
 use super::row::{RowKey, SummaryRow};
-use super::unseen_tails::unseen_lag_seconds;
+use super::unseen_tails::{unseen_lag_fraction, unseen_lag_seconds};
 use crate::incidents::downtime::{Outage, outages};
 use crate::incidents::phases::Phases;
 use crate::scope::Scope;
@@ -212,25 +212,16 @@ impl<'a> NamespaceIncidents<'a> {
         // A write that waits for another replica fails if that replica lags by over the timeout.
         let namespace = &self.trials.case.namespaces[self.index];
         let awaits_replica = op != OpKind::Read && namespace.policy.tolerated_crashes() > 0;
-        match namespace.timeout.filter(|_| awaits_replica) {
-            Some(timeout) => Some(self.with_unseen_lag(failed, outage.last_episode, timeout)),
-            None => Some(failed),
-        }
-    }
+        let timeout = namespace.timeout.filter(|_| awaits_replica);
+        let Some(timeout) = timeout.filter(|_| !failed.estimate.is_lower_bound()) else {
+            return Some(failed);
+        };
 
-    /// Extends `count` to cover the writes that a lag above `harmless` would add in the episode at
-    /// `position`, if that lag is too rare for the trials to have drawn it.
-    fn with_unseen_lag(
-        &self,
-        count: TrialEstimate,
-        position: usize,
-        harmless: Duration,
-    ) -> TrialEstimate {
-        if count.estimate.is_lower_bound() {
-            return count;
-        }
-        let lag = unseen_lag_seconds(self.trials.case, self.index, self.health.len(), harmless);
-        count.with_unseen_tail(lag * self.writes_per_second_before(position))
+        let trials = self.health.len();
+        let series = self.health.iter().flat_map(|health| &health.writes);
+        let writes: u64 = series.map(|series| series.started_in(bins.clone())).sum();
+        let fraction = unseen_lag_fraction(self.trials.case, self.index, trials, timeout);
+        Some(failed.with_unseen_tail(fraction * writes as f64 / trials as f64))
     }
 
     /// Estimates the number of writes lost in the episode at `position`. Lost writes are binned by
@@ -294,12 +285,15 @@ impl<'a> NamespaceIncidents<'a> {
                         .start..end,
                 ));
 
-        let lost = mean_count(
+        let mut lost = mean_count(
             &lost_in(start..end),
             self.sample.for_op(OpLabel::WRITE).writes_per_burst(),
             is_censored,
         )?;
-        let mut lost = self.with_unseen_lag(lost, position, Duration::ZERO);
+        if !lost.estimate.is_lower_bound() {
+            let lag = unseen_lag_seconds(case, self.index, self.health.len());
+            lost = lost.with_unseen_tail(lag * self.writes_per_second_before(position));
+        }
         lost.estimate.n = self
             .trials
             .namespace_counters(self.index.index())

@@ -109,33 +109,44 @@ pub(super) fn cover_unseen_tails(rows: &mut [SummaryRow], case: &Case) {
     }
 }
 
-/// Returns how much longer than in `trials` trials a log's mean lag may be when a fault strikes,
-/// counting only the part above `harmless`.
+/// Returns how much longer than in `trials` trials a log's mean lag may be when a fault strikes.
 ///
 /// All writes in a log share its current lag, so each trial draws only one. The trials may miss its
 /// highest 3 / `trials` entirely, and then see nothing above the lag at which that tail begins.
-pub(super) fn unseen_lag_seconds(
-    case: &Case,
-    index: NamespaceIx,
-    trials: usize,
-    harmless: Duration,
-) -> f64 {
+pub(super) fn unseen_lag_seconds(case: &Case, index: NamespaceIx, trials: usize) -> f64 {
     let unseen_nanos = |lag: &Dist<Duration>| {
-        let excess = |point: &PointMass| (point.value - harmless.as_nanos() as f64).max(0.0);
         let unseen = (UNSEEN_EVENTS / trials as f64).min(0.5);
         let (mut remaining, mut nanos) = (unseen, 0.0);
         for point in lag.discretized() {
             let probability = point.probability.min(remaining);
-            nanos += probability * excess(&point);
+            nanos += probability * point.value;
             remaining -= probability;
             if remaining <= 0.0 {
-                return nanos - unseen * excess(&point);
+                return nanos - unseen * point.value;
             }
         }
         nanos
     };
     let lags = ordered_lags(case, index).into_iter();
     lags.map(unseen_nanos).fold(0.0, f64::max) / 1e9
+}
+
+/// Returns the fraction of the time for which a log's lag may exceed `limit` although none of `trials`
+/// trials showed it.
+pub(super) fn unseen_lag_fraction(
+    case: &Case,
+    index: NamespaceIx,
+    trials: usize,
+    limit: Duration,
+) -> f64 {
+    let fraction_above = |lag: &Dist<Duration>| -> f64 {
+        let points = lag.discretized().into_iter();
+        let above = points.filter(|point| point.value > limit.as_nanos() as f64);
+        above.map(|point| point.probability).sum()
+    };
+    let lags = ordered_lags(case, index).into_iter();
+    let fraction = lags.map(fraction_above).fold(0.0, f64::max);
+    fraction.min(UNSEEN_EVENTS / trials as f64)
 }
 
 fn widen_means<'a>(
