@@ -168,7 +168,7 @@ fn interrupted_trial_leaves_no_files() {
             );
             let run = || {
                 let run = dir.edgelag(&run).set("namespace.kv.visibility.writes=0");
-                run.set("duration=1000000s").cpu_limit(20)
+                run.set("duration=1000000s").set("sample=off").cpu_limit(20)
             };
             run_and_interrupt(run, "-INT", "no results written").exits(130);
 
@@ -188,8 +188,10 @@ fn early_interrupt_keeps_previous_results() {
     let dir = TestDir::with_small();
     dir.edgelag("run small.toml -o out").run().exits(0);
     let before = dir.results("out");
-    let run =
-        || dir.edgelag("run small.toml -o out --trials 2 --set duration=1000000s --threads 1");
+    let run = || {
+        let run = dir.edgelag("run small.toml -o out --trials 2 --threads 1");
+        run.set("duration=1000000s").set("sample=off")
+    };
     run_and_interrupt(run, "-INT", "no results written").exits(130);
     assert_eq!(dir.results("out"), before);
 }
