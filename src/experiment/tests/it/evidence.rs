@@ -1,18 +1,21 @@
 //! Checks that seeing nothing is never reported as knowing that there is nothing.
 
 use edgelag_experiment::{self as experiment, SummaryRow};
-use edgelag_model::case::{MetricName, Stat};
+use edgelag_model::case::{Case, MetricName, Stat};
 use edgelag_sim::Execution;
 use edgelag_test_support::generator::{Feature, Scenarios};
 
 /// Returns true if the simulator's state or the scenario, rather than a count, can make `row` zero.
-fn can_be_decided_without_events(row: &SummaryRow) -> bool {
+fn can_be_decided_without_events(case: &Case, row: &SummaryRow) -> bool {
     let is_average = row.stat().quantile().is_none() && row.stat() != Stat::Max;
     let is_from_state = matches!(
         row.metric(),
         MetricName::LongestOutage | MetricName::Recovery | MetricName::Cost
     );
-    row.variation.is_exact || !is_average || is_from_state
+    let mut stations = case.stations.iter();
+    let takes_no_work = row.metric() == MetricName::Utilization
+        && stations.any(|station| station.typical_service() == 0.0);
+    row.variation.is_exact || !is_average || is_from_state || takes_no_work
 }
 
 #[test]
@@ -29,7 +32,7 @@ fn unobserved_zero_never_has_an_upper_bound_of_zero() {
         };
 
         for row in experiment::summarize(&trials).reported_rows() {
-            if row.estimate.value == 0.0 && !can_be_decided_without_events(row) {
+            if row.estimate.value == 0.0 && !can_be_decided_without_events(&cases[0], row) {
                 assert_ne!(row.estimate.interval, Some((0.0, 0.0)), "{:?}", row.key);
                 zeros += 1;
             }

@@ -262,7 +262,8 @@ fn censored_recovery_fails_only_shorter_threshold() {
         .find("store", "*", "recovery", "per_incident")
         .unwrap();
     assert_eq!(recovery.value, f64::INFINITY);
-    assert_eq!(recovery.interval, Some((35.0, f64::INFINITY)));
+    // A recovery in the last tenth of the 35 calm seconds would be too late to confirm.
+    assert_eq!(recovery.interval, Some((31.0, f64::INFINITY)));
 
     let verdicts: Vec<Status> = results.checks().map(|(_, check)| check.status).collect();
     assert_eq!(verdicts, [Status::Fail, Status::Inconclusive]);
