@@ -76,10 +76,15 @@ pub(super) struct Fault {
 
 impl Design {
     /// Extracts the design from `scenario` and its TOML source. Returns `None` unless there is
-    /// exactly one case and one namespace, and `text` itself defines that namespace and a client
-    /// group.
+    /// exactly one configuration and one namespace, and `text` itself defines that namespace and a
+    /// client group.
     pub(super) fn from_scenario(scenario: &Scenario, text: &str) -> Option<Design> {
-        let case = scenario.cases.iter().exactly_one().ok()?;
+        // A fault that is tried at several start times makes a case for each.
+        let all = 0..scenario.cases.len();
+        if all.len() > 1 && !scenario.any_of.iter().any(|group| group.cases == all) {
+            return None;
+        }
+        let case = scenario.cases.first()?;
         let namespace = case.namespaces.iter().exactly_one().ok()?;
 
         let file = Value::Table(text.parse::<Table>().ok()?);
