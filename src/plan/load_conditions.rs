@@ -356,6 +356,21 @@ pub fn peak_utilization(case: &Case) -> f64 {
         .fold(0.0, f64::max)
 }
 
+/// Estimates the busiest machine's utilization while every read misses the caches. Returns 0 unless
+/// the case starts cold.
+pub fn cold_utilization(case: &Case) -> f64 {
+    if !case.starts_cold {
+        return 0.0;
+    }
+
+    let loads = estimate_loads(case).stations;
+    case.limited_stations()
+        .map(|(station, servers)| {
+            (loads[station].uncached + loads[station].cold) / f64::from(servers)
+        })
+        .fold(0.0, f64::max)
+}
+
 /// Returns true if the load estimates are accurate, rather than just lower bounds.
 ///
 /// They miss part of the load from caches and change streams, consider one fault at a time, and

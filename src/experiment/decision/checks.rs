@@ -7,6 +7,8 @@
 //! For a maximum, the interval runs from the largest observation to an analytic bound. An observed
 //! zero counts as exact only if the configuration guarantees it.
 
+use std::ops::RangeInclusive;
+
 use itertools::Itertools;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -149,6 +151,15 @@ impl Check {
         FACTORS
             .into_iter()
             .find(|&factor| factor >= required_factor)
+    }
+
+    /// Returns the confidence interval of `limit_usage`. Returns `None` for a maximum, whose interval
+    /// ends at a derived bound.
+    pub(super) fn limit_usage_interval(&self) -> Option<RangeInclusive<f64>> {
+        let value = self.value.as_ref().ok()?;
+        let (low, high) = value.confidence_interval()?;
+        let [a, b] = [low, high].map(|end| compute_limit_usage(&self.threshold, end));
+        (!self.threshold.selector.metric.is_maximum()).then(|| a.min(b)..=a.max(b))
     }
 
     /// Orders checks from best to worst by verdict, breaking ties by `limit_usage`.

@@ -18,8 +18,8 @@ use edgelag_scenario::text::parse_quantity;
 use edgelag_scenario::{Scenario, Search, SearchNumber, SearchSeries, SearchValue, SettingScale};
 
 use super::assessment::Assessment;
-use super::checks::Status;
-use crate::decision::first_guess::{first_guess, minimizes_capacity};
+use super::checks::{Check, Status};
+use crate::decision::first_guess::{first_guess, limits_utilization, minimizes_capacity};
 use crate::decision::metrics::{MissingReason, UntestedReason};
 
 /// Bisection stops once the bracket's endpoints are within this ratio.
@@ -61,6 +61,10 @@ pub struct SearchAttempt {
 
 /// The simulation result for one setting value.
 #[derive(Clone, PartialEq, Debug)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is an independent finding about the run"
+)]
 pub struct TestedValue {
     /// The index of the case that tested this value, or of the worst one if several did.
     pub case: usize,
@@ -70,6 +74,10 @@ pub struct TestedValue {
     unmet: Vec<Option<String>>,
     /// The worst threshold check's value relative to its limit. Above 1, the limit is violated.
     limit_usage: f64,
+    /// The confidence interval of `limit_usage`, if sampling noise is all that it reflects.
+    noise: Option<RangeInclusive<f64>>,
+    /// Whether the servers are overloaded or exceed a limit on their utilization.
+    lacks_capacity: bool,
     /// Whether the case exhausted its trial budget and is still inconclusive.
     is_exhausted: bool,
     /// The fraction of the case's trial budget spent, or zero if the trial count is fixed.
@@ -115,11 +123,16 @@ impl TestedValue {
             Some(check) if !assessment.is_ruled_out() => check.limit_usage,
             _ => f64::INFINITY,
         };
+        let is_too_busy =
+            |check: &Check| check.status == Status::Fail && limits_utilization(&check.threshold);
         Ok(TestedValue {
             case: case_index,
             status,
             unmet,
             limit_usage,
+            noise: assessment.tightest().and_then(Check::limit_usage_interval),
+            lacks_capacity: assessment.overloaded.is_some()
+                || assessment.checks.iter().any(is_too_busy),
             is_exhausted: status == Status::Inconclusive
                 && case.plan.rounds.fixed_trials().is_none()
                 && assessment.trials == assessment.rounds.last(),
@@ -144,6 +157,12 @@ impl TestedValue {
         const MAX_LIMIT_USAGE: f64 = 0.5;
 
         self.is_exhausted && self.limit_usage < MAX_LIMIT_USAGE
+    }
+
+    /// Returns true if the estimate of `other` is within this result's confidence interval.
+    fn covers(&self, other: &TestedValue) -> bool {
+        let noise = self.noise.as_ref();
+        noise.is_some_and(|noise| noise.contains(&other.limit_usage))
     }
 
     /// Returns true if both results miss the same thresholds and have nearly equal limit usage.
@@ -300,9 +319,20 @@ impl TriedValues {
         }
 
         match self.best() {
+            Some(best) if self.is_within_noise(best) => None,
             Some(best) => self.bisect_or_expand(best, ComparisonSide::Better),
             None => self.next_without_pass(),
         }
+    }
+
+    /// Returns true if a whole budget couldn't tell the next better value from the passing one at
+    /// `position`. The values between them would be just as hard to decide.
+    fn is_within_noise(&self, position: usize) -> bool {
+        let tested = |position: usize| self.attempts.get(position)?.tested();
+        let Some((passing, next)) = tested(position).zip(tested(position + 1)) else {
+            return false;
+        };
+        next.is_exhausted && next.covers(passing) && passing.covers(next)
     }
 
     /// Picks the next value to try when no attempt has passed yet.
@@ -332,7 +362,8 @@ impl TriedValues {
                 ComparisonSide::Worse => {
                     end.is_inconclusive_with_headroom() || self.is_extra_capacity_useless()
                 }
-                ComparisonSide::Better => self.minimizes_capacity && end.unmet.contains(&None),
+                // Less capacity can only raise utilization.
+                ComparisonSide::Better => self.minimizes_capacity && end.lacks_capacity,
             };
             // Also compare with the closest miss, since small setbacks add up over several steps.
             let mut baselines = inner.copied().into_iter().chain(self.closest());
@@ -645,6 +676,8 @@ impl TimeSearch {
             status: if passes { Status::Pass } else { Status::Fail },
             unmet: Vec::from_iter((!passes).then_some(None)),
             limit_usage,
+            noise: None,
+            lacks_capacity: false,
             is_exhausted: false,
             budget_spent: 0.0,
             has_unknown_queue: false,
@@ -824,7 +857,13 @@ mod tests {
         start: f64,
         evaluate: impl Fn(f64) -> Option<TestedValue>,
     ) -> TriedValues {
-        let mut tried = TriedValues {
+        let mut tried = untried(minimize, scale, start);
+        run_search(&mut tried, start, evaluate);
+        tried
+    }
+
+    fn untried(minimize: bool, scale: &SettingScale, start: f64) -> TriedValues {
+        TriedValues {
             min_step: MIN_STEP,
             minimizes_capacity: false,
             max_better_factor: MAX_BETTER_FACTOR,
@@ -832,8 +871,14 @@ mod tests {
             scale: scale.clone(),
             reference: if start > 0.0 { start } else { 1.0 },
             attempts: Vec::new(),
-        };
+        }
+    }
 
+    fn run_search(
+        tried: &mut TriedValues,
+        start: f64,
+        evaluate: impl Fn(f64) -> Option<TestedValue>,
+    ) {
         let mut next = Some(start.to_string());
         while let Some(text) = next {
             let number = text.parse().unwrap();
@@ -845,7 +890,6 @@ mod tests {
             });
             next = tried.next_value();
         }
-        tried
     }
 
     fn tested_value(limit_usage: [f64; 2]) -> TestedValue {
@@ -862,6 +906,8 @@ mod tests {
             },
             unmet,
             limit_usage: limit_usage[0].max(limit_usage[1]),
+            noise: None,
+            lacks_capacity: false,
             is_exhausted: false,
             has_unknown_queue: false,
             depends_on_assumed_capacity: false,
@@ -985,6 +1031,48 @@ mod tests {
                 "{tried:#?}"
             );
         }
+    }
+
+    /// A threshold whose estimate is uncertain by 10% can't place the boundary within 2%.
+    #[test]
+    fn stops_once_the_bracket_is_within_the_noise() {
+        for start in [3.0, 10.0, 25.0, 40.0] {
+            let tried = search_by(false, &unitless_scale(), start, |value| {
+                let usage = (value / 100.0).sqrt().sqrt();
+                let mut tested = tested_value([usage, 0.0]);
+                tested.noise = Some(0.9 * usage..=1.1 * usage);
+                if tested.noise.as_ref()?.contains(&1.0) {
+                    tested.status = Status::Inconclusive;
+                    tested.is_exhausted = true;
+                }
+                Some(tested)
+            });
+
+            let best = tried.best().unwrap();
+            let [passing, next] = [best, best + 1].map(|at| tried.attempts[at].value.number);
+            assert!(next < 1.7 * passing, "{tried:#?}");
+            assert!(next > 1.2 * passing, "{tried:#?}");
+        }
+    }
+
+    /// The smallest size that isn't too busy can be inconclusive on another threshold.
+    #[test]
+    fn tries_nothing_below_a_size_that_is_too_busy() {
+        let mut tried = TriedValues {
+            minimizes_capacity: true,
+            min_step: 1.03,
+            ..untried(true, &SettingScale::Integer, 13.0)
+        };
+
+        run_search(&mut tried, 13.0, |machines| {
+            let mut tested = tested_value([12.5 / machines, 1.0]);
+            tested.lacks_capacity = machines < 12.5;
+            if !tested.lacks_capacity {
+                tested.status = Status::Inconclusive;
+            }
+            Some(tested)
+        });
+        assert_eq!(tried.attempts.last().unwrap().value.number, 12.0);
     }
 
     #[test]
