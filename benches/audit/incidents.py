@@ -20,6 +20,7 @@ def draw(seed, number, operations):
     draft.settings = {"duration": seconds(duration)}
     add_system(draft, kind)
     add_incident(draft, kind, calm / 2, length)
+    add_dependent_requests(draft, kind)
     return kind, draft
 
 
@@ -59,6 +60,21 @@ def add_system(draft, kind):
         f"queue_wait.p99 < {time_scale * pick([5, 20, 100])}ms",
         "utilization < 90%",
     ]
+
+
+def add_dependent_requests(draft, kind):
+    """May add updates, sessions, or a flow, whose requests don't arrive independently."""
+    feature = draft.pick([None, "updates", "sessions", "flow"])
+    fraction = draft.pick([0.01, 0.3])
+    if feature == "updates":
+        draft.users({"updates": rate(fraction * draft.reads)})
+    elif feature == "sessions":
+        draft.users({"sessions.users": draft.pick([100, 100_000])})
+    elif feature == "flow":
+        pause = seconds((100 if kind == "daily" else 1) * draft.pick([0.001, 1]))
+        steps = [{"write": "kv"}, {"read": "kv", "after": pause}]
+        draft.add({"at": "IAD", "arrivals.poisson": rate(fraction * draft.reads)}, "client.flow.")
+        draft.add({"client.flow.steps": steps})
 
 
 def add_local_quorum(draft):

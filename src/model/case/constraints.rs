@@ -24,7 +24,7 @@ use std::ops::BitOrAssign;
 use edgelag_base::{NamespaceIx, Probability, Time};
 
 use self::ExecutionConstraint::{KeysTogether, KeysTogetherInCaches, TimeOrder, TimeOrderPerKey};
-use self::NonPoissonCause::{Bursts, Feedback, Irregularity};
+use self::NonPoissonCause::{Bursts, Feedback, Irregularity, Variation};
 use super::sampling_blockers::{SamplingBlocker, SamplingDimension};
 use super::{
     Case, ChangeStream, ClientGroup, ClientGroupKeys, Namespace, NamespacePlan, Plan, Token,
@@ -58,7 +58,7 @@ pub(super) enum ExecutionConstraint {
 /// severe.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum NonPoissonCause {
-    /// Arrivals are independent, but their rate varies. The sampled queue model accounts for this.
+    /// Arrivals are nearly independent, but their rate may vary. The sampled queue model accounts for this.
     Variation,
     /// The arrival rate varies by an amount that can't be predicted without simulating.
     Surges,
@@ -388,7 +388,7 @@ impl ExecutionConstraints {
         // Quantile-based hedging normally adds a fixed fraction of requests. `Case::hedge_storm`
         // checks separately for runaway hedging.
         if policy.hedges_by_quantile() {
-            constraints.mark_non_poisson(NonPoissonCause::Variation, "hedged reads");
+            constraints.mark_non_poisson(Variation, "hedged reads");
         } else if policy.hedge().is_some() {
             constraints.mark_non_poisson(Feedback, "hedged reads");
         }
@@ -412,7 +412,7 @@ impl ExecutionConstraints {
             // Read repair only affects the key being read.
             Some(Coupling::Repairs) => {
                 constraints.require(&[TimeOrder]);
-                constraints.mark_non_poisson(NonPoissonCause::Variation, "read repair");
+                constraints.mark_non_poisson(Variation, "read repair");
             }
             Some(
                 Coupling::SharedConfirmations
@@ -699,7 +699,7 @@ impl ExecutionConstraints {
         // An update reads a key before writing it.
         if mix.fraction(OpKind::Update) > 0.0 {
             constraints.require(&[TimeOrderPerKey]);
-            constraints.mark_non_poisson(Irregularity, "updates");
+            constraints.mark_non_poisson(Variation, "updates");
         }
         if miss_writers.is_some() {
             constraints.require(&[TimeOrder]);
@@ -712,7 +712,7 @@ impl ExecutionConstraints {
         }
         if step.is_some() {
             constraints.add_blocker(SamplingBlocker::Steps);
-            constraints.mark_non_poisson(Irregularity, "flows");
+            constraints.mark_non_poisson(Variation, "flows");
         }
         // Latency determines whether a timeout or hedge fires, and when a flow's next step starts.
         if timeout.is_some() || hedge.is_some() || step.is_some() {
@@ -762,7 +762,7 @@ impl ExecutionConstraints {
                 constraints.mark_non_poisson(Irregularity, "periodic requests");
             }
             ArrivalProcess::Daily { .. } | ArrivalProcess::Peak { .. } => {
-                constraints.mark_non_poisson(NonPoissonCause::Variation, "changing traffic");
+                constraints.mark_non_poisson(Variation, "changing traffic");
             }
         }
 
@@ -810,7 +810,7 @@ impl ExecutionConstraints {
         // A session orders one user's reads and writes across many keys.
         constraints.require(&[TimeOrder, KeysTogether]);
         constraints.add_blocker(SamplingBlocker::Sessions);
-        constraints.mark_non_poisson(Irregularity, "sessions");
+        constraints.mark_non_poisson(Variation, "sessions");
         if *sticky && route_change.as_f64() > 0.0 {
             constraints.add_blocker(SamplingBlocker::StickyRoutes);
         }
@@ -854,7 +854,7 @@ impl ExecutionConstraints {
         } = retries;
 
         let mut constraints = ExecutionConstraints::default();
-        constraints.mark_non_poisson(NonPoissonCause::Variation, "retries");
+        constraints.mark_non_poisson(Variation, "retries");
 
         // All operations at a location share one retry budget.
         if budget.is_some() {

@@ -202,14 +202,13 @@ const AMPLE_SERVERS: &str = "site.store.concurrency=40";
 #[test]
 #[ignore = "slow"]
 fn busy_queues_need_independent_arrivals() {
-    let unmodeled_cases: [(&[&str], &str, QueueImpact); 5] = [
+    let unmodeled_cases: [(&[&str], &str, QueueImpact); 4] = [
         (&[HEDGES], "with hedged reads", QueueImpact::Traffic),
         (
             &[RETRIES, SHORT_QUEUE],
             "with a short queue and quick retries",
             QueueImpact::Traffic,
         ),
-        (&[FLOW], "with flows", QueueImpact::Timing),
         (
             &[TWO_REPLICAS, PULLS],
             "with batches, purges or joint expiries",
@@ -226,7 +225,7 @@ fn busy_queues_need_independent_arrivals() {
         assert_eq!((&*queue.reason, queue.reach), (reason, impact));
     }
 
-    for setting in [RETRIES, SHORT_QUEUE, PEAK, FAULT, SLOWDOWN] {
+    for setting in [RETRIES, SHORT_QUEUE, PEAK, FAULT, SLOWDOWN, FLOW] {
         assert_eq!(unmodeled_queue(&[TWO_REPLICAS, QUORUM, setting]), None);
     }
 }
