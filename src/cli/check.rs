@@ -69,8 +69,10 @@ fn describe_work(cases: &[Case]) -> String {
             .flat_map(|case| [case.plan.rounds.pilot(), case.plan.rounds.last()])
     };
     let operations = |trials: fn(Rounds) -> u32| {
-        let case_operations =
-            |case: &Case| case.simulated_operations() * f64::from(trials(case.plan.rounds));
+        let case_operations = |case: &Case| {
+            let per_trial = case.simulated_operations() + case.closed_loop_operations();
+            per_trial * f64::from(trials(case.plan.rounds))
+        };
         round_to_four_digits(cases.iter().map(case_operations).sum()).ceil()
     };
     let totals = [operations(Rounds::pilot), operations(Rounds::last)];

@@ -12,10 +12,10 @@ use crate::sampling::queues::QueueForecast;
 use crate::sampling::{self};
 use crate::sizing::{has_timeline, prefers_sampling};
 use crate::tuning::{
-    BUDGET, BUSY_QUEUE_OPERATIONS, DEFAULT_OPERATIONS, FIRST_ROUND_FRACTION, MAX_FIRST_TRIALS,
-    MAX_OPERATIONS, MAX_UNDERESTIMATE, MIN_FIRST_TRIALS, MODERATE_LOAD_OPERATIONS,
-    MODERATE_UTILIZATION, PILOT_TRIALS, SAMPLED_ABOVE, SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE,
-    STALL_BUDGET_FACTOR,
+    BUDGET, BUDGET_SECONDS, BUSY_QUEUE_OPERATIONS, DEFAULT_OPERATIONS, FIRST_ROUND_FRACTION,
+    MAX_FIRST_TRIALS, MAX_OPERATIONS, MAX_OVERDRAFT, MAX_UNDERESTIMATE, MIN_FIRST_TRIALS,
+    MODERATE_LOAD_OPERATIONS, MODERATE_UTILIZATION, PILOT_TRIALS, SAMPLED_ABOVE,
+    SAMPLED_OPERATIONS, SCARCE_WRITES_SCALE, STALL_BUDGET_FACTOR,
 };
 use crate::work::{estimate_events, measured_work};
 use crate::writes::effective_write_rate;
@@ -59,7 +59,7 @@ impl RunPlan {
         let first_round =
             ((FIRST_ROUND_FRACTION * affordable) as u32).clamp(MIN_FIRST_TRIALS, MAX_FIRST_TRIALS);
 
-        let needed_effort = f64::from(first_round) * events / (max_overdraft(case) * BUDGET);
+        let needed_effort = f64::from(first_round) * events / (MAX_OVERDRAFT * BUDGET);
         if options.is_auto_sized() && needed_effort > options.effort.max(1.0) {
             return Err(PlanError::OverBudget {
                 needed_effort: needed_effort.ceil(),
@@ -67,8 +67,8 @@ impl RunPlan {
         }
         let mut rounds = Rounds::growing(first_round, affordable, options.effort);
         let may_exceed_budget =
-            MAX_UNDERESTIMATE * f64::from(first_round) > options.effort.max(1.0) * affordable;
-        if may_exceed_budget && !needs_full_incidents(case) {
+            MAX_UNDERESTIMATE * f64::from(first_round) > options.effort * affordable;
+        if has_unpredictable_work(case) || (may_exceed_budget && !needs_full_incidents(case)) {
             rounds = rounds.with_pilot(PILOT_TRIALS);
         }
         Ok(RunPlan { sample, rounds })
@@ -153,7 +153,7 @@ fn max_unsampled_operations(case: &Case, queues: QueueForecast, options: &PlanOp
     match (queues != QueueForecast::Unknown, options.is_auto_sized()) {
         (true, true) => effort * within_budgets(0.5),
         (true, false) => effort * SAMPLED_ABOVE,
-        (false, true) => effort * LAST_RESORT.min(within_budgets(max_overdraft(case))),
+        (false, true) => effort * LAST_RESORT.min(within_budgets(MAX_OVERDRAFT)),
         (false, false) => effort * LAST_RESORT,
     }
 }
@@ -179,6 +179,14 @@ pub(crate) fn predicted_trials(case: &Case) -> f64 {
     budget(case) / estimate_events(case, case.plan.sample.as_deref())
 }
 
+/// Predicts the CPU seconds that `case` takes at least, if that's more than twice what its effort
+/// allows. Returns `None` if the scenario fixes the trial count.
+pub fn long_wait_seconds(case: &Case) -> Option<f64> {
+    let rounds = case.plan.rounds;
+    let budgets = f64::from(rounds.pilot()) / predicted_trials(case);
+    (budgets > 2.0 * rounds.effort()?.max(1.0)).then_some(budgets * BUDGET_SECONDS)
+}
+
 fn budget(case: &Case) -> f64 {
     let has_stalls = case
         .limited_stations()
@@ -190,14 +198,13 @@ fn budget(case: &Case) -> f64 {
     }
 }
 
-/// Returns the limit on the first round's predicted cost, as a multiple of `BUDGET` at the default
-/// effort. Auto-sized cases above the limit are rejected.
-fn max_overdraft(case: &Case) -> f64 {
-    if needs_full_incidents(case) {
-        10.0
-    } else {
-        2.0
-    }
+/// Returns true if the number of requests depends on how the system responds, so that only a trial
+/// can tell what it costs.
+fn has_unpredictable_work(case: &Case) -> bool {
+    case.client_groups.iter().any(|clients| {
+        let may_retry = clients.retries.is_some() && case.namespaces[clients.namespace].may_fail;
+        may_retry || clients.has_closed_loop()
+    })
 }
 
 /// Returns true if a nonstationary case has queues or quotas and sampling can't model it. Such a

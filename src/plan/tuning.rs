@@ -8,8 +8,13 @@ use edgelag_base::Duration;
 //
 // `benches/audit/length.py` and `benches/audit/budget.py` measure the resulting CPU time.
 
-/// The per-case event budget at `effort = 1`, or about 20 CPU seconds.
+/// The per-case event budget at `effort = 1`, and roughly the CPU seconds that it takes.
 pub(crate) const BUDGET: f64 = 1.5e8;
+pub(crate) const BUDGET_SECONDS: f64 = 20.0;
+
+/// How many budgets the first round may be predicted to cost. Above that, a case is rejected unless
+/// it sets its own duration.
+pub(crate) const MAX_OVERDRAFT: f64 = 10.0;
 
 /// The budget multiplier for cases where rare stalls dominate a queue. Each stall counts as one
 /// observation, and a tail percentile needs about 20.

@@ -31,7 +31,7 @@ pub(crate) fn estimate_events(case: &Case, sample: Option<&SamplingPlan>) -> f64
     let per_operation = per_read + PER_MESSAGE * messages / operations.max(f64::MIN_POSITIVE);
     let simulated_ops = sample.map_or_else(|| case.operations(), |sample| sample.operations);
 
-    let closed_loop_ops = case.closed_loops().lowest_rate * case.plan.duration.as_secs_f64();
+    let closed_loop_ops = case.closed_loop_operations();
     queue_overhead(case, sample) * per_operation * (simulated_ops + closed_loop_ops)
         + 2.0 * PER_MESSAGE * simulated_polls(case, simulated_ops)
         + overhead(case)

@@ -70,7 +70,8 @@ impl FixBudget {
         } else if effort > 1.0 {
             format!("effort={effort}")
         } else if f64::from(trials) * trial_cost <= 2.0 * per_case {
-            format!("effort={}", effort.min(per_case))
+            let first_round = f64::from(trials) * trial_cost;
+            format!("effort={}", effort.min(per_case.max(first_round)))
         } else {
             trials = ((2.0 * per_case / trial_cost) as u32).max(MIN_TRIALS);
             let cases = MAX_COMPARISON_BUDGET / (f64::from(trials) * trial_cost);

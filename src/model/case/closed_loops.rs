@@ -24,6 +24,11 @@ pub struct ClosedLoops {
 }
 
 impl Case {
+    /// Estimates how many operations the closed-loop clients start in one trial, ignoring faults.
+    pub fn closed_loop_operations(&self) -> f64 {
+        self.closed_loops().lowest_rate * self.plan.duration.as_secs_f64()
+    }
+
     /// Estimates the combined load from all closed-loop clients.
     pub fn closed_loops(&self) -> ClosedLoops {
         let mut streams = Vec::new();

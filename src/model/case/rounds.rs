@@ -112,9 +112,8 @@ impl Rounds {
             return self;
         };
 
-        // An effort below 1 drops later rounds without shortening the first.
         let share = affordable / f64::from(self.sharers);
-        let first = ((effort.max(1.0) * share).round() as u32).clamp(self.pilot, self.first);
+        let first = ((effort * share).round() as u32).clamp(self.pilot, self.first);
         Rounds {
             first,
             last: self
@@ -187,7 +186,8 @@ mod tests {
             (1.0, 0.5, &[2][..]),
             (1.0, 3.0, &[3]),
             (1.0, 50.0, &[4, 10]),
-            (0.1, 5.0, &[4]),
+            (0.1, 5.0, &[2]),
+            (0.1, 40.0, &[4]),
             (4.0, 1.0, &[4]),
         ] {
             let rounds = Rounds::growing(4, 10.0, effort)

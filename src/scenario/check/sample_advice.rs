@@ -12,10 +12,12 @@ use edgelag_model::case::{Case, ClientGroup};
 use edgelag_plan::eligibility::{
     SamplingObstacle, sampling_obstacle, thinning_obstacle, time_sampling_obstacle,
 };
-use edgelag_plan::{DEFAULT_OPERATIONS, SAMPLED_ABOVE, widest_strata, work_for_hedges};
+use edgelag_plan::{
+    DEFAULT_OPERATIONS, SAMPLED_ABOVE, long_wait_seconds, widest_strata, work_for_hedges,
+};
 
 use crate::spec::file::ScenarioFile;
-use crate::text::{Diagnostic, Document, Node, Notice, SourceRange, Value};
+use crate::text::{Diagnostic, Document, Node, Notice, Severity, SourceRange, Value};
 
 /// A sample counts as oversized once it exceeds its target size by this factor.
 const OVERSIZE_FACTOR: f64 = 10.0;
@@ -137,6 +139,13 @@ pub(crate) fn size_warning(
         key.as_deref().unwrap_or("duration"),
         document,
     ))
+}
+
+/// Returns a note on how long the case takes, if that's far more than its budget.
+pub(crate) fn wait_note(case: &Case) -> Option<Notice> {
+    let minutes = (long_wait_seconds(case)? / 60.0).ceil();
+    let message = format!("this traffic takes about {minutes} min of CPU time per case");
+    Some(Notice::without_source(Severity::Note, message))
 }
 
 /// Finds the most likely cause of the case's high operation count. Returns `None` if client traffic

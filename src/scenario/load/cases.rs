@@ -29,7 +29,7 @@ use super::sweep::{Axis, SweepPoint, combinations, join_labels, points, short_na
 use super::system_values::case_system_values;
 use super::table_typos::suggest_names;
 use super::{CaseInputs, SWEEP, Scenario, Variant};
-use crate::check::sample_advice::{explain_size, size_warning};
+use crate::check::sample_advice::{explain_size, size_warning, wait_note};
 use crate::check::system_limits::exceeded_limits;
 use crate::check::warnings::Warning;
 use crate::check::warnings::flows::flow_warnings;
@@ -435,7 +435,7 @@ impl ScenarioBuilder {
 
         self.warn(flow_warnings(&file, &case), document);
         if self.size_warning.is_none() {
-            self.size_warning = size_warning(&case, &file, document);
+            self.size_warning = size_warning(&case, &file, document).or_else(|| wait_note(&case));
         }
         let operations = case.simulated_operations();
         if self

@@ -183,8 +183,8 @@ pub(crate) struct LimitsSpec {
     pub(crate) cases: u64,
     /// Maximum memory per run; 16 GiB by default. A run that exceeds it is stopped.
     pub(crate) memory: Bytes,
-    /// Maximum number of requests queued for servers at once; 2,000,000 by default. A trial that
-    /// exceeds it is stopped, unless it is sampled.
+    /// Maximum number of simulated requests that wait for servers at once; 2,000,000 by default. A
+    /// trial that exceeds it is stopped.
     pub(crate) waiting: u64,
     /// Maximum number of periodic timer events per trial, counting hints, gossip, anti-entropy, and
     /// `refresh_every`. By default 10,000,000 plus 10,000 per operation, up to 20,000,000,000. A

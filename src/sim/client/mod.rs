@@ -105,6 +105,11 @@ impl Clients {
             && self.flows.running.is_empty()
     }
 
+    /// Returns the number of simulated operations that await a response.
+    pub(crate) fn in_flight(&self) -> usize {
+        self.ops.len()
+    }
+
     /// Stores an in-flight operation and returns an ID that events can refer to.
     #[inline]
     fn insert_op(&mut self, operation: Operation) -> OpId {

@@ -38,6 +38,10 @@ impl<I: From<usize> + Into<usize>, T> IdSlab<I, T> {
             .map(|(index, item)| (I::from(index), item))
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.items.len()
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.items.is_empty()
     }

@@ -28,6 +28,8 @@ pub(super) struct Station<'a> {
     pub(super) sampled: Option<SampledQueue<'a>>,
     /// The number of waiting requests across all machines.
     pub(super) waiting: u64,
+    /// When the last request that the sampled queue admitted starts its service.
+    sampled_backlog_until: Time,
     in_service: Slab<InService>,
     counters: Segmented<StationCounters>,
 }
@@ -93,6 +95,7 @@ impl<'a> Station<'a> {
             machines: (0..machine_count).map(idle_machine).collect(),
             sampled: rules.map(|rules| SampledQueue::new(trial, rules, Resource::Servers(index))),
             waiting: 0,
+            sampled_backlog_until: Time::MIN,
             in_service: Slab::new(),
             counters: StationCounters::empty(trial.case, &trial.grid),
         }
@@ -104,6 +107,17 @@ impl<'a> Station<'a> {
         {
             queue.expect_burst(now);
         }
+    }
+
+    /// Returns the longest wait among the requests that are in the queue at `now`, as far as it's known.
+    pub(super) fn longest_wait(&self, now: Time) -> Duration {
+        let oldest = self
+            .machines
+            .iter()
+            .filter_map(|machine| machine.waiting.front());
+        oldest
+            .map(|queued| now.since(queued.arrived_at))
+            .fold(self.sampled_backlog_until.since(now), Duration::max)
     }
 
     pub(super) fn submit(
@@ -129,6 +143,7 @@ impl<'a> Station<'a> {
                 return self.reject(now, task);
             };
             let starts_at = now + admission.wait;
+            self.sampled_backlog_until = self.sampled_backlog_until.max(starts_at);
             self.counters
                 .count_queue_length(now..starts_at, admission.queue_length);
             self.count_wait(now, starts_at, task.weight_key);

@@ -6,7 +6,7 @@ use edgelag_base::{KeyId, LocationIx, NamespaceIx, StationIx, Time};
 use edgelag_model::case::{QueueModel, QueueRules, Resource, UnmodeledQueue};
 
 use crate::context::Context;
-use crate::counters::{NamespaceCounters, Segmented, StationCounters};
+use crate::counters::{NamespaceCounters, STALL_TIME, Segmented, StationCounters};
 use crate::event::JobId;
 use crate::server::link::Link;
 use crate::server::pool::Station;
@@ -166,6 +166,34 @@ impl<'a> Stations<'a> {
     pub(crate) fn check_limit(&mut self) -> Result<(), TrialError> {
         match self.overflow.take() {
             Some(overflow) => Err(overflow),
+            None => Ok(()),
+        }
+    }
+
+    /// Fails if a backlog holds up more than the limit of `in_flight` client operations, and no
+    /// incident can end it. They needn't be in the queue: thousands of reads can wait for one fetch.
+    pub(crate) fn check_held_up(
+        &self,
+        context: &Context,
+        in_flight: usize,
+    ) -> Result<(), TrialError> {
+        let case = context.trial.case;
+        let limit = case.plan.limits.waiting;
+        if in_flight as u64 <= limit || !case.incidents().is_empty() || case.has_daily_curve() {
+            return Ok(());
+        }
+
+        let now = context.now();
+        let slowest = self
+            .all
+            .iter()
+            .max_by_key(|station| station.longest_wait(now));
+        match slowest.filter(|station| station.longest_wait(now) > STALL_TIME) {
+            Some(station) => Err(context.trial.overrun(ExceededLimit::Waiting {
+                at: now,
+                limit,
+                station: case.station_name(station.index),
+            })),
             None => Ok(()),
         }
     }

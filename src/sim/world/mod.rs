@@ -167,6 +167,8 @@ impl World<'_> {
     pub(crate) fn check_limits(&mut self) -> Result<(), TrialError> {
         self.stations.check_limit()?;
         let context = &self.context;
+        self.stations
+            .check_held_up(context, self.clients.in_flight())?;
         context.budget.check(context.trial, context.now())
     }
 
